@@ -10,7 +10,7 @@ use super::{finish, output, part, progress, stop_on_ctrl_c};
 use crate::base::Dur;
 use crate::check::Invariant;
 use crate::check::invariant::{INVARIANTS, Kind};
-use crate::fidelity::real::{script, servers::Program};
+use crate::fidelity::real::{folder, servers::Program};
 use crate::files::{check_writable, read_text, write_whole};
 use crate::lab::hunt::search::{Found, Search};
 use crate::lab::hunt::shrink::{MOST_RUNS, repeatable, shrink};
@@ -261,38 +261,10 @@ impl Reports<'_> {
     ) -> Result<(), String> {
         let small = shrink_with_progress(s, broken, self.stop).0;
         let small = with_title(self.base, report::steady(&small, broken, report::RUNS), broken);
-        let is_repeatable = self.write(&self.dir.join(&name), &small, broken)?;
+        let is_repeatable =
+            folder::write(&self.dir.join(&name), &small, broken, &self.programs, self.trials, self.stop)?;
         search.found(name, &small, broken, is_repeatable);
         Ok(())
-    }
-
-    /// Writes a scenario, a script and a report for a defect, and runs the script with each server in `programs`. Returns
-    /// whether the script repeats all steps.
-    fn write(&self, folder: &Path, s: &Scenario, broken: &[&'static Invariant]) -> Result<bool, String> {
-        fs::create_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
-        let write = |name: &str, text: &str| write_whole(&folder.join(name), text.as_bytes());
-        write("scenario.toml", &scenario::write(s)?)?;
-        let ports: Vec<u16> = (21_001..).take(s.plan.nodes.len()).collect();
-        let script = script::script(s, &s.title, broken[0], &ports);
-        write("reproduce.sh", &script.text)?;
-        let mut page = report::markdown(s, broken, report::RUNS);
-        page += "\n## Repeat it\n\n- `slotscope run scenario.toml` repeats the simulated run.\n\
-                 - `sh reproduce.sh PATH-OF-SERVER` repeats it on real servers.\n";
-        for what in &script.left_out {
-            page += &format!("- The script leaves this out: {}\n", report::plain(what));
-        }
-        // Write the report before the trials, so that it exists even if a server does not work.
-        write("report.md", &page)?;
-        for program in &self.programs {
-            page += &match script::repeat(s, broken[0], &program.path, self.trials, self.stop) {
-                Ok(shown) => {
-                    format!("- {program}: the defect occurred in {shown} of {} trials.\n", self.trials)
-                }
-                Err(e) => format!("- {program}: {}\n", report::plain(&e)),
-            };
-            write("report.md", &page)?;
-        }
-        Ok(script.left_out.is_empty())
     }
 }
 

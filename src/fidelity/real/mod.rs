@@ -6,6 +6,7 @@
 //! then [`trial`].
 
 pub mod files;
+pub(crate) mod folder;
 pub mod loopback;
 pub mod measure;
 pub(crate) mod script;
