@@ -20,7 +20,10 @@
 //! ```
 
 pub mod expect;
-pub mod happening;
+/// Names of events in scenarios.
+pub mod happening {
+    pub use crate::trace::happening::{HAPPENINGS, Happening, Pattern, happening};
+}
 mod instead;
 pub mod invariant;
 mod judge;
@@ -31,7 +34,7 @@ use std::{fmt, sync::Arc};
 
 use crate::base::{Dur, SimTime};
 use crate::trace::Level;
-use crate::world::{FORMATION_LIMIT, World, plan::Plan};
+use crate::world::{FORMATION_LIMIT, World, plan::Plan, trigger::Waiting};
 
 pub use expect::{Count, Expect, Role};
 pub use happening::{Happening, Pattern};
@@ -158,12 +161,33 @@ impl Run {
             };
             self.verdicts.extend(script.expectations.iter().map(never));
         }
+        self.verdicts.extend(triggered(&self.world));
         let mut findings = self.monitor.finish(&self.world);
         for f in &mut findings {
             f.expected = script.breaks.iter().any(|i| i.name == f.invariant.name);
         }
         Outcome { world: self.world, verdicts: self.verdicts, findings, book: self.monitor.book }
     }
+}
+
+/// Returns a verdict for each event that steps wait for. It fails if the run ended before these steps were carried out.
+fn triggered(w: &World) -> Vec<Verdict> {
+    let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
+    let verdict = |Waiting { step, trigger, due }: &Waiting| {
+        let (from, end) = (w.plan.steps[*step].at, since(w.now()));
+        let delay = if trigger.by == Dur::ZERO { String::new() } else { format!("{} ", trigger.by) };
+        let text = format!("the step {delay}after \"{}\" is carried out", trigger.event);
+        let seen = match *due {
+            None => format!("that event did not happen between {from} and the end at {end}"),
+            Some(due) if due > w.now() => format!("it is due at {}, after the end at {end}", since(due)),
+            Some(due) => format!("at {}", since(due)),
+        };
+        let done = due.filter(|due| *due <= w.now());
+        Verdict { at: done.map_or(end, since), line: 0, text, ok: done.is_some(), seen }
+    };
+    let mut all: Vec<Verdict> = w.waiting.iter().map(verdict).collect();
+    all.dedup();
+    all
 }
 
 /// Dispatches events until the deployment is formed, `FORMATION_LIMIT` is reached, or no events are left.

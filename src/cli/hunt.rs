@@ -335,14 +335,15 @@ fn describe(
 ) -> io::Result<()> {
     let size = |s: &Scenario| {
         let p = &s.plan;
-        format!("{} steps, {} nodes, {} clients", p.steps.len(), p.nodes.len(), p.clients.len())
+        format!("{} steps, {} nodes, {} clients", p.scheduled().count(), p.nodes.len(), p.clients.len())
     };
     writeln!(out)?;
     broken.iter().try_for_each(|i| writeln!(out, "{}: {}", i.name, i.doc))?;
     let (before, after) = (size(found), size(small));
     writeln!(out, "seed {} of {}: {before}; shrunk in {runs} runs to {after}:", found.seed, base.name)?;
-    for step in &small.plan.steps {
-        writeln!(out, "  {:>8}  {}", step.at.to_string(), scenario::action_text(&small.plan, &step.action))?;
+    for (_, step, trigger) in small.plan.scheduled() {
+        let text = scenario::step_text(&small.plan, &step.action, trigger.as_ref());
+        writeln!(out, "  {:>8}  {text}", step.at.to_string())?;
     }
     for f in hunt::run(small).findings.iter().filter(|f| f.is_broken()) {
         writeln!(out, "  {f}")?;

@@ -210,16 +210,19 @@ pub enum Effect {
     /// turn leave after that time.
     NextRound(Dur),
     Exit(i32),
+    /// The program recorded this event while a step waits for one. Has no effect on the program.
+    Recorded(FactId),
 }
 
 impl Effect {
-    /// Whether this effect takes time, which delays the messages of the turn.
+    /// Whether this effect can delay the messages of the turn. An event can, if a step waits for it.
     pub fn takes_time(&self) -> bool {
         matches!(
             self,
             Effect::Busy(_)
                 | Effect::NextRound(_)
                 | Effect::FsyncNow
+                | Effect::Recorded(_)
                 | Effect::Persist(DiskWrite::NodesConf { .. })
         )
     }
@@ -414,15 +417,26 @@ impl Cx<'_> {
     pub fn emit_because(&mut self, fact: Fact, cause: FactId) -> FactId {
         if fact.level() == Level::Headline {
             self.trace.digest.detail(self.now.0);
+            self.report_next_event();
         }
         let clock = self.now.0 + self.spent.0;
         self.trace.emit(Event { at: self.at, clock, host: self.host, cause, fact })
+    }
+
+    /// Tells the world of the event that is recorded next, if a step waits for an event.
+    fn report_next_event(&mut self) {
+        if self.names.reports_events {
+            self.out.push(Effect::Recorded(FactId(self.trace.events.len() as u32)));
+        }
     }
 
     /// Records an event if the trace includes its level. Otherwise `fact` is not called.
     pub fn note(&mut self, level: Level, fact: impl FnOnce() -> Fact) {
         if self.trace.keeps(level) {
             let fact = fact();
+            if level == Level::Headline {
+                self.report_next_event();
+            }
             let (at, clock, host, cause) = (self.at, self.now.0, self.host, self.cause);
             self.trace.emit(Event { at, clock, host, cause, fact });
         }

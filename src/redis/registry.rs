@@ -88,6 +88,8 @@ pub struct Registry {
     lost: BTreeSet<HostId>,
     /// Time until the lookup of a host's name fails while the host is down. `None` if its name still resolves.
     pub(crate) lost_lookup: Option<Dur>,
+    /// Whether programs tell the world of their events, because a step waits for one.
+    pub(crate) reports_events: bool,
     /// For each node id, the host that last used it.
     owner: Vec<Option<HostId>>,
     /// The release of each process that does not run the default release, by host and process id.
@@ -111,6 +113,7 @@ impl Default for Registry {
             aliases: Vec::new(),
             lost: BTreeSet::new(),
             lost_lookup: None,
+            reports_events: false,
             owner: Vec::new(),
             releases: BTreeMap::new(),
             shards: BTreeMap::new(),

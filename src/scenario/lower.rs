@@ -138,7 +138,7 @@ impl Lower {
             self.steps.extend(slow.map(|action| Step { at: Dur::ZERO, action }));
         }
         let initial = self.steps.clone();
-        self.steps(&file.step);
+        self.steps(&file.step, file.lesson.is_some());
         let lesson = file.lesson.as_ref().and_then(|l| self.lesson(l, initial));
         let title = self.title(file, lesson.as_ref());
         let end = self.end(file);

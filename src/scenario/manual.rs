@@ -59,7 +59,7 @@ pub fn reference_markdown() -> String {
     for c in Cause::ALL {
         out.push_str(&format!("| `{}` | {} |\n", c.name(), c.remedy()));
     }
-    out.push_str("\n## Events\n\nValues of `what` in `expect.happened` and `expect.order`.\n\n| event | description |\n| --- | --- |\n");
+    out.push_str("\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`.\n\n| event | description |\n| --- | --- |\n");
     for h in HAPPENINGS {
         out.push_str(&format!("| `{}` | {} |\n", h.name, h.doc));
     }

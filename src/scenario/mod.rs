@@ -60,8 +60,8 @@ pub use lesson::Lesson;
 pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
 pub use manual::reference_markdown;
 pub use named::{Named, named};
-pub(crate) use write::signed;
 pub use write::{action_text, command_line, write};
+pub(crate) use write::{signed, step_text};
 
 #[doc(hidden)]
 pub use crate::deprecated::scenario::*;

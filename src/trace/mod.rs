@@ -21,6 +21,7 @@
 
 mod digest;
 mod fact;
+pub(crate) mod happening;
 pub mod log;
 pub mod ndjson;
 pub mod read;

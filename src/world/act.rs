@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::host::{Host, Power, Program};
-use super::plan::{self, Action};
+use super::plan::Action;
 use super::{DUMP, Ev, NODES_CONF, World, net};
 use crate::base::{Dur, Id, SimTime};
 use crate::redis::{Addr, Disk, File, Input, Message, request::request, tools::cli::Admin};
@@ -18,10 +18,8 @@ impl World {
     pub fn add_step(&mut self, at: SimTime, action: Action) {
         let Some(formed) = self.formed_at else { return };
         debug_assert!(at > self.now, "a step is in the future");
-        let plan = Arc::make_mut(&mut self.plan);
-        let after = at.since(formed);
-        let i = plan.steps.partition_point(|s| s.at <= after);
-        plan.steps.insert(i, plan::Step { at: after, action });
+        let i = Arc::make_mut(&mut self.plan).insert_step(at.since(formed), action);
+        self.waiting.iter_mut().filter(|w| w.step >= i).for_each(|w| w.step += 1);
         self.queue.each_mut(|ev| {
             if let Ev::Step(j) = ev
                 && *j as usize >= i
@@ -34,8 +32,12 @@ impl World {
 
     /// Carries out an action now. Does nothing if the node does not exist.
     pub fn act(&mut self, action: &Action) {
-        let world = HostId(u32::MAX);
         self.all_rest();
+        self.carry_out(action);
+    }
+
+    pub(super) fn carry_out(&mut self, action: &Action) {
+        let world = HostId(u32::MAX);
         match action {
             Action::Kill { node } => {
                 if let Some(h) = self.running(node) {

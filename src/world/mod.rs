@@ -40,6 +40,7 @@ mod process;
 pub mod queue;
 mod resend;
 pub mod timeline;
+pub(crate) mod trigger;
 mod turn;
 mod weight;
 
@@ -122,6 +123,7 @@ pub struct World {
     unsettled: Option<HostId>,
     /// When the deployment was formed. The times of the plan's steps are relative to this moment.
     pub formed_at: Option<SimTime>,
+    pub(crate) waiting: Vec<trigger::Waiting>,
     admin: Option<HostId>,
     operator_conns: BTreeMap<HostId, ConnId>,
     /// Operators' commands that still wait for a reply: the node, the connection, and the event in the trace.
@@ -169,6 +171,7 @@ impl World {
             former: BTreeMap::new(),
             unsettled: None,
             formed_at: None,
+            waiting: Vec::new(),
             admin: None,
             operator_conns: BTreeMap::new(),
             asked: Vec::new(),
@@ -389,10 +392,7 @@ impl World {
             Ev::Start { host } => self.start(host, FactId::NONE),
             Ev::Watch => self.watch(),
             Ev::Writeback { host, life: _ } => self.writeback(host),
-            Ev::Step(i) => {
-                let action = self.plan.clone().steps[i as usize].action.clone();
-                self.act(&action);
-            }
+            Ev::Step(i) => self.act(&self.plan.clone().steps[i as usize].action),
         }
     }
 
@@ -425,7 +425,11 @@ impl World {
         }
         let clock =
             self.hosts.get(host).map_or(self.plan.epoch_us + self.now.0, |h| h.clock.read(self.now).0);
-        self.trace.emit(Event { at: self.now, clock, host, cause, fact })
+        let id = self.trace.emit(Event { at: self.now, clock, host, cause, fact });
+        if self.names.reports_events && id != cause {
+            self.trigger_steps(id);
+        }
+        id
     }
 
     fn watch(&mut self) {
@@ -443,9 +447,7 @@ impl World {
         if none || (admin_done && self.unsettled.is_none() && probe::sentinels_are_ready(self)) {
             self.formed_at = Some(self.now);
             self.emit(HostId(u32::MAX), FactId::NONE, if none { Fact::Begun } else { Fact::Formed });
-            for (i, step) in self.plan.clone().steps.iter().enumerate() {
-                self.queue.push(self.now + step.at, Ev::Step(i as u32));
-            }
+            self.schedule_steps();
             for h in self.hosts.ids() {
                 if let Some(Program::Client(_) | Program::SentinelClient(_) | Program::Outside(_)) =
                     self.hosts[h].program

@@ -310,6 +310,7 @@ pub enum Action {
     /// Changes the node's wall clock.
     ClockJump { node: String, by_us: i64 },
     /// Sends a command to a node from its own machine. A word `{n3.id}` is replaced with the current cluster id of n3.
+    /// A command with an empty `node` represents the `after` of a scenario: the following steps with the same time wait for an event.
     Command { node: String, words: Vec<String> },
     /// Runs `redis-cli` with these arguments. `{n3.id}` is replaced with the current cluster id of n3. `answers` are the lines
     /// of its standard input.

@@ -7,7 +7,7 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
-use super::plan::{Action, Plan, Step};
+use super::plan::{Action, Plan};
 use super::{World, weight::Weight};
 use crate::base::{Dur, SimTime};
 use crate::redis::registry::Registry;
@@ -256,9 +256,7 @@ impl Timeline {
         let mut plan = Plan::clone(&self.checkpoints[0].world.plan);
         let formed = self.formed_at.unwrap_or_default();
         for (at, action) in &self.actions {
-            let after = at.since(formed);
-            let i = plan.steps.partition_point(|s| s.at <= after);
-            plan.steps.insert(i, Step { at: after, action: action.clone() });
+            plan.insert_step(at.since(formed), action.clone());
         }
         Arc::new(plan)
     }
@@ -382,7 +380,7 @@ mod tests {
     use super::*;
     use crate::params::Config;
 
-    use crate::world::plan::{Formation, NodeSpec, Start};
+    use crate::world::plan::{Formation, NodeSpec, Start, Step};
 
     fn conf(port: u16) -> Config {
         let mut conf = Config::default();

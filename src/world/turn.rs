@@ -261,7 +261,7 @@ impl World {
                     self.hosts[host].timer_mut(timer).disarm();
                 }
                 Effect::Persist(write) => self.persist(host, write),
-                Effect::Busy(_) => {}
+                Effect::Busy(_) | Effect::Recorded(_) => {}
                 Effect::Exit(code) => exit = Some(code),
             }
         }
@@ -279,13 +279,15 @@ impl World {
     }
 
     /// Makes the process busy for the duration of its turn. Returns the end of each round of reads except the last, and the
-    /// end of the turn.
+    /// end of the turn. Also triggers the steps that wait for an event of this turn.
     #[cold]
     fn spend(&mut self, host: HostId) -> (Vec<SimTime>, SimTime) {
         let mut rounds = Vec::new();
         let mut leave = self.now;
+        let mut events = Vec::new();
         for effect in &self.outbox {
             match effect {
+                Effect::Recorded(event) => events.push(*event),
                 Effect::Busy(d) => leave += *d,
                 Effect::NextRound(d) => {
                     leave += *d;
@@ -303,6 +305,7 @@ impl World {
                 _ => {}
             }
         }
+        events.into_iter().for_each(|event| self.trigger_steps(event));
         if leave > self.now {
             let h = &mut self.hosts[host];
             h.busy_until = leave;
@@ -500,7 +503,7 @@ fn is_of(effect: &Effect, waits_for: ConnId) -> bool {
         | Effect::Close(conn)
         | Effect::Tag(conn, _) => *conn == waits_for,
         Effect::Arm(timer, _) | Effect::Disarm(timer) => *timer == Timer::SyncIo,
-        Effect::Busy(_) => true,
+        Effect::Busy(_) | Effect::Recorded(_) => true,
         Effect::Persist(_)
         | Effect::Exit(_)
         | Effect::ArmWhenSent(..)

@@ -1,6 +1,7 @@
 //! Scenarios with configuration files. `run` and `explain` must agree.
 
 mod addresses;
+mod after;
 mod encodings;
 mod large;
 

@@ -5,7 +5,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 use crate::base::{Dur, address};
 use crate::params::{Config, ReplicaOf, SentinelConf};
 use crate::redis::Addr;
-use crate::scenario::action_text;
+use crate::scenario::step_text;
 use crate::world::net::NetModel;
 use crate::world::plan::{Action, ClockSpec, NodeSpec, Plan};
 
@@ -71,7 +71,7 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
             wrong.push(format!("{} sets {name}, but on loopback, every address is 127.0.0.1", n.name));
         }
     }
-    for step in &plan.steps {
+    for (_, step, trigger) in plan.scheduled() {
         let can = match step.action {
             Action::Kill { .. }
             | Action::Start { .. }
@@ -84,8 +84,8 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
             Action::RedisCli { ref answers, .. } => answers.is_empty(),
             _ => false,
         };
-        if !can {
-            let action = action_text(plan, &step.action);
+        if !can || trigger.is_some() {
+            let action = step_text(plan, &step.action, trigger.as_ref());
             wrong.push(format!("at {}: `{action}` cannot be done to processes on loopback", step.at));
         }
     }

@@ -17,7 +17,7 @@ use crate::base::Dur;
 use crate::check::{Invariant, Role, role_of};
 use crate::files::{printable, shell_quote, write_soon};
 use crate::lab::{hunt, parallel::par_map};
-use crate::scenario::{Scenario, action_text};
+use crate::scenario::{Scenario, step_text};
 use crate::trace::{Fact, Level};
 use crate::world::World;
 use crate::world::plan::{Action, ClockSpec, Formation, NodeSpec, Plan};
@@ -35,9 +35,9 @@ pub(crate) fn script(s: &Scenario, title: &str, invariant: &Invariant, ports: &[
     let plan = placed(&s.plan, ports);
     let mut steps = Steps { plan: &plan, paused: BTreeSet::new(), left_out: Vec::new() };
     let (mut body, mut now) = (String::new(), Dur::ZERO);
-    for step in plan.steps.iter().filter(|step| !is_talk(&step.action)) {
-        let shown = format!("{}: {}", step.at, one_line(&action_text(&plan, &step.action)));
-        match steps.command(&step.action) {
+    for (_, step, trigger) in plan.scheduled().filter(|(_, step, _)| !is_talk(&step.action)) {
+        let shown = format!("{}: {}", step.at, one_line(&step_text(&plan, &step.action, trigger.as_ref())));
+        match trigger.is_none().then(|| steps.command(&step.action)).flatten() {
             Some(command) => {
                 body += &pause(step.at.saturating_sub(now));
                 let _ = writeln!(body, "# {shown}\n{command}");

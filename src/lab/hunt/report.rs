@@ -207,8 +207,8 @@ fn timeline(s: &Scenario) -> String {
     let outcome = s.run(s.seed, Level::Debug);
     let w = &outcome.world;
     let formed = w.formed_at.unwrap_or_default();
-    let step = |step: &Step| (formed + step.at, format!("==> {}", action_text(&s.plan, &step.action)));
-    let mut rows: Vec<(SimTime, String)> = s.plan.steps.iter().map(step).collect();
+    let step = |(at, step): (SimTime, &Step)| (at, format!("==> {}", action_text(&s.plan, &step.action)));
+    let mut rows: Vec<(SimTime, String)> = w.step_times().map(step).collect();
     let (mut logger, mut lines) = (Logger::default(), Vec::new());
     for (i, e) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);

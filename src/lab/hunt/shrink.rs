@@ -11,6 +11,7 @@ use crate::check::Invariant;
 use crate::redis::tools::clients::ClientSpec;
 use crate::scenario::Scenario;
 use crate::world::plan::{Action, Formation, Plan, Step};
+use crate::world::trigger::Trigger;
 
 use super::{run, search::guarded, signatures};
 
@@ -326,6 +327,12 @@ fn action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
         };
         words.into_iter().map(word).collect()
     };
+    if let Some(mut trigger) = Trigger::of(&a) {
+        for name in [&mut trigger.event.on, &mut trigger.event.about].into_iter().flatten() {
+            *name = to(name)?;
+        }
+        return Some(trigger.to_action());
+    }
     Some(match a {
         Action::Kill { node } => Action::Kill { node: to(&node)? },
         Action::Start { node, wipe } => Action::Start { node: to(&node)?, wipe },

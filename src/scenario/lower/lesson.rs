@@ -175,8 +175,8 @@ impl Lower {
         let task = self.text(t.task.as_ref(), &place, "task");
         let hints = t.hints.iter().map(|h| self.text(Some(h), &place, "hint")).collect();
         let end = self.time(&t.end, &place, "the exercise (end)");
-        steps.extend(self.apart(|l| l.steps(&t.step)).0);
-        let (solution, _) = self.apart(|l| l.steps(&t.solution));
+        steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
+        let (solution, _) = self.apart(|l| l.steps(&t.solution, true));
         let (_, check) = self.apart(|l| {
             for c in &t.check {
                 l.expect(c.get_ref(), c.span(), end, 0);

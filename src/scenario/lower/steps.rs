@@ -8,33 +8,65 @@ use super::super::schema::{self, Do, Words};
 use super::super::{Question, diagnostics::line_of};
 use super::{Lower, MAX_STEPS};
 use crate::base::{Dur, address};
+use crate::check::happening::happening;
 use crate::redis::server::command;
 use crate::redis::tools::cli::{ATOMIC, Line};
 use crate::resp::split_args;
 use crate::world::plan::{Action, Step};
-use crate::world::{DUMP, NODES_CONF};
+use crate::world::{DUMP, NODES_CONF, trigger::Trigger};
 
 impl Lower {
-    pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>]) {
+    pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>], is_lesson: bool) {
         if let Some(first) = list.get(MAX_STEPS) {
             self.wrong(first.span(), format!("more than {MAX_STEPS} steps"), "");
         }
         let mut last = Dur::ZERO;
+        let (mut waiting, mut latest) = (Vec::new(), None);
         for step in list.iter().take(MAX_STEPS) {
             let s = step.get_ref();
-            let Some(at) = &s.at else {
+            if s.at.is_none() && s.after.is_none() {
                 self.missing(step.span(), "the step does not say when", "add: at = \"10s\"");
-                self.step(s, step.span(), last);
-                continue;
-            };
-            let time = at.get_ref().0;
-            if time < last {
+            }
+            let time = s.at.as_ref().map_or(last, |at| at.get_ref().0);
+            if let Some(at) = s.at.as_ref().filter(|_| time < last) {
                 let help = format!("the step before is at {last}; steps come in order of time");
                 self.wrong(at.span(), "time goes back", help);
             }
             last = last.max(time);
+            let first = self.steps.len();
             self.step(s, step.span(), time);
+            if let Some(trigger) = self.trigger(s, is_lesson) {
+                let action = trigger.to_action();
+                let this = Some((time, trigger));
+                waiting.extend((latest != this).then_some(Step { at: time, action }));
+                waiting.extend(self.steps.drain(first..));
+                latest = this;
+            }
         }
+        // A trigger applies to all later steps of the same time, so the steps without one come first.
+        self.steps.append(&mut waiting);
+        self.steps.sort_by_key(|step| step.at);
+    }
+
+    /// Converts the `after` of a step.
+    fn trigger(&mut self, s: &schema::Step, is_lesson: bool) -> Option<Trigger> {
+        let (place, after) = s.after.as_ref().map(|after| (after.span(), after.get_ref()))?;
+        if is_lesson {
+            let help = "its texts and pictures have fixed times; use `at` alone";
+            self.wrong(place.clone(), "a step of a lesson cannot wait for an event", help);
+        }
+        if let Some(fixed) = s.expect.as_ref().map(Spanned::span).or(s.ask.as_ref().map(Spanned::span)) {
+            let help = "move it to a step without `after`; expect.order checks the order of events";
+            self.wrong(fixed, "only `say` and `do` can wait for an event", help);
+        }
+        let event = self.pattern(&after.what, &after.on, &after.about, place)?;
+        if let Some(about) =
+            after.about.as_ref().filter(|_| !happening(event.name()).is_some_and(|h| h.has_subject))
+        {
+            let help = format!("write: on = \"{}\"", about.get_ref());
+            self.wrong(about.span(), format!("`{}` is not about another node", event.name()), help);
+        }
+        Some(Trigger { event, by: after.by.map_or(Dur::ZERO, |by| by.0) })
     }
 
     fn step(&mut self, s: &schema::Step, place: Range<usize>, at: Dur) {

@@ -30,7 +30,7 @@ const TOLD: &str = "text, or texts";
 #[rustfmt::skip]
 pub(super) const TABLES: &[Table] = &[
     File::TABLE, Cluster::TABLE, Replication::TABLE, Sentinel::TABLE, Network::TABLE, Quantiles::TABLE,
-    Node::TABLE, Clock::TABLE, Client::TABLE, Wait::TABLE, Step::TABLE, Do::TABLE, Restart::TABLE,
+    Node::TABLE, Clock::TABLE, Client::TABLE, Wait::TABLE, Step::TABLE, After::TABLE, Do::TABLE, Restart::TABLE,
     SlowDisk::TABLE, ErrorOf::TABLE, Cut::TABLE, Slow::TABLE, ClockJump::TABLE, Busy::TABLE, Command::TABLE, RedisCli::TABLE,
     CopyFile::TABLE, Ask::TABLE, Expect::TABLE, Failover::TABLE, Refused::TABLE, Migrated::TABLE,
     Writes::TABLE, Key::TABLE, CliWanted::TABLE, Reply::TABLE, Happened::TABLE, What::TABLE, Oracle::TABLE,

@@ -8,11 +8,22 @@ use super::{Expect, NODE, NODES, SignedTime, TIME, TOLD, Time, Told, Words};
 table! {
     Step = "[[step]]",
         "Steps are ordered by time. The text comes first, then the action. Expectations are checked after everything that happens at that time.";
-    at: Option<Spanned<Time>> = TIME, "needed", "The time, counted from the moment the cluster is formed.";
+    at: Option<Spanned<Time>> = TIME, "needed; with `after`, that of the step before", "The time, counted from the moment the cluster is formed.";
+    after: Option<Spanned<After>> = "table", "none", "An event to wait for, from `at` on; see `after`.";
     say: Option<Spanned<Told>> = TOLD, "none", "A comment for the reader. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";
     expect: Option<Spanned<Expect>> = "expectations", "none", "Conditions that must hold; see `expect`.";
     ask: Option<Spanned<Ask>> = "table", "none", "A question for the reader; see `ask`.";
+}
+
+table! {
+    After = "after",
+        "The step's `say` and `do` happen once, after the first such event. Other steps do not wait. The run fails if it ends before the step is carried out. Not in lessons, and not with `slotscope verify`.";
+    what: Option<Spanned<String>> = "word", "needed", "One of the events listed below.";
+    on: Option<Spanned<String>> = "node or client", "any", "The node where it happens.";
+    about: Option<Spanned<String>> = "node or client", "any", "The other node involved.";
+    by: Option<Time> = TIME, "0s",
+        "The time from the event to the action. With `0s`, `cut`, `heal` and `slow` affect the messages that the node sends because of the event. All other actions come after these are sent.";
 }
 
 one_of! {

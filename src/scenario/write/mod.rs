@@ -10,6 +10,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 pub(super) use steps::expectation;
+pub(crate) use steps::step_text;
 pub use steps::{action_text, command_line};
 
 use super::{Scenario, lower::EPOCH_US, parse};
@@ -72,19 +73,21 @@ fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
         formations,
         network,
         host,
-        steps,
+        steps: _,
         epoch_us,
     } = &**plan;
     let other = &b.plan;
     let differing = nodes.iter().zip(&other.nodes).find_map(|(x, y)| node_differs(x, y));
     let shown = |x: &dyn std::fmt::Debug| format!("{x:?}");
+    let steps =
+        |p: &Plan| p.scheduled().map(|(_, step, trigger)| shown(&(step, trigger))).collect::<Vec<_>>();
     let parts = [
         ("the number of nodes", nodes.len() == other.nodes.len()),
         ("a client", shown(clients) == shown(&other.clients)),
         ("the formation", *formation == other.formation && *formations == other.formations),
         ("the network", shown(network) == shown(&other.network)),
         ("the machine", shown(host) == shown(&other.host)),
-        ("a step", shown(steps) == shown(&other.steps)),
+        ("a step", steps(plan) == steps(other)),
         ("the wall clock", epoch_us / 1_000_000 == other.epoch_us / 1_000_000),
         ("the title", *title == b.title),
         ("the text of `teaches`", *teaches == b.teaches),

@@ -6,6 +6,7 @@ use crate::base::{Dur, address};
 use crate::check::expect::{REFUSALS, ReplyWanted, SlotsWanted};
 use crate::check::{Count, Expect, Pattern, Role};
 use crate::world::plan::{Action, Plan};
+use crate::world::trigger::Trigger;
 
 pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
     let mut times: Vec<Dur> = s.plan.steps.iter().map(|step| step.at).collect();
@@ -13,37 +14,30 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
     times.extend(s.questions.iter().map(|q| q.at));
     times.sort();
     times.dedup();
+    let mut steps: Vec<_> = s.plan.scheduled().collect();
+    steps.sort_by_key(|(_, step, _)| step.at);
+    let mut steps = steps.into_iter().peekable();
     for at in times {
-        let mut said: Option<&str> = None;
-        let begin = |out: &mut String, said: &mut Option<&str>| {
-            out.push_str("\n[[step]]\n");
-            put(out, "at", time(at));
-            put_some(out, "say", said.take().map(|text| told(&s.plan, text)));
-        };
-        for step in s.plan.steps.iter().filter(|step| step.at == at) {
-            match &step.action {
-                Action::Say { text } => {
-                    if said.is_some() {
-                        begin(out, &mut said);
-                    }
-                    said = Some(text);
-                }
-                action => {
-                    begin(out, &mut said);
-                    put(out, &format!("do.{}", word(action)), value(&s.plan, action));
-                }
+        let begin = |out: &mut String| *out += &format!("\n[[step]]\nat = {}\n", time(at));
+        // The trigger of the last table, if that table has only a caption so far. The next action may join it.
+        let mut caption = None;
+        while let Some((_, step, trigger)) = steps.next_if(|(_, step, _)| step.at == at) {
+            let is_caption = matches!(step.action, Action::Say { .. });
+            if caption.take().is_none_or(|open| is_caption || open != trigger) {
+                begin(out);
+                put_some(out, "after", trigger.as_ref().map(after));
             }
-        }
-        if said.is_some() {
-            begin(out, &mut said);
+            *out +=
+                &format!("{}{}\n", if is_caption { "" } else { "do." }, action_text(&s.plan, &step.action));
+            caption = is_caption.then_some(trigger);
         }
         for e in s.script.expectations.iter().filter(|e| e.at == at) {
-            begin(out, &mut said);
+            begin(out);
             let (key, value) = expectation(&e.expect);
             put(out, &format!("expect.{key}"), value);
         }
         for q in s.questions.iter().filter(|q| q.at == at) {
-            begin(out, &mut said);
+            begin(out);
             put(out, "ask.question", quoted(&q.question));
             put(out, "ask.answer", quoted(&q.answer));
             put_if(out, !q.choices.is_empty(), "ask.choices", list(&q.choices));
@@ -54,7 +48,20 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
 
 /// Formats an action as in a scenario, such as `kill = "n1"`.
 pub fn action_text(plan: &Plan, action: &Action) -> String {
-    format!("{} = {}", word(action), value(plan, action))
+    match Trigger::of(action) {
+        Some(trigger) => format!("after = {}", after(&trigger)),
+        None => format!("{} = {}", word(action), value(plan, action)),
+    }
+}
+
+fn after(trigger: &Trigger) -> String {
+    let by = ("by", (trigger.by > Dur::ZERO).then(|| time(trigger.by)));
+    table(&[&pattern(&trigger.event)[..], &[by]].concat())
+}
+
+/// Formats the action of a step with the event that it waits for, such as `kill = "n4", after = { what = "promoted" }`.
+pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
+    action_text(plan, action) + &trigger.map_or_else(String::new, |t| format!(", after = {}", after(t)))
 }
 
 /// Formats all expectations without their line numbers, for comparisons.

@@ -119,10 +119,9 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
 /// Says whether the user or the scenario acted at the time of an event. Returns an empty string if neither did.
 pub fn origin(m: &Model, e: &Event) -> &'static str {
     let timeline = m.timeline();
-    let formed = timeline.formed_at().unwrap_or_default();
     if timeline.actions().iter().any(|(at, _)| *at == e.at) {
         m.say(words::BY_USER)
-    } else if timeline.world().plan.steps.iter().any(|step| formed + step.at == e.at) {
+    } else if timeline.world().step_times().any(|(at, _)| at == e.at) {
         m.say(words::BY_SCENARIO)
     } else {
         ""

@@ -1,21 +1,22 @@
-//! Names of events for the expectations in scenarios. Each name covers one kind of fact in the trace.
+//! Names of events for the expectations and steps in scenarios. Each name covers one kind of fact in the trace.
 
 use std::fmt;
 
-use crate::trace::sentinel::{Kind, Place, SentinelEvent};
-use crate::trace::{Event, Fact, HostId};
-use crate::world::{World, plan::NodeSpec};
+use super::sentinel::{Kind, Place, SentinelEvent};
+use super::{EpochCause, Fact, HostId};
 
 /// A kind of event.
 pub struct Happening {
     pub name: &'static str,
     /// A sentence that describes the event. `on` is the node where it happened, and `about` the other node involved.
     pub doc: &'static str,
-    read: fn(&Fact) -> Option<About>,
+    /// Whether the event involves another node, which `about` can name.
+    pub(crate) has_subject: bool,
+    pub(crate) read: fn(&Fact) -> Option<About>,
 }
 
 /// The node, host or instance that a fact is about, besides the host that recorded it.
-enum About {
+pub(crate) enum About {
     Nobody,
     Node(crate::trace::NodeId),
     Host(HostId),
@@ -35,12 +36,13 @@ macro_rules! happenings {
         &[$(Happening {
             name: $name,
             doc: $doc,
+            has_subject: !matches!(stringify!($about).as_bytes(), b"Nobody"),
             read: |fact| match fact { $pattern $(if $only)? => Some($about), _ => None },
         },)*]
     };
 }
 
-/// All names for `expect.happened` and `expect.order`.
+/// All names for `after`, `expect.happened` and `expect.order`.
 pub const HAPPENINGS: &[Happening] = happenings! {
     "killed", "The process was killed (kill -9).", Fact::Killed => Nobody;
     "crashed", "The machine lost power.", Fact::Crashed => Nobody;
@@ -75,8 +77,10 @@ pub const HAPPENINGS: &[Happening] = happenings! {
         Fact::SlotMoveTaken { from, .. } => Node(*from);
     "move-done", "`on` learns that `about` owns the slots, and accepts writes again.", Fact::SlotMoveDone { to, .. } => Node(*to);
     "move-failed", "`on` aborts an atomic slot migration.", Fact::SlotMoveFailed { .. } => Nobody;
+    "epoch-taken", "`on` took a new configEpoch without a vote: for a slot, after a collision, or by CLUSTER BUMPEPOCH.",
+        Fact::EpochSet { cause: EpochCause::Bump | EpochCause::Import { .. } | EpochCause::Collision { .. }, .. } => Nobody;
     "epoch-collision", "`on` and `about` had the same configEpoch; `on` took a new one.",
-        Fact::EpochSet { cause: crate::trace::EpochCause::Collision { with }, .. } => Node(*with);
+        Fact::EpochSet { cause: EpochCause::Collision { with }, .. } => Node(*with);
     "handshake", "`on` starts a handshake with another node.", Fact::HandshakeStarted { .. } => Nobody;
     "discovered", "`on` learns of the node `about` through gossip.", Fact::NodeDiscovered { node, .. } => Node(*node);
     "forgotten", "`on` removes `about` from its table.", Fact::NodeForgotten { node } => Node(*node);
@@ -137,23 +141,6 @@ impl Pattern {
 
     pub fn name(&self) -> &'static str {
         self.name
-    }
-
-    pub fn matches(&self, w: &World, e: &Event) -> bool {
-        let Some(about) = happening(self.name).and_then(|h| (h.read)(&e.fact)) else { return false };
-        let is = |host: Option<HostId>, want: &Option<String>| {
-            want.as_ref().is_none_or(|name| host.is_some_and(|h| w.names.host_name(h) == name))
-        };
-        let subject = match about {
-            Nobody => None,
-            Node(id) => w.names.owner(id),
-            Host(id) => Some(id),
-            Address(at) => {
-                let here = |n: &NodeSpec| n.is_at(at.ip, at.port);
-                w.plan.nodes.iter().position(here).map(|i| HostId(i as u32))
-            }
-        };
-        is(Some(e.host), &self.on) && is(subject, &self.about)
     }
 }
 
