@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn finds_the_rule_that_makes_valkey_elect_sooner() {
         let s = load("scenarios/verify/cluster-kill.toml".as_ref()).expect("a scenario");
-        let trials = Trials { count: 12, first_seed: 1 };
+        let trials = Trials { count: 16, first_seed: 1 };
         let run = |version| figures(&s, &Rules::of(version), trials, &|| true).expect("not stopped");
         let (older, newer) = (run(Version::REDIS_74), run(Version::VALKEY_91));
         let sooner = newer.longer_than(&older).expect("nearly all runs agree");
