@@ -35,6 +35,7 @@ impl Rng {
         self.0.next_u32()
     }
 
+    #[inline]
     pub fn u64(&mut self) -> u64 {
         self.0.next_u64()
     }

@@ -198,6 +198,7 @@ impl Config {
 
     /// Returns the configured value of a numeric directive that Redis 7.0.15 does not have. `None` if it has its default
     /// value, or if the server's release does not have the directive.
+    #[inline]
     pub fn set_number(&self, name: &str) -> Option<u32> {
         // This is called for every packet, and such directives are hardly ever set.
         if self.others.is_empty() {

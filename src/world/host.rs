@@ -28,6 +28,7 @@ pub enum Program {
 
 impl Program {
     /// Passes an input to the program.
+    #[inline]
     pub(super) fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match self {
             Program::Server(s) => s.handle(cx, input),
@@ -270,6 +271,7 @@ impl Host {
     /// Sets the cron timer after a run that began at `from`.
     ///
     /// redis: ae.c processTimeEvents @7.0.15
+    #[inline(always)] // in the loop of `rest`
     pub fn set_cron(&mut self, from: SimTime, period: Dur, model: &HostModel) {
         // The timer is set again when the handler returns, so the handler's duration is added.
         let random = self.rng.u64();
@@ -282,6 +284,7 @@ impl Host {
 
     /// Returns when the cron runs next, unless something else wakes the process first. Each wake-up can make this time
     /// earlier or later.
+    #[inline]
     pub(crate) fn next_run(&self) -> SimTime {
         self.cron.look.max(self.cron.due(self.last_poll))
     }
@@ -304,6 +307,7 @@ impl Host {
     }
 
     /// Returns when the cron may have something to do, if nothing else happens until then.
+    #[inline]
     pub(super) fn next_duty(&mut self) -> SimTime {
         let (runs, until) = match &mut self.program {
             Some(Program::Server(server)) if !self.shows_ticks => server.next_duty(&self.rules),

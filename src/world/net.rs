@@ -174,6 +174,7 @@ impl Network {
     // ---- messages -------------------------------------------------------------------------------
 
     /// Stores a message that is being sent.
+    #[inline]
     pub fn put(&mut self, message: Message, cause: FactId) -> Flight {
         match self.free_flights.pop() {
             Some(i) => {

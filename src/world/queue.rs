@@ -53,6 +53,7 @@ pub struct Queue {
 }
 
 impl Queue {
+    #[inline]
     pub fn push(&mut self, at: SimTime, ev: Ev) {
         self.pushed += 1;
         self.heap.push(Item { at, rank: AFTER_TICKS + self.pushed, ev });
@@ -76,11 +77,13 @@ impl Queue {
         self.heap = items.into();
     }
 
+    #[inline]
     pub fn pop(&mut self) -> Option<(SimTime, Ev)> {
         self.heap.pop().map(|item| (item.at, item.ev))
     }
 
     /// Pops the next event if it is due at or before `limit`.
+    #[inline]
     pub fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, Ev)> {
         if self.next_time()? <= limit { self.pop() } else { None }
     }

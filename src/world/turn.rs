@@ -183,11 +183,9 @@ impl World {
                 program.handle(&mut cx, input);
             }
         }
-        let ended = if reads && !h.inbox.is_empty() {
-            read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue)
-        } else {
-            Vec::new()
-        };
+        let has_waiting = reads && !h.inbox.is_empty();
+        let ended =
+            has_waiting.then(|| read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue));
         if program.waits_for().is_none() {
             for t in &mut h.timers {
                 if t.armed && t.at <= now {
@@ -211,7 +209,9 @@ impl World {
         if !self.outbox.is_empty() {
             self.apply(host);
         }
-        ended.iter().for_each(|&conn| self.release(conn));
+        if let Some(ended) = ended {
+            ended.into_iter().for_each(|conn| self.release(conn));
+        }
         let cron = &self.hosts[host].cron;
         if cron.event > cron.look {
             self.await_cron(host);
@@ -223,7 +223,8 @@ impl World {
         self.begin_write();
         // The output of a round of reads is sent at the end of that round, and all other output at the end of the turn.
         let takes_time = self.outbox.iter().any(Effect::takes_time);
-        let (rounds, end) = if takes_time { self.spend(host) } else { (Vec::new(), self.now) };
+        let spent = takes_time.then(|| self.spend(host));
+        let (rounds, end) = spent.as_ref().map_or((&[][..], self.now), |(rounds, end)| (rounds, *end));
         let mut rounds = rounds.iter().copied();
         let mut leave = rounds.next().unwrap_or(end);
         let mut exit = None;
@@ -343,7 +344,8 @@ impl World {
     pub(super) fn rest(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
         // If the crons of several hosts are due at the same time, they run in the order of the hosts.
-        if h.cron.look < self.now || h.cron.look == self.now && host <= self.ticking {
+        let is_due = h.cron.look < self.now || h.cron.look == self.now && host <= self.ticking;
+        if is_due && h.cron.idle_runs > 0 {
             h.rest(self.now, &self.plan.host);
         }
     }

@@ -95,42 +95,49 @@ impl Dict {
     pub fn rows(&self) -> &[RowIdx] {
         &self.order
     }
+    /// Sorts rows into the order of iteration.
+    pub fn sort(&self, rows: &mut [RowIdx]) {
+        // Sorting plain numbers is several times as fast as sorting by a key.
+        rows.iter_mut().for_each(|r| *r = self.positions[usize::from(*r)]);
+        rows.sort_unstable();
+        rows.iter_mut().for_each(|at| *at = self.order[usize::from(*at)]);
+    }
     /// Returns the index of a row in [`Dict::rows`].
     pub fn position(&self, row: RowIdx) -> usize {
         usize::from(self.positions[usize::from(row)])
     }
 
-    /// Maps a random number to a row. `None` means that the caller has to draw another number.
+    /// Maps a random number to a row, and returns whether the draw is accepted. If it is not, the caller has to draw again.
     ///
     /// Redis draws a non-empty bucket, then a node in it, so nodes that share a bucket are picked less often. Here the upper half of the
     /// scaled number selects a row. If `n` nodes share its bucket, the lower half accepts only one draw in `n`.
     ///
     /// redis: dict.c dictGetRandomKey @7.0.15
     #[inline]
-    pub fn pick(&self, random: u32) -> Option<RowIdx> {
+    pub fn pick(&self, random: u32) -> (RowIdx, bool) {
         let scaled = u64::from(random) * self.sharing.len() as u64;
         let r = (scaled >> 32) as usize;
-        let is_accepted = u64::from(scaled as u32) < ACCEPTED_BELOW[usize::from(self.sharing[r])];
-        is_accepted.then_some(r as RowIdx)
+        (r as RowIdx, u64::from(scaled as u32) < ACCEPTED_BELOW[usize::from(self.sharing[r])])
     }
 
-    /// Fills `picks` with random rows, which may repeat.
+    /// Fills the first `count` elements of `picks` with random rows, which may repeat. `count` is at most [`BATCH`].
     #[inline]
-    pub fn fill_random(&self, rng: &mut Counter, picks: &mut [RowIdx]) {
-        let mut count = 0;
-        while count < picks.len() {
+    pub fn fill_random(&self, rng: &mut Counter, picks: &mut [RowIdx; 2 * BATCH], count: usize) {
+        let mut filled = 0;
+        while filled < count {
             let random = rng.u64();
             for half in [random as u32, (random >> 32) as u32] {
-                if count < picks.len() {
-                    // Without a branch, because a processor cannot predict which draws are accepted.
-                    let pick = self.pick(half);
-                    picks[count] = pick.unwrap_or_default();
-                    count += usize::from(pick.is_some());
-                }
+                // Without a branch, because a processor cannot predict which draws are accepted.
+                let (row, is_accepted) = self.pick(half);
+                picks[filled % (2 * BATCH)] = row;
+                filled += usize::from(is_accepted);
             }
         }
     }
 }
+
+/// Maximum number of rows to pick in one call of [`Dict::fill_random`].
+pub const BATCH: usize = 16;
 
 /// Limits for [`Dict::pick`], by the number of nodes in a bucket. A random 32-bit number is below the limit for `n` nodes
 /// with a probability of `1 / n`. The limit for a free row is 0. Precomputed, because a division is slow.
@@ -174,7 +181,7 @@ mod tests {
         dict.remove(4);
         let mut hits = [0u32; 8];
         let used = dict.order.chunk_by(|&a, &b| dict.bucket(a) == dict.bucket(b)).count() as u32;
-        (0..60_000).filter_map(|_| dict.pick(rng.u32())).for_each(|r| hits[usize::from(r)] += 1);
+        (0..60_000).map(|_| dict.pick(rng.u32())).for_each(|(r, hit)| hits[usize::from(r)] += u32::from(hit));
         let all: u32 = hits.iter().sum();
         for (&got, &sharing) in hits.iter().zip(&dict.sharing) {
             let expected = (all / used).checked_div(sharing.into()).unwrap_or(0);

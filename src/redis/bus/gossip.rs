@@ -4,8 +4,8 @@
 
 use super::super::{Cx, registry::EndpointId, rules::ReportEnds};
 use super::node::{ME, RowIdx, flag};
-use super::{Bus, Host, table::NodeTable};
-use crate::base::rng::Counter;
+use super::{Bus, Host, dict::BATCH, table::NodeTable};
+use crate::base::rng::{Counter, scale};
 use crate::params::GOSSIP_SHARE;
 use crate::trace::{Fact, Level, NodeId};
 
@@ -13,8 +13,6 @@ use crate::trace::{Fact, Level, NodeId};
 const FUTURE_TOLERANCE_MS: u64 = 500;
 /// In a cluster with more masters than this, only the first failure report about a node is traced at `Level::Headline`.
 const MAX_HEADLINE_REPORTERS: u32 = 100;
-/// Maximum number of nodes to pick at random in one call of `fill_random`.
-const BATCH: usize = 16;
 
 /// One entry of a packet's gossip section. redis: cluster.h clusterMsgDataGossip @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,6 +23,8 @@ pub struct Gossip {
     /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is none.
     pub pong_received: u32,
     pub flags: u16,
+    /// Whether the sender waits for the node to answer a ping.
+    pub pinged: bool,
 }
 
 impl Gossip {
@@ -34,15 +34,14 @@ impl Gossip {
 }
 
 impl NodeTable {
-    /// The gossip entry about a node. redis: clusterSetGossipEntry @7.0.15
-    fn entry(&self, r: RowIdx) -> Gossip {
-        let known = self.gossip[usize::from(r)];
-        Gossip { flags: known.flags & !flag::PINGED, ..known }
-    }
-
-    /// Returns gossip about up to `wanted` different nodes, each drawn at random.
-    fn random_gossip(&mut self, rng: &mut Counter, wanted: usize, skipped: Option<RowIdx>) -> Vec<Gossip> {
-        self.picked.clear();
+    /// Adds gossip about up to `wanted` different nodes, each drawn at random. redis: clusterSetGossipEntry @7.0.15
+    fn random_gossip(
+        &mut self,
+        rng: &mut Counter,
+        wanted: usize,
+        skipped: Option<RowIdx>,
+        to: &mut Vec<Gossip>,
+    ) {
         self.mentioned.0.copy_from_slice(&self.ineligible.0);
         if let Some(r) = skipped {
             self.mentioned.set(r, true);
@@ -50,34 +49,40 @@ impl NodeTable {
         // Number of nodes that can still be picked: initially all but the sender and the receiver.
         let mut fresh = self.len().saturating_sub(2);
         let mut tries = wanted * 3;
-        let mut picks = [0; BATCH];
-        while self.picked.len() < wanted && fresh > 0 && tries > 0 {
-            let picks = &mut picks[..(wanted - self.picked.len()).min(fresh).min(tries).min(BATCH)];
-            tries -= picks.len();
-            self.dict.fill_random(rng, picks);
-            for &mut r in picks {
-                if self.mentioned.set(r, true) {
-                    self.picked.push(r);
+        let mut picks = [0; 2 * BATCH];
+        let (mentioned, gossip) = (&mut self.mentioned.0[..], &self.gossip[..]);
+        loop {
+            let count = (wanted - to.len()).min(fresh).min(tries).min(BATCH);
+            if count == 0 {
+                return;
+            }
+            tries -= count;
+            self.dict.fill_random(rng, &mut picks, count);
+            for &r in &picks[..count] {
+                let (word, bit) = (&mut mentioned[usize::from(r) / 64], 1 << (r % 64));
+                if *word & bit == 0 {
+                    *word |= bit;
+                    to.push(gossip[usize::from(r)]);
                     fresh -= 1;
-                } else if self.ineligible.has(r) && r != ME && !self.pfail().contains(&r) {
+                } else if r != ME && self.ineligible.has(r) && !gossip[usize::from(r)].is(flag::PFAIL) {
                     fresh -= 1;
                 }
             }
         }
-        let mut section = Vec::with_capacity(wanted + self.pfail().len());
-        // There are no branches here, so the processor can wait for the memory of many entries at the same time.
-        section.extend(self.picked.iter().map(|&r| self.entry(r)));
-        section
     }
 
-    /// Returns gossip about up to `wanted` consecutive nodes of the table, starting at a random position. Valkey's table has
+    /// Adds gossip about up to `wanted` consecutive nodes of the table, starting at a random position. Valkey's table has
     /// a different order, but it is just as random.
-    fn consecutive_gossip(&self, rng: &mut Counter, wanted: usize, skipped: Option<RowIdx>) -> Vec<Gossip> {
-        let order = self.order();
-        let start = ((u64::from(rng.u32()) * order.len() as u64) >> 32) as usize;
-        let rows = order[start..].iter().chain(&order[..start]).copied();
-        let others = rows.filter(|&r| !self.ineligible.has(r) && Some(r) != skipped);
-        others.take(wanted).map(|r| self.entry(r)).collect()
+    fn consecutive_gossip(
+        &self,
+        rng: &mut Counter,
+        wanted: usize,
+        skipped: Option<RowIdx>,
+        to: &mut Vec<Gossip>,
+    ) {
+        let (before, after) = self.order().split_at(scale(rng.u32(), self.len()));
+        let others = after.iter().chain(before).filter(|&&r| !self.ineligible.has(r) && Some(r) != skipped);
+        others.take(wanted).for_each(|&r| to.push(self.gossip[usize::from(r)]));
     }
 }
 
@@ -91,12 +96,13 @@ impl Bus {
         let percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(rules.gossip_percent) as usize;
         let wanted = (self.nodes.len() * percent / 100).max(3).min(self.nodes.len().saturating_sub(2));
         let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
-        let mut section = if rules.gossip_consecutive {
-            self.nodes.consecutive_gossip(&mut self.rng_gossip, wanted, skipped)
+        let mut section = Vec::with_capacity(wanted + self.nodes.pfail().len());
+        if rules.gossip_consecutive {
+            self.nodes.consecutive_gossip(&mut self.rng_gossip, wanted, skipped, &mut section);
         } else {
-            self.nodes.random_gossip(&mut self.rng_gossip, wanted, skipped)
-        };
-        let suspects = self.nodes.pfail().iter().map(|&r| self.nodes.entry(r));
+            self.nodes.random_gossip(&mut self.rng_gossip, wanted, skipped, &mut section);
+        }
+        let suspects = self.nodes.pfail().iter().map(|&r| self.nodes.gossip[usize::from(r)]);
         let suspects = suspects.filter(|g| !g.is(flag::HANDSHAKE | flag::NOADDR));
         section.extend(suspects.take(self.stats_pfail_nodes as usize));
         section
@@ -123,7 +129,7 @@ impl Bus {
         let latest = ((host.mstime + FUTURE_TOLERANCE_MS) / 1000) as u32;
         // Gossip does not update the PONG times of nodes with one of these flags.
         let unhealthy = flag::HANDSHAKE | flag::MEET | flag::PFAIL | flag::FAIL;
-        let excluded = flag::PINGED | if rules.pong_time_if_healthy { unhealthy } else { 0 };
+        let excluded = if rules.pong_time_if_healthy { unhealthy } else { 0 };
         for g in section {
             let is_failing = g.is(flag::PFAIL | flag::FAIL);
             let Some(r) = self.find(g.node) else {
@@ -155,7 +161,7 @@ impl Bus {
                 is_reported = self.failure_reports(cx, r) > 0;
             }
             let known = &mut self.nodes.gossip[usize::from(r)];
-            if !is_reported && !known.is(excluded) && g.pong_received <= latest {
+            if !is_reported && !known.pinged && !known.is(excluded) && g.pong_received <= latest {
                 known.pong_received = known.pong_received.max(g.pong_received);
             }
             if known.is(flag::FAIL | flag::PFAIL) && !g.is(flag::NOADDR) && known.endpoint != g.endpoint {

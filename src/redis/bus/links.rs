@@ -143,6 +143,7 @@ impl Bus {
     // ---- sending --------------------------------------------------------------------------------
 
     /// redis: clusterSendMessage @7.0.15
+    #[inline]
     pub(super) fn post(&mut self, cx: &mut Cx<'_>, conn: ConnId, to: NodeId, packet: Packet) {
         self.stats_sent[usize::from(packet.kind)] += 1;
         if cx.rules.texts.counts_bytes {

@@ -25,8 +25,6 @@ pub mod flag {
     pub const NOFAILOVER: u16 = 512;
     /// Only used in packets. The sender has marked its master as FAIL. See [`Row::master_failed`](super::Row).
     pub const MASTER_FAILED: u16 = 1 << 13;
-    /// In [`NodeTable::gossip`](super::super::table::NodeTable) only: the node has not answered my last ping.
-    pub const PINGED: u16 = 1 << 14;
 
     /// The flags and their names in CLUSTER NODES, in the order in which they are printed.
     pub const NAMES: [(u16, &str); 8] = {
@@ -51,6 +49,7 @@ pub struct Heartbeat {
 
 impl Heartbeat {
     /// Replaces the time of the last PONG if gossip tells of a later one.
+    #[inline]
     pub(super) fn with_gossip(self, gossip: &Gossip) -> Heartbeat {
         let pong_received = self.pong_received.max(u64::from(gossip.pong_received) * 1000);
         Heartbeat { pong_received, ..self }

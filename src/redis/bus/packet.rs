@@ -94,6 +94,7 @@ impl Packet {
         if let Body::Gossip(section) = &self.body { section } else { &[] }
     }
     /// Length on the wire in bytes.
+    #[inline]
     pub fn wire_len(&self) -> u32 {
         HEADER_LEN
             + match &self.body {
@@ -112,6 +113,7 @@ impl Packet {
 
 impl Bus {
     /// Returns a packet with my header. redis: clusterBuildMessageHdr @7.0.15
+    #[inline]
     pub(super) fn packet(&self, cx: &Cx<'_>, host: &Host, kind: u16, body: Body) -> Packet {
         let rules = &cx.rules.cluster;
         let me = self.me();
@@ -210,13 +212,12 @@ impl Packet {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::redis::registry::EndpointId;
 
     #[test]
     fn has_the_length_of_real_packets() {
         let mut p = Packet::heartbeat(kind::PING, NodeId(0));
         assert_eq!(p.wire_len(), 2256);
-        let entry = Gossip { node: NodeId(1), endpoint: EndpointId::NOWHERE, pong_received: 0, flags: 0 };
+        let entry = Gossip::default();
         for (entries, expected) in [(1, 2360), (2, 2464), (3, 2568)] {
             p.body = Body::Gossip(vec![entry; entries]);
             assert_eq!(p.wire_len(), expected);

@@ -71,6 +71,7 @@ impl Bus {
 
     /// Returns the earliest time, in ms, at which a node may have been silent for half the node timeout. Until then, the
     /// cron only pings random nodes. Returns 0 if every cron run may have other work.
+    #[inline]
     pub fn next_duty(&mut self, has_masterhost: bool) -> u64 {
         let me = self.me();
         let follows = has_masterhost && me.slaveof != NO_ROW && !self.row(me.slaveof).failed();
@@ -148,25 +149,23 @@ impl Bus {
 
     /// Picks five random nodes, and pings the one whose last PONG is the oldest.
     fn ping_random_node(&mut self, cx: &mut Cx<'_>, host: &Host) {
-        let mut oldest: Option<RowIdx> = None;
-        for _ in 0..5 {
-            let r = loop {
-                if let Some(r) = self.nodes.dict.pick(self.rng_ping.u32()) {
-                    break r;
-                }
-            };
-            let row = self.row(r);
-            if !row.link.is_some()
-                || self.nodes.heartbeat(r).ping_sent != 0
-                || row.is(flag::MYSELF | flag::HANDSHAKE)
-            {
-                continue;
-            }
-            if oldest.is_none_or(|o| self.pong_received(o) > self.pong_received(r)) {
-                oldest = Some(r);
+        let mut picks = [ME; 5];
+        let mut count = 0;
+        while count < picks.len() {
+            let (r, is_accepted) = self.nodes.dict.pick(self.rng_ping.u32());
+            picks[count] = r;
+            count += usize::from(is_accepted);
+        }
+        let (mut oldest, mut r) = (u64::MAX, NO_ROW);
+        for pick in picks {
+            // `&` instead of `&&`, so that the processor waits for the memory of all five nodes at the same time.
+            let (row, Heartbeat { ping_sent, pong_received }) = (self.row(pick), self.nodes.heartbeat(pick));
+            let may_ping = row.link.is_some() & (ping_sent == 0) & !row.is(flag::MYSELF | flag::HANDSHAKE);
+            if may_ping & (pong_received < oldest) {
+                (oldest, r) = (pong_received, pick);
             }
         }
-        if let Some(r) = oldest {
+        if r != NO_ROW {
             let node = self.row(r).id;
             cx.note(Level::Debug, || Fact::Pinged { node });
             self.send_ping(cx, host, r, kind::PING);

@@ -344,6 +344,7 @@ impl Steps {
                         endpoint: self.rig.names.endpoint(endpoint),
                         pong_received: if value == "heard" { now } else { 0 },
                         flags: flag::MASTER | failing,
+                        ..Gossip::default()
                     });
                 }
             }

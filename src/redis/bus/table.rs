@@ -35,9 +35,7 @@ pub struct NodeTable {
     /// Nodes that cannot be picked at random for a gossip section: myself, PFAIL nodes, nodes in a handshake or without an
     /// address, and nodes that have neither slots nor a link that I opened.
     pub(super) ineligible: RowSet,
-    /// The nodes that were picked at random for the current gossip section.
-    pub(super) picked: Vec<RowIdx>,
-    /// `picked`, `ineligible`, and the receiver of the section if it must not be mentioned.
+    /// The nodes that the current gossip section already mentions, or must not mention.
     pub(super) mentioned: RowSet,
     /// Nodes that are in a handshake or to which I have no link. With `wants_inbound`, also nodes that have no link to me.
     unlinked: RowSet,
@@ -66,8 +64,8 @@ impl RowSet {
 /// a node is the time of its unanswered ping or, if there is none, of its last PONG. All times are in ms.
 #[derive(Clone, Debug, Default)]
 struct Quiet {
-    /// The nodes whose [`Heartbeat::last_sign`] was before `until` when the list was made.
-    rows: Vec<RowIdx>,
+    /// The nodes whose [`Heartbeat::last_sign`] was before `until` when the list was made, each with a lower bound for it.
+    rows: Vec<(RowIdx, u64)>,
     until: u64,
     /// The lowest [`Heartbeat::last_sign`] of all nodes that are not in `rows`, when the list was made.
     others: u64,
@@ -119,11 +117,11 @@ impl NodeTable {
         self.heartbeats[usize::from(r)].with_gossip(&self.gossip[usize::from(r)])
     }
     /// Sets the times of a node's unanswered ping and of its last PONG, in ms.
+    #[inline]
     pub(super) fn set_heartbeat(&mut self, r: RowIdx, ping_sent: u64, pong_received: u64) {
         let (heartbeat, gossip) = (Heartbeat { ping_sent, pong_received }, &mut self.gossip[usize::from(r)]);
         self.heartbeats[usize::from(r)] = heartbeat;
-        gossip.pong_received = (pong_received / 1000) as u32;
-        gossip.flags = gossip.flags & !flag::PINGED | if ping_sent != 0 { flag::PINGED } else { 0 };
+        (gossip.pong_received, gossip.pinged) = ((pong_received / 1000) as u32, ping_sent != 0);
         let sign = heartbeat.last_sign();
         if sign < self.quiet.until {
             self.quiet = Quiet::default();
@@ -133,32 +131,34 @@ impl NodeTable {
     /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order. Usually scans all
     /// nodes only once every `ahead` ms.
     pub(super) fn silent(&mut self, since: u64, ahead: u64) -> Vec<RowIdx> {
-        let mut quiet = std::mem::take(&mut self.quiet);
+        let NodeTable { quiet, heartbeats, gossip, .. } = self;
         let until = since.saturating_add(ahead);
         if since > quiet.until || until < quiet.until {
-            (quiet.until, quiet.others) = (until, u64::MAX);
             quiet.rows.clear();
+            let mut others = u64::MAX;
             // Row 0 is the node itself.
-            for (r, (heartbeat, gossip)) in self.heartbeats.iter().zip(&self.gossip).enumerate().skip(1) {
-                let sign = heartbeat.with_gossip(gossip).last_sign();
-                if sign < until {
-                    quiet.rows.push(r as RowIdx);
-                } else {
-                    quiet.others = quiet.others.min(sign);
+            for r in 1..gossip.len() {
+                // The gossip entry usually shows that the last PONG is recent, which saves a wait for memory.
+                let mut sign = u64::from(gossip[r].pong_received) * 1000;
+                if sign < until || gossip[r].pinged {
+                    sign = heartbeats[r].with_gossip(&gossip[r]).last_sign();
                 }
+                if sign < until { quiet.rows.push((r as RowIdx, sign)) } else { others = others.min(sign) }
             }
+            (quiet.until, quiet.others) = (until, others);
         }
         quiet.earliest = quiet.others;
         let mut silent = Vec::new();
-        for &r in &quiet.rows {
-            let sign = self.heartbeat(r).last_sign();
-            quiet.earliest = quiet.earliest.min(sign);
-            if sign < since {
-                silent.push(r);
+        for (r, sign) in &mut quiet.rows {
+            if *sign < since {
+                *sign = heartbeats[usize::from(*r)].with_gossip(&gossip[usize::from(*r)]).last_sign();
             }
+            if *sign < since {
+                silent.push(*r);
+            }
+            quiet.earliest = quiet.earliest.min(*sign);
         }
-        self.quiet = quiet;
-        silent.sort_unstable_by_key(|&r| self.dict.position(r));
+        self.dict.sort(&mut silent);
         silent
     }
     /// Returns whether any node is in a handshake or has no link. If `wants_inbound` is set, missing links to me count, too.
@@ -167,11 +167,14 @@ impl NodeTable {
     }
     /// Returns the nodes that lack a link or are in a handshake, in table order.
     pub(super) fn unlinked(&self) -> Vec<RowIdx> {
-        let words = self.unlinked.0.iter().enumerate().filter(|(_, word)| **word != 0);
-        let rows =
-            words.flat_map(|(i, word)| (0..64).filter(move |b| word >> b & 1 != 0).map(move |b| i * 64 + b));
-        let mut rows: Vec<RowIdx> = rows.map(|r| r as RowIdx).collect();
-        rows.sort_unstable_by_key(|&r| self.dict.position(r));
+        let mut rows = Vec::new();
+        for (first, mut word) in (0..).step_by(64).zip(self.unlinked.0.iter().copied()) {
+            while word != 0 {
+                rows.push(first + word.trailing_zeros() as RowIdx);
+                word &= word - 1;
+            }
+        }
+        self.dict.sort(&mut rows);
         rows
     }
     /// Returns a lower bound for the [`Heartbeat::last_sign`] of all nodes, in ms.
@@ -235,12 +238,6 @@ impl NodeTable {
         }
     }
 
-    /// Sorts the PFAIL nodes by their position in the hash table, which changes when a node is added or removed.
-    fn sort_pfail(&mut self) {
-        let NodeTable { pfail, dict, .. } = self;
-        pfail.sort_unstable_by_key(|&r| dict.position(r));
-    }
-
     fn add(&mut self, id: NodeId, name: NodeName, row: Row) -> RowIdx {
         let r = match self.free.pop() {
             Some(r) => {
@@ -262,7 +259,7 @@ impl NodeTable {
         self.set_heartbeat(r, 0, 0);
         self.index(id, r);
         self.dict.add(r, name);
-        self.sort_pfail();
+        self.dict.sort(&mut self.pfail);
         self.get_mut(r).id = id;
         r
     }
@@ -321,8 +318,7 @@ impl Drop for RowMut<'_> {
         let RowMut { table, r, before } = self;
         table.mark_unsaved(*r);
         let (row, gossip) = (&table.rows[usize::from(*r)], &mut table.gossip[usize::from(*r)]);
-        (gossip.node, gossip.endpoint) = (row.id, row.endpoint);
-        gossip.flags = row.flags | gossip.flags & flag::PINGED;
+        (gossip.node, gossip.endpoint, gossip.flags) = (row.id, row.endpoint, row.flags);
         let is_odd = row.is(flag::MYSELF | flag::PFAIL | flag::HANDSHAKE | flag::NOADDR);
         table.ineligible.set(*r, is_odd || !row.link.is_some() && row.numslots == 0);
         let is_linked = row.link.is_some() && (row.inbound.is_some() || !table.wants_inbound);
@@ -460,7 +456,7 @@ impl Bus {
         drop(row);
         self.nodes.reports.clear(r);
         self.nodes.free.push(r);
-        self.nodes.sort_pfail();
+        self.nodes.dict.sort(&mut self.nodes.pfail);
     }
 
     /// redis: clusterRenameNode @7.0.15
@@ -470,7 +466,7 @@ impl Bus {
         self.nodes.index(id, r);
         self.nodes.dict.remove(r);
         self.nodes.dict.add(r, name);
-        self.nodes.sort_pfail();
+        self.nodes.dict.sort(&mut self.nodes.pfail);
         self.row_mut(r).id = id;
     }
 

@@ -75,8 +75,7 @@ impl Server {
     /// Returns when the active expire cycle is due: 0 (in every run of the cron) if any key has an expiry, otherwise
     /// `u64::MAX` (never).
     pub(crate) fn expire_due(&self) -> u64 {
-        let can_expire = self.db.expires_len() > 0 || self.db.others().any(|(_, db)| db.expires_len() > 0);
-        if can_expire { 0 } else { u64::MAX }
+        if self.db.any(|db| db.expires_len() > 0) { 0 } else { u64::MAX }
     }
 
     /// Deletes some expired keys in each database.

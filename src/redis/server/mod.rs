@@ -446,6 +446,7 @@ impl Server {
     }
 
     /// Counts `runs` cron runs that had nothing to do, the last of them at `now`.
+    #[inline]
     pub fn rest(&mut self, runs: u32, now: NodeTime) {
         let seconds = self.cron_loops.div_ceil(10);
         self.cron_loops += u64::from(runs);

@@ -213,6 +213,7 @@ impl Conn {
         }
     }
     /// Returns how long `bytes` bytes take on the wire, including the wait for earlier data.
+    #[inline]
     pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
         let size = u64::from(bytes) * 1_000_000;
         // Less than 1 us counts as zero, which saves the division.

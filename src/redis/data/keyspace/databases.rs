@@ -104,7 +104,13 @@ impl Databases {
     /// Returns whether any database holds keys.
     #[inline] // called for each packet of the cluster bus
     pub fn has_keys(&self) -> bool {
-        !self.selected.is_empty() || self.others().any(|(_, db)| !db.is_empty())
+        self.any(|db| !db.is_empty())
+    }
+
+    /// Returns whether the condition holds for any database.
+    #[inline]
+    pub fn any(&self, holds: impl Fn(&Keyspace) -> bool) -> bool {
+        holds(&self.selected) || !self.others.is_empty() && self.others.values().any(holds)
     }
 
     // ---- slots, which can have keys in each database --------------------------------------------

@@ -227,8 +227,13 @@ impl Server {
         {
             return 0;
         }
-        let points = self.conf.save.iter().filter(|point| self.dirty >= u64::from(point.changes));
-        points.map(|point| (self.last_save + point.seconds + 1) * 1000).min().unwrap_or(u64::MAX)
+        let mut due = u64::MAX;
+        for point in &self.conf.save {
+            if self.dirty >= u64::from(point.changes) {
+                due = due.min((self.last_save + point.seconds + 1) * 1000);
+            }
+        }
+        due
     }
 
     /// Starts a save for the replicas that wait for a full synchronization. redis: startBgsaveForReplication @7.0.15

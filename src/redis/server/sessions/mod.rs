@@ -71,6 +71,7 @@ impl Sessions {
 
     /// Returns when the next pause ends, in ms of Unix time, or `u64::MAX` if nothing is paused. Returns 0 if any client
     /// is blocked or uses CLIENT TRACKING.
+    #[inline]
     pub(super) fn due(&self) -> u64 {
         let pauses = [self.paused_until, self.client_pause.until_ms].into_iter().filter(|&end| end != 0);
         if self.is_quiet() { pauses.min().unwrap_or(u64::MAX) } else { 0 }
