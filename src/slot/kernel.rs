@@ -9,7 +9,7 @@ use super::portable;
 /// supports.
 #[derive(Clone, Copy)]
 pub struct Kernel {
-    /// A short name: `portable`, `pclmul`, `avx2`, `avx512bw`, `vpclmul`, `avx512`, `pmull`.
+    /// A short name: `portable`, `pclmul`, `avx2`, `avx512bw`, `vpclmul`, `avx512`, `zen4`, `pmull`.
     pub name: &'static str,
     /// One-line description of the kernel's requirements and method.
     pub about: &'static str,

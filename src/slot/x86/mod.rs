@@ -10,7 +10,7 @@ mod sse;
 use self::avx2::{slot_vpclmul, slots_vpclmul};
 use self::avx512::{slot_avx512, slots_avx512};
 use self::sse::{slot_pclmul, slots_pclmul};
-use super::kernel::{self, Choice, Kernel};
+use super::kernel::{self, Choice, Kernel, Keys};
 use super::pieces::*;
 
 /// Declares a kernel by its name, its description, its functions for one key and for many keys, the function that checks the
@@ -30,7 +30,7 @@ macro_rules! choice {
 }
 
 /// The kernels from the slowest to the fastest. The first one runs on every machine.
-pub(super) static CHOICES: [Choice; 6] = [
+pub(super) static CHOICES: [Choice; 7] = [
     kernel::ANYWHERE,
     choice!(
         "pclmul", "128-bit carry-less multiplication: SSE4.1, PCLMULQDQ",
@@ -59,7 +59,32 @@ pub(super) static CHOICES: [Choice; 6] = [
         "pclmulqdq" "vpclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
         "avx512f" "avx512bw" "avx512vl" "avx512vbmi" "avx512vbmi2"
     ),
+    // Only processors from AMD have SSE4a.
+    choice!(
+        "zen4", "avx512 for one key; for batches the fastest kernel for their length: AMD since Zen 4",
+        slot_avx512, slots_zen4, |starts, ends, len| unsafe { in_bounds_512(starts, ends, len) },
+        "pclmulqdq" "vpclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
+        "avx512f" "avx512bw" "avx512vl" "avx512dq" "avx512cd" "avx512vbmi" "avx512vbmi2" "sse4a"
+    ),
 ];
+
+/// Chooses the fastest kernel for a batch from the lengths of its first 32 keys. The limits were measured on Zen 4, which
+/// multiplies too slowly for `avx512` to win at every length.
+#[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512dq,avx512cd,avx512vbmi,avx512vbmi2")]
+#[target_feature(enable = "vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
+fn slots_zen4(keys: &Keys<'_>, out: &mut [u16]) {
+    let (bytes, starts, ends) = keys.parts();
+    let (Some(starts), Some(ends)) = (starts.first_chunk::<32>(), ends.first_chunk::<32>()) else {
+        return slots_avx512(keys, out);
+    };
+    let first = &bytes[starts[0] as usize..ends[0] as usize];
+    match (0..32).fold(0, |longest, i| longest.max(ends[i] - starts[i])) {
+        ..=32 if first.contains(&b'{') => lookup_256::slots(keys, out),
+        17..=32 => lookup_512::slots(keys, out),
+        ..=256 if first.len() > 64 => slots_vpclmul(keys, out),
+        _ => slots_avx512(keys, out),
+    }
+}
 
 // SAFETY: only kernels that require AVX2 use this.
 const IN_BOUNDS_256: fn(&[u32], &[u32], u32) -> bool =
