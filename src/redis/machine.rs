@@ -7,7 +7,7 @@
 //! - Fork: on a virtual machine with pages of 4 KiB.
 //! - MIGRATE: timestamps of the packets while 1,000 slots were resharded, with 1, 10 and 20 keys in each MIGRATE.
 //! - redis-cli: its CPU time divided by the number of its requests.
-//! - Disk: the time of CLUSTER SAVECONFIG on an SSD, compared with a memory file system.
+//! - Replacing a file: the time of CLUSTER SAVECONFIG on an SSD, compared with a memory file system.
 //! - Slots: INFO commandstats after DELSLOTSRANGE (362 us) and ADDSLOTSRANGE (48 us) of 5,461 slots.
 
 use crate::base::Dur;
@@ -58,6 +58,8 @@ pub struct Machine {
     pub disk_rate: u64,
     /// The time of fdatasync for a small file.
     pub fsync: Dur,
+    /// How much longer it takes to replace a small file and sync its folder than to overwrite it.
+    pub replace: Dur,
 }
 
 impl Default for Machine {
@@ -84,7 +86,8 @@ impl Default for Machine {
             gain_slot_ns: 9,
             copy_rate: 500_000_000,
             disk_rate: 0,
-            fsync: Dur::us(300),
+            fsync: Dur::ms(2),
+            replace: Dur::us(600),
         }
     }
 }

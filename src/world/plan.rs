@@ -249,8 +249,7 @@ pub struct HostModel {
     pub wake: Quantiles,
     /// One run of `serverCron`.
     pub cron: Quantiles,
-    /// Writing a nodes.conf that is then synced, without the time of the fsync itself ([`Machine::fsync`]). Packets of the
-    /// same event loop iteration are sent afterwards.
+    /// Overwriting nodes.conf and syncing it. Packets of the same event loop iteration are sent afterwards.
     pub save: Quantiles,
     /// Writing nodes.conf without fsync.
     pub write: Quantiles,

@@ -300,7 +300,11 @@ impl World {
                     let takes = if *sync { model.save } else { model.write };
                     leave += takes.draw(&mut self.hosts[host].rng);
                     if *sync {
-                        leave += self.fsync(host) * self.hosts[host].rules.cluster.conf_syncs.into();
+                        let h = &self.hosts[host];
+                        leave += h.slow_disk;
+                        if h.rules.cluster.replaces_conf {
+                            leave += model.machine.replace + h.slow_disk;
+                        }
                     }
                 }
                 _ => {}

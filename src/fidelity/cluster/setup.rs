@@ -178,7 +178,7 @@ impl Setup {
             .collect();
         plan.take_rules(&self.base);
         // The recorded nodes kept their files in memory.
-        plan.host.machine.fsync = Dur::ZERO;
+        plan.host.machine.replace = Dur::ZERO;
         if extra == 1 {
             plan.nodes.last_mut().expect("just made").start = Start::Never;
         }

@@ -47,7 +47,7 @@ pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
     plan.network = NetModel::LOOPBACK;
     if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         // The real nodes keep their files in memory.
-        plan.host.machine.fsync = Dur::ZERO;
+        plan.host.machine.replace = Dur::ZERO;
     }
     plan
 }

@@ -288,9 +288,9 @@ rules! {
         "packet.written-apart",
         "Whether each packet of the cluster bus is written separately. TCP then holds back the second of two until the first is acknowledged, which can take 40 ms.",
         "redis 11343: clusterWriteHandler";
-    conf_syncs: u32 = 1, { "redis-7.2": 2 },
-        "nodes-conf.syncs",
-        "How often a node syncs its disk when it saves nodes.conf, before it asks for votes or votes. Newer versions replace the file, and also sync its folder.",
+    replaces_conf: bool = false, { "redis-7.2": true },
+        "nodes-conf.replaced",
+        "Whether a node saves nodes.conf as a new file and also syncs its folder, instead of overwriting it. Candidates and voters wait for this.",
         "redis 10924: clusterSaveConfig";
     extensions: u32 = 0, { "redis-7.2": 48, "redis-8.0": 96 },
         "packet.extensions",

@@ -368,13 +368,13 @@ fn saves_the_versions_of_sentinels_and_steps() {
 fn an_election_waits_for_the_disks() {
     let steps = "[[step]]\nat = \"5s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n";
     let duration = |value: &str| {
-        let text = format!("{CLUSTER}rules = {{ \"nodes-conf.syncs\" = \"{value}\" }}\n{steps}");
+        let text = format!("{CLUSTER}rules = {{ \"nodes-conf.replaced\" = \"{value}\" }}\n{steps}");
         let scenario = parse("election", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let events = scenario.run(1, Level::Headline).world.trace.events;
         let time = |is: fn(&Fact) -> bool| events.iter().find(|e| is(&e.fact)).expect("an election").at;
         let started = time(|fact| matches!(fact, Fact::ElectionStarted { .. }));
         time(|fact| matches!(fact, Fact::ElectionWon { .. })).since(started)
     };
-    let [once, twice] = ["1", "2"].map(duration);
-    assert!(twice >= once + Dur::us(600), "{once}, {twice}");
+    let [overwritten, replaced] = ["no", "yes"].map(duration);
+    assert!(replaced >= overwritten + Dur::us(600), "{overwritten}, {replaced}");
 }
