@@ -6,7 +6,7 @@ use crate::base::rng::mix;
 
 /// Version of the model. It must change whenever runs give different results than before. Otherwise `tests/lab/model.rs`
 /// fails, and its message names the command that increases the version.
-pub const MODEL: u32 = 6;
+pub const MODEL: u32 = 7;
 
 /// Number of events between two intermediate digests.
 const RUNG: u64 = 1024;
