@@ -134,8 +134,9 @@ pub const PACKET_KINDS: [&str; 11] = [
     "publishshard",
 ];
 
+/// Returns the name of a packet type in CLUSTER INFO, including the type that only Valkey's development branch has.
 pub fn packet_kind(kind: u16) -> &'static str {
-    PACKET_KINDS.get(usize::from(kind)).copied().unwrap_or("unknown")
+    PACKET_KINDS.iter().chain(&["auth-nack"]).nth(kind.into()).unwrap_or(&"unknown")
 }
 
 /// Returns the level and text of Redis's log line, or `None` if Redis logs nothing. If Redis logs several lines, this is

@@ -3,8 +3,8 @@
 //! The delay before an election is `Cluster::election_delay_ms` in the [rules](crate::redis::rules).
 
 use super::super::Cx;
-use super::super::rules::{Cluster, ResetsElection};
-use super::node::{ME, NO_ROW, RowIdx};
+use super::super::rules::{Cluster, EmptyReplica, Refusals, ResetsElection};
+use super::node::{ME, NO_ROW, RowIdx, flag};
 use super::packet::{Body, Packet, kind, mflag};
 use super::{Bus, Host, Order, ping::Pongs, todo};
 use crate::params::{Config, MANUAL_TIMEOUT};
@@ -24,6 +24,8 @@ pub struct Election {
     pub time: u64,
     /// Votes received.
     pub count: u32,
+    /// Denied votes that were reported to me.
+    refusals: u32,
     pub sent: bool,
     pub rank: u32,
     /// Number of other shards with a failed master whose elections start before mine.
@@ -105,7 +107,8 @@ impl Bus {
     pub(super) fn handle_slave_failover(&mut self, cx: &mut Cx<'_>, host: &Host) {
         self.todo &= !todo::HANDLE_FAILOVER;
         let manual = self.manual.end != 0 && self.manual.can_start;
-        if !self.has_reason_to_fail_over(&cx.rules.cluster) {
+        let is_barred = || cx.rules.cluster.empty_replica == EmptyReplica::Never && self.offset(host) == 0;
+        if !self.has_reason_to_fail_over(&cx.rules.cluster) || !manual && is_barred() {
             self.election.cant = None;
             return;
         }
@@ -177,7 +180,7 @@ impl Bus {
             + u64::from(rank) * delay.per_rank
             + u64::from(shard_rank) * delay.per_master
             + never_synced;
-        self.election.count = 0;
+        (self.election.count, self.election.refusals) = (0, 0);
         self.election.sent = false;
         (self.election.rank, self.election.shard_rank) = (rank, shard_rank);
         if self.manual.end != 0 {
@@ -256,64 +259,103 @@ impl Bus {
         cx.emit_because(Fact::CantFailover { why }, because);
     }
 
-    /// Votes for a replica, or denies it the vote. The checks are in Redis's order.
+    /// Votes for a replica, or denies it the vote.
     ///
     /// redis: clusterSendFailoverAuthIfNeeded @7.0.15
+    /// deviates: with `vote.refusal-sent`, a refusal is also sent to candidates that ignore it; Valkey checks a flag first.
     pub(super) fn vote_if_allowed(&mut self, cx: &mut Cx<'_>, host: &Host, s: RowIdx, p: &Packet) {
-        if !self.me().may_vote() {
+        let rules = &cx.rules.cluster;
+        if !self.me().may_vote()
+            || rules.empty_replica == EmptyReplica::IfAlone && self.has_better_rival(s, p)
+        {
             return;
         }
-        let to = self.row(s).id;
-        let now = cx.now.ms();
-        let force = p.mflags & mflag::FORCEACK != 0;
-        let deny = |cx: &mut Cx<'_>, why: DenyReason| {
-            cx.emit(Fact::VoteDenied { to, why });
-        };
-        if cx.rules.cluster.no_vote_after_restart && self.has_just_started(now) {
-            return deny(cx, DenyReason::JustStarted);
-        }
-        if p.current_epoch < self.current_epoch {
-            return deny(
-                cx,
-                DenyReason::OldEpoch { requested: p.current_epoch, current: self.current_epoch },
-            );
-        }
-        if self.last_vote_epoch == self.current_epoch {
-            return deny(cx, DenyReason::AlreadyVoted { epoch: self.current_epoch });
-        }
-        let master = self.row(s).slaveof;
-        if self.row(s).is_master() {
-            return deny(cx, DenyReason::IsMaster);
-        }
-        if master == NO_ROW {
-            return deny(cx, DenyReason::UnknownMaster);
-        }
-        if !self.row(master).failed() && !force {
-            return deny(cx, DenyReason::MasterIsUp);
-        }
-        let guard = self.conf.cluster_node_timeout * 2;
-        let since = now.saturating_sub(self.row(master).rare().voted_time);
-        if cx.rules.cluster.vote_once_per_two_timeouts && since < guard {
-            return deny(cx, DenyReason::VotedRecently { wait_ms: guard - since });
-        }
-        if let Some((slot, owner)) = self.newer_owner(cx, p, NodeId::NONE) {
-            let epoch = self.row(owner).config_epoch;
-            deny(cx, DenyReason::SlotEpoch { slot, epoch, requested: p.config_epoch });
-            if cx.rules.cluster.denied_vote_sends_update {
-                self.send_update(cx, host, s, owner);
+        let (to, master) = (self.row(s).id, self.row(s).slaveof);
+        let (kind, body) = match self.reason_to_deny(cx, s, p) {
+            Some(why) => {
+                cx.emit(Fact::VoteDenied { to, why });
+                if matches!(why, DenyReason::SlotEpoch { .. })
+                    && rules.denied_vote_sends_update
+                    && let Some((_, owner)) = self.newer_owner(cx, p, NodeId::NONE)
+                {
+                    self.send_update(cx, host, s, owner);
+                }
+                if rules.refusals == Refusals::Silent {
+                    return;
+                }
+                let of_epoch = matches!(
+                    why,
+                    DenyReason::OldEpoch { .. }
+                        | DenyReason::AlreadyVoted { .. }
+                        | DenyReason::SlotEpoch { .. }
+                );
+                (kind::AUTH_NACK, Body::Refusal { epoch: p.current_epoch, of_epoch })
             }
-            return;
-        }
-        self.row_mut(master).rare_mut().voted_time = now;
-        self.last_vote_epoch = self.current_epoch;
-        self.todo |= todo::SAVE_CONFIG | todo::FSYNC_CONFIG;
-        let epoch = self.current_epoch;
-        cx.emit(Fact::VoteGranted { to, epoch });
+            None => {
+                self.row_mut(master).rare_mut().voted_time = cx.now.ms();
+                self.last_vote_epoch = self.current_epoch;
+                self.todo |= todo::SAVE_CONFIG | todo::FSYNC_CONFIG;
+                cx.emit(Fact::VoteGranted { to, epoch: self.current_epoch });
+                (kind::AUTH_ACK, Body::Empty)
+            }
+        };
         let link = self.row(s).link;
         if link.is_some() {
             // Without a link, the vote counts as given but is never sent.
-            let packet = self.packet(cx, host, kind::AUTH_ACK, Body::Empty);
+            let packet = self.packet(cx, host, kind, body);
             self.post(cx, link, to, packet);
+        }
+    }
+
+    /// Returns why the candidate in row `s` gets no vote. The checks are in Redis's order.
+    fn reason_to_deny(&self, cx: &Cx<'_>, s: RowIdx, p: &Packet) -> Option<DenyReason> {
+        let (now, master) = (cx.now.ms(), self.row(s).slaveof);
+        let guard = self.conf.cluster_node_timeout * 2;
+        let since_vote = || now.saturating_sub(self.row(master).rare().voted_time);
+        Some(if cx.rules.cluster.no_vote_after_restart && self.has_just_started(now) {
+            DenyReason::JustStarted
+        } else if p.current_epoch < self.current_epoch {
+            DenyReason::OldEpoch { requested: p.current_epoch, current: self.current_epoch }
+        } else if self.last_vote_epoch == self.current_epoch {
+            DenyReason::AlreadyVoted { epoch: self.current_epoch }
+        } else if self.row(s).is_master() {
+            DenyReason::IsMaster
+        } else if master == NO_ROW {
+            DenyReason::UnknownMaster
+        } else if !self.row(master).failed() && p.mflags & mflag::FORCEACK == 0 {
+            DenyReason::MasterIsUp
+        } else if cx.rules.cluster.vote_once_per_two_timeouts && since_vote() < guard {
+            DenyReason::VotedRecently { wait_ms: guard - since_vote() }
+        } else {
+            let (slot, owner) = self.newer_owner(cx, p, NodeId::NONE)?;
+            DenyReason::SlotEpoch { slot, epoch: self.row(owner).config_epoch, requested: p.config_epoch }
+        })
+    }
+
+    /// Returns whether the candidate of an automatic failover has no data, while a working replica of its master has some.
+    fn has_better_rival(&self, s: RowIdx, p: &Packet) -> bool {
+        let is_better = |r| self.row(r).repl_offset > 0 && !self.row(r).is(flag::FAIL | flag::NOFAILOVER);
+        let master = self.row(s).slaveof;
+        p.offset == 0
+            && p.mflags & mflag::FORCEACK == 0
+            && master != NO_ROW
+            && self.replicas_of(master).any(is_better)
+    }
+
+    /// Counts a denied vote, and cancels my election if the other masters are too few for a majority. As in Valkey, a master
+    /// that refused and then failed is subtracted twice (valkey #4626).
+    pub(super) fn receive_refusal(&mut self, cx: &mut Cx<'_>, s: RowIdx, epoch: u64, of_epoch: bool) {
+        let rule = cx.rules.cluster.refusals;
+        let counts = rule == Refusals::All || rule == Refusals::OfEpoch && of_epoch;
+        let is_running = self.election.time != 0 && self.election.sent && epoch == self.election.epoch;
+        if !counts || !is_running || !self.row(s).may_vote() || self.row(s).failed() {
+            return;
+        }
+        self.election.refusals += 1;
+        let failed = self.rows().iter().filter(|row| row.may_vote() && row.failed()).count() as u32;
+        if self.size.saturating_sub(failed + self.election.refusals) <= self.size / 2 {
+            self.reset_election(cx);
+            self.todo |= todo::HANDLE_FAILOVER;
         }
     }
 

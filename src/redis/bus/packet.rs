@@ -31,10 +31,14 @@ pub mod kind {
     pub const MFSTART: u16 = 8;
     pub const MODULE: u16 = 9;
     pub const PUBLISHSHARD: u16 = 10;
+    pub const AUTH_NACK: u16 = 11;
     pub const NONE: u8 = u8::MAX;
-    /// The names of the packet types in CLUSTER INFO, for example in `cluster_stats_messages_ping_sent`.
-    pub const NAMES: [&str; COUNT] = crate::trace::text::PACKET_KINDS;
-    pub const COUNT: usize = crate::trace::text::PACKET_KINDS.len();
+    pub const COUNT: usize = 12;
+
+    /// Returns the names of the packet types in CLUSTER INFO, for example in `cluster_stats_messages_ping_sent`.
+    pub fn names() -> impl Iterator<Item = &'static str> {
+        (0..COUNT as u16).map(crate::trace::text::packet_kind)
+    }
 }
 
 /// Bits of `Packet::mflags`.
@@ -57,6 +61,11 @@ pub enum Body {
     },
     /// The PUBLISH or SPUBLISH that a client sent.
     Publish(Command),
+    /// A denied vote, with the epoch of the request and whether a newer epoch could change the answer.
+    Refusal {
+        epoch: u64,
+        of_epoch: bool,
+    },
     Empty,
 }
 
@@ -106,6 +115,7 @@ impl Packet {
                 Body::Fail(_) => 40,
                 Body::Update { .. } => 8 + 40 + 2048,
                 Body::Publish(words) => 8 + (words[1].len() + words[2].len()) as u32,
+                Body::Refusal { .. } => 16,
                 Body::Empty => 0,
             }
     }

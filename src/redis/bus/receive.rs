@@ -73,6 +73,9 @@ impl Bus {
             Body::Update { node, config_epoch, slots } if sender.is_some() => {
                 self.receive_update(cx, *node, *config_epoch, *slots);
             }
+            Body::Refusal { epoch, of_epoch } => {
+                sender.into_iter().for_each(|r| self.receive_refusal(cx, r, *epoch, *of_epoch));
+            }
             Body::Empty => {
                 let Some(r) = sender else { return };
                 match p.kind {

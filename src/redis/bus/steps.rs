@@ -8,6 +8,7 @@
 //! | `silent n3`, `speaks n3` | n3 stops answering, or answers again |
 //! | `n2: pong epoch=7 n3=fail?` | n2 sends a PONG with a new epoch, which it keeps, and gossip about n3 |
 //! | `n2: ping current=9 offset=5 of=n1 slots=0-9 forgot=n4` | other fields of the header, which n2 keeps too |
+//! | `n2: auth-nack for=5 voted` | n2 denies its vote for epoch 5; with `voted`, because it has voted in that epoch |
 //! | `n2 accepts`, `n2 refuses`, `n2 hangs up` | the link to n2 is connected, refused or closed |
 //! | `n1 drops its link`, `n1 is replaced by n9` | n1 closes its link to the node; n9 answers at the address of n1 |
 //! | `offset 100`, `synced` | sets the node's replication offset; marks the node as in sync with its master |
@@ -308,13 +309,14 @@ impl Steps {
 
     /// Receives a packet from a peer. Header fields such as `epoch=7` change the peer's state permanently.
     fn packet(&mut self, from: usize, what: &str, words: &[&str]) -> Vec<String> {
-        let number = kind::NAMES.iter().position(|name| *name == what).expect("a kind of packet") as u16;
+        let number = kind::names().position(|name| name == what).expect("a kind of packet") as u16;
         let (mut about, mut body_epoch, mut body_slots) = (None, 0, SlotSet::EMPTY);
-        let (mut mflags, mut gossip) = (0, Vec::new());
+        let (mut mflags, mut gossip, mut of_epoch) = (0, Vec::new(), false);
         for word in words {
             let Some((key, value)) = word.split_once('=') else {
                 match *word {
                     "master-failed" => self.peers[from].master_failed = true,
+                    "voted" => of_epoch = true,
                     "force" => mflags |= mflag::FORCEACK,
                     "paused" => mflags |= mflag::PAUSED,
                     node => about = Some(self.peers[self.peer(node)].id),
@@ -325,6 +327,7 @@ impl Steps {
             let peer = &mut self.peers[from];
             match key {
                 "epoch" if about.is_some() => body_epoch = number(),
+                "for" => body_epoch = number(),
                 "slots" if about.is_some() => body_slots = slots(value),
                 "epoch" => peer.epoch = number(),
                 "current" => peer.current = number(),
@@ -355,6 +358,7 @@ impl Steps {
                 let slots = self.rig.names.claim(&body_slots);
                 Body::Update { node, config_epoch: body_epoch, slots }
             }
+            (kind::AUTH_NACK, _) => Body::Refusal { epoch: body_epoch, of_epoch },
             (kind::PING | kind::PONG | kind::MEET, _) => Body::Gossip(gossip),
             _ => Body::Empty,
         };

@@ -45,6 +45,22 @@ choices! {
         /// When the replica starts to follow another master, and when it becomes a master.
         FollowingOrWinning = "following-or-winning",
     }
+    /// Which denied votes count towards giving up an election early.
+    Refusals {
+        /// A master that denies its vote sends nothing.
+        Silent = "no",
+        All = "yes",
+        /// Only those that another epoch can change: the master has voted already, or knows a newer epoch.
+        OfEpoch = "of-epoch",
+    }
+    /// When a replica without any data can replace a failed master.
+    EmptyReplica {
+        Always = "always",
+        /// Masters don't vote for it while they know a working replica of the same master that has data.
+        IfAlone = "if-alone",
+        /// The replica does not start an election.
+        Never = "never",
+    }
     /// The role changes after which a node broadcasts a PONG. Each value includes the ones above it.
     RoleBroadcast {
         Never = "never",
@@ -172,6 +188,10 @@ rules! {
         "election.delay-never-synced",
         "How many ms longer a replica without any data waits.",
         "valkey 2449: clusterHandleReplicaFailover";
+    empty_replica: EmptyReplica = EmptyReplica::Always, {},
+        "election.empty-replica",
+        "When a replica without any data can replace a failed master. With `if-alone`, which was only proposed, masters don't vote for it while another replica has data. `never` is `cluster-replica-no-failover if-empty` of Valkey's development branch.",
+        "valkey 4317, 4425: clusterSendFailoverAuthIfNeeded, clusterHandleReplicaFailover";
     best_replica_does_not_wait: bool = false, { "valkey-9.1": true },
         "election.none-for-best",
         "Whether the replica with the newest data asks for votes without a delay once all replicas of its master have said that it is FAIL.",
@@ -204,6 +224,10 @@ rules! {
         "vote.refusal-teaches",
         "Whether a master that denies a vote because of an old epoch sends the candidate the new one.",
         "valkey 2178: clusterSendFailoverAuthIfNeeded";
+    refusals: Refusals = Refusals::Silent, { "valkey-unstable": Refusals::All },
+        "vote.refusal-sent",
+        "Whether a master tells the candidate that it denies its vote. A candidate that can no longer get a majority schedules its next election immediately. With `of-epoch`, which was only proposed, it ignores refusals that a new epoch would not change.",
+        "valkey 3833, 4654, 4700: clusterProcessFailoverAuthNack";
     no_vote_after_restart: bool = false, { "valkey-9.1": true },
         "vote.not-after-restart",
         "Whether a restarted master does not vote for two seconds.",

@@ -35,6 +35,8 @@ impl Version {
     pub const VALKEY_81: Version = Version::parse("valkey-8.1.7").unwrap();
     pub const VALKEY_90: Version = Version::parse("valkey-9.0.4").unwrap();
     pub const VALKEY_91: Version = Version::parse("valkey-9.1.0").unwrap();
+    /// The development branch of Valkey, whose servers report this version number.
+    const VALKEY_UNSTABLE: Version = Version(Release { valkey: true, number: [255; 3] });
 }
 
 impl Default for Version {
@@ -60,7 +62,8 @@ impl Version {
 
     /// Returns the latest known release of each series, Redis first.
     fn latest() -> impl Iterator<Item = Version> {
-        let mut latest = [&Version::ALL[..], &[Version::REDIS_82, Version::VALKEY_72]].concat();
+        let others = [Version::REDIS_82, Version::VALKEY_72, Version::VALKEY_UNSTABLE];
+        let mut latest = [&Version::ALL[..], &others].concat();
         latest.sort();
         latest.into_iter()
     }
@@ -72,6 +75,9 @@ impl Version {
             [b'v', b'a', b'l', b'k', b'e', b'y', b'-', rest @ ..] => (true, rest),
             _ => return None,
         };
+        if valkey && matches!(rest, b"unstable") {
+            return Some(Version::VALKEY_UNSTABLE);
+        }
         let (mut number, mut part, mut digits) = ([0; 3], 0, 0);
         while let [byte, after @ ..] = rest {
             match *byte {
@@ -106,6 +112,9 @@ impl Version {
 
     /// The name in scenarios: `redis-7.2` for the latest known release of a series, `redis-7.2.3` for others.
     pub fn name(self) -> String {
+        if self == Version::VALKEY_UNSTABLE {
+            return "valkey-unstable".into();
+        }
         let Release { number: [major, minor, patch], .. } = self.0;
         let series = format!("{}-{major}.{minor}", self.0.server());
         if Version::latest().any(|known| known == self) { series } else { format!("{series}.{patch}") }
@@ -271,8 +280,8 @@ mod sentinel;
 mod texts;
 
 pub use cluster::{
-    Cluster, DelayMs, Demotion, ElectionDelay, LastSlot, MeetRetry, MovedOffset, PfailCheck, RankTie,
-    ReportEnds, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica, UnclaimedSlot,
+    Cluster, DelayMs, Demotion, ElectionDelay, EmptyReplica, LastSlot, MeetRetry, MovedOffset, PfailCheck,
+    RankTie, Refusals, ReportEnds, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica, UnclaimedSlot,
 };
 pub use replication::Replication;
 pub use sentinel::Sentinel;
@@ -363,7 +372,8 @@ pub fn reference_markdown() -> String {
         "# Rules of versions\n\nVersions of Redis and Valkey differ in how they detect failures, elect replicas and fail over. \
          `version` in `[cluster]`, `[replication]`, `[sentinel]` or `[[node]]` of a scenario can be any release since Redis 6.2, such as \
          `redis-7.2.5`. The name of a series means its latest known release: {}. The default is `{}`. A release that is too new to be \
-         known gets the rules of the one before it, with a note. \
+         known gets the rules of the one before it, with a note. `valkey-unstable` is Valkey 9.1 with those changes of its development \
+         branch that are listed here. They are taken from pull requests, and have not been compared with a server. \
          `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope lab`:\n\n\
          ```sh\nslotscope lab chapter-cluster --sweep version=redis-7.0,valkey-9.1\n\
          slotscope lab chapter-cluster --sweep election.delay=fixed,scaled\n```\n\n\
@@ -416,6 +426,10 @@ mod tests {
         let resets =
             ["valkey-8.0.4", "valkey-8.0.5", "valkey-8.1.0"].map(|v| rules(v).newer_epoch_resets_election);
         assert_eq!(resets, [false, true, true]);
+        assert_eq!(
+            ["valkey-9.1", "valkey-unstable"].map(|v| rules(v).refusals),
+            [Refusals::Silent, Refusals::All]
+        );
     }
 
     #[test]
@@ -441,6 +455,7 @@ mod tests {
             ("redis-8.2", [8, 2, 3], "redis-8.2"),
             ("valkey-7.2", [7, 2, 7], "valkey-7.2"),
             ("valkey-9.3", [9, 3, 0], "valkey-9.3.0"),
+            ("valkey-unstable", [255; 3], "valkey-unstable"),
         ] {
             let version = Version::read(name).unwrap_or_else(|e| panic!("{name}: {e}"));
             assert_eq!((version.release().number, &*version.name()), (release, printed), "{name}");

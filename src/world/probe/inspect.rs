@@ -276,7 +276,7 @@ impl World {
             out.field(&slot.with(lang, &[n]), from);
         }
         out.heading(localized("packets sent, received", "报文：发出，收到"));
-        for (i, name) in kind::NAMES.iter().enumerate() {
+        for (i, name) in kind::names().enumerate() {
             let (sent, received) = (bus.stats_sent[i], bus.stats_received[i]);
             if sent + received > 0 {
                 out.field(name, format!("{sent}, {received}"));

@@ -13,7 +13,7 @@ impl Steps {
     }
 
     pub(super) fn format(&self, packet: &Packet) -> String {
-        let mut text = kind::NAMES[usize::from(packet.kind)].to_string();
+        let mut text = crate::trace::text::packet_kind(packet.kind).to_string();
         match &packet.body {
             Body::Fail(node) => text += &format!(" {}", self.rig.names.nick(*node)),
             Body::Update { node, config_epoch, slots } => {
@@ -25,6 +25,9 @@ impl Steps {
                     let state = flags_text(gossip.flags & (flag::PFAIL | flag::FAIL));
                     text += &format!(" {}={state}", self.rig.names.nick(gossip.node));
                 }
+            }
+            Body::Refusal { epoch, of_epoch } => {
+                text += &format!(" for={epoch}{}", if *of_epoch { " voted" } else { "" })
             }
             _ if packet.kind == kind::AUTH_REQUEST => text += &format!(" current={}", packet.current_epoch),
             _ => {}

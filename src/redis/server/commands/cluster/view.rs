@@ -86,7 +86,7 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
         bus.shown_epoch(bus.me()),
     );
     for (stats, way) in [(&bus.stats_sent, "sent"), (&bus.stats_received, "received")] {
-        for (name, n) in kind::NAMES.iter().zip(stats.iter()).filter(|(_, n)| **n > 0) {
+        for (name, n) in kind::names().zip(stats.iter()).filter(|(_, n)| **n > 0) {
             out.push_str(&format!("cluster_stats_messages_{name}_{way}:{n}\r\n"));
         }
         out.push_str(&format!("cluster_stats_messages_{way}:{}\r\n", stats.iter().sum::<u64>()));
