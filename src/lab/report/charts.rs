@@ -1,4 +1,4 @@
-//! Charts as SVG: distribution functions, box plots, failover phases, heat maps, and how likely an ending was at each time
+//! Charts as SVG: distribution functions, box plots, shares, failover phases, heat maps, and how likely an ending was at each time
 //! of a run.
 //!
 //! The colours can be told apart by colour-blind people (Okabe and Ito, "Color Universal Design", 2008).
@@ -11,7 +11,7 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 
 use super::experiment::{Medians, Results, medians};
 use crate::lab::no_return::{Answer, Moment};
-use crate::lab::stats::{quantile, sorted};
+use crate::lab::stats::{Interval, quantile, sorted, wilson};
 use crate::lab::{report::number, samples::Unit};
 
 const COLOURS: [RGBColor; 7] = [
@@ -187,6 +187,38 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
             chart.draw_series([line((q(0.5), y - 0.3), (q(0.5), y + 0.3))])?;
             let (_, at) = chart.backend_coord(&(low, y));
             page.draw_text(&cut(&r.short(*p), 28), &style(12, INK, HPos::Right), (202, at))?;
+        }
+        Ok(())
+    }))
+}
+
+/// Draws the share of each point's trials that met the expectations, with its 95% interval. The colours are those of the
+/// last sweep's values. `None` if all trials met them.
+pub(crate) fn shares(r: &Results<'_>) -> Option<String> {
+    let count = r.grid.points.len().min(MOST);
+    r.rows.iter().find(|row| !row.ok)?;
+    Some(svg((WIDTH, 70 + 22 * count as u32), |page| {
+        let mut chart = ChartBuilder::on(page)
+            .margin(12)
+            .margin_left(210)
+            .margin_right(70)
+            .x_label_area_size(42)
+            .build_cartesian_2d(0.0..100.0, 0.0..count as f64)?;
+        let x = "trials that met all expectations and invariants, %";
+        mesh(&mut chart, x).disable_y_mesh().disable_y_axis().draw()?;
+        for (p, point) in r.grid.points.iter().enumerate().take(count) {
+            let colour = COLOURS[point.at.last().map_or(0, |at| at % COLOURS.len())];
+            let trials = || r.rows.iter().filter(|row| row.variant == point.label);
+            let Interval { low, high } = wilson(trials().filter(|row| row.ok).count(), trials().count());
+            let (share, y) = (100.0 * r.ok(p), (count - p) as f64 - 0.5);
+            chart.draw_series([Rectangle::new(
+                [(0.0, y - 0.35), (share, y + 0.35)],
+                colour.mix(0.6).filled(),
+            )])?;
+            chart.draw_series([PathElement::new(vec![(100.0 * low, y), (100.0 * high, y)], INK)])?;
+            let (right, at) = chart.backend_coord(&(100.0, y));
+            page.draw_text(&cut(&r.short(p), 28), &style(12, INK, HPos::Right), (202, at))?;
+            page.draw_text(&format!("{share:.1}%"), &style(12, INK, HPos::Right), (right + 56, at))?;
         }
         Ok(())
     }))

@@ -36,6 +36,7 @@ pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
     }
     out += "</p>\n";
     out.extend(r.notes.iter().map(|note| format!("<p><strong>Note:</strong> {}</p>\n", escape(note))));
+    out += &chart(charts::shares(r));
     out += &chart(charts::phases(r));
     for metric in r.metrics(asked) {
         out += &format!("<h2>{} <small>{}</small></h2>\n", escape(&metric), Unit::of(&metric).label());
