@@ -41,7 +41,8 @@ impl Later {
 const OLD: &str = "Redis 6.0";
 
 /// Directives that Redis 7.0.15 does not have, but that have an effect in the simulator.
-pub(super) const MODELLED: [&str; 9] = [
+pub(super) const MODELLED: [&str; 10] = [
+    RDB_CHANNEL,
     CLUSTER_DATABASES,
     MANUAL_TIMEOUT,
     GOSSIP_SHARE,
@@ -61,6 +62,7 @@ pub const MOST_WRITES_LEFT: &str = "slot-migration-max-failover-repl-bytes";
 pub const MOVES_REMEMBERED: &str = "cluster-slot-migration-log-max-len";
 pub const MANUAL_TIMEOUT: &str = "cluster-manual-failover-timeout";
 pub const GOSSIP_SHARE: &str = "cluster-message-gossip-perc";
+pub(crate) const RDB_CHANNEL: &str = "repl-rdb-channel";
 pub const CLUSTER_DATABASES: &str = "cluster-databases";
 
 macro_rules! later {

@@ -201,6 +201,8 @@ directives! {
         // Network and process
         "port" => port: u16, int(0, 65535), "6379", RUNTIME,
             "TCP port for clients; 0 turns it off. The cluster bus port follows from it.";
+        "bind-source-addr" => bind_source_addr: String, TEXT, "", RUNTIME,
+            "Local address of a server's outgoing connections.";
         "bind" => bind: Vec<String>, Kind::Bind, "* -::*", RUNTIME,
             "Addresses to listen on; a leading '-' means: skip the address when this host lacks it.";
         "protected-mode" => protected_mode: bool, YES_NO, "yes", RUNTIME,
@@ -392,7 +394,6 @@ directives! {
         "aof-use-rdb-preamble" => YES_NO, "yes", RUNTIME, "Begin a rewritten append-only file with a snapshot.";
         "aof_rewrite_cpulist" => TEXT, "", IMMUTABLE, "Processors for the rewrite child.";
         "bgsave_cpulist" => TEXT, "", IMMUTABLE, "Processors for the snapshot child.";
-        "bind-source-addr" => TEXT, "", RUNTIME, "Local address of outgoing connections.";
         "bio_cpulist" => TEXT, "", IMMUTABLE, "Processors for background threads.";
         "client-query-buffer-limit" => umem(1048576, LONG), "1073741824", RUNTIME, "Largest buffer of requests of one client.";
         "cluster-announce-tls-port" => int(0, 65535), "0", RUNTIME, "TLS port to tell other nodes; 0 means the real one.";

@@ -312,6 +312,8 @@ pub struct AofImage {
     pub sequence: u64,
     /// The number in the name of the incremental file, or 0 if there is none.
     pub incremental: u64,
+    /// The replication offset at the start of the incremental file, and at its end if the server was shut down.
+    pub offsets: (i64, Option<i64>),
 }
 
 impl AofImage {

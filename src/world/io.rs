@@ -67,7 +67,9 @@ impl World {
         }
         self.net.conn_mut(id).set_open(SERVER, true);
         self.queue.push(self.now + back, Ev::SynAck { conn: id, generation });
-        let peer = Addr { ip: self.hosts[from].ip, port: 40000 + (id.0 % 20000) as u16 };
+        let source = self.hosts[from].server().map(|s| &s.conf.bind_source_addr).filter(|ip| !ip.is_empty());
+        let ip = source.and_then(|ip| address::read(ip)).unwrap_or(self.hosts[from].ip);
+        let peer = Addr { ip, port: 40000 + (id.0 % 20000) as u16 };
         // Simulated clients are trusted. Servers, sentinels and real programs have to authenticate.
         let stranger =
             |p: &Program| matches!(p, Program::Server(_) | Program::Sentinel(_) | Program::Outside(_));

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::{Dur, Rng};
+use crate::base::{Dur, Rng, address};
 use crate::redis::tools::{cli::master_range, clients::ClientSpec};
 use crate::slot::key_slot;
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Step};
@@ -47,6 +47,7 @@ faults! {
     Reset "reset" "Sends CLUSTER RESET to a replica, and adds it again with CLUSTER MEET and CLUSTER REPLICATE."
     SentinelFailover "sentinel-failover" "Sends SENTINEL FAILOVER to a sentinel."
     SentinelReset "sentinel-reset" "Sends SENTINEL RESET to a sentinel."
+    Proxy "proxy" "Puts the servers behind proxies, as a service mesh does: they connect from another address and announce their own. Then one restarts and loses one of its new connections. With sentinels, since Redis 8.0."
 }
 
 /// All kinds of faults.
@@ -67,6 +68,7 @@ impl Fault {
             Kind::MoveSlot => masters(plan) >= 2,
             Kind::MoveRange => masters(plan) >= 2 && move_command(plan).is_some(),
             Kind::SentinelFailover | Kind::SentinelReset => plan.has_sentinels(),
+            Kind::Proxy => plan.has_sentinels() && plan.nodes.iter().any(|n| n.rules.replication.rdb_channel),
             Kind::Cut | Kind::Slow | Kind::PowerOff => plan.nodes.len() > 1,
             _ => true,
         }
@@ -247,7 +249,9 @@ impl Draw<'_> {
     fn fault(&mut self, kind: Kind, at: Dur) {
         let is_data = |n: &NodeSpec| n.sentinel.is_none();
         let Some(node) = (match kind {
-            Kind::RestartEmpty | Kind::Failover | Kind::Force | Kind::BumpEpoch => self.node(is_data),
+            Kind::RestartEmpty | Kind::Proxy | Kind::Failover | Kind::Force | Kind::BumpEpoch => {
+                self.node(is_data)
+            }
             Kind::SentinelFailover | Kind::SentinelReset => self.node(|n| n.sentinel.is_some()),
             _ => self.node(|_| true),
         }) else {
@@ -295,6 +299,7 @@ impl Draw<'_> {
             Kind::MoveSlot => self.move_slot(at),
             Kind::MoveRange => self.move_range(at),
             Kind::Reset => self.reset(at),
+            Kind::Proxy => self.proxy(at, node),
             Kind::SentinelReset => self.command(at, &node, "SENTINEL RESET *"),
             Kind::SentinelFailover => {
                 let conf = self.plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
@@ -430,6 +435,25 @@ impl Draw<'_> {
             Some(replica) => self.strike(Kind::Force, then, replica.name.clone()),
             None => self.strike(Kind::Pause, then, plan.nodes[failing].name.clone()),
         }
+    }
+
+    /// Gives the connections of all servers the source address of a local proxy. Then restarts `node`, so that its client
+    /// ids are small, and closes one of its connections.
+    fn proxy(&mut self, at: Dur, node: String) {
+        for server in self.plan.nodes.iter().filter(|n| n.sentinel.is_none()) {
+            if server.conf.replica_announce_ip.is_empty() {
+                self.command(
+                    at,
+                    &server.name,
+                    &format!("CONFIG SET replica-announce-ip {}", address::shown(server.ip)),
+                );
+            }
+            self.command(at, &server.name, "CONFIG SET bind-source-addr 127.0.0.6");
+        }
+        let restart = self.later(at, 1000);
+        self.strike(Kind::Restart, restart, node.clone());
+        let (then, id) = (self.later(restart, 5000), 1 + self.rng.below(2 * self.plan.nodes.len() as u32));
+        self.command(then, &node, &format!("CLIENT KILL ID {id}"));
     }
 
     /// Removes a replica from the cluster and adds it again.

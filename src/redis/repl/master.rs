@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use super::stream::Backlog;
-use super::{BulkPart, LinkState, Repl, ReplicaLink, ReplicaState, part_len, random_replid, replid_text};
+use super::{
+    BulkPart, Channel, LinkState, Repl, ReplicaLink, ReplicaState, part_len, random_replid, replid_text,
+};
 use crate::base::Bytes;
 use crate::params::Config;
 use crate::redis::{Cx, Effect, Message, Rdb, Timer, request::Command, rules::Rules};
@@ -56,7 +58,7 @@ impl Repl {
             if !id.starts_with(b"?") {
                 self.sync_partial_err += 1;
             }
-            self.sync_full += 1;
+            self.sync_full += u64::from(!matches!(link.channel, Channel::Main { .. }));
             return self.start_full_sync(cx, conf, child, link);
         }
         let missed = self.backlog.as_ref().and_then(|b| b.since(from, self.offset)).expect("tested above");
@@ -119,11 +121,16 @@ impl Repl {
             self.backlog = Some(Backlog::new(self.offset));
             cx.emit(Fact::BacklogCreated { replid: self.replid });
         }
-        let eof_capable = link.eof_capable;
+        if let Channel::Main { id } = link.channel {
+            cx.send(link.conn, Message::Reply(Value::status(format!("RDBCHANNELSYNC {id}"))));
+            self.replicas.push(ReplicaLink { state: ReplicaState::WaitRdbChannel, ..link });
+            return Psync::Accepted;
+        }
+        let (eof_capable, may_join) = (link.eof_capable, !link.is_rdb_channel());
         self.replicas.push(link);
         match child {
-            Some(Job::Disk) => self.join(cx),
-            Some(Job::Sockets) => {
+            Some(Job::Disk) if may_join => self.join(cx),
+            Some(Job::Disk | Job::Sockets) => {
                 cx.emit(Fact::ReplicaWaits);
             }
             _ if conf.repl_diskless_sync && eof_capable && conf.repl_diskless_sync_delay > 0 => {
@@ -161,24 +168,33 @@ impl Repl {
 
     /// Returns whether the waiting replicas get a diskless transfer.
     pub fn wants_sockets(&self, conf: &Config) -> bool {
-        conf.repl_diskless_sync
-            && self
-                .replicas
-                .iter()
-                .filter(|r| r.state == ReplicaState::WaitBgsaveStart)
-                .all(|r| r.eof_capable)
+        let mut waiting = self.replicas.iter().filter(|r| r.state == ReplicaState::WaitBgsaveStart);
+        waiting.clone().any(ReplicaLink::is_rdb_channel)
+            || conf.repl_diskless_sync && waiting.all(|r| r.eof_capable)
+    }
+
+    /// Returns the replicas that INFO lists. An RDB channel is among them only if its main connection is gone.
+    pub fn listed(&self) -> impl Iterator<Item = &ReplicaLink> {
+        let is_open = |main: ConnId| self.replicas.iter().any(|r| r.conn == main);
+        self.replicas.iter().filter(move |r| !matches!(r.channel, Channel::Rdb { main } if is_open(main)))
     }
 
     /// Assigns all waiting replicas to the dump that starts now, and announces its replication offset to them.
     ///
     /// redis: replicationSetupSlaveForFullResync @7.0.15
+    /// deviates: replicas with and without an RDB channel share a dump; Redis 8 forks once for each kind.
     pub fn begin_full_sync(&mut self, cx: &mut Cx<'_>) {
         let text = full_text(&self.replid, self.offset);
         let next = self.offset + 1;
+        let mut channels = Vec::new();
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveStart) {
             r.state = ReplicaState::WaitBgsaveEnd;
             r.next_offset = next;
             announce(cx, r, &text);
+            channels.push(r.channel);
+        }
+        for r in self.replicas.iter_mut().filter(|r| channels.contains(&Channel::Rdb { main: r.conn })) {
+            (r.state, r.next_offset) = (ReplicaState::SendBulkAndStream, next);
         }
         self.selected_db = None;
     }
@@ -218,6 +234,8 @@ impl Repl {
     /// redis: updateSlavesWaitingBgsave @7.0.15
     pub fn relayed(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
+        let is_done = |r: &mut ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && r.is_rdb_channel();
+        self.replicas.extract_if(.., is_done).for_each(|r| cx.close(r.conn));
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveEnd) {
             // Until the replica acknowledges the transfer, nothing may follow the delimiter that ends it.
             r.state = ReplicaState::Online { streaming: false };
@@ -387,11 +405,14 @@ impl Repl {
     }
 
     /// Handles REPLCONF ACK: the replica on this connection has all data up to the offset. redis: replconfCommand @7.0.15
-    pub fn ack(&mut self, cx: &Cx<'_>, conn: ConnId, offset: i64) {
+    pub fn ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, offset: i64) {
         let Some(r) = self.replicas.iter_mut().find(|r| r.conn == conn) else { return };
         r.ack_offset = r.ack_offset.max(offset);
         r.ack_time = cx.now.unix();
-        if r.state == (ReplicaState::Online { streaming: false }) {
+        if r.state == ReplicaState::SendBulkAndStream {
+            r.state = ReplicaState::Online { streaming: true };
+            cx.emit(Fact::ReplicaSynced { addr: r.name().into() });
+        } else if r.state == (ReplicaState::Online { streaming: false }) {
             r.state = ReplicaState::Online { streaming: true };
             self.start_stream(cx);
         }
@@ -408,7 +429,9 @@ impl Repl {
     pub fn flush(&mut self, mut send: impl FnMut(ConnId, Message)) {
         let offset = self.offset;
         for r in &mut self.replicas {
-            if r.state == (ReplicaState::Online { streaming: true }) && r.next_offset <= offset {
+            let streams =
+                matches!(r.state, ReplicaState::Online { streaming: true } | ReplicaState::SendBulkAndStream);
+            if streams && r.next_offset <= offset {
                 let missed = self.backlog.as_ref().and_then(|b| b.since(r.next_offset, offset));
                 if let Some(missed) = missed {
                     send(r.conn, Message::Stream(missed));
@@ -428,7 +451,7 @@ impl Repl {
         let hard = if limit.hard_bytes > 0 { limit.hard_bytes.max(conf.repl_backlog_size) } else { 0 };
         let (now, offset) = (cx.now.unix(), self.offset);
         let mut gone = Vec::new();
-        for r in self.replicas.iter_mut().filter(|r| r.state.is_fed()) {
+        for r in self.replicas.iter_mut().filter(|r| r.is_fed()) {
             let waits = (offset + 1 - r.next_offset).max(0) as u64;
             let soft = limit.soft_bytes > 0 && waits >= limit.soft_bytes;
             let since = *r.soft_since.get_or_insert(now);
@@ -459,7 +482,8 @@ impl Repl {
 
     /// redis: freeClient @7.0.15
     fn free_replica(&mut self, cx: &mut Cx<'_>, r: &ReplicaLink) {
-        cx.emit(Fact::ReplicaLost { addr: r.name().into() });
+        let kind = if r.is_rdb_channel() { "(rdbchannel) " } else { "" };
+        cx.emit(Fact::ReplicaLost { addr: format!("{kind}{}", r.name()).into() });
         self.note_replica_gone(cx.now.unix());
     }
 
@@ -528,6 +552,7 @@ mod tests {
             file: None,
             node: None,
             supports_setslot: false,
+            channel: Channel::Single,
         });
         (rig, repl)
     }
@@ -553,7 +578,7 @@ mod tests {
         for (value, offset) in [("no", 0), ("yes", 14)] {
             let (mut rig, mut repl) = master("repl.first-ping", value);
             repl.in_cluster = true;
-            repl.ack(&rig.cx(), ConnId(1), 0);
+            repl.ack(&mut rig.cx(), ConnId(1), 0);
             assert_eq!(repl.offset, offset, "{value}");
         }
     }

@@ -13,10 +13,11 @@ use std::sync::Arc;
 
 use super::{Addr, Cx, Databases, Rdb, ReplId};
 use crate::base::{Bytes, Hex, Rng, address};
+use crate::params::{Config, RDB_CHANNEL};
 use crate::redis::request::Command;
 use crate::trace::{ConnId, NodeId};
 pub use master::Psync;
-use stream::{Backlog, Stretch};
+use stream::Backlog;
 
 /// A replica as its master sees it. redis: client with CLIENT_SLAVE @7.0.15
 #[derive(Clone, Debug)]
@@ -46,6 +47,19 @@ pub struct ReplicaLink {
     pub node: Option<NodeId>,
     /// Whether this replica accepts CLUSTER SETSLOT in the replication stream.
     pub supports_setslot: bool,
+    pub channel: Channel,
+}
+
+/// What the connection of a replica carries in a full synchronisation.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Channel {
+    /// The snapshot, and then the stream.
+    #[default]
+    Single,
+    /// Only the stream. The replica names this connection by its client id when it opens the RDB channel.
+    Main { id: u64 },
+    /// Only the snapshot, for the replica with this main connection.
+    Rdb { main: ConnId },
 }
 
 /// A running FAILOVER command. redis: server.h failover_state, target_replica_host @7.0.15
@@ -86,6 +100,14 @@ impl ReplicaLink {
     pub fn addr(&self) -> Addr {
         Addr { ip: self.ip, port: self.port }
     }
+    fn is_rdb_channel(&self) -> bool {
+        matches!(self.channel, Channel::Rdb { .. })
+    }
+    /// Whether the backlog must keep all data that this replica has not received yet. redis: canFeedReplicaReplBuffer @7.0.15
+    fn is_fed(&self) -> bool {
+        !matches!(self.state, ReplicaState::WaitBgsaveStart | ReplicaState::WaitRdbChannel)
+            && !self.is_rdb_channel()
+    }
     /// Returns the replica's name in log messages.
     pub fn name(&self) -> String {
         if self.port == 0 {
@@ -102,6 +124,10 @@ pub enum ReplicaState {
     WaitBgsaveStart,
     WaitBgsaveEnd,
     SendBulk,
+    /// The main connection, until the snapshot for its RDB channel is started.
+    WaitRdbChannel,
+    /// The main connection from then on, until the replica sends its first acknowledgement.
+    SendBulkAndStream,
     /// After a diskless transfer, `streaming` stays false until the replica sends its first acknowledgement.
     Online {
         streaming: bool,
@@ -109,18 +135,16 @@ pub enum ReplicaState {
 }
 
 impl ReplicaState {
-    /// Whether the backlog must keep all data that a replica in this state has not received yet. redis: canFeedReplicaReplBuffer
-    /// @7.0.15
-    pub fn is_fed(self) -> bool {
-        self != ReplicaState::WaitBgsaveStart
-    }
     pub fn is_online(self) -> bool {
         matches!(self, ReplicaState::Online { .. })
     }
     /// The name of this state in INFO.
     pub fn text(self) -> &'static str {
         match self {
-            ReplicaState::WaitBgsaveStart | ReplicaState::WaitBgsaveEnd => "wait_bgsave",
+            ReplicaState::WaitBgsaveStart | ReplicaState::WaitBgsaveEnd | ReplicaState::WaitRdbChannel => {
+                "wait_bgsave"
+            }
+            ReplicaState::SendBulkAndStream => "send_bulk_and_stream",
             ReplicaState::SendBulk => "send_bulk",
             ReplicaState::Online { .. } => "online",
         }
@@ -156,6 +180,7 @@ pub struct Repl {
     // ---- state as a replica ----
     pub masterhost: Option<Addr>,
     pub state: LinkState,
+    /// The connection to the master. While `main` is set, this is the RDB channel.
     pub conn: ConnId,
     pub reploff: i64,
     /// When this server last heard from its master.
@@ -169,7 +194,12 @@ pub struct Repl {
     /// The replication id and offset of the dataset that is being transferred.
     pub expected: Option<History>,
     pub transfer: Transfer,
-    download: Option<Box<Download>>,
+    /// The main connection and its client id on the master, while an RDB channel is open. `ConnId::NONE` if it was lost.
+    main: Option<(ConnId, u64)>,
+    /// A snapshot that a background thread has written to disk, until the server starts to load it.
+    download: Option<Arc<Databases>>,
+    /// The part of the stream that arrived before the snapshot was loaded.
+    early: Vec<(i64, Command)>,
 
     // ---- state as a master ----
     pub offset: i64,
@@ -217,15 +247,6 @@ pub struct Transfer {
     pub swap: bool,
 }
 
-/// A snapshot that a background thread has written to disk.
-#[derive(Clone, Debug)]
-struct Download {
-    /// The snapshot, or `None` once the server has started to load it.
-    data: Option<Arc<Databases>>,
-    /// The part of the stream that arrived after the snapshot.
-    stream: Stretch,
-}
-
 impl Repl {
     /// redis: initServerConfig, changeReplicationId @7.0.15
     pub fn new(cx: &Cx<'_>) -> Repl {
@@ -258,7 +279,9 @@ impl Repl {
             down_since: 0,
             expected: None,
             transfer: Transfer::default(),
+            main: None,
             download: None,
+            early: Vec::new(),
             failover: None,
             in_cluster: false,
             node_id: None,
@@ -327,7 +350,7 @@ impl Repl {
     }
 
     fn trim_backlog(&mut self) {
-        let wanted = self.replicas.iter().filter(|r| r.state.is_fed()).map(|r| r.next_offset).min();
+        let wanted = self.replicas.iter().filter(|r| r.is_fed()).map(|r| r.next_offset).min();
         if let Some(b) = &mut self.backlog {
             b.trim(self.offset, self.backlog_size, wanted.unwrap_or(i64::MAX));
         }
@@ -342,6 +365,11 @@ impl Repl {
             self.trim_backlog();
         }
     }
+}
+
+/// Returns whether this server offers or accepts a second connection for the snapshot.
+pub fn has_rdb_channel(cx: &Cx<'_>, conf: &Config) -> bool {
+    cx.rules.replication.rdb_channel && conf.value(RDB_CHANNEL).is_none_or(|value| value == "yes")
 }
 
 /// The SELECT command for the stream and the append-only file.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::stream::{Backlog, Stretch};
 use super::{
-    BulkPart, Download, History, LinkState, Repl, Transfer, random_replid, replid_from, replid_text,
+    BulkPart, History, LinkState, Repl, Transfer, has_rdb_channel, random_replid, replid_from, replid_text,
 };
 use crate::base::Bytes;
 use crate::params::{Config, DisklessLoad};
@@ -21,6 +21,12 @@ pub const NODE_ID: &[u8] = b"set-cluster-node-id";
 /// The REPLCONF option with which a replica announces its version. Replicas that do so accept CLUSTER SETSLOT in the stream.
 /// Valkey sends it in a separate command. The simulator sends it together with the capabilities.
 pub const VERSION: &[u8] = b"version";
+
+/// The capability of a replica that can receive the snapshot on a second connection, the RDB channel.
+pub const RDB_CAPABLE: &[u8] = b"rdb-channel-repl";
+
+/// The REPLCONF option with which an RDB channel names the client id of its main connection.
+pub const MAIN_ID: &[u8] = b"main-ch-client-id";
 
 /// Tells the server how to react to a message from its master.
 #[derive(Debug)]
@@ -102,9 +108,23 @@ impl Repl {
                 self.down_since = cx.now.unix();
             }
         }
+        self.forget_transfer(cx);
+    }
+
+    /// Drops what a full synchronisation has received so far, and closes the main connection if it had an RDB channel.
+    fn forget_transfer(&mut self, cx: &mut Cx<'_>) {
+        if let Some((main, _)) = self.main.take().filter(|(main, _)| main.is_some()) {
+            cx.close(main);
+        }
         self.transfer = Transfer::default();
         self.download = None;
+        self.early.clear();
         self.expected = None;
+    }
+
+    /// Returns whether the replica uses this connection to its master.
+    pub fn uses(&self, conn: ConnId) -> bool {
+        conn == self.conn || self.main.is_some_and(|(main, _)| main == conn)
     }
 
     /// redis: connectWithMaster @7.0.15
@@ -152,7 +172,7 @@ impl Repl {
         if self.state == LinkState::Connected {
             self.send_ack(cx);
         }
-        let Some(data) = self.download.as_mut().and_then(|a| a.data.take()) else { return Apply::Nothing };
+        let Some(data) = self.download.take() else { return Apply::Nothing };
         self.discard_history(cx);
         Apply::Load { data, parsed: false, first: false }
     }
@@ -185,9 +205,7 @@ impl Repl {
         }
         self.conn = ConnId::NONE;
         self.state = LinkState::Connect;
-        self.transfer = Transfer::default();
-        self.download = None;
-        self.expected = None;
+        self.forget_transfer(cx);
         if let (true, Some(addr)) = (again, self.masterhost) {
             cx.emit(Fact::ReconnectingToMaster { ip: addr.ip, port: addr.port });
             self.connect(cx);
@@ -195,9 +213,12 @@ impl Repl {
     }
 
     /// redis: syncWithMaster, first call @7.0.15
-    pub fn connected(&mut self, cx: &mut Cx<'_>) {
-        cx.emit(Fact::SyncConnected);
+    pub fn connected(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         self.transfer_last_io = cx.now.unix();
+        if self.main.is_some() {
+            return self.introduce(cx, conf);
+        }
+        cx.emit(Fact::SyncConnected);
         self.state = LinkState::ReceivePing;
         cx.send(self.conn, request(&[b"PING"]));
     }
@@ -206,13 +227,20 @@ impl Repl {
         cx.emit(Fact::SyncConnectFailed { error });
         self.last_error = Some(error.into());
         self.conn = ConnId::NONE;
-        self.state = LinkState::Connect;
+        self.abort_handshake(cx, false);
     }
 
     /// Handles a connection that the master closed.
     ///
     /// redis: syncWithMaster, readSyncBulkPayload, the errors @7.0.15
-    pub fn closed(&mut self, cx: &mut Cx<'_>) -> Apply {
+    pub fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> Apply {
+        if let Some((main, _)) = self.main.as_mut().filter(|(main, _)| *main == conn) {
+            *main = ConnId::NONE;
+            // The main connection is not read until the snapshot is announced, so its loss is noticed only then.
+            if self.state != LinkState::Transfer {
+                return Apply::Nothing;
+            }
+        }
         let parsing = self.transfer.begun && self.transfer.to_parser;
         match self.state {
             LinkState::Connected => self.lost(cx),
@@ -284,11 +312,13 @@ impl Repl {
         }
         self.transfer.read += u64::from(part.len);
         let parsed = self.transfer.to_parser;
+        if let Some((main, _)) = self.main.take_if(|_| part.file.is_some()) {
+            cx.close(std::mem::replace(&mut self.conn, main));
+        }
         match &part.file {
             Some(file) if !parsed && cx.rules.replication.background_download => {
                 self.master_db = file.repl.map_or(0, |(.., db)| db);
-                let data = Some(file.data.clone());
-                self.download = Some(Box::new(Download { data, stream: Stretch::new() }));
+                self.download = Some(file.data.clone());
                 Apply::Nothing
             }
             Some(file) => {
@@ -330,39 +360,15 @@ impl Repl {
                     return;
                 }
                 cx.emit(Fact::MasterPonged);
-                let port =
-                    if conf.replica_announce_port != 0 { conf.replica_announce_port } else { conf.port };
-                let port = port.to_string();
-                let ip = conf.replica_announce_ip.as_bytes();
-                let auth = master_auth(conf);
-                if let Some(words) = &auth {
-                    cx.send(self.conn, request(words));
-                }
-                cx.send(self.conn, request(&[b"REPLCONF", b"listening-port", port.as_bytes()]));
-                if !ip.is_empty() {
-                    cx.send(self.conn, request(&[b"REPLCONF", b"ip-address", ip]));
-                }
-                let mut words: Vec<&[u8]> = vec![b"REPLCONF", b"capa", b"eof", b"capa", b"psync2"];
-                let version = cx.release().version_text();
-                if self.in_cluster && cx.rules.cluster.setslot_replicated {
-                    words.extend([VERSION, version.as_bytes()]);
-                }
-                cx.send(self.conn, request(&words));
-                if let Some(node) = self.node_id {
-                    let id = cx.names.node_name(node).to_string();
-                    cx.send(self.conn, request(&[b"REPLCONF", NODE_ID, id.as_bytes()]));
-                }
-                self.state = match auth {
-                    Some(_) => LinkState::ReceiveAuth,
-                    None => LinkState::Replconf(self.replconf_count(conf)),
-                };
+                self.introduce(cx, conf);
             }
             LinkState::ReceiveAuth if v.is_error() => {
                 let error = self.keep_error(text);
                 cx.emit(Fact::MasterAuthError { error });
                 self.abort_handshake(cx, false);
             }
-            LinkState::ReceiveAuth => self.state = LinkState::Replconf(self.replconf_count(conf)),
+            LinkState::ReceiveAuth => self.state = LinkState::Replconf(self.replconf_count(cx, conf)),
+            LinkState::Replconf(_) if v.is_error() && self.main.is_some() => self.abort_handshake(cx, true),
             LinkState::Replconf(n) if n > 1 => self.state = LinkState::Replconf(n - 1),
             LinkState::Replconf(_) => self.send_psync(cx),
             LinkState::ReceivePsync => self.receive_psync_reply(cx, v, &text),
@@ -370,9 +376,50 @@ impl Repl {
         }
     }
 
+    /// Sends AUTH and REPLCONF, on the first connection or on the RDB channel.
+    fn introduce(&mut self, cx: &mut Cx<'_>, conf: &Config) {
+        let port = if conf.replica_announce_port != 0 { conf.replica_announce_port } else { conf.port };
+        let port = port.to_string();
+        let ip = conf.replica_announce_ip.as_bytes();
+        let auth = master_auth(conf);
+        if let Some(words) = &auth {
+            cx.send(self.conn, request(words));
+        }
+        cx.send(self.conn, request(&[b"REPLCONF", b"listening-port", port.as_bytes()]));
+        if self.announces_ip(cx, conf) {
+            cx.send(self.conn, request(&[b"REPLCONF", b"ip-address", ip]));
+        }
+        let mut words: Vec<&[u8]> = vec![b"REPLCONF", b"capa", b"eof", b"capa", b"psync2"];
+        let version = cx.release().version_text();
+        if self.in_cluster && cx.rules.cluster.setslot_replicated {
+            words.extend([VERSION, version.as_bytes()]);
+        }
+        let main_id = self.main.map(|(_, id)| id.to_string());
+        if let Some(id) = &main_id {
+            words.extend([&b"rdb-only"[..], b"1", b"rdb-channel", b"1", MAIN_ID, id.as_bytes()]);
+        } else if has_rdb_channel(cx, conf) {
+            words.extend([b"capa", RDB_CAPABLE]);
+        }
+        cx.send(self.conn, request(&words));
+        if let Some(node) = self.node_id {
+            let id = cx.names.node_name(node).to_string();
+            cx.send(self.conn, request(&[b"REPLCONF", NODE_ID, id.as_bytes()]));
+        }
+        self.state = match auth {
+            Some(_) => LinkState::ReceiveAuth,
+            None => LinkState::Replconf(self.replconf_count(cx, conf)),
+        };
+    }
+
+    /// Returns whether the current connection sends `replica-announce-ip`.
+    fn announces_ip(&self, cx: &Cx<'_>, conf: &Config) -> bool {
+        !conf.replica_announce_ip.is_empty()
+            && (self.main.is_none() || cx.rules.replication.rdb_channel_announces)
+    }
+
     /// The number of REPLCONF commands in the handshake.
-    fn replconf_count(&self, conf: &Config) -> u8 {
-        2 + u8::from(!conf.replica_announce_ip.is_empty()) + u8::from(self.node_id.is_some())
+    fn replconf_count(&self, cx: &Cx<'_>, conf: &Config) -> u8 {
+        2 + u8::from(self.announces_ip(cx, conf)) + u8::from(self.node_id.is_some())
     }
 
     /// Stores an error reply of the master as the reason why this replica is not in sync. Returns the error.
@@ -384,6 +431,7 @@ impl Repl {
 
     fn send_psync(&mut self, cx: &mut Cx<'_>) {
         let (id, offset) = match self.cached {
+            _ if self.main.is_some() => ("?".to_string(), -1),
             Some(h) => {
                 cx.emit(Fact::PsyncTry { replid: h.replid, offset: h.offset + 1 });
                 (replid_text(&h.replid), h.offset + 1)
@@ -417,6 +465,18 @@ impl Repl {
                 self.expected = Some(History { replid, offset });
                 self.transfer = Transfer::default();
                 self.state = LinkState::Transfer;
+                if self.main.is_some_and(|(main, _)| !main.is_some()) {
+                    cx.emit(Fact::SyncBroken { error: "connection lost" });
+                    self.abort_handshake(cx, true);
+                }
+            }
+            (false, Some("RDBCHANNELSYNC")) => {
+                let (Some(addr), Some(id)) = (self.masterhost, words.next().and_then(|w| w.parse().ok()))
+                else {
+                    return self.abort_handshake(cx, false);
+                };
+                self.main = Some((std::mem::replace(&mut self.conn, cx.connect(addr, MASTER_TAG)), id));
+                self.state = LinkState::Connecting;
             }
             (false, Some("CONTINUE")) => {
                 let new = words.next().and_then(|w| replid_from(w.as_bytes()));
@@ -446,12 +506,14 @@ impl Repl {
         }
     }
 
+    /// Buffers the stream until the snapshot is loaded, and then has the server run it.
+    ///
+    /// redis: readSyncBulkPayload @7.0.15
+    /// deviates: the buffer beside an RDB channel has no limit, so `replica-full-sync-buffer-limit` has no effect. It is run
+    /// at once after loading, and is dropped if the master disconnects during loading. Log lines about the channel are missing.
     fn receive_stream(&mut self, commands: Stretch, now: u64) -> Apply {
-        if let Some(download) = &mut self.download {
-            download.stream.extend(commands);
-            return Apply::Nothing;
-        }
         if self.state != LinkState::Connected {
+            self.early.extend(commands);
             return Apply::Nothing;
         }
         self.note_stream(now);
@@ -493,10 +555,9 @@ impl Repl {
         }
     }
 
-    /// Returns the commands that the master sent after the snapshot that was downloaded in the background. They have not been run
-    /// yet.
+    /// Returns the commands that arrived before the snapshot was loaded. They have not been run yet.
     pub fn take_downloaded_stream(&mut self) -> Apply {
-        self.download.take().map_or(Apply::Nothing, |download| Apply::Commands(download.stream))
+        Apply::Commands(std::mem::take(&mut self.early).into())
     }
 
     fn online(&mut self, cx: &mut Cx<'_>) {

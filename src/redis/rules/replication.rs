@@ -15,6 +15,18 @@ rules! {
         "repl.download-apart",
         "Whether a separate thread writes a snapshot to the replica's disk. The replica checks once a second whether it is complete, and then loads it.",
         "valkey 1784: handleBioThreadFinishedRDBDownload";
+    rdb_channel: bool = false, { "redis-8.0": true },
+        "repl.rdb-channel",
+        "Whether a replica receives a diskless snapshot on a second connection, and meanwhile buffers the stream of the first. `repl-rdb-channel no` turns this off.",
+        "redis 13732: syncCommand, rdbChannelFullSyncWithMaster";
+    rdb_channel_announces: bool = false, { "redis-8.6": true },
+        "repl.rdb-channel-announces",
+        "Whether that connection sends `replica-announce-ip`, too. Otherwise INFO shows its source address if the first connection is lost, and sentinels treat it as one more replica.",
+        "redis 14729: rdbChannelFullSyncWithMaster";
+    aof_keeps_offset: bool = false, { "redis-8.0": true },
+        "repl.offset-from-aof",
+        "Whether a server that restarts with an append-only file continues its replication offset. After a crash, it estimates the offset from the length of the file. Otherwise it begins at 0.",
+        "redis 13773: updateReplOffsetAndResetEndOffset";
     backlog_mib: u32 = 1, { "valkey-8.0": 10 },
         "repl.backlog",
         "Default of `repl-backlog-size`, in MiB.",

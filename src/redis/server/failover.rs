@@ -78,7 +78,10 @@ impl Server {
         let apply = self.repl.receive(cx, &self.conf, message, empty);
         match self.repl.state {
             LinkState::ReceivePsync => {}
-            LinkState::Transfer | LinkState::Connected if asked => self.end_failover(),
+            // `Connecting` means that the replica has accepted, and that I open an RDB channel.
+            LinkState::Connecting | LinkState::Transfer | LinkState::Connected if asked => {
+                self.end_failover()
+            }
             _ if asked => self.abort_failover(cx, "Failover target rejected psync request"),
             _ => {}
         }

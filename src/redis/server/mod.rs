@@ -262,7 +262,7 @@ impl Server {
                         }
                     });
                 }
-                _ if conn == self.repl.conn => self.repl.connected(cx),
+                _ if conn == self.repl.conn => self.repl.connected(cx, &self.conf),
                 _ => {}
             },
             Input::ConnectFailed { conn, tag, error } => match LinkTag::unpack(tag) {
@@ -299,7 +299,7 @@ impl Server {
             }
             message if tag == SLOTS_TAG => self.migration_received(cx, conn, message),
             Message::Request(args) => self.request(cx, conn, &args),
-            other if tag == MASTER_TAG && conn == self.repl.conn => self.hear_master(cx, other),
+            other if tag == MASTER_TAG && self.repl.uses(conn) => self.hear_master(cx, other),
             Message::Newline => self.repl.note_newline(conn, cx.now.unix()),
             _ => {}
         }
@@ -331,8 +331,8 @@ impl Server {
         if let Some(link) = LinkTag::unpack(tag) {
             self.with_bus(cx, |b, cx, _| b.link_closed(cx, link));
         } else if tag == MASTER_TAG {
-            if conn == self.repl.conn {
-                let apply = self.repl.closed(cx);
+            if self.repl.uses(conn) {
+                let apply = self.repl.closed(cx, conn);
                 self.obey_master(cx, apply);
             }
         } else if tag == MIGRATE_TAG {

@@ -118,6 +118,7 @@ impl Server {
         if let Some(bus) = self.bus.as_mut().filter(|bus| bus.todo != 0) {
             bus.save(cx, true);
         }
+        self.close_aof(cx);
         cx.emit(Fact::ByeBye);
         cx.out.push(Effect::Exit(0));
     }

@@ -378,3 +378,68 @@ fn an_election_waits_for_the_disks() {
     let [overwritten, replaced] = ["no", "yes"].map(duration);
     assert!(replaced >= overwritten + Dur::us(600), "{overwritten}, {replaced}");
 }
+
+/// Returns steps that send a command to a node and expect a text in the reply.
+fn replies(at: &str, node: &str, command: &str, text: &str) -> String {
+    format!(
+        "[[step]]\nat = \"{at}\"\ndo.command = {{ node = \"{node}\", run = \"{command}\" }}\n\
+         [[step]]\nat = \"{at}\"\nexpect.reply = {{ node = \"{node}\", contains = '{text}' }}\n"
+    )
+}
+
+/// The expected lines are those of Redis 8.2.3 and 8.6.2.
+#[test]
+fn an_rdb_channel_is_listed_only_without_its_main_connection() {
+    let pair = r#"
+title = "a replica that announces another address"
+[replication]
+version = "redis-8.2"
+config = { repl-diskless-sync-delay = 3, rdb-key-save-delay = 2000, enable-debug-command = "yes", replica-announce-ip = "127.0.0.9", save = "" }
+"#;
+    let info = |at: &str, text: &str| replies(at, "n1", "INFO replication", text);
+    let restart = "[[step]]\nat = \"1s\"\ndo.restart = { node = \"n1\" }\n".to_string()
+        + &replies("1500ms", "n1", "DEBUG POPULATE 1000 key 100", "OK");
+    let steps = [
+        restart.clone(),
+        info("3s", "connected_slaves:1"),
+        info("5500ms", "slave0:ip=127.0.0.9,port=7001,state=send_bulk_and_stream"),
+        replies("5600ms", "n1", "SET during transfer", "OK"),
+        info("9s", "state=online"),
+        replies("9100ms", "n1", "INFO stats", "sync_full:1"),
+        replies("9200ms", "n2", "GET during", "transfer"),
+    ]
+    .concat();
+    differs(pair, "repl.rdb-channel", ["yes", "no"], &steps);
+    assert!(!holds(
+        &pair.replace("save = ", "repl-rdb-channel = \"no\", save = "),
+        "repl.rdb-channel",
+        "yes",
+        &steps
+    ));
+
+    let steps = [
+        restart,
+        replies("2500ms", "n1", "CLIENT KILL TYPE replica ID 1", "1"),
+        info("3s", "slave0:ip=127.0.0.1,port=7001,state=wait_bgsave"),
+        info("15s", "slave0:ip=127.0.0.9,port=7001,state=online"),
+        replies("16s", "n1", "INFO stats", "sync_full:2"),
+    ];
+    differs(pair, "repl.rdb-channel-announces", ["no", "yes"], &steps.concat());
+}
+
+/// After a crash, only the SELECT and SET in the file count, as in Redis 8.2.3. The GETACK of WAIT is not in the file.
+#[test]
+fn the_offset_survives_a_restart_with_an_append_only_file_or_not() {
+    let pair = PAIR.replace("save", "appendonly = \"yes\", save");
+    let restarted = |how: &str, offset: u32| {
+        let stop =
+            format!("[[step]]\nat = \"1s\"\ndo.{how} = \"n1\"\n[[step]]\nat = \"3s\"\ndo.kill = \"n2\"\n");
+        "[[step]]\nat = \"500ms\"\ndo.command = { node = \"n1\", run = \"SET k v\" }\n".to_string()
+            + "[[step]]\nat = \"500ms\"\ndo.command = { node = \"n1\", run = \"WAIT 1 100\" }\n"
+            + &stop
+            + "[[step]]\nat = \"4s\"\ndo.start = \"n1\"\n"
+            + &replies("5s", "n1", "INFO replication", &format!("master_repl_offset:{offset}"))
+    };
+    differs(&pair, "repl.offset-from-aof", ["yes", "no"], &restarted("kill", 50));
+    differs(&pair, "repl.offset-from-aof", ["yes", "no"], &restarted("stop", 87));
+}

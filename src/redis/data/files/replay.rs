@@ -52,6 +52,7 @@ pub fn load(
         synced_bytes: bytes,
         sequence: number(manifest.base.as_ref()),
         incremental: number(manifest.commands.last()),
+        offsets: (0, None),
     };
     Ok((image, truncation))
 }

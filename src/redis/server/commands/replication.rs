@@ -6,8 +6,10 @@ use super::{
 };
 use crate::base::address;
 use crate::redis::registry::NodeName;
-use crate::redis::repl::replica::{NODE_ID, VERSION};
-use crate::redis::repl::{Failover, Psync, ReplicaLink, ReplicaState, master::Job, replid_text};
+use crate::redis::repl::replica::{MAIN_ID, NODE_ID, RDB_CAPABLE, VERSION};
+use crate::redis::repl::{
+    Channel, Failover, Psync, ReplicaLink, ReplicaState, has_rdb_channel, master::Job, replid_text,
+};
 
 pub fn number<T: std::str::FromStr>(b: &[u8]) -> Option<T> {
     std::str::from_utf8(b).ok()?.parse().ok()
@@ -24,6 +26,23 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
                 let Some(port) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
                 s.client_mut(caller.conn)?.listening_port = port;
             }
+            b"capa"
+                if pair[1] == RDB_CAPABLE && s.conf.repl_diskless_sync && has_rdb_channel(cx, &s.conf) =>
+            {
+                let client = s.client_mut(caller.conn)?;
+                client.channel = Channel::Main { id: client.id };
+            }
+            MAIN_ID if cx.rules.replication.rdb_channel => {
+                let Some(id) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
+                let waits = |r: &&ReplicaLink| {
+                    r.channel == Channel::Main { id } && r.state == ReplicaState::WaitRdbChannel
+                };
+                let Some(main) = s.repl.replicas.iter().find(waits).map(|r| r.conn) else {
+                    return refuse(format!("Unrecognized RDB client id: {id}"));
+                };
+                s.client_mut(caller.conn)?.channel = Channel::Rdb { main };
+            }
+            b"rdb-channel" if cx.rules.replication.rdb_channel => {}
             b"capa" => s.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof"),
             b"ack" => {
                 if s.persist.job() == Some(Job::Sockets) {
@@ -82,6 +101,7 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         file: None,
         node: client.node,
         supports_setslot: client.supports_setslot,
+        channel: client.channel,
     };
     let (conf, job) = (s.conf.clone(), s.persist.job());
     let outcome = s.repl.sync(cx, &conf, job, link, wish);

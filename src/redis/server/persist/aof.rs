@@ -59,6 +59,8 @@ pub struct Aof {
     /// The sequence number in the name of the last incremental file.
     pub incremental: u64,
     has_incremental: bool,
+    /// See [`AofImage::offsets`].
+    offsets: (i64, Option<i64>),
     /// Whether `DiskWrite::AofWritten` has reported data that the kernel has yet to write to disk. While this is true, further
     /// writes are not reported.
     dirty: bool,
@@ -158,6 +160,7 @@ impl Aof {
             synced_bytes: self.synced_bytes,
             sequence: self.sequence,
             incremental: if self.has_incremental { self.incremental } else { 0 },
+            offsets: self.offsets,
         }))
     }
     fn synced(&self) -> DiskWrite {
@@ -169,6 +172,8 @@ impl Server {
     /// Opens the existing file, or creates one with the current data as its base.
     ///
     /// redis: loadAppendOnlyFiles, aofOpenIfNeededOnServerStart @7.0.15
+    /// deviates: with `repl.offset-from-aof`, the offsets are not stored in the manifests that `slotscope serve` writes. Writes
+    /// before the first replica connects don't advance the offset.
     pub(super) fn open_aof(&mut self, cx: &mut Cx<'_>, found: Option<&AofImage>) {
         let base = match self.db.total() {
             (0, _) => EMPTY_BASE,
@@ -202,7 +207,20 @@ impl Server {
         if found.is_none() {
             cx.emit(Fact::AofCreated);
         }
-        if begun {
+        let (start, end) = found.map_or((0, None), |image| image.offsets);
+        aof.offsets = (start, None);
+        if cx.rules.replication.aof_keeps_offset {
+            self.repl.offset = end.unwrap_or(start + (aof.bytes - aof.base_bytes) as i64);
+        }
+        if begun || end.is_some() {
+            cx.persist(aof.image());
+        }
+    }
+
+    /// Stores the replication offset with the file before a shutdown, in versions that do so.
+    pub(crate) fn close_aof(&mut self, cx: &mut Cx<'_>) {
+        if self.persist.aof.on && cx.rules.replication.aof_keeps_offset {
+            self.persist.aof.offsets.1 = Some(self.repl.offset);
             cx.persist(self.persist.aof.image());
         }
     }
@@ -371,6 +389,7 @@ impl Server {
         aof.bytes = aof.base_bytes + since;
         aof.base_size = aof.bytes;
         aof.sequence += 1;
+        aof.offsets = (child.history.map_or(self.repl.offset, |(_, offset, _)| offset), None);
         if let Some(log) = &mut aof.commands {
             // The next commands go to a new file.
             log.feed = AofWriter::default();

@@ -52,6 +52,7 @@ pub struct Client {
     pub eof_capable: bool,
     pub node: Option<NodeId>,
     pub supports_setslot: bool,
+    pub channel: crate::redis::repl::Channel,
 }
 
 /// All clients, sorted by connection.

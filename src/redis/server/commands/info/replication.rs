@@ -12,11 +12,11 @@ pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
         of_replica(s, cx, master, out);
     }
     let two_channels = cx.rules.texts.two_channels;
-    out.put("connected_slaves", r.replicas.len());
+    out.put("connected_slaves", r.listed().count());
     if s.conf.min_replicas_to_write > 0 && s.conf.min_replicas_max_lag > 0 {
         out.put("min_slaves_good_slaves", s.good_replicas);
     }
-    for (i, replica) in r.replicas.iter().enumerate() {
+    for (i, replica) in r.listed().enumerate() {
         let lag = if replica.state.is_online() { cx.now.unix().saturating_sub(replica.ack_time) } else { 0 };
         // Sentinels request these lines all the time, so they are written without `std::fmt`.
         out.0.push_str("slave");
