@@ -441,14 +441,11 @@ impl Draw<'_> {
     /// ids are small, and closes one of its connections.
     fn proxy(&mut self, at: Dur, node: String) {
         for server in self.plan.nodes.iter().filter(|n| n.sentinel.is_none()) {
-            if server.conf.replica_announce_ip.is_empty() {
-                self.command(
-                    at,
-                    &server.name,
-                    &format!("CONFIG SET replica-announce-ip {}", address::shown(server.ip)),
-                );
-            }
-            self.command(at, &server.name, "CONFIG SET bind-source-addr 127.0.0.6");
+            // One command, so that shrinking cannot leave a server that announces nothing, which is a mistake in any version.
+            let own = Some(server.conf.replica_announce_ip.clone()).filter(|ip| !ip.is_empty());
+            let own = own.unwrap_or_else(|| address::shown(server.ip));
+            let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
+            self.command(at, &server.name, &line);
         }
         let restart = self.later(at, 1000);
         self.strike(Kind::Restart, restart, node.clone());
