@@ -144,8 +144,9 @@ impl<N: Names> Writer<'_, N> {
         if let Some(text) = self.own(fact).or_else(|| rows.next()) {
             line.text = text;
         }
-        // The name of a client follows ` from '` and stays unchanged.
-        let (ours, theirs) = line.text.split_at(line.text.find(" from '").unwrap_or(line.text.len()));
+        // The name of a client follows ` from '`, and that of a master ` of '`. They stay unchanged.
+        let name = line.text.find(" from '").or_else(|| line.text.find(" of '"));
+        let (ours, theirs) = line.text.split_at(name.unwrap_or(line.text.len()));
         let words = WORDS.iter().filter(|(since, ..)| self.release.has(since));
         line.text = words.fold(ours.to_string(), |text, (_, old, new)| text.replace(old, new)) + theirs;
         true
