@@ -64,11 +64,9 @@ fn rejects_steps_that_are_impossible_on_loopback() {
         let wrong = subject(&text).expect_err(step).join("\n");
         assert!(wrong.contains(reason), "{wrong}");
     }
-    for (file, reason) in [
-        ("scenarios/oracle/S1.toml", "slotscope verify --compare"),
-        ("scenarios/cluster/minority-partition.toml", "cannot be done to processes on loopback"),
-        ("no-such.toml", "no-such.toml"),
-    ] {
+    for (file, reason) in
+        [("scenarios/oracle/S1.toml", "slotscope verify --compare"), ("no-such.toml", "no-such.toml")]
+    {
         let (code, text) = slotscope(["verify", file, "--trials", "1"]);
         assert!(code == Some(2) && text.contains(reason), "{file}: {text}");
     }
@@ -102,6 +100,86 @@ fn real_and_simulated_trials_have_the_same_metrics() {
         }
     }
     assert_eq!((real.metrics["n_failovers"], simulated.metrics["n_failovers"]), (Some(1.0), Some(1.0)));
+}
+
+/// The replica never gets the writes after the cut, and replaces its master before the link is healed. The cluster has only one
+/// master and no timer has to expire, so the order of events does not depend on chance.
+#[test]
+fn writes_behind_a_cut_link_are_lost_on_both_sides() {
+    if let Some(why) = servers::missing() {
+        return skip(&why);
+    }
+    let cut = r#"
+        title = "t"
+        end = "1s"
+        [cluster]
+        masters = 1
+        replicas-per-master = 1
+        form = "nodes.conf"
+        config = { save = "", repl-diskless-sync-delay = 0 }
+        [[client]]
+        kind = "writer"
+        name = "w"
+        node = "n1"
+        rate = 100
+        [[step]]
+        at = "100ms"
+        do.cut = { from = ["n1", "w"] }
+        [[step]]
+        at = "800ms"
+        do.kill = "n1"
+        [[step]]
+        at = "800ms"
+        do.command = { node = "n2", run = "CLUSTER FAILOVER TAKEOVER" }
+    "#;
+    // If the writer is cut off from its node too, nothing is acknowledged that the replica lacks.
+    let both = cut.replace(r#"["n1", "w"]"#, r#"["n1"]"#);
+    std::thread::scope(|scope| {
+        for (text, lost) in [(cut, 10.0..=100.0), (&both, 0.0..=5.0)] {
+            scope.spawn(move || {
+                let s = subject(text).expect("possible");
+                assert!(s.left_out.iter().all(|what| !what.contains("clients")), "{:?}", s.left_out);
+                for trial in [trial::simulated(&s, 0, 1), trial::real(&s, 0, 1, &AtomicBool::new(false))] {
+                    let metrics = trial.expect("a trial").metrics;
+                    assert!(metrics["n_lost_writes"].is_some_and(|n| lost.contains(&n)), "{metrics:?}");
+                }
+            });
+        }
+    });
+}
+
+#[test]
+fn uses_only_the_given_ports() {
+    let verify = |ports: &str| {
+        let file = "scenarios/verify/cluster-kill.toml";
+        slotscope(["verify", file, "--trials", "1", "--simulated", "1", "--ports", ports])
+    };
+    for (ports, reason) in [
+        ("7000", "such as 7000..7099"),
+        ("7010..7000", "such as 7000..7099"),
+        ("60000..60010", "between 1024 and 55535"),
+        ("7000..7004", "--ports has 5 ports, but needs 6"),
+    ] {
+        let (code, text) = verify(ports);
+        assert!(code == Some(2) && text.contains(reason), "{ports}: {text}");
+    }
+    if let Some(why) = servers::missing() {
+        return skip(&why);
+    }
+    // One of the six ports is taken, and the trial must not look for another one.
+    let port = servers::Ports::free(1).expect("a port");
+    let _taken = std::net::TcpListener::bind(("127.0.0.1", port.0[0])).expect("a free port");
+    let (code, text) = verify(&format!("{}..{}", port.0[0], port.0[0] + 5));
+    assert!(code == Some(2) && text.contains(&format!("no 6 free ports between {}", port.0[0])), "{text}");
+}
+
+#[test]
+fn a_report_needs_a_defect() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let folder = dir.path().join("report").display().to_string();
+    let (code, text) = slotscope(["explain", "scenarios/verify/cluster-kill.toml", "--report", &folder]);
+    assert!(code == Some(2) && text.contains("shows no defect with seed 1"), "{text}");
+    assert!(!Path::new(&folder).exists());
 }
 
 /// Only Valkey logs which master a forced failover replaces. Both sides must know it anyway.

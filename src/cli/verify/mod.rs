@@ -2,11 +2,11 @@
 
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::{path::PathBuf, process::ExitCode, sync::Mutex};
+use std::{ops::RangeInclusive, path::PathBuf, process::ExitCode, sync::Mutex};
 
 use super::{Format, finish, lab, output, part, progress, stop_on_ctrl_c};
 use crate::fidelity::compare::{Options, compare};
-use crate::fidelity::real::{Subject, servers::Program, trial};
+use crate::fidelity::real::{Subject, servers::Ports, servers::Program, trial};
 use crate::fidelity::report::text;
 use crate::lab::experiment::{FORMAT, Identity, Shard, samples};
 use crate::lab::{parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store};
@@ -21,7 +21,7 @@ pub(super) mod recording;
 /// each metric of their logs. The exit code is 3 if the two differ.
 #[derive(clap::Args, Debug)]
 pub struct VerifyArgs {
-    /// Scenario file. Both sides run its deployment on 127.0.0.1, without its clients
+    /// Scenario file. Both sides run its deployment on 127.0.0.1, with its clients of the kind `writer`
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Number of trials on real servers. Each takes as long as the scenario
@@ -45,11 +45,14 @@ pub struct VerifyArgs {
     /// Server to run, such as another redis-server or a valkey-server [default: redis-server from PATH]
     #[arg(long, value_name = "PATH")]
     server: Option<PathBuf>,
+    /// Ports for the servers, including both ends. The cluster bus uses these plus 10000 [default: 12000..21999]
+    #[arg(long, value_name = "A..B", value_parser = read_ports)]
+    ports: Option<RangeInclusive<u16>>,
     /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]
     #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
     redis_version: Option<Version>,
     /// Compare with this recording instead of real servers. The scenario must be one of scenarios/oracle
-    #[arg(long, value_name = "RECORDING", conflicts_with_all = ["trials", "jobs", "out", "server", "redis_version"])]
+    #[arg(long, value_name = "RECORDING", conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "redis_version"])]
     compare: Option<PathBuf>,
     /// Write the comparison with the recording as JSON, and a chart of each metric beside it
     #[arg(long, value_name = "FILE", requires = "compare")]
@@ -57,6 +60,14 @@ pub struct VerifyArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
+}
+
+fn read_ports(text: &str) -> Result<RangeInclusive<u16>, String> {
+    let port = |text: &str| text.parse().ok().filter(|port| (1024..=55_535).contains(port));
+    let range = text.split_once("..").and_then(|(first, last)| Some(port(first)?..=port(last)?));
+    range.filter(|range| (1..=10_000).contains(&range.len())).ok_or_else(|| {
+        "expected a range of at most 10000 ports between 1024 and 55535, such as 7000..7099".to_string()
+    })
 }
 
 pub fn run(args: &VerifyArgs) -> ExitCode {
@@ -78,6 +89,17 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     }
     let files = scenario::named(&source).map_err(|d| d.to_string())?;
     let subject = Subject::new(&s).map_err(|wrong| wrong.join("\n"))?;
+    if let Some(range) = &args.ports {
+        let (nodes, jobs) = (subject.plan.nodes.len() as u64, args.jobs.min(args.trials));
+        if (range.len() as u64) < nodes * jobs {
+            return Err(format!(
+                "--ports has {} ports, but needs {}: {nodes} nodes times {jobs} for --jobs",
+                range.len(),
+                nodes * jobs
+            ));
+        }
+        Ports::restrict(range.clone());
+    }
     let program = Program::find(args.server.as_deref())?;
     let subject = subject.on(&program.path, args.redis_version.unwrap_or(program.version));
     let mut settings = vec![program.setting()];

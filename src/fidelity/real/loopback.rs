@@ -2,9 +2,10 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
+use super::proxy;
 use crate::base::{Dur, address};
 use crate::params::{Config, ReplicaOf, SentinelConf};
-use crate::redis::Addr;
+use crate::redis::{Addr, tools::clients::ClientSpec};
 use crate::scenario::step_text;
 use crate::world::net::NetModel;
 use crate::world::plan::{Action, ClockSpec, NodeSpec, Plan};
@@ -30,6 +31,11 @@ pub fn own_ports(plan: &Plan) -> Vec<u16> {
 
 /// Returns the plan with node `i` at 127.0.0.1 and `ports[i]`, with the latency of loopback and without clients.
 pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
+    Plan { clients: Vec::new(), ..placed_with_writers(plan, ports) }
+}
+
+/// Like [`placed`], but keeps the clients that write to one node.
+pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     let new = |&port: &u16| Addr { ip: Ipv4Addr::LOCALHOST, port };
     let moves: Vec<(Addr, Addr)> = plan.nodes.iter().map(NodeSpec::addr).zip(ports.iter().map(new)).collect();
     let mut plan = plan.clone();
@@ -43,7 +49,11 @@ pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
             *words = readdressed(words, &moves);
         }
     }
-    plan.clients.clear();
+    plan.clients.retain_mut(|client| {
+        let ClientSpec::Writer { node, .. } = &mut client.spec else { return false };
+        client.ip = Ipv4Addr::LOCALHOST;
+        moves.iter().find(|(from, _)| from == node).map(|&(_, to)| *node = to).is_some()
+    });
     plan.network = NetModel::LOOPBACK;
     if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         // The real nodes keep their files in memory.
@@ -57,6 +67,11 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
     let mut wrong = Vec::new();
     if plan.nodes.len() > MAX_PROCESSES {
         wrong.push(format!("{} nodes are more than {MAX_PROCESSES} processes", plan.nodes.len()));
+    }
+    if proxy::is_needed(plan) && plan.nodes.len() > proxy::MAX_NODES {
+        let (nodes, most) = (plan.nodes.len(), proxy::MAX_NODES);
+        wrong
+            .push(format!("the scenario has {nodes} nodes, but slow and cut links work with at most {most}"));
     }
     for n in &plan.nodes {
         if n.clock != ClockSpec::default() {
@@ -79,6 +94,9 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
             | Action::Terminate { .. }
             | Action::Pause { .. }
             | Action::Resume { .. }
+            | Action::Cut { .. }
+            | Action::Heal { .. }
+            | Action::Slow { .. }
             | Action::Command { .. }
             | Action::Say { .. } => true,
             Action::RedisCli { ref answers, .. } => answers.is_empty(),

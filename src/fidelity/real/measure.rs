@@ -9,6 +9,8 @@
 //! | `back_reconfigured`, `back_in_sync` | when the first restarted or resumed node becomes a replica and is in sync, ms since it came back |
 //! | `back_fail_cleared_first`, `_last` | when the other nodes clear that node's FAIL flag, ms since it came back |
 //!
+//! `writer` adds `n_lost_writes`, which does not come from the logs.
+//!
 //! A restarted node counts as back when it logs its first line. The time for loading the program is left out, because it depends
 //! on the machine.
 

@@ -2,16 +2,18 @@
 //!
 //! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration files, [`servers`] starts and stops the
 //! processes, and [`trial`] runs the scenario on both sides. [`measure`](mod@measure) gets the metrics of both from their
-//! logs, with [`crate::production::ingest`]. `script` writes a shell script that repeats a defect. Read first: [`Subject`],
-//! then [`trial`].
+//! logs, with [`crate::production::ingest`]. `proxy` slows down and cuts links, and `writer` is the client of real servers.
+//! `folder` writes the report of a defect, and `script` the shell script in it. Read first: [`Subject`], then [`trial`].
 
 pub mod files;
 pub(crate) mod folder;
 pub mod loopback;
 pub mod measure;
-pub(crate) mod script;
+mod proxy;
+mod script;
 pub mod servers;
 pub mod trial;
+mod writer;
 
 use std::path::{Path, PathBuf};
 
@@ -57,12 +59,10 @@ impl Subject {
         if !wrong.is_empty() {
             return Err(wrong);
         }
-        let left_out = loopback::left_out(&s.plan);
-        Ok(Subject {
-            plan: loopback::placed(&s.plan, &loopback::own_ports(&s.plan)),
-            end: s.script.end,
-            left_out,
-            server: "redis-server".into(),
-        })
+        let plan = loopback::placed_with_writers(&s.plan, &loopback::own_ports(&s.plan));
+        let mut rest = (*s.plan).clone();
+        rest.clients.retain(|c| plan.clients.iter().all(|kept| kept.name != c.name));
+        let left_out = loopback::left_out(&rest);
+        Ok(Subject { plan, end: s.script.end, left_out, server: "redis-server".into() })
     }
 }

@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -61,7 +62,9 @@ impl Program {
         let version = release.version().ok_or_else(|| {
             format!("{shown} is {release}, but versions before {} are not supported", Version::ALL[0])
         })?;
-        Ok(Program { path: path.to_path_buf(), release, version })
+        // Servers start in their own folders. A bare name is searched in PATH.
+        let absolute = std::path::absolute(path).ok().filter(|_| path.components().count() > 1);
+        Ok(Program { path: absolute.unwrap_or_else(|| path.into()), release, version })
     }
 
     /// Returns the setting that is saved with trials, such as `redis-server=7.0.15`.
@@ -119,24 +122,34 @@ pub fn sleep_until(moment: Instant, stop: &AtomicBool) -> Result<(), String> {
 /// Ports that this process has reserved.
 static GIVEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
 
-/// Free ports whose bus ports are free too. They are outside the kernel's range for outgoing connections. Dropping the value
-/// releases them.
+/// The ports that the user allows.
+static ALLOWED: OnceLock<RangeInclusive<u16>> = OnceLock::new();
+
+/// Free ports whose bus ports are free too. By default, they are outside the kernel's range for outgoing connections. Dropping
+/// the value releases them.
 #[derive(Debug)]
 pub struct Ports(pub Vec<u16>);
 
 impl Ports {
+    /// Makes this process use only the ports in the range. Their bus ports are 10000 higher.
+    pub(crate) fn restrict(range: RangeInclusive<u16>) {
+        ALLOWED.get_or_init(|| range);
+    }
+
     /// Reserves free ports.
     ///
     /// # Errors
     /// If there are fewer than `count`.
     pub fn free(count: usize) -> Result<Ports, String> {
-        let begin = 12_000 + (std::process::id() % 500) as u16 * 16;
+        let (first, last) = ALLOWED.get().cloned().unwrap_or(12_000..=21_999).into_inner();
+        // Processes begin at different ports, so that they rarely choose the same ones at the same time.
+        let begin = first + (std::process::id() % 500 * 16 % u32::from(last - first + 1)) as u16;
         let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let taken = |p: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, p)).is_err();
         let free = |port: &u16| !given.contains(port) && !taken(*port) && !taken(*port + 10_000);
-        let found: Vec<u16> = (begin..22_000).chain(12_000..begin).filter(free).take(count).collect();
+        let found: Vec<u16> = (begin..=last).chain(first..begin).filter(free).take(count).collect();
         if found.len() < count {
-            return Err(format!("there are no {count} free ports between 12000 and 22000"));
+            return Err(format!("there are no {count} free ports between {first} and {last}"));
         }
         given.extend(&found);
         Ok(Ports(found))

@@ -1,16 +1,20 @@
 //! Runs one trial of a scenario, on real servers or in the simulator.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, atomic::AtomicBool};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 
 use super::Subject;
 use super::files::{create_words, homes};
-use super::loopback::{is_talk, placed};
+use super::loopback::{is_talk, placed_with_writers};
 use super::measure::{TimedAction, measure};
+use super::proxy::{self, Proxy};
 use super::servers::{Ports, Servers, clock, sleep_until};
+use super::writer::{count_lost, writers};
 use crate::base::{Dur, Rng};
 use crate::lab::report::rows::TrialRow;
 use crate::production::ingest::Log;
@@ -71,8 +75,11 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
         .filter_map(|h| Some(Log { name: w.hosts[h].name.clone(), text: texts.remove(&h)? }))
         .filter(|log| !log.text.is_empty())
         .collect();
-    let metrics = measure(&s.plan, &logs, &actions)?;
+    let mut metrics = measure(&s.plan, &logs, &actions)?;
     let digest = w.trace.digest.to_string();
+    let clients = writers(&s.plan).into_iter().filter_map(|writer| w.client(w.host(writer.name)?));
+    let acked: Vec<Vec<usize>> = clients.map(|client| client.acked().collect()).collect();
+    count_lost(&mut metrics, &s.plan, &acked, |i, words| w.ask(w.host(&s.plan.nodes[i].name)?, words));
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest, metrics })
 }
 
@@ -85,19 +92,23 @@ const VARIANT: &str = "trials";
 /// If a server doesn't start or reply, if the deployment doesn't form, or if `stop` is set.
 pub fn real(s: &Subject, number: u64, seed: u64, stop: &AtomicBool) -> Result<TrialRow, String> {
     let ports = Ports::free(s.plan.nodes.len())?;
-    let plan = placed(&s.plan, &ports.0);
-    let mut servers = Servers::new(&plan, &homes(&plan, seed))?;
+    let plan = placed_with_writers(&s.plan, &ports.0);
+    let mut homes = homes(&plan, seed);
+    let proxy = proxy::is_needed(&plan).then(|| Proxy::start(&plan, &mut homes)).transpose()?;
+    let mut servers = Servers::new(&plan, &homes)?;
     servers.program.clone_from(&s.server);
-    let mut run = Run { servers, plan: &plan, stop, actions: Vec::new() };
+    let mut run = Run { servers, proxy, plan: &plan, stop, actions: Vec::new() };
     run.form(seed)?;
-    run.act(s.end)?;
+    let acked = run.act_with_writers(s.end)?;
     let logs = run.servers.logs()?;
-    let metrics = measure(&plan, &logs, &run.actions)?;
+    let mut metrics = measure(&plan, &logs, &run.actions)?;
+    count_lost(&mut metrics, &plan, &acked, |i, words| run.servers.ask(i, words).ok());
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest: String::new(), metrics })
 }
 
 struct Run<'a> {
     servers: Servers,
+    proxy: Option<Proxy>,
     plan: &'a Plan,
     stop: &'a AtomicBool,
     actions: Vec<TimedAction>,
@@ -243,6 +254,24 @@ impl Run<'_> {
         rows.into_iter().map(row).collect()
     }
 
+    /// Executes the steps while the scenario's writers run. Returns the acknowledged writes of each writer.
+    fn act_with_writers(&mut self, end: Dur) -> Result<Vec<Vec<usize>>, String> {
+        let (plan, done) = (self.plan, &AtomicBool::new(false));
+        let mut routes = Vec::new();
+        for writer in writers(plan) {
+            let n = &plan.nodes[writer.node];
+            let proxied = self.proxy.as_mut().map(|proxy| proxy.for_client(writer.name, plan, writer.node));
+            routes.push((writer, proxied.transpose()?.unwrap_or(SocketAddr::from((n.ip, n.conf.port)))));
+        }
+        std::thread::scope(|scope| {
+            let running: Vec<_> =
+                routes.iter().map(|(writer, to)| scope.spawn(|| writer.run(*to, done))).collect();
+            let acted = self.act(end);
+            done.store(true, Ordering::Relaxed);
+            acted.map(|()| running.into_iter().map(|thread| thread.join().expect("a writer")).collect())
+        })
+    }
+
     /// Executes the steps at their times, counted from now, and waits for the end.
     fn act(&mut self, end: Dur) -> Result<(), String> {
         let formed = Instant::now();
@@ -284,7 +313,7 @@ impl Run<'_> {
                 let words = self.with_ids(words)?;
                 self.servers.redis_cli(&words, self.stop)?;
             }
-            _ => {}
+            _ => self.proxy.iter().for_each(|proxy| proxy.apply(action)),
         }
         Ok(())
     }

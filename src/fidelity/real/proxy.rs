@@ -1,0 +1,228 @@
+//! A proxy that holds back messages between real servers, to slow down or cut their links.
+//!
+//! The proxy listens at the nodes' addresses on 127.0.0.1, and each server announces that address. The server itself listens at
+//! a loopback address of its own and connects from there, so the proxy knows both ends of each connection. This covers the
+//! cluster bus, replication and sentinels. Like TCP, a cut link loses nothing: its messages arrive when it is healed.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::{ErrorKind, Read, Write};
+use std::net::{IpAddr, Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::{JoinHandle, sleep, spawn};
+use std::time::{Duration, Instant};
+
+use super::files::Home;
+use crate::world::plan::{Action, Plan};
+
+/// Maximum number of nodes. Each connection between two of them needs two threads and two file descriptors.
+pub(super) const MAX_NODES: usize = 15;
+/// Interval for checking whether a cut link is healed.
+const POLL: Duration = Duration::from_millis(5);
+
+/// The names of a sender and a receiver.
+type Link = (String, String);
+
+#[derive(Default)]
+struct State {
+    cut: BTreeSet<Link>,
+    slow: BTreeMap<Link, Duration>,
+    is_closed: bool,
+}
+
+#[derive(Clone, Default)]
+struct Network(Arc<Mutex<State>>);
+
+#[derive(Default)]
+pub(super) struct Proxy {
+    network: Network,
+    listeners: Vec<(SocketAddr, JoinHandle<()>)>,
+}
+
+/// Returns whether a step of the plan changes a link.
+pub(super) fn is_needed(plan: &Plan) -> bool {
+    plan.steps.iter().any(|step| matches!(step.action, Action::Cut { .. } | Action::Slow { .. }))
+}
+
+/// Returns the address at which the server of node `i` listens.
+fn own_ip(i: usize) -> Ipv4Addr {
+    Ipv4Addr::new(127, 0, 2, i as u8 + 1)
+}
+
+impl Proxy {
+    /// Starts a proxy in front of all nodes, and moves their configuration files in `homes` to their own addresses.
+    pub(super) fn start(plan: &Plan, homes: &mut [Home]) -> Result<Proxy, String> {
+        let mut proxy = Proxy::default();
+        let names: BTreeMap<IpAddr, String> =
+            plan.nodes.iter().enumerate().map(|(i, n)| (own_ip(i).into(), n.name.clone())).collect();
+        for (i, (n, home)) in plan.nodes.iter().zip(homes).enumerate() {
+            let (ip, conf) = (own_ip(i), &mut home.files[0].1);
+            TcpListener::bind((ip, 0)).map_err(|e| {
+                format!("slow and cut links need the loopback address {ip}, as on Linux: {e}")
+            })?;
+            *conf += &format!("bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n");
+            // Redis 6.2 connects from its first `bind` address.
+            if n.rules.version.release().number[0] >= 7 {
+                *conf += &format!("bind-source-addr {ip}\n");
+            }
+            if n.sentinel.is_some() {
+                *conf += "sentinel announce-ip 127.0.0.1\n";
+            }
+            for port in [n.conf.port, n.cport()] {
+                let (names, to) = (names.clone(), n.name.clone());
+                let link = move |peer| (names.get(&peer).cloned().unwrap_or_default(), to.clone());
+                proxy.listen(port, (ip, port).into(), link)?;
+            }
+        }
+        Ok(proxy)
+    }
+
+    /// Returns an address through which the client with this name reaches node `i`.
+    pub(super) fn for_client(&mut self, name: &str, plan: &Plan, i: usize) -> Result<SocketAddr, String> {
+        let link = (name.to_string(), plan.nodes[i].name.clone());
+        self.listen(0, (own_ip(i), plan.nodes[i].conf.port).into(), move |_| link.clone())
+    }
+
+    /// Forwards the connections to a port of 127.0.0.1, and returns its address. `link` names the ends of a connection from an IP.
+    fn listen(
+        &mut self,
+        port: u16,
+        to: SocketAddr,
+        link: impl Fn(IpAddr) -> Link + Send + 'static,
+    ) -> Result<SocketAddr, String> {
+        let fail = |e| format!("port {port}: {e}");
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(fail)?;
+        let (at, network) = (listener.local_addr().map_err(fail)?, self.network.clone());
+        let thread = spawn(move || {
+            while let Ok((client, peer)) = listener.accept()
+                && !network.state().is_closed
+            {
+                let (network, link) = (network.clone(), link(peer.ip()));
+                spawn(move || network.connect(&client, to, &link));
+            }
+        });
+        self.listeners.push((at, thread));
+        Ok(at)
+    }
+
+    /// Applies an action that cuts, heals or slows down links. Ignores all others.
+    pub(super) fn apply(&self, action: &Action) {
+        let links = |from: &[String], to: &[String], both: bool| {
+            let there = from.iter().flat_map(|a| to.iter().map(move |b| (a.clone(), b.clone())));
+            let all = there.flat_map(|(a, b)| [both.then(|| (b.clone(), a.clone())), Some((a, b))]);
+            all.flatten().filter(|(a, b)| a != b).collect::<BTreeSet<Link>>()
+        };
+        let mut state = self.network.state();
+        match action {
+            Action::Cut { from, to, both } => state.cut.extend(links(from, to, *both)),
+            Action::Heal { from, to } if from.is_empty() && to.is_empty() => state.cut.clear(),
+            Action::Heal { from, to } => state.cut = &state.cut - &links(from, to, true),
+            Action::Slow { from, to, extra } => {
+                let extra = Duration::from_micros(extra.0);
+                state.slow.extend(links(from, to, true).into_iter().map(|link| (link, extra)));
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Drop for Proxy {
+    /// Frees the ports. Open connections end with their servers.
+    fn drop(&mut self) {
+        *self.network.state() = State { is_closed: true, ..State::default() };
+        for (at, thread) in self.listeners.drain(..) {
+            // A connection wakes the thread.
+            if !thread.is_finished() && TcpStream::connect(at).is_ok() {
+                let _ = thread.join();
+            }
+        }
+    }
+}
+
+impl Network {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_cut(&self, link: &Link) -> bool {
+        self.state().cut.contains(link)
+    }
+
+    fn delay(&self, link: &Link) -> Duration {
+        self.state().slow.get(link).copied().unwrap_or_default()
+    }
+
+    /// Connects a client to the server at `to`, and forwards both directions until one side closes.
+    fn connect(&self, client: &TcpStream, to: SocketAddr, link: &Link) {
+        let back = (link.1.clone(), link.0.clone());
+        // The TCP handshake needs a round trip.
+        while self.is_cut(link) || self.is_cut(&back) {
+            sleep(POLL);
+        }
+        sleep(self.delay(link) + self.delay(&back));
+        let Ok(server) = TcpStream::connect(to) else { return };
+        std::thread::scope(|scope| {
+            scope.spawn(|| self.forward(&server, client, &back));
+            self.forward(client, &server, link);
+        });
+    }
+
+    /// Forwards each message when its delay is over and the link is not cut, in the original order.
+    fn forward(&self, mut from: &TcpStream, mut to: &TcpStream, link: &Link) {
+        let _ = to.set_nodelay(true);
+        // An empty message is the end of the connection.
+        let mut held: VecDeque<(Instant, Vec<u8>)> = VecDeque::new();
+        let mut bytes = vec![0; 65_536];
+        loop {
+            let wait = held.front().map(|(due, _)| due.saturating_duration_since(Instant::now()));
+            if wait == Some(Duration::ZERO) && !self.is_cut(link) {
+                match held.pop_front() {
+                    Some((_, message)) if !message.is_empty() && to.write_all(&message).is_ok() => continue,
+                    _ => break,
+                }
+            }
+            let wait = wait.map(|wait| if wait.is_zero() { POLL } else { wait });
+            if held.back().is_some_and(|(_, message)| message.is_empty()) {
+                sleep(wait.unwrap_or(POLL));
+                continue;
+            }
+            match from.set_read_timeout(wait).and_then(|()| from.read(&mut bytes)) {
+                Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
+                read => {
+                    held.push_back((Instant::now() + self.delay(link), bytes[..read.unwrap_or(0)].to_vec()))
+                }
+            }
+        }
+        let _ = to.shutdown(Shutdown::Both);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Dur;
+
+    #[test]
+    fn holds_messages_back_in_one_direction_and_keeps_their_order() {
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let mut proxy = Proxy::default();
+        let at = proxy.listen(0, listener.local_addr().expect("an address"), |_| ("a".into(), "b".into()));
+        let mut a = TcpStream::connect(at.expect("a port")).expect("a connection");
+        let mut b = listener.accept().expect("a connection").0;
+        let (from, to) = (|| vec!["a".to_string()], || vec!["b".to_string()]);
+        let mut byte = [0];
+
+        proxy.apply(&Action::Cut { from: from(), to: to(), both: false });
+        a.write_all(b"1").expect("sent");
+        b.write_all(b"x").expect("sent");
+        a.read_exact(&mut byte).expect("the other direction works");
+        b.set_read_timeout(Some(Duration::from_millis(100))).expect("a timeout");
+        assert_eq!(b.read(&mut byte).expect_err("the link is cut").kind(), ErrorKind::WouldBlock);
+
+        proxy.apply(&Action::Slow { from: from(), to: to(), extra: Dur::ms(50) });
+        a.write_all(b"2").expect("sent");
+        drop(a);
+        proxy.apply(&Action::Heal { from: to(), to: from() });
+        b.set_read_timeout(None).expect("no timeout");
+        assert_eq!(std::io::read_to_string(b).expect("both messages and the end"), "12");
+    }
+}

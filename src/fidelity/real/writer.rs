@@ -1,0 +1,83 @@
+//! Runs a scenario's writers against real servers, and counts their lost writes in the same way for both sides.
+
+use std::collections::BTreeSet;
+use std::io::{ErrorKind, Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+use super::servers::sleep_until;
+use crate::base::Dur;
+use crate::lab::measure::Metrics;
+use crate::redis::tools::clients::ClientSpec;
+use crate::resp::{ReplyReader, Value, encode_command};
+use crate::world::plan::Plan;
+
+/// A [`ClientSpec::Writer`].
+pub(super) struct Writer<'a> {
+    pub name: &'a str,
+    /// Index of the node that it writes to.
+    pub node: usize,
+    key: &'a str,
+    interval: Dur,
+}
+
+pub(super) fn writers(plan: &Plan) -> Vec<Writer<'_>> {
+    let all = plan.clients.iter().filter_map(|c| {
+        let ClientSpec::Writer { node, key, interval, .. } = &c.spec else { return None };
+        let node = plan.nodes.iter().position(|n| n.addr() == *node)?;
+        Some(Writer { name: &c.name, node, key, interval: *interval })
+    });
+    all.collect()
+}
+
+impl Writer<'_> {
+    /// Adds the numbers from 0 to the key's set, without waiting for replies, until `done` is set. Returns the acknowledged ones.
+    pub(super) fn run(&self, to: SocketAddr, done: &AtomicBool) -> Vec<usize> {
+        let (began, mut acked, mut next) = (Instant::now(), Vec::new(), 0);
+        let due = |n: usize| began + Duration::from_micros(self.interval.0 * n as u64);
+        while sleep_until(due(next), done).is_ok() {
+            let (mut oldest, mut replies) = (next, ReplyReader::default());
+            let mut conn = TcpStream::connect(to).ok();
+            conn.take_if(|c| c.set_nodelay(true).and(c.set_nonblocking(true)).is_err());
+            loop {
+                let (mut request, mut bytes) = (Vec::new(), Vec::new());
+                encode_command(&["SADD", self.key, &next.to_string()], &mut request);
+                next += 1;
+                let Some(conn) = conn.as_mut() else { break };
+                let goes_on = conn.write_all(&request).is_ok() && sleep_until(due(next), done).is_ok();
+                let is_open = conn.read_to_end(&mut bytes).is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
+                replies.feed(&bytes);
+                while let Ok(Some(reply)) = replies.next_reply() {
+                    acked.extend((!reply.is_error()).then_some(oldest));
+                    oldest += 1;
+                }
+                if !(goes_on && is_open) {
+                    break;
+                }
+            }
+        }
+        acked
+    }
+}
+
+/// Adds the metric `n_lost_writes`, the number of acknowledged writes that no node returns. It has no value if no node serves a
+/// writer's key. `acked` has the acknowledged numbers of each writer, and `ask` sends a command to the node with an index.
+pub(super) fn count_lost(
+    metrics: &mut Metrics,
+    plan: &Plan,
+    acked: &[Vec<usize>],
+    mut ask: impl FnMut(usize, &[&str]) -> Option<Value>,
+) {
+    let lost = writers(plan).into_iter().zip(acked).map(|(writer, acked)| {
+        let replies: Vec<Value> =
+            (0..plan.nodes.len()).filter_map(|i| ask(i, &["SMEMBERS", writer.key])).collect();
+        let sets: Vec<&[Value]> = replies.iter().filter_map(Value::as_array).collect();
+        let kept: BTreeSet<&[u8]> = sets.iter().copied().flatten().filter_map(Value::as_bytes).collect();
+        (!sets.is_empty())
+            .then(|| acked.iter().filter(|n| !kept.contains(n.to_string().as_bytes())).count() as f64)
+    });
+    if !acked.is_empty() {
+        metrics.insert("n_lost_writes".into(), lost.sum());
+    }
+}
