@@ -4,14 +4,17 @@ pub(super) mod many;
 mod sentinel;
 
 use std::io::{self, Write};
-use std::{path::PathBuf, process::ExitCode, sync::Arc};
+use std::path::{Path, PathBuf};
+use std::{process::ExitCode, sync::Arc, sync::atomic::Ordering};
 
 use serde_json::{Value, json};
 
-use super::{Format, finish, lessons, output};
+use super::{Format, finish, lessons, output, stop_on_ctrl_c};
 use crate::base::{Id as _, Lang, SimTime};
 use crate::explain::obstacle::{LostMaster, Obstacle};
 use crate::explain::{self, Absence, Failover, Phase, waits_for};
+use crate::fidelity::real::{folder, servers::Program};
+use crate::lab::hunt::{self, report::Cost};
 use crate::redis::bus::node::{ME, flag};
 use crate::redis::rules::{Rules, Version};
 use crate::scenario::{self, Scenario};
@@ -35,6 +38,15 @@ pub struct ExplainArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
+    /// Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script for real servers
+    #[arg(long, value_name = "DIR", conflicts_with = "format")]
+    report: Option<PathBuf>,
+    /// Run the script against this redis-server or valkey-server, and add its success rate to the page
+    #[arg(long, value_name = "PATH", requires = "report")]
+    verify: Vec<PathBuf>,
+    /// Number of times that --verify runs the script
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    trials: u64,
     #[arg(from_global)]
     lang: Option<Lang>,
 }
@@ -43,21 +55,45 @@ pub struct ExplainArgs {
 const BAR: u64 = 40;
 
 pub fn run(args: &ExplainArgs) -> ExitCode {
-    finish("explain", try_run(args).map(|()| ExitCode::SUCCESS))
+    finish("explain", try_run(args))
 }
 
-fn try_run(args: &ExplainArgs) -> Result<(), String> {
+fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
     let mut scenario = scenario::load(&args.file).map_err(|e| e.to_string())?;
     if let Some(version) = args.version {
         Arc::make_mut(&mut scenario.plan).follow(version);
     }
     let seed = args.seed.unwrap_or(scenario.seed);
+    if let Some(dir) = &args.report {
+        scenario.seed = seed;
+        return report(args, &scenario, dir);
+    }
     let outcome = scenario.run(seed, scenario.explained_at());
     let w = &outcome.world;
     match args.format {
         Format::Text => output::print(|out| text(out, &scenario, (seed, lessons::language(args.lang)), w)),
         Format::Json => output::json(&as_json(&scenario.title, seed, w)),
     }
+    .map(|()| ExitCode::SUCCESS)
+}
+
+/// Writes the folder of the defect that the scenario shows.
+fn report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<ExitCode, String> {
+    let programs: Vec<Program> =
+        args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
+    let outcome = hunt::run(s);
+    let broken: Vec<_> = outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
+    if broken.is_empty() && !(outcome.ok() && Cost::least(s, &outcome).lost > 0) {
+        return Err(format!(
+            "{} shows no defect with seed {}. The run must violate an invariant, or lose writes as `expect.writes` says",
+            args.file.display(),
+            s.seed
+        ));
+    }
+    let stop = stop_on_ctrl_c();
+    folder::write(dir, s, &broken, &programs, args.trials, &stop)?;
+    output::print(|out| writeln!(out, "wrote {}", dir.join("report.md").display()))?;
+    Ok(ExitCode::from(if stop.load(Ordering::Relaxed) { 130 } else { 0 }))
 }
 
 /// Prints the scenario's title, seed and notes. Also prints the versions, unless all nodes have the default one.

@@ -4,7 +4,7 @@ use std::{fs, path::Path, sync::atomic::AtomicBool};
 
 use super::{script, servers::Program};
 use crate::check::Invariant;
-use crate::files::write_whole;
+use crate::files::{printable, write_whole};
 use crate::lab::hunt::report;
 use crate::scenario::{self, Scenario};
 
@@ -22,22 +22,38 @@ pub(crate) fn write(
     let write = |name: &str, text: &str| write_whole(&folder.join(name), text.as_bytes());
     write("scenario.toml", &scenario::write(s)?)?;
     let ports: Vec<u16> = (21_001..).take(s.plan.nodes.len()).collect();
-    let script = script::script(s, &s.title, broken[0], &ports);
+    let script = script::script(s, broken, &ports);
     write("reproduce.sh", &script.text)?;
-    let mut page = report::markdown(s, broken, report::RUNS);
-    page += "\n## Repeat it\n\n- `slotscope run scenario.toml` repeats the simulated run.\n\
-             - `sh reproduce.sh PATH-OF-SERVER` repeats it on real servers.\n";
+    let [mut page, details] = report::markdown(s, broken, report::RUNS);
+    page += "\n## Repeat it\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback and repeats the steps. \
+             [reproduce.sh](reproduce.sh) contains their configuration, needs only redis-cli, and ends with 0 if the defect occurs.\n";
+    page += &script.criterion;
+    page +=
+        "\n\n`slotscope run scenario.toml` repeats the simulated run of [scenario.toml](scenario.toml).\n";
     for what in &script.left_out {
-        page += &format!("- The script leaves this out: {}\n", report::plain(what));
+        page += &format!("\nThe script leaves this out: {}\n", report::plain(what));
     }
     // Write the report before the trials, so that it exists even if a server does not work.
-    write("report.md", &page)?;
+    write("report.md", &format!("{page}{details}"))?;
     for program in programs {
-        page += &match script::repeat(s, broken[0], &program.path, trials, stop) {
-            Ok(shown) => format!("- {program}: the defect occurred in {shown} of {trials} trials.\n"),
-            Err(e) => format!("- {program}: {}\n", report::plain(&e)),
+        page += &match script::repeat(s, broken, &program.path, trials, stop) {
+            Ok(shown) => format!("\n**{program}: {} of {trials} trials**{}\n", shown.len(), evidence(&shown)),
+            Err(e) => format!("\n**{program}:** {}\n", report::plain(&e)),
         };
-        write("report.md", &page)?;
+        write("report.md", &format!("{page}{details}"))?;
     }
     Ok(script.left_out.is_empty())
+}
+
+/// Completes the sentence about the trials that showed the defect, with their lost writes and the output of the first one.
+fn evidence(outputs: &[String]) -> String {
+    let Some(first) = outputs.first() else { return " showed the defect.".into() };
+    let lost = outputs.iter().filter_map(|text| text.split_once("Lost writes: ")?.1.split(' ').next());
+    let lost = match lost.collect::<Vec<_>>() {
+        counts if counts.iter().all(|&count| count == "0") => String::new(),
+        counts => format!(" Acknowledged writes lost in each: {}.", counts.join(", ")),
+    };
+    let lines = first.lines().skip_while(|line| !line.starts_with("Logs: ")).skip(1);
+    let lines: String = lines.map(|line| format!("\n    {}", printable(line))).collect();
+    format!(" showed the defect.{lost} The first one printed:\n{lines}")
 }

@@ -14,59 +14,114 @@ use super::files::directives;
 use super::loopback::{is_talk, placed};
 use super::servers::{Ports, sleep_until};
 use crate::base::Dur;
-use crate::check::{Invariant, Role, role_of};
+use crate::check::{Invariant, Outcome, Role, ledger, role_of};
 use crate::files::{printable, shell_quote, write_soon};
-use crate::lab::{hunt, parallel::par_map};
+use crate::lab::hunt::{self, report::Cost, report::in_words};
 use crate::scenario::{Scenario, step_text};
+use crate::slot::key_slot;
 use crate::trace::{Fact, Level};
 use crate::world::World;
-use crate::world::plan::{Action, ClockSpec, Formation, NodeSpec, Plan};
+use crate::world::plan::{Action, ClockSpec, Formation, NodeSpec, Plan, Step};
+
+/// Number of trials that run at the same time. They mostly wait.
+const AT_ONCE: u64 = 5;
 
 /// A script, and descriptions of the steps and clock errors that it cannot repeat.
 #[derive(Debug)]
 pub(crate) struct Script {
     pub text: String,
     pub left_out: Vec<String>,
+    /// Says how the script recognises the defect, in one or two sentences.
+    pub criterion: String,
 }
 
-/// Returns a script that forms the deployment at these ports, repeats the steps and then checks the invariant. `title` is a
-/// sentence about the defect.
-pub(crate) fn script(s: &Scenario, title: &str, invariant: &Invariant, ports: &[u16]) -> Script {
-    let plan = placed(&s.plan, ports);
+/// Returns a script that forms the deployment at these ports, repeats the steps and then looks for the defect, which violates
+/// the invariants in `broken`.
+pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
+    let (plan, outcome) = (placed(&s.plan, ports), hunt::run(s));
+    let mut formed = World::new(s.plan.clone(), s.seed, Level::Headline);
+    formed.run_until_formed();
     let mut steps = Steps { plan: &plan, paused: BTreeSet::new(), left_out: Vec::new() };
     let (mut body, mut now) = (String::new(), Dur::ZERO);
     for (_, step, trigger) in plan.scheduled().filter(|(_, step, _)| !is_talk(&step.action)) {
-        let shown = format!("{}: {}", step.at, one_line(&step_text(&plan, &step.action, trigger.as_ref())));
-        match trigger.is_none().then(|| steps.command(&step.action)).flatten() {
-            Some(command) => {
-                body += &pause(step.at.saturating_sub(now));
-                let _ = writeln!(body, "# {shown}\n{command}");
+        if trigger.is_some() {
+            steps.left_out.push(one_line(&step_text(&plan, &step.action, trigger.as_ref())));
+            continue;
+        }
+        let shown = format!("{}: {}", step.at, one_line(&in_words(&plan, &step.action)));
+        let wait = pause(step.at.saturating_sub(now));
+        match steps
+            .to_leader(step, now, &outcome.world)
+            .or_else(|| Some((wait, steps.command(&step.action)?)))
+        {
+            Some((wait, command)) => {
+                let _ = writeln!(body, "{wait}# {shown}\n{command}");
                 now = now.max(step.at);
             }
             None => steps.left_out.push(shown),
         }
     }
-    body += &pause(s.script.end.saturating_sub(now));
+    body += &pause(s.script.over().saturating_sub(now));
     let mut left_out = steps.left_out;
     let wrong = plan.nodes.iter().filter(|n| n.clock != ClockSpec::default());
     left_out.extend(wrong.map(|n| format!("the wrong clock of {}", one_line(&n.name))));
     let comment =
         |what: &String| format!("#\n# Left out, because signals and redis-cli cannot do it: {what}\n");
     let all = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
+    let names: Vec<String> =
+        plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
+    let (mut criterion, question) = question(s, broken, &outcome.world, ports);
+    let Cost { lost, gap } = Cost::least(s, &outcome);
+    let mut cost = if s.plan.clients.is_empty() { String::new() } else { COST.into() };
+    if gap > Dur::ZERO {
+        let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
+        let loss =
+            if lost > 0 { format!("lose at least {lost} acknowledged writes, and ") } else { String::new() };
+        let _ = write!(
+            criterion,
+            " The clients must also {loss}be unable to write for at least {} ms.",
+            gap.0 / 1000
+        );
+    }
     let text = fill(
         SHELL,
         &[
-            ("@TITLE@", &one_line(title)),
+            ("@TITLE@", &one_line(&s.title)),
             ("@LEFT OUT@", &left_out.iter().map(comment).collect::<String>()),
             ("@PORTS@", &all),
+            ("@NAMES@", &names.join(" ")),
             ("@CONF@", &configurations(&plan)),
-            ("@RULE@", invariant.doc),
-            ("@QUESTION@", &question(s, invariant, ports)),
-            ("@FORM@", &form(s, &plan)),
+            ("@CRITERION@", &criterion),
+            ("@QUESTION@", &question),
+            ("@FORM@", &form(&formed, &plan)),
+            ("@WRITERS@", &writers(s, &plan, &formed, &outcome)),
             ("@STEPS@", &body),
+            ("@COST@", &cost),
         ],
     );
-    Script { text, left_out }
+    Script { text, left_out, criterion }
+}
+
+/// Returns the commands that replace the scenario's clients. Each data node gets a writer with a key of the node's shard.
+/// Together, the writers of the masters have the rate of the simulated clients.
+fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> String {
+    if s.plan.clients.is_empty() {
+        return String::new();
+    }
+    let key = |n: &NodeSpec| {
+        let master = if let Role::ReplicaOf(name) = role_of(formed, &n.name) { name } else { n.name.clone() };
+        let slots =
+            formed.host(&master).and_then(|h| formed.bus(h)).map(|bus| formed.names.slots(bus.me().slots));
+        let mut keys = (0..1_000_000).map(|k| format!("k{k}"));
+        keys.find(|key| slots.as_ref().is_none_or(|slots| slots.contains(key_slot(key.as_bytes()))))
+    };
+    let data = plan.nodes.iter().filter(|n| n.sentinel.is_none());
+    let keys: Vec<(u16, String)> = data.filter_map(|n| Some((n.conf.port, key(n)?))).collect();
+    let shards = keys.iter().map(|(_, key)| key).collect::<BTreeSet<_>>().len() as u64;
+    let sent = ledger(&outcome.world, &outcome.book, None).sent.max(1);
+    let interval = format!("{:.4}", (s.script.over().0 * shards / sent) as f64 / 1e6);
+    let starts: String = keys.iter().map(|(port, key)| format!("writer {port} {key} &\n")).collect();
+    fill(WRITERS, &[("@INTERVAL@", &interval), ("@STARTS@", &starts)])
 }
 
 /// Replaces the placeholders of a template. Placeholders inside the values are not replaced.
@@ -80,23 +135,23 @@ fn fill(mut template: &str, values: &[(&str, &str)]) -> String {
     out + template
 }
 
-/// Runs a shell script that tries to reproduce a defect on real servers with the executable `server`. Returns the number of
-/// trials in which the defect occurred.
+/// Runs the script of a defect on real servers with the executable `server`. Returns its output for each trial in which the
+/// defect occurred.
 ///
 /// # Errors
 /// If the script fails in every trial, or if `stop` is set.
 pub(crate) fn repeat(
     s: &Scenario,
-    invariant: &Invariant,
+    broken: &[&Invariant],
     server: &Path,
     trials: u64,
     stop: &AtomicBool,
-) -> Result<usize, String> {
-    let trial = |_| -> Result<bool, String> {
+) -> Result<Vec<String>, String> {
+    let trial = || -> Result<Option<String>, String> {
         let ports = Ports::free(s.plan.nodes.len())?;
         let dir = tempfile::tempdir().map_err(|e| e.to_string())?;
         let (file, said) = (dir.path().join("reproduce.sh"), dir.path().join("said.txt"));
-        write_soon(&file, script(s, "", invariant, &ports.0).text.as_bytes())?;
+        write_soon(&file, script(s, broken, &ports.0).text.as_bytes())?;
         let out = File::create(&said).map_err(|e| e.to_string())?;
         let mut command = Command::new("sh");
         command.arg(&file).arg(server).arg(dir.path()).stdin(Stdio::null());
@@ -106,8 +161,8 @@ pub(crate) fn repeat(
             if let Some(status) = shell.try_wait().map_err(|e| e.to_string())? {
                 let said = || std::fs::read_to_string(&said).unwrap_or_default();
                 return match status.code() {
-                    Some(0) => Ok(true),
-                    Some(1) => Ok(false),
+                    Some(0) => Ok(Some(said())),
+                    Some(1) => Ok(None),
                     _ => Err(format!("the script failed: {}", said().trim_end())),
                 };
             }
@@ -119,10 +174,20 @@ pub(crate) fn repeat(
             }
         }
     };
-    let results = par_map(trials as usize, trial);
+    let mut results = Vec::new();
+    while (results.len() as u64) < trials && !stop.load(Ordering::Relaxed) {
+        std::thread::scope(|scope| {
+            let count = AT_ONCE.min(trials - results.len() as u64);
+            let running: Vec<_> = (0..count).map(|_| scope.spawn(trial)).collect();
+            results.extend(running.into_iter().map(|thread| thread.join().expect("a trial")));
+        });
+    }
+    if stop.load(Ordering::Relaxed) {
+        return Err("stopped".into());
+    }
     match results.iter().find_map(|result| result.as_ref().err()) {
-        Some(e) if stop.load(Ordering::Relaxed) || results.iter().all(Result::is_err) => Err(e.clone()),
-        _ => Ok(results.iter().filter(|result| **result == Ok(true)).count()),
+        Some(e) if results.iter().all(Result::is_err) => Err(e.clone()),
+        _ => Ok(results.into_iter().flatten().flatten().collect()),
     }
 }
 
@@ -144,6 +209,31 @@ struct Steps<'a> {
 impl Steps<'_> {
     fn port(&self, node: &str) -> Option<u16> {
         Some(self.plan.nodes.iter().find(|n| n.name == node)?.conf.port)
+    }
+
+    /// Handles a command that reaches a sentinel while it leads the first failover of the simulated run `w`. Real sentinels
+    /// elect another leader at another time, so the script waits for the same log line, and sends the command to its author.
+    /// Returns the code that waits, and the command. `None` for all other steps. `previous` is the time of the last step.
+    fn to_leader(&self, step: &Step, previous: Dur, w: &World) -> Option<(String, String)> {
+        let Action::Command { node, words } = &step.action else { return None };
+        let formed = w.formed_at?;
+        let first = |name: &'static str| {
+            let e = w
+                .trace
+                .events
+                .iter()
+                .find(|e| matches!(&e.fact, Fact::Sentinel(e) if e.event.name() == name))?;
+            (e.at <= formed + step.at).then_some((name, e))
+        };
+        let (name, e) =
+            ["+failover-end", "+promoted-slave", "+elected-leader"].into_iter().find_map(first)?;
+        let is_leading = name != "+failover-end" && w.host(node) == Some(e.host) && e.at > formed + previous;
+        let wait = format!(
+            "# Wait for the leader of the failover, which may be any sentinel.\nlogged '[+]{}' '*'\n",
+            &name[1..]
+        );
+        let wait = wait + &pause(Dur::ms((formed + step.at).since(e.at).0 / 1000));
+        is_leading.then(|| (wait, format!("ask \"$who\" {}", self.words(words))))
     }
 
     /// Returns the shell command for an action. `None` if there is none.
@@ -215,27 +305,28 @@ fn configurations(plan: &Plan) -> String {
     known.into_iter().map(branch).collect()
 }
 
-/// Returns the commands that start the servers and form the deployment.
-fn form(s: &Scenario, plan: &Plan) -> String {
+/// Returns the commands that start the servers and form the same deployment as in the world `w`.
+fn form(w: &World, plan: &Plan) -> String {
     let nodes = || plan.nodes.iter().filter(|n| n.start.is_by_itself());
     let clustered = || nodes().filter(|n| n.conf.cluster_enabled);
     let ports: Vec<String> = nodes().map(|n| n.conf.port.to_string()).collect();
     let each = format!("for p in {}; do", ports.join(" "));
-    let mut lines = vec![format!("{each} start $p; done"), format!("{each} await $p PONG ping; done")];
+    let mut lines = vec![
+        format!("{each} start $p; done"),
+        format!("{each} logged 'Ready to accept|Sentinel ID' $p; done"),
+    ];
     if let Some(password) = plan.password() {
         lines.insert(0, format!("export REDISCLI_AUTH={}", shell_quote(&password)));
     }
     let mut calm = Dur::ZERO;
     if let Some(first) = clustered().next() {
-        let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
-        w.run_until_formed();
-        let (mut epoch, mut replicas) = (0, Vec::new());
+        let (mut epoch, mut replicas, mut synced) = (0, Vec::new(), Vec::new());
         for n in clustered() {
             let port = n.conf.port;
-            if let Role::ReplicaOf(master) = role_of(&w, &n.name) {
+            if let Role::ReplicaOf(master) = role_of(w, &n.name) {
                 let master = plan.nodes.iter().find(|other| other.name == master).map_or(0, |n| n.conf.port);
                 replicas.push(format!("await {port} OK cluster replicate \"$id_{master}\""));
-                replicas.push(format!("await {port} master_link_status:up info replication"));
+                synced.push(format!("await {port} master_link_status:up info replication"));
                 continue;
             }
             epoch += 1;
@@ -248,7 +339,7 @@ fn form(s: &Scenario, plan: &Plan) -> String {
         lines.push(format!("{each} ask $p cluster meet 127.0.0.1 {}; done", first.conf.port));
         lines.push(format!("{each} await $p cluster_known_nodes:{} cluster info; done", clustered().count()));
         lines.push(format!("{each} eval \"id_$p=$(ask $p cluster myid)\"; done"));
-        lines.append(&mut replicas);
+        lines.extend(replicas.into_iter().chain(synced));
         lines.push(format!("{each} await $p cluster_state:ok cluster info; done"));
         // Each node hears from all others within half a node timeout.
         calm = Dur::ms(first.conf.cluster_node_timeout / 2) + Dur::secs(3);
@@ -261,20 +352,21 @@ fn form(s: &Scenario, plan: &Plan) -> String {
     lines.iter().fold(String::new(), |out, line| out + &format!("    {line}\n"))
 }
 
-/// Returns shell code that prints what violates the invariant, or nothing. If only the simulator can check the invariant,
-/// the code instead reports a violation if all roles and elections are the same as in the simulated run.
-fn question(s: &Scenario, invariant: &Invariant, ports: &[u16]) -> String {
-    let known = QUESTIONS.iter().find(|(names, _)| names.contains(&invariant.name));
-    if let Some((_, question)) = known {
-        return question.trim_matches('\n').into();
+/// Returns a sentence on how to recognise the defect, and shell code that prints the defect, or nothing. If logs and redis-cli
+/// cannot show a violation, the code compares the roles and elections with those of the simulated run `w`.
+fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (String, String) {
+    for invariant in broken {
+        if let Some((_, code)) = QUESTIONS.iter().find(|(names, _)| names.contains(&invariant.name)) {
+            let criterion = format!("The script looks for a violation of this rule: {}", invariant.doc);
+            return (criterion, code.trim_matches('\n').into());
+        }
     }
-    let w = hunt::run(s).world;
     let port = |name: &str| {
         let i = s.plan.nodes.iter().position(|n| n.name == name);
         i.map_or_else(|| "nobody".into(), |i| ports[i].to_string())
     };
     let line = |n: &NodeSpec| {
-        let role = match role_of(&w, &n.name) {
+        let role = match role_of(w, &n.name) {
             Role::ReplicaOf(master) => format!("replica of {}", port(&master)),
             Role::Down if n.sentinel.is_some() => "sentinel".into(),
             Role::Down => "down".into(),
@@ -289,11 +381,45 @@ fn question(s: &Scenario, invariant: &Invariant, ports: &[u16]) -> String {
         format!("{}: {role}, won {} elections\n", port(&n.name), won.count())
     };
     let expected: String = s.plan.nodes.iter().map(line).collect();
-    format!(
-        "    # Only the simulator sees the violation itself. So compare how the simulated run ended:\n    cat > \"$dir/simulated\" <<'END'\n{expected}END\n    \
-         roles > \"$dir/real\"\n    cat \"$dir/real\" >&2\n    cmp -s \"$dir/simulated\" \"$dir/real\" && echo 'All servers ended as in the simulation'"
-    )
+    let criterion =
+        "The script checks that all servers end with the roles and election wins of the simulated run.";
+    (criterion.into(), fill(ROLES, &[("@SIMULATED@", &expected)]))
 }
+
+const ROLES: &str = r#"    cat > "$dir/simulated" <<'END'
+@SIMULATED@END
+    for p in $ports; do
+        # shellcheck disable=SC2046
+        set -- $(ask "$p" role 2>/dev/null)
+        role=${1:-down}
+        [ "$role" != slave ] || role="replica of $3"
+        echo "$p: $role, won $(grep -c 'election won' "$dir/$p/log") elections"
+    done > "$dir/real"
+    diff "$dir/simulated" "$dir/real" >&2 && cat "$dir/real""#;
+
+const WRITERS: &str = r#"# Each server has a client that keeps incrementing a counter of its shard. Replicas refuse these writes.
+incr="local t = redis.call('time') return string.format('%s.%06d %s %d', t[1], t[2], KEYS[1], redis.call('incr', KEYS[1]))"
+writer() { # writer PORT KEY: record the time, key and value of each acknowledged write
+    while kill -0 $$; do
+        "$cli" -p "$1" -r -1 -i @INTERVAL@ eval "$incr" 1 "$2"
+        sleep 0.1
+    done >> "$dir/$1.writes" 2>/dev/null
+}
+@STARTS@
+"#;
+
+const COST: &str = r#"# A write is lost if its value was acknowledged again later, or is larger than the last value of its counter.
+# shellcheck disable=SC2046
+set -- $(grep -h '^[0-9]' "$dir"/*.writes | sort -n | awk -v end="$ended" '
+    function since(key, now) { if ((key in time) && now - time[key] > gap) gap = now - time[key] }
+    { since($2, $1); time[$2] = $1; last[$2] = $3; seen[$2 " " $3] = 1 }
+    END {
+        for (key in time) since(key, end)
+        for (write in seen) { split(write, part, " "); kept += (part[2] + 0 <= last[part[1]] + 0) }
+        printf "%d %d %d", NR - kept, NR, gap * 1000
+    }')
+echo "Lost writes: $1 of $2 acknowledged. Longest time without a write to a shard: $3 ms."
+"#;
 
 /// Shell code for the invariants that can be checked with logs and redis-cli.
 const QUESTIONS: &[(&[&str], &str)] = &[
@@ -321,14 +447,35 @@ const QUESTIONS: &[(&[&str], &str)] = &[
     (
         &["no-needless-failover"],
         r#"
-    # A vote is needless if the voter considers no node failed.
+    logs | awk '
+        { for (i = 1; i <= NF; i++) { word = $i; sub(/:$/, "", word); if (length(word) == 40) node = word } }
+        / as failing|FAIL message received/ && !failed[$1, node] { failed[$1, node] = 1; failures[$1]++ }
+        /Clear FAIL state/ && failed[$1, node] { failed[$1, node] = 0; failures[$1]-- }
+        /auth granted/ { voters[$NF] = voters[$NF] " " $1; if (failures[$1] > failed[$1, node]) needed[$NF] = 1 }
+        /user request accepted/ { manual[$1] = 1 }
+        /Starting a failover election/ { text = $0; sub(/.*for epoch /, "", text); epoch[$1] = text + 0 }
+        /election won/ { if (!manual[$1]) winner[epoch[$1]] = $1; manual[$1] = 0 }
+        END { for (e in winner) if (!needed[e]) print winner[e] " won epoch " e ", but its voters saw no failed master:" voters[e] }'"#,
+    ),
+    (
+        &["chosen-has-data"],
+        r#"
+    logs | awk '
+        /Ready to accept/ { synced[$1] = 0 }
+        /Finished with success|Successful partial resync/ { synced[$1] = 1 }
+        /[+]selected-slave/ && !synced[$12] { print "sentinel " $1 " chose " $12 ", which has not been in sync since its start" }'"#,
+    ),
+    (
+        &["sentinels-agree"],
+        r#"
     for p in $ports; do
-        awk -v port="$p" '
-            { for (i = 1; i <= NF; i++) { word = $i; sub(/:$/, "", word); if (length(word) == 40) node = word } }
-            / as failing|FAIL message received/ { failed[node] = 1 }
-            /Clear FAIL state/ { delete failed[node] }
-            /auth granted/ { n = 0; for (node in failed) n++; if (n == 0) print port " voted without a failure: " $0 }' "$dir/$p/log"
-    done"#,
+        ask "$p" info sentinel 2>/dev/null | sed -n "s/^master.*:name=\([^,]*\),.*address=[^,]*:\([0-9]*\),.*/$p \1 \2/p"
+    done | while read -r p name master; do
+        role=$(ask "$master" role 2>/dev/null < /dev/null | head -n 1)
+        echo "sentinel $p says that $name is $master, which is ${role:-down}"
+    done | awk '
+        { all = all $0 "\n"; if ($NF != "master" || ($5 in master) && master[$5] != $7) wrong = 1; master[$5] = $7 }
+        END { if (wrong) printf "%s", all }'"#,
     ),
     (
         &["config-epochs-unique"],
@@ -372,7 +519,7 @@ const SHELL: &str = r#"#!/bin/sh
 # Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
 # Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
 # valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
-@LEFT OUT@ports="@PORTS@"
+@LEFT OUT@ports="@PORTS@" # @NAMES@
 server=${1:?the path of redis-server or valkey-server is missing}
 cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 2; }
 dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
@@ -416,6 +563,18 @@ await() { # await PORT TEXT COMMAND...: repeat a command until the reply contain
     echo "port $at never replied $text to: $*. See $dir/$at" >&2
     exit 2
 }
+logged() { # logged PATTERN PORT: wait until the server logs such a line. With the port '*', $who is the first one that does
+    for _ in $(seq 1500); do
+        # shellcheck disable=SC2086
+        who=$(cd "$dir" && grep -Els "$1" $2/log) && who=${who%%/*} && return 0
+        sleep 0.02
+    done
+    echo "$dir/$2/log has no line with: $1" >&2
+    exit 2
+}
+logs() { # print all logs in the order of time, with the port before each line
+    for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
+}
 own() { # print how each cluster node describes itself
     for p in $ports; do ask "$p" cluster nodes 2>/dev/null | grep myself; done
 }
@@ -425,16 +584,8 @@ wins() { # print the epoch of each election that was won
              /election won/ { print epoch }' "$dir/$p/log"
     done
 }
-roles() { # print the role of each server, and how many elections it won
-    for p in $ports; do
-        # shellcheck disable=SC2046
-        set -- $(ask "$p" role 2>/dev/null)
-        role=${1:-down}
-        [ "$role" != slave ] || role="replica of $3"
-        echo "$p: $role, won $(grep -c 'election won' "$dir/$p/log") elections"
-    done
-}
-violations() { # @RULE@
+# @CRITERION@
+violations() {
 @QUESTION@
 }
 
@@ -445,10 +596,11 @@ form() { # start the servers and connect them
 @FORM@}
 form > "$dir/form.txt"
 
-@STEPS@
+@WRITERS@@STEPS@
+ended=$(date +%s)
 found=$(violations)
 echo "Logs: $dir"
-if [ -n "$found" ]; then
+@COST@if [ -n "$found" ]; then
     echo "The defect occurred:"
     echo "$found"
     exit 0
@@ -462,10 +614,53 @@ mod tests {
     use super::*;
     use crate::scenario::parse;
 
+    /// Runs shell code in a folder with one file, and returns its output. `logs` prints that file.
+    fn output(code: &str, file: &str) -> String {
+        let dir = tempfile::tempdir().expect("a folder");
+        std::fs::write(dir.path().join("1.writes"), file).expect("written");
+        let code = format!("dir=. ended=20; logs() {{ cat 1.writes; }}\n{code}");
+        let out = Command::new("sh").args(["-c", &code]).current_dir(dir.path()).output().expect("sh runs");
+        String::from_utf8_lossy(&out.stdout).into_owned()
+    }
+
+    #[test]
+    fn counts_writes_that_a_counter_repeats_or_never_reaches_again() {
+        let writes = "10.0 a 1\n11.0 a 2\n12.0 a 3\n13.0 a 4\nMOVED 1 x\n\n19.5 a 2\n19.0 b 9\n19.9 b 10\n";
+        let text = "Lost writes: 3 of 7 acknowledged. Longest time without a write to a shard: 6500 ms.\n";
+        assert_eq!(output(COST, writes), text);
+    }
+
+    #[test]
+    fn an_election_is_needless_only_if_no_voter_sees_a_failure() {
+        let code =
+            QUESTIONS.iter().find(|(names, _)| names == &["no-needless-failover"]).expect("a question").1;
+        let (master, replica) = ("a".repeat(40), "b".repeat(40));
+        let found = |between: &str| {
+            let log = format!(
+                "2 Marking node {master} as failing\n{between}\n4 Starting a failover election for epoch 7.\n\
+                 2 Failover auth granted to {replica} for epoch 7\n4 Failover election won\n"
+            );
+            output(code, &log)
+        };
+        let cleared = format!("2 Clear FAIL state for node {master}: is reachable again");
+        assert_eq!(found(&cleared), "4 won epoch 7, but its voters saw no failed master: 2\n");
+        assert_eq!(found(""), "");
+        assert_eq!(found(&format!("{cleared}\n4 Forced failover user request accepted")), "");
+    }
+
+    #[test]
+    fn a_command_for_the_leader_waits_for_its_log_line() {
+        let s = crate::scenario::load("scenarios/regressions/reset-keeps-old-master.toml".as_ref())
+            .expect("a scenario");
+        let text = script(&s, &s.script.breaks, &(21_001..21_007).collect::<Vec<u16>>()).text;
+        let (_, after) = text.split_once("logged '[+]promoted-slave' '*'\n").expect("a wait");
+        assert_eq!(after.lines().nth(2), Some("ask \"$who\" SENTINEL RESET mymaster"));
+    }
+
     #[test]
     fn the_texts_of_users_stay_text() {
         let text = r#"
-            title = "t"
+            title = "it's `id`\n$(id) @PORTS@"
             end = "2s"
             [cluster]
             masters = 3
@@ -483,7 +678,7 @@ mod tests {
         "#;
         let s = parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let invariant = hunt::wanted("epoch-grows").expect("a check");
-        let made = script(&s, "it's `id`\n$(id) @PORTS@", invariant, &(21_001..21_007).collect::<Vec<u16>>());
+        let made = script(&s, &[invariant], &(21_001..21_007).collect::<Vec<u16>>());
         let line = |begin: &str| {
             let line = made.text.lines().find(|line| line.trim().starts_with(begin)).expect(begin);
             shlex::split(line).expect("whole words")

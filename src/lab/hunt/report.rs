@@ -6,27 +6,60 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{run, search::guarded, signatures};
 use crate::base::{Dur, SimTime};
-use crate::check::{Held, Invariant, Outcome, ledger, ledger::longest_gaps};
+use crate::check::{Expect, Held, Invariant, Outcome, Role, ledger, ledger::longest_gaps, role_of};
 use crate::files::printable;
 use crate::lab::parallel::par_filter_map;
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::{Scenario, action_text};
 use crate::trace::{Fact, Level, LogLevel, Names as _, log::Logger};
-use crate::world::plan::Step;
+use crate::world::World;
+use crate::world::plan::{Action, Plan, Step};
 
 /// Number of runs per version.
 pub(crate) const RUNS: u64 = 20;
 /// The report names the rules behind a defect only if at least this many runs show the defect.
 const ENOUGH: usize = 3;
 
+/// What a run costs its clients.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Cost {
+    /// Number of acknowledged writes that are lost.
+    pub lost: u64,
+    /// Longest time in which a shard accepts no writes.
+    pub gap: Dur,
+}
+
+impl Cost {
+    fn of(outcome: &Outcome) -> Cost {
+        let gap = longest_gaps(&outcome.world).filter_map(|(_, gap)| gap).max().unwrap_or_default();
+        Cost { lost: ledger(&outcome.world, &outcome.book, None).lost, gap }
+    }
+
+    /// Returns the least that another run must cost to show the same defect. If the scenario has expectations about writes,
+    /// their cost is part of the defect, and this is half the cost of the scenario's own run. Otherwise, it is zero.
+    pub(crate) fn least(s: &Scenario, outcome: &Outcome) -> Cost {
+        if !s.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
+            return Cost::default();
+        }
+        let Cost { lost, gap } = Cost::of(outcome);
+        Cost { lost: lost.div_ceil(2), gap: Dur(gap.0 / 2) }
+    }
+}
+
 /// A small scenario that shows a defect.
 struct Defect<'a> {
     scenario: &'a Scenario,
     invariants: &'a [&'static Invariant],
     violations: Vec<String>,
+    least: Cost,
 }
 
-impl Defect<'_> {
+impl<'a> Defect<'a> {
+    fn new(scenario: &'a Scenario, invariants: &'a [&'static Invariant], outcome: &Outcome) -> Defect<'a> {
+        let violations = signatures(&outcome.findings, invariants);
+        Defect { scenario, invariants, violations, least: Cost::least(scenario, outcome) }
+    }
+
     /// Runs the scenario with another seed and changed rules. Returns the number of lost writes, or `None` if the run does
     /// not show the defect.
     fn lost(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
@@ -36,7 +69,8 @@ impl Defect<'_> {
         plan.nodes.iter_mut().for_each(|n| change(Arc::make_mut(&mut n.rules)));
         let outcome = guarded(|| run(&s))?;
         let shows = signatures(&outcome.findings, self.invariants) == self.violations;
-        shows.then(|| ledger(&outcome.world, &outcome.book, None).lost)
+        let cost = shows.then(|| Cost::of(&outcome))?;
+        (cost.lost >= self.least.lost && cost.gap >= self.least.gap).then_some(cost.lost)
     }
 
     /// Runs the scenario with `runs` seeds. Returns the seeds that show the defect, each with its number of lost writes.
@@ -76,11 +110,8 @@ impl Defect<'_> {
 /// Lengthens the pauses between steps if this makes more seeds show the defect. Real servers are then more likely to show
 /// it, too. The returned scenario has the seed that loses the most writes.
 pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> Scenario {
-    let violations = signatures(&run(s).findings, invariants);
-    let seeds = |scenario: &Scenario| {
-        let violations = violations.clone();
-        Defect { scenario, invariants, violations }.seeds(runs, &|_| ())
-    };
+    let outcome = run(s);
+    let seeds = |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
     let (mut best, mut shown) = (s.clone(), seeds(s));
     for k in 0..s.plan.steps.len() {
         for pause in [500, 1000, 2000, 4000].map(Dur::ms) {
@@ -101,26 +132,16 @@ pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64)
     best
 }
 
-/// Returns a report on a defect as Markdown. The scenario must violate the invariants. For the report, it runs `runs` times
-/// per version, with different seeds.
-pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> String {
+/// Returns a report on a defect as Markdown, in two parts: the summary, and the details. The scenario must violate the
+/// invariants. For the report, it runs `runs` times per version, with different seeds.
+pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> [String; 2] {
     let outcome = run(s);
-    let defect = Defect { scenario: s, invariants, violations: signatures(&outcome.findings, invariants) };
+    let defect = Defect::new(s, invariants, &outcome);
     let own = s.plan.nodes.first().map_or_else(Version::default, |n| n.rules.version);
     let usual = defect.seeds(runs, &|_| ());
+    let summary = summary(&defect, own, &outcome, &usual, runs);
     let mut out = String::new();
     let mut line = |text: String| out += &format!("{text}\n");
-
-    let seen = outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
-    let seen: Vec<String> = seen.filter_map(|f| Some(plain(violation(&f.held)?.1))).collect();
-    line(format!("# {own}: {}\n", seen.join("; ")));
-    let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
-    line(format!("This breaks a rule: {}\n{}", rules.join(" "), cost(&outcome)));
-    let worst = match usual.iter().map(|&(_, lost)| lost).max() {
-        None | Some(0) => "None of them loses acknowledged writes.".into(),
-        Some(most) => format!("The worst of them loses {most} acknowledged writes."),
-    };
-    line(format!("It happens in {} of {runs} runs with different seeds. {worst}", usual.len()));
 
     line("\n## Versions\n\n| version | simulated runs with the defect |\n| --- | --- |".into());
     let mut versions = Version::ALL.to_vec();
@@ -148,31 +169,82 @@ pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u6
     if rules.is_empty() {
         let why = match usual.len() < ENOUGH {
             true => "The defect depends on exact timing, so too few runs show it to find the rule behind it.",
-            false => "No difference between the versions prevents it by itself.",
+            false => "No single rule of another version prevents the defect.",
         };
         line(why.into());
     }
-    line(format!("\n## Timeline\n\nSeconds, node, and what its log says:\n\n{}", timeline(s).trim_end()));
-    out
+    line(format!("\n## Timeline\n\n{}\n", setup(s)));
+    let ids =
+        if s.plan.nodes.iter().any(|n| n.conf.cluster_enabled) { " `<n1>` is the id of n1." } else { "" };
+    line(format!(
+        "Seconds, nodes, and the lines of their simulated logs. `==>` marks steps and violations.{ids}"
+    ));
+    line(format!("\n{}", timeline(s).trim_end()));
+    [summary, out]
 }
 
-/// Describes the writes that were lost, and how long clients could not write.
-fn cost(outcome: &Outcome) -> String {
-    let w = &outcome.world;
-    let l = ledger(w, &outcome.book, None);
-    if l.sent == 0 {
-        return "The scenario has no client, so its lost writes are unknown.".into();
+/// Describes what happens, what should happen instead, and what it costs. `shown` are the seeds that show the defect.
+fn summary(defect: &Defect, own: Version, outcome: &Outcome, shown: &[(u64, u64)], runs: u64) -> String {
+    let Defect { scenario: s, invariants, .. } = defect;
+    let seen = outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
+    let seen = seen.filter_map(|f| Some(plain(violation(&f.held)?.1))).collect::<Vec<_>>().join("; ");
+    let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
+    // A scenario from a search only repeats its invariants. One that a person wrote has a title and an explanation.
+    let story = s.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
+    let story: Vec<String> = story.zip(1..).map(|(text, n)| format!("{n}. {}\n", plain(text))).collect();
+    let mut out = match story.is_empty() && !seen.is_empty() {
+        true => format!("# {own}: {seen}\n\n"),
+        false => format!("# {own}: {}\n\n{}\n", plain(&s.title), story.concat()),
+    };
+    if !seen.is_empty() {
+        let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
-    let causes: Vec<String> =
-        l.lost_by_cause.iter().map(|(cause, n)| format!("{}: {n}", cause.name())).collect();
-    let causes = if causes.is_empty() { String::new() } else { format!(" ({})", causes.join(", ")) };
-    let gap = longest_gaps(w).filter_map(|(_, gap)| gap).max().unwrap_or_default();
-    format!(
-        "In the run below, {} of {} acknowledged writes are lost{causes}. Part of the slots accepts no writes for {}.",
-        l.lost,
-        l.acked,
-        gap.rounded()
-    )
+    let (Cost { lost, gap }, acked) = (Cost::of(outcome), ledger(&outcome.world, &outcome.book, None).acked);
+    let _ = write!(
+        out,
+        "In the simulator, this happens in {} of {runs} runs with different seeds. ",
+        shown.len()
+    );
+    if s.plan.clients.is_empty() {
+        return out + "The scenario has no client, so the cost in writes is unknown.\n";
+    }
+    out += &match shown.iter().map(|&(_, lost)| lost).max().unwrap_or(lost) {
+        0 => "None of them loses acknowledged writes.".into(),
+        most => format!("The run below loses {lost} of {acked} acknowledged writes, the worst one {most}."),
+    };
+    out + &format!(" A shard accepts no writes for {}.\n", gap.rounded())
+}
+
+/// Returns a table of the nodes with their addresses and their roles before the first step.
+fn setup(s: &Scenario) -> String {
+    let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
+    w.run_until_formed();
+    let rows = s.plan.nodes.iter().map(|n| {
+        let role = match role_of(&w, &n.name) {
+            _ if n.sentinel.is_some() => "sentinel".into(),
+            Role::ReplicaOf(master) => format!("replica of {}", plain(&master)),
+            Role::Down => "not started".into(),
+            Role::Master | Role::Replica => "master".into(),
+        };
+        format!("\n| {} | {} | {role} |", plain(&n.name), n.addr())
+    });
+    format!("| node | address | role at the start |\n| --- | --- | --- |{}", rows.collect::<String>())
+}
+
+/// Describes an action for readers who don't know the syntax of scenarios.
+pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
+    let disk = |wipe: &bool| if *wipe { " with an empty disk" } else { "" };
+    match action {
+        Action::Kill { node } => format!("kill {node} (SIGKILL)"),
+        Action::Start { node, wipe } => format!("start {node}{}", disk(wipe)),
+        Action::Restart { node, wipe } => format!("kill {node} (SIGKILL) and start it again{}", disk(wipe)),
+        Action::Pause { node } => format!("freeze {node} (SIGSTOP)"),
+        Action::Resume { node } => format!("let {node} continue (SIGCONT)"),
+        Action::Busy { node, time } => format!("block the event loop of {node} for {time}"),
+        Action::Command { node, words } => format!("send to {node}: {}", words.join(" ")),
+        Action::Say { text } => text.clone(),
+        _ => action_text(plan, action),
+    }
 }
 
 /// Formats the source of a rule. GitHub turns `owner/name#1` into a link.
@@ -200,47 +272,63 @@ fn violation(held: &Held) -> Option<(SimTime, &str)> {
     }
 }
 
-/// Lists the steps, the violations and the most important log lines, then the ids of the nodes, as an indented block. If a
-/// node repeats a line, it is only listed once per step.
+/// Lists the steps, the violations and the most important log lines as an indented block. If a node repeats a line, it is only
+/// listed once per step. Nodes that log the same line at almost the same time share a row.
 fn timeline(s: &Scenario) -> String {
     // Some lines depend on details that other runs do not record.
     let outcome = s.run(s.seed, Level::Debug);
     let w = &outcome.world;
     let formed = w.formed_at.unwrap_or_default();
-    let step = |(at, step): (SimTime, &Step)| (at, format!("==> {}", action_text(&s.plan, &step.action)));
-    let mut rows: Vec<(SimTime, String)> = w.step_times().map(step).collect();
+    let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&s.plan, &step.action));
+    let mut rows: Vec<(SimTime, &str, String)> = w.step_times().map(step).collect();
+    // A node that is down at the end has no bus, but others have suspected it.
+    let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
+        Fact::Pfail { node } => Some((w.names.owner(node)?, node)),
+        _ => None,
+    });
+    let ids: BTreeSet<_> = w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
+    let named = |text: String| {
+        ids.iter().fold(text, |text, &(host, id)| {
+            text.replace(&w.names.node_hex(id).to_string(), &format!("<{}>", w.names.host_name(host)))
+        })
+    };
     let (mut logger, mut lines) = (Logger::default(), Vec::new());
     for (i, e) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
         let is_told =
             e.fact.level() == Level::Headline && !matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
         for line in lines.drain(..).filter(|line| is_told && line.level >= LogLevel::Notice) {
-            let row = format!("{:<6} {} {}", w.names.host_name(e.host), line.level.mark(), line.text);
-            rows.push((e.at, row));
+            rows.push((e.at, w.names.host_name(e.host), named(line.text)));
         }
     }
     for f in outcome.findings.iter().filter(|f| f.is_broken()) {
-        rows.extend(violation(&f.held).map(|(at, seen)| (at, format!("==> {}: {seen}", f.invariant.name))));
+        rows.extend(violation(&f.held).map(|(at, seen)| (at, "==>", format!("VIOLATION: {seen}"))));
     }
     let begin = s.plan.steps.first().map_or(formed, |step| formed + step.at);
-    rows.retain(|(at, _)| *at >= begin);
-    rows.sort_by_key(|(at, _)| *at);
-    let (mut out, mut told) = (String::new(), BTreeSet::new());
-    for (at, row) in rows {
-        if row.starts_with("==>") {
+    rows.retain(|(at, ..)| *at >= begin);
+    rows.sort_by_key(|(at, ..)| *at);
+    let (mut shared, mut told) = (Vec::<(SimTime, Vec<&str>, String)>::new(), BTreeSet::new());
+    for (at, node, text) in rows {
+        if node == "==>" {
             told.clear();
         }
-        if told.insert(row.clone()) {
-            let row = printable(&row).replace('\n', " ");
-            let _ = writeln!(out, "    {:>8.3}  {row}", at.since(formed).0 as f64 / 1e6);
+        if !told.insert((node, text.clone())) {
+            continue;
+        }
+        // Joining a row above a line of the same node, or above a step, would change the order of events.
+        let is_near = |row: &&mut (SimTime, Vec<&str>, String)| {
+            at.since(row.0) < Dur::ms(20) && !row.1.contains(&node) && row.1 != ["==>"]
+        };
+        match shared.iter_mut().rev().take_while(is_near).find(|row| row.2 == text) {
+            Some(row) => row.1.push(node),
+            None => shared.push((at, vec![node], text)),
         }
     }
-    out += "\n";
-    for (host, bus) in w.node_hosts().filter_map(|host| Some((host, w.bus(host)?))) {
-        let _ =
-            writeln!(out, "    {} is {}", w.names.node_hex(bus.me().id), printable(w.names.host_name(host)));
-    }
-    out
+    let row = |(at, nodes, text): (SimTime, Vec<&str>, String)| {
+        let row = format!("{:>8.3}  {:<8}  {text}", at.since(formed).0 as f64 / 1e6, nodes.join(" "));
+        format!("    {}\n", printable(&row).replace('\n', " "))
+    };
+    shared.into_iter().map(row).collect()
 }
 
 /// Escapes text so that Markdown shows it unchanged.
@@ -267,10 +355,12 @@ mod tests {
     #[test]
     fn names_costs_versions_and_log_lines() {
         let s = load("scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
-        let page = markdown(&s, &[wanted("one-win-per-epoch").expect("a check")], 1);
+        let page = markdown(&s, &[wanted("one-win-per-epoch").expect("a check")], 1).concat();
         for text in [
-            "# redis-7.0: n",
-            "breaks a rule: Each epoch has at most one winner.",
+            "# redis-7.0: ",
+            "| n1 | 127.0.0.1:7000 | master |",
+            "Failover auth granted to <n",
+            "**Expected:** Each epoch has at most one winner.",
             "| redis-7.0 | 1 of 1 |",
             "| valkey-9.1 | 0 of 1 |",
             "Failover election won: I'm the new master.",
@@ -280,11 +370,20 @@ mod tests {
     }
 
     #[test]
+    fn expected_losses_are_part_of_the_defect() {
+        let s = load("scenarios/regressions/replaced-master-returns.toml".as_ref()).expect("a scenario");
+        let mut defect = Defect::new(&s, &s.script.breaks, &run(&s));
+        let lost = defect.lost(s.seed, &|_| ()).expect("the defect");
+        assert!(lost > 1 && defect.least.lost == lost.div_ceil(2));
+        defect.least.lost = lost + 1;
+        assert_eq!(defect.lost(s.seed, &|_| ()), None);
+    }
+
+    #[test]
     fn a_rule_with_its_other_value_prevents_the_defect() {
         let s = load("scenarios/regressions/needless-takeover.toml".as_ref()).expect("a scenario");
         let invariants = [wanted("no-needless-failover").expect("a check")];
-        let violations = signatures(&run(&s).findings, &invariants);
-        let defect = Defect { scenario: &s, invariants: &invariants, violations };
+        let defect = Defect::new(&s, &invariants, &run(&s));
         let without = |rules: &mut Rules| rules.set("election.none-for-best", "no").expect("a rule");
         assert!(defect.lost(s.seed, &|_| ()).is_some_and(|lost| lost > 0));
         assert_eq!(defect.lost(s.seed, &without), None);
