@@ -309,11 +309,23 @@ impl Server {
         self.world.free_moment(due)
     }
 
+    /// Lets data that nodes have sent to each other on loopback arrive. A real kernel hands it over during the write, so a
+    /// client that reads from a replica after a write does not overtake it. Delays of a slow link remain.
+    fn await_loopback(&mut self) {
+        let limit = self.clock.due(self.world.now()) + AHEAD;
+        let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
+        let last = links.flat_map(|conn| conn.last_arrival).filter(|&at| at <= limit).max();
+        if let Some(last) = last.filter(|&at| self.world.net.model.wakes && at > self.world.now()) {
+            self.world.run_until(last);
+        }
+    }
+
     /// Passes the clients' input to the world, and lets the world run for a moment so that it can reply.
     fn deliver(&mut self) {
         self.active = Instant::now();
         let inputs = std::mem::take(&mut self.inputs);
         self.check_files(&inputs);
+        self.await_loopback();
         let at = self.next_moment();
         // Sessions with programs cannot be saved.
         if self.programs.is_none() {

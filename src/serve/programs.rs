@@ -144,6 +144,8 @@ impl Server {
         let at = self.next_moment();
         self.world.run_until(at);
         let host = HostId::new(place);
+        // The start is logged before the simulated process runs and records its release.
+        self.world.names.set_release(host, asks.pid, asks.version.release());
         self.world.join(host, node, asks.pid);
         self.seen = 0;
         if let Some(programs) = &mut self.programs {

@@ -140,6 +140,7 @@ fn options_choose_the_version_and_directives() {
     assert!(info.contains("redis_version:7.2.5\r\n"), "{info}");
     let set: Vec<String> = redis::cmd("CONFIG").arg(&["GET", "maxmemory"]).query(&mut node).expect("a list");
     assert_eq!(set[1], "104857600");
+    redis::cmd("DEBUG").arg("RELOAD").exec(&mut node).expect("DEBUG is allowed");
     // A script that waits for a second gets the time while it runs.
     let wait = "local t = redis.call('TIME')[1] + 1 while redis.call('TIME')[1] + 0 < t do end return 'done'";
     assert_eq!(redis::cmd("EVAL").arg(wait).arg(0).query(&mut node), Ok("done".to_string()));
@@ -149,6 +150,16 @@ fn options_choose_the_version_and_directives() {
         let wanted = format!("the simulator does not support {why}");
         assert!(output.code == Some(2) && output.text().contains(&wanted), "{}", output.text());
     }
+}
+
+#[test]
+fn a_read_from_a_replica_does_not_overtake_a_write_on_loopback() {
+    // With the clock stopped, no real delay can help the write.
+    let served = Served::start(&["--masters", "1", "--replicas", "1", "--speed", "stop"]);
+    let [mut master, mut replica] = [0, 1].map(|i| served.to(served.port + i).expect("it answers"));
+    served.order("step 2s");
+    redis::cmd("SET").arg("a").arg(1).exec(&mut master).expect("a write");
+    assert_eq!(redis::cmd("GET").arg("a").query(&mut replica), Ok(Some(1)));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The programs of `serve --install-shims` behave like `redis-server` and `redis-sentinel`: files, signals and exit codes.
 
 use std::fs;
+use std::io::{Read as _, Write as _};
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -129,6 +130,21 @@ fn data_survives_every_kind_of_exit() {
 }
 
 #[test]
+fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
+    let place = Place::new();
+    let port = place.ports.0[0];
+    for _ in 0..10 {
+        let mut program = place.run("redis-server", &["--port", &port.to_string(), "--save", ""]);
+        let mut first = until("it listens", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
+        let mut reply = [0; 5];
+        first.write_all(b"PING\r\n").and_then(|()| first.read_exact(&mut reply)).expect("a reply");
+        assert_eq!(&reply, b"+PONG");
+        signal(&program, "-TERM");
+        assert_eq!(until("it ends", || program.try_wait().expect("its status")).code(), Some(0));
+    }
+}
+
+#[test]
 fn reports_configuration_errors_and_used_ports() {
     let place = Place::new();
     let port = place.ports.0[0].to_string();
@@ -155,7 +171,7 @@ fn programs_read_users_and_simulate_the_requested_version() {
         "user default off\nuser ann on >secret ~a* +@read +@connection +info\n",
     )
     .expect("a file");
-    let words = ["--port", &port, "--aclfile", "users.acl"];
+    let words = ["--port", &port, "--aclfile", "users.acl", "--logfile", "log"];
     let mut command = place.command("redis-server", &words);
     let mut program = command.env("SLOTSCOPE_VERSION", "valkey-8.1").spawn().expect("it starts");
     until("it listens", || std::net::TcpStream::connect(("127.0.0.1", place.ports.0[0])).ok());
@@ -171,6 +187,9 @@ fn programs_read_users_and_simulate_the_requested_version() {
         redis::cmd("GET").arg("b").query::<Option<String>>(&mut conn).expect_err("ann may not read b");
     assert_eq!(wrong.code(), Some("NOPERM"));
     redis::cmd("GET").arg("a").exec(&mut conn).expect("ann may read a");
+    let is_ready = |log: &String| log.contains("Ready to accept");
+    let log = until("it is ready", || fs::read_to_string(place.path("log")).ok().filter(is_ready));
+    assert!(log.contains("Valkey is starting") && log.contains("connections tcp"), "{log}");
     program.kill().expect("it is killed");
     program.wait().expect("it ends");
 

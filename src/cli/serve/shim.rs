@@ -11,6 +11,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+
 use super::universe;
 use crate::cli::output;
 use crate::files::{Text, read_text};
@@ -222,11 +225,13 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     }
     std::env::set_current_dir(&conf.dir).map_err(|e| format!("Can't chdir to '{}': {e}", conf.dir))?;
     let log = Log { file: Some(conf.logfile.clone()).filter(|f| !f.is_empty()) };
+    // Catch signals before the port opens. Otherwise one that follows the first reply could be lost, or skip the shutdown.
+    let signals = Signals::new([SIGHUP, SIGINT, SIGTERM]).map_err(|e| format!("signals: {e}"))?;
     let mut stream = join(settings).inspect_err(|wrong| log.write(wrong))?;
     if let Some(note) = &settings.note {
         log.write(&format!("# {note}"));
     }
-    forward_signals(&stream)?;
+    forward_signals(signals, &stream)?;
     let pid_file = match conf.pidfile.as_str() {
         "" => conf.daemonize.then_some(PID_FILE),
         file => Some(file),
@@ -306,11 +311,8 @@ fn start_universe(dir: &Path) -> io::Result<()> {
 }
 
 /// Forwards SIGINT and SIGTERM to the node, and ignores SIGHUP. redis: server.c setupSignalHandlers @7.0.15
-fn forward_signals(stream: &TcpStream) -> Result<(), String> {
-    use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-    let fail = |e: io::Error| format!("signals: {e}");
-    let mut signals = signal_hook::iterator::Signals::new([SIGHUP, SIGINT, SIGTERM]).map_err(fail)?;
-    let mut stream = stream.try_clone().map_err(fail)?;
+fn forward_signals(mut signals: Signals, stream: &TcpStream) -> Result<(), String> {
+    let mut stream = stream.try_clone().map_err(|e| format!("signals: {e}"))?;
     std::thread::spawn(move || {
         for _ in signals.forever().filter(|&signal| signal != SIGHUP) {
             let _ = stream.write_all(b"*1\r\n$9\r\nterminate\r\n");
