@@ -295,6 +295,20 @@ mod tests {
     }
 
     #[test]
+    fn only_valkey_8_logs_failure_reports_as_notices() {
+        let marks = [("redis", "8.2.3"), ("valkey", "8.1.0"), ("valkey", "9.0.0")].map(|(server, number)| {
+            let names = Few(Release::of(Some(server), number).expect("a release"));
+            let writer = Writer { release: names.0, is_master: true, names: &names, port_of: &|_| None };
+            let fact = Fact::Reported { by: NodeId(1), node: NodeId(2) };
+            let (level, text) = crate::trace::text::log_line(&fact, &names).expect("a line");
+            let mut line = LogLine { pid: 1, role: 'M', clock: 0, level, text };
+            writer.reword(&fact, &mut line);
+            line.level
+        });
+        assert_eq!(marks, [LogLevel::Verbose, LogLevel::Notice, LogLevel::Verbose]);
+    }
+
+    #[test]
     fn each_release_has_its_own_words() {
         assert_eq!(
             logged("redis", "7.4.1").join("\n"),

@@ -56,11 +56,11 @@ struct Socket {
 
 impl Socket {
     /// Adds a request of `bytes` bytes. Returns the iteration of the event loop that reads its last byte.
-    fn read(&mut self, bytes: u32) -> u32 {
+    fn read(&mut self, bytes: u32, first_read: u32) -> u32 {
         let start = self.sent;
         self.sent = self.sent.saturating_add(bytes);
         if self.taken == 0 {
-            self.taken = FIRST_READ;
+            self.taken = first_read;
         }
         while self.taken < self.sent {
             let kept = self.taken.saturating_sub(start);
@@ -108,14 +108,15 @@ impl Rounds {
     }
 }
 
-/// Sorts waiting inputs into the order in which the process reads them.
+/// Sorts waiting inputs into the order in which the process reads them. With `reuses_buffer`, the first read of a client fills
+/// a buffer that exists already.
 ///
 /// redis: ae.c aeProcessEvents, networking.c readQueryFromClient, cluster.c clusterReadHandler,
 /// clusterAcceptHandler @7.0.15; linux: ep_send_events
 ///
 /// deviates: input that arrives during these reads is read after them. Query buffers are assumed to be empty and small, as
 /// they are after a pause. Arguments of 32 KiB and more are read like shorter ones.
-pub fn sort_by_read(inbox: &mut Inbox) -> Rounds {
+pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
     if inbox.len() < 3 {
         return Rounds::default();
     }
@@ -136,7 +137,7 @@ pub fn sort_by_read(inbox: &mut Inbox) -> Rounds {
                     let s = sockets.entry(conn).or_insert(fresh(false));
                     match input {
                         Input::Message { message: message @ Message::Request(_), .. } => {
-                            s.read(message.wire_len());
+                            s.read(message.wire_len(), if reuses_buffer { BUFFER } else { FIRST_READ });
                         }
                         // After data, the end of the stream needs a separate read.
                         Input::Closed { .. } if s.sent > 0 => s.round += 1,
@@ -176,7 +177,7 @@ mod tests {
     }
     fn order(list: Vec<(Input, FactId)>) -> Vec<String> {
         let mut inbox: Inbox = list.into();
-        sort_by_read(&mut inbox);
+        sort_by_read(&mut inbox, false);
         let show = |(input, _): &(Input, FactId)| match input {
             Input::Message { message: Message::Request(words), .. } => {
                 String::from_utf8_lossy(&words[1]).into_owned()

@@ -452,7 +452,7 @@ fn read_all(
     queue: &mut Queue,
 ) -> Vec<ConnId> {
     let (host, now) = (cx.host, cx.at);
-    let mut rounds = sort_by_read(inbox);
+    let mut rounds = sort_by_read(inbox, cx.rules.replication.reuses_buffer);
     let mut ended = Vec::new();
     while let Some((mut input, cause)) = next_input(inbox, program.waits_for()) {
         cx.cause = cause;

@@ -254,7 +254,8 @@ impl Bus {
                 row.rare_mut().fail_time = now;
             }
             // A replica's line contains its master's epoch, not its own.
-            row.config_epoch = if line.master.is_some() { 0 } else { line.config_epoch };
+            let is_own = !line.master.is_some() || cx.rules.cluster.loads_replica_epoch;
+            row.config_epoch = if is_own { line.config_epoch } else { 0 };
             drop(row);
             bus.set_shard(r, line.shard);
         }

@@ -316,6 +316,10 @@ rules! {
         "nodes-conf.replaced",
         "Whether a node saves nodes.conf as a new file and also syncs its folder, instead of overwriting it. Candidates and voters wait for this.",
         "redis 10924: clusterSaveConfig";
+    loads_replica_epoch: bool = true, { "redis-7.0.3": false, "redis-7.2": false },
+        "nodes-conf.replica-epoch",
+        "Whether a replica in nodes.conf gets the epoch on its line, which is its master's. Otherwise it gets 0, and nodes save the file again when they hear from the replica.",
+        "redis 10798: clusterLoadConfig";
     extensions: u32 = 0, { "redis-7.2": 48, "redis-8.0": 96 },
         "packet.extensions",
         "Length in bytes of the ping extensions for the shard id and, since Redis 8.0, the cluster secret. With 0, nodes do not announce their shards.",

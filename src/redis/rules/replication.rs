@@ -1,4 +1,4 @@
-//! The differences between versions in replication, shutdown and blocked clients.
+//! The differences between versions in replication, shutdown and the handling of clients.
 
 rules! {
     /// Differences between versions in replication.
@@ -47,6 +47,10 @@ rules! {
         "shutdown.hands-over",
         "Whether a cluster master can hand over to a replica when it shuts down, if all its replicas support that: `shutdown-on-sigterm failover`, or SHUTDOWN FAILOVER.",
         "valkey 1091, 2292: clusterAutoFailoverOnShutdown";
+    reuses_buffer: bool = false, { "redis-8.0": true, "valkey-8.0": true },
+        "clients.shared-buffer",
+        "Whether clients share a query buffer, so that the first read after a pause takes 20 KiB of a client's requests instead of 16. A replaced master then acknowledges more writes before it learns its new role.",
+        "redis 13488, valkey 258: readQueryFromClient";
     redirects_blocked: bool = false, { "valkey-9.0": true },
         "blocked-clients.after-failover",
         "Whether clients blocked on a key are redirected when their cluster master becomes a replica. Otherwise they are disconnected.",

@@ -161,6 +161,34 @@ expect.reply = { node = "n1", starts = "MOVED 5061" }
     differs(CLUSTER, "manual.unpauses", ["yes", "no"], steps);
 }
 
+/// The script runs after the first read of the writer's requests, which have 31 bytes each.
+#[test]
+fn the_first_read_after_a_pause_takes_16_or_20_kib() {
+    let steps = r#"
+[[client]]
+kind = "writer"
+node = "n1"
+key = "k"
+rate = 1000
+[[step]]
+at = "1s"
+do.command = { node = "n1", run = "DEL k" }
+[[step]]
+at = "1001ms"
+do.pause = "n1"
+[[step]]
+at = "2s"
+do.command = { node = "n1", run = "SCARD k" }
+[[step]]
+at = "2100ms"
+do.resume = "n1"
+[[step]]
+at = "2200ms"
+expect.reply = { node = "n1", contains = "66" }
+"#;
+    differs(PAIR, "clients.shared-buffer", ["yes", "no"], steps);
+}
+
 #[test]
 fn clients_blocked_on_a_key_are_redirected_or_disconnected() {
     let steps = r#"
@@ -361,6 +389,22 @@ fn saves_the_versions_of_sentinels_and_steps() {
     ] {
         assert!(parse("x", &text.replace(bad, says), Path::new("")).is_err(), "{says}");
     }
+}
+
+#[test]
+fn a_replica_loads_the_epoch_of_its_master_or_not() {
+    let steps = r#"
+[[step]]
+at = "1s"
+do.command = { node = "n4", run = "CLUSTER RESET" }
+[[step]]
+at = "1100ms"
+do.command = { node = "n4", run = "CLUSTER INFO" }
+[[step]]
+at = "1200ms"
+expect.reply = { node = "n4", contains = "cluster_my_epoch:1" }
+"#;
+    differs(CLUSTER, "nodes-conf.replica-epoch", ["yes", "no"], steps);
 }
 
 /// A candidate saves nodes.conf before it asks for votes, and masters save it before they vote.
