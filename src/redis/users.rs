@@ -8,7 +8,7 @@ use super::sentinel::commands::CATALOG as OF_SENTINEL;
 use super::server::commands::{absent::is_absent, catalog::CATALOG, shown};
 use crate::base::{Bytes, Release};
 use crate::params::Config;
-use crate::resp::glob_match;
+use crate::resp::{Value, glob_match};
 
 /// The user of clients that authenticate without a user name.
 pub const DEFAULT: &str = "default";
@@ -41,6 +41,8 @@ struct User {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Permissions {
     commands: Commands,
+    /// The rules about commands, from the last `+@all` or `-@all` on. Each rule is listed once, and `-@all` is left out.
+    rules: Vec<String>,
     /// Patterns of keys, with the letters `R` and `W` for reading and writing.
     keys: Vec<(String, Bytes)>,
     channels: Vec<Bytes>,
@@ -63,8 +65,10 @@ impl Default for Commands {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Denial {
     Command,
-    Key,
-    Channel,
+    /// With the position of the key in the request.
+    Key(usize),
+    /// With the position of the channel in the request.
+    Channel(usize),
 }
 
 impl Default for Users {
@@ -138,6 +142,33 @@ impl Users {
         Arc::make_mut(&mut self.all).insert(name.into(), user);
         self.limited = self.all.values().any(|user| !user.permissions.is_unlimited());
         Ok(())
+    }
+
+    /// Returns the reply to ACL GETUSER.
+    ///
+    /// redis: acl.c aclCommand @7.0.15
+    /// deviates: all versions have the fields of 7.0, and list the rules about commands as they were given, like 7.2.
+    pub(crate) fn describe(&self, name: &str, conf: &Config, release: Release) -> Value {
+        let Some(user) = self.all.get(name) else { return Value::Nil };
+        let required =
+            (name == DEFAULT && !conf.requirepass.is_empty()).then(|| hash(conf.requirepass.as_bytes()));
+        let flags = [
+            Some(if user.on { "on" } else { "off" }),
+            (user.any_password && required.is_none()).then_some("nopass"),
+            release.has("Redis 7.2").then_some("sanitize-payload"),
+        ];
+        let flags = Value::Set(flags.into_iter().flatten().map(Value::bulk).collect());
+        let passwords = Value::bulks(required.iter().chain(&user.passwords));
+        let selectors = Value::Array(user.selectors.iter().map(|s| Value::fields(s.describe())).collect());
+        let [commands, keys, channels] = user.permissions.describe();
+        Value::fields([
+            ("flags", flags),
+            ("passwords", passwords),
+            commands,
+            keys,
+            channels,
+            ("selectors", selectors),
+        ])
     }
 
     /// ACL DELUSER. Returns whether the user existed.
@@ -239,8 +270,10 @@ impl Permissions {
             ("resetkeys", _) => self.keys.clear(),
             ("allchannels" | "&*", _) => self.channels = vec!["*".into()],
             ("resetchannels", _) => self.channels.clear(),
-            ("allcommands" | "+@all", _) => self.commands = Commands::All,
-            ("nocommands" | "-@all", _) => self.commands = Commands::default(),
+            ("allcommands" | "+@all", _) => {
+                (self.commands, self.rules) = (Commands::All, vec!["+@all".into()])
+            }
+            ("nocommands" | "-@all", _) => (self.commands, self.rules) = Default::default(),
             (_, Some(("~" | "%", _))) if self.has_all_keys() => {
                 return useless("allkeys", "resetkeys", "patterns");
             }
@@ -261,6 +294,8 @@ impl Permissions {
                 let Some(names) = commands(&lower[1..]) else {
                     return Err("Unknown command or category name in ACL".into());
                 };
+                self.rules.retain(|old| old[1..] != lower[1..]);
+                self.rules.push(lower.clone());
                 if sign == "-" && self.commands == Commands::All {
                     self.commands = Commands::Some(commands("@all").unwrap_or_default());
                 }
@@ -288,8 +323,8 @@ impl Permissions {
             let allows = |access: &str| (!reads || access.contains('R')) && (!writes || access.contains('W'));
             self.keys.iter().any(|(access, pattern)| allows(access) && glob_match(pattern, &words[at], false))
         };
-        if !keys.iter().filter(|(_, flags)| !flags.contains('N')).all(may_use) {
-            return Some(Denial::Key);
+        if let Some(&(at, _)) = keys.iter().find(|key| !key.1.contains('N') && !may_use(key)) {
+            return Some(Denial::Key(at));
         }
         let channels = match command {
             "publish" | "spublish" => &words[1..2],
@@ -302,7 +337,22 @@ impl Permissions {
                 _ => glob_match(pattern, channel, false),
             })
         };
-        (!channels.iter().all(may_hear)).then_some(Denial::Channel)
+        channels.iter().position(|channel| !may_hear(channel)).map(|i| Denial::Channel(i + 1))
+    }
+
+    /// redis: acl.c aclAddReplySelectorDescription @7.0.15
+    fn describe(&self) -> [(&'static str, Value); 3] {
+        let none = self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
+        let keys = self.keys.iter().map(|(access, pattern)| match access.len() {
+            1 => format!("%{access}~{}", shown(pattern)),
+            _ => format!("~{}", shown(pattern)),
+        });
+        let line = |words: Vec<String>| Value::bulk(words.join(" "));
+        [
+            ("commands", line(none.into_iter().chain(self.rules.clone()).collect())),
+            ("keys", line(keys.collect())),
+            ("channels", line(self.channels.iter().map(|pattern| format!("&{}", shown(pattern))).collect())),
+        ]
     }
 }
 
@@ -320,10 +370,12 @@ impl Denial {
                 let command = command.split('|').next().unwrap_or_default();
                 format!("this user has no permissions to run the '{command}' command or its subcommand")
             }
-            Denial::Key if release.has("Redis 7.2") => "No permissions to access a key".into(),
-            Denial::Key => "this user has no permissions to access one of the keys used as arguments".into(),
-            Denial::Channel if release.has("Redis 7.2") => "No permissions to access a channel".into(),
-            Denial::Channel => {
+            Denial::Key(_) if release.has("Redis 7.2") => "No permissions to access a key".into(),
+            Denial::Key(_) => {
+                "this user has no permissions to access one of the keys used as arguments".into()
+            }
+            Denial::Channel(_) if release.has("Redis 7.2") => "No permissions to access a channel".into(),
+            Denial::Channel(_) => {
                 "this user has no permissions to access one of the channels used as arguments".into()
             }
         }
@@ -336,8 +388,8 @@ impl Denial {
         }
         let why = match self {
             Denial::Command => "run this command or subcommand",
-            Denial::Key => "access at least one of the keys mentioned in the command arguments",
-            Denial::Channel => "publish to the channel mentioned in the command",
+            Denial::Key(_) => "access at least one of the keys mentioned in the command arguments",
+            Denial::Channel(_) => "publish to the channel mentioned in the command",
         };
         format!("The user executing the script can't {why}")
     }

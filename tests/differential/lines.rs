@@ -294,6 +294,21 @@ pub const KEYS: &[&str] = &[
 
 /// Commands for a server without cluster-enabled.
 pub const ALONE: &[&str] = &[
+    "ACL SETUSER ann >x %R~r* %wr~b ~c &n +mset +subscribe (+del ~z)",
+    "ACL DRYRUN ann MSET b 1 c 2",
+    "ACL DRYRUN ann MSET b 1 r 2",
+    "ACL DRYRUN ann SUBSCRIBE n m",
+    "ACL DRYRUN ann DEL z",
+    "ACL DRYRUN ann CONFIG GET port",
+    "ACL DRYRUN ann AUTH x",
+    "ACL DRYRUN ann CONFIG nope",
+    "ACL DRYRUN ann GET",
+    "ACL DRYRUN nobody GET a",
+    "ACL SETUSER ann on nocommands +get",
+    "ACL GETUSER ann",
+    "ACL GETUSER default",
+    "ACL GETUSER nobody",
+    "ACL DELUSER ann",
     "CLUSTER",
     "CLUSTER nope",
     "CLUSTER INFO x",

@@ -50,15 +50,26 @@ impl Server {
 
     /// Returns the value for a command that reads, and counts a hit or miss. redis: lookupKeyRead @7.0.15
     pub(crate) fn lookup_read(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
+        self.read_key(cx, caller, key, true)
+    }
+
+    /// Like [`lookup_read`](Self::lookup_read). Only with `uses` does it reset the key's idle time.
+    pub(crate) fn read_key(
+        &mut self,
+        cx: &Cx<'_>,
+        caller: Caller,
+        key: &[u8],
+        uses: bool,
+    ) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, false);
-        let found = self.db.get(key).filter(|_| !expired);
+        let found = if uses { self.db.touch(key) } else { self.db.get(key) }.filter(|_| !expired);
         let count =
             if found.is_some() { &mut self.stats.keyspace_hits } else { &mut self.stats.keyspace_misses };
         *count += 1;
         found
     }
 
-    /// Like [`lookup_read`](Self::lookup_read), but does not count a hit or miss.
+    /// Like [`lookup_read`](Self::lookup_read), but does not count a hit or miss, or reset the key's idle time.
     ///
     /// redis: lookupKeyReadWithFlags LOOKUP_NOSTATS @7.0.15
     pub(crate) fn peek(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
@@ -69,7 +80,7 @@ impl Server {
     /// Returns the value for a command that writes. redis: lookupKeyWrite @7.0.15
     pub(crate) fn lookup_write(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, true);
-        self.db.get(key).filter(|_| !expired)
+        self.db.touch(key).filter(|_| !expired)
     }
 
     /// Returns when the active expire cycle is due: 0 (in every run of the cron) if any key has an expiry, otherwise

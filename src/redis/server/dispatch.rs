@@ -330,6 +330,7 @@ impl Server {
         let before = self.dirty;
         self.rewritten = None;
         self.force_propagation = false;
+        self.db.now = cx.now.unix() as u32;
         let effects = cx.out.len();
         let reply = (spec.run)(self, cx, caller, args);
         if cx.out.len() > effects || self.is_observed() {

@@ -61,6 +61,7 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
         }
         return Some(Value::ok());
     }
+    db.now = (i64::from(db.now) - idle.unwrap_or(0)).max(1) as u32;
     db.set(key, object);
     if at != 0 {
         db.set_expire(key, at);

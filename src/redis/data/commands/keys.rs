@@ -45,20 +45,28 @@ pub fn refcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 /// OBJECT FREQ key, OBJECT IDLETIME key
 ///
 /// redis: objectCommand @7.0.15
-/// deviates: fails if a real server would return a number, because the time of the last access is not stored.
+/// deviates: frequencies are not counted, so FREQ always fails. Loading a simulated dump does not reset idle times.
 fn last_use(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command, frequency: bool) -> Reply {
     if s.peek(cx, caller, &args[2]).is_none() {
         return Some(Value::Nil);
     }
     let by_frequency = s.conf.maxmemory_policy.as_str().ends_with("lfu");
-    if by_frequency == frequency {
-        return refuse("the simulator does not store when keys are used");
+    match (frequency, by_frequency) {
+        (false, false) => return Some(Value::Int(idle_time(s, cx, &args[2]) as i64)),
+        (true, true) => return refuse("the simulator does not count how often keys are used"),
+        _ => {}
     }
     let (is, what) = if frequency { ("is not", "access frequency") } else { ("is", "idle time") };
     refuse(format!(
         "An LFU maxmemory policy {is} selected, {what} not tracked. Please note that when switching between policies at \
          runtime LRU and LFU data will take some time to adjust."
     ))
+}
+
+/// Returns the seconds since the last use of a key. redis: evict.c estimateObjectIdleTime @7.0.15
+pub(crate) fn idle_time(s: &Server, cx: &Cx<'_>, key: &[u8]) -> u64 {
+    let used = s.db.last_use(key);
+    cx.now.unix().saturating_sub(if used == 0 { s.started_unix } else { used })
 }
 
 /// DEL and UNLINK key... redis: delGenericCommand @7.0.15
@@ -77,13 +85,14 @@ pub fn del(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
 
 /// EXISTS and TOUCH.
 pub fn exists(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let count = args[1..].iter().filter(|key| s.lookup_read(cx, caller, key).is_some()).count();
+    let uses = args[0].eq_ignore_ascii_case(b"touch");
+    let count = args[1..].iter().filter(|key| s.read_key(cx, caller, key, uses).is_some()).count();
     Some(Value::Int(count as i64))
 }
 
 /// TYPE key
 pub fn kind(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Some(Value::status(s.lookup_read(cx, caller, &args[1]).map_or("none", |object| object.kind().name())))
+    Some(Value::status(s.read_key(cx, caller, &args[1], false).map_or("none", |object| object.kind().name())))
 }
 
 // ---- expiry -------------------------------------------------------------------------------------
@@ -166,7 +175,7 @@ fn ttl_generic(
     args: &Command,
     format: fn(u64, u64) -> u64,
 ) -> Reply {
-    let exists = s.lookup_read(cx, caller, &args[1]).is_some();
+    let exists = s.read_key(cx, caller, &args[1], false).is_some();
     Some(Value::Int(match s.db.expire_at(&args[1]) {
         _ if !exists => -2,
         None => -1,

@@ -58,6 +58,9 @@ fn run(
     if !s.sessions.monitors.is_empty() {
         s.show_monitors(cx, caller.conn, args);
     }
+    if s.client(caller.conn).is_some_and(|client| client.debugs_scripts) {
+        return refuse("This simulator has no debugger for scripts");
+    }
     let rest = &args[3..];
     if by_sha && args[1].len() != 40 {
         return Some(Value::error(NOSCRIPT));
@@ -82,13 +85,14 @@ fn run(
 /// SCRIPT DEBUG YES | SYNC | NO
 ///
 /// redis: scriptCommand @7.0.15
-/// deviates: the debugger is missing.
-fn debug(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    match args[2].to_ascii_lowercase().as_slice() {
-        b"no" => Some(Value::ok()),
-        b"yes" | b"sync" => refuse("This simulator has no debugger for scripts"),
-        _ => refuse("Use SCRIPT DEBUG YES/SYNC/NO"),
-    }
+/// deviates: the debugger is missing, so the client's scripts fail until it turns debugging off.
+fn debug(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
+    s.client_mut(caller.conn)?.debugs_scripts = match args[2].to_ascii_lowercase().as_slice() {
+        b"no" => false,
+        b"yes" | b"sync" => true,
+        _ => return refuse("Use SCRIPT DEBUG YES/SYNC/NO"),
+    };
+    Some(Value::ok())
 }
 
 /// SCRIPT EXISTS sha1...

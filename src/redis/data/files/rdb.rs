@@ -245,6 +245,10 @@ impl RdbReader {
         };
         let version = head.strip_prefix(MAGIC).and_then(|v| std::str::from_utf8(v).ok()?.parse::<u16>().ok());
         match version {
+            None if head.starts_with(b"VALKEY") => Err(FileError::at(
+                0,
+                "this is an RDB file of Valkey 9 or later, but only the format of Redis 3.2 to 7.2 is supported",
+            )),
             None => {
                 Err(FileError::at(0, "not an RDB file, because it does not begin with REDIS and a version"))
             }

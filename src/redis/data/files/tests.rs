@@ -171,6 +171,7 @@ fn reports_the_position_of_errors() {
         dump(b"REDIS0012\xff").starts_with("byte 5: the RDB version is 12, but only 7 to 11 are supported")
     );
     assert!(dump(b"PK\x03\x04 and more").starts_with("byte 0: not an RDB file"));
+    assert!(dump(b"VALKEY080\xff").starts_with("byte 0: this is an RDB file of Valkey 9 or later"));
     let stream = b"REDIS0010\x0f\x01s\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
     let says = "byte 12: key 's' in database 0 is a stream, but the simulator supports strings, lists, sets, hashes and sorted sets";
     assert_eq!(dump(stream), says);

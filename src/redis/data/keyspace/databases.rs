@@ -70,7 +70,7 @@ impl Databases {
     fn exchange(&mut self, next: u32, last: u32) {
         let next = self.others.remove(&next).unwrap_or_default();
         let mut before = std::mem::replace(&mut self.selected, next);
-        self.selected.journal = before.journal.take();
+        (self.selected.journal, self.selected.now) = (before.journal.take(), before.now);
         self.others.insert(last, before);
     }
 

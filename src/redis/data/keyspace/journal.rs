@@ -101,6 +101,7 @@ impl Keyspace {
             inserted: self.inserted,
             bytes: self.bytes,
             journal: None,
+            now: self.now,
         }
     }
 

@@ -3,7 +3,7 @@
 //! A [`Keyspace`] is one database, ordered by slot. Cloning it is cheap, because the clones share their keys. A write to a
 //! clone copies only a few dozen keys. [`Databases`] holds all databases of a server.
 //!
-//! Expired keys stay here until the server deletes them, because this module has no clock.
+//! Expired keys stay here until the server deletes them, because this module does not compare times.
 
 mod compact;
 mod databases;
@@ -44,6 +44,8 @@ pub struct Keyspace {
     bytes: u64,
     /// Recent changes, if an earlier state may be needed.
     journal: Option<Arc<Journal>>,
+    /// The time of the current command in Unix seconds. Keys that it reads or writes get this as their last use.
+    pub(crate) now: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -52,10 +54,12 @@ struct Entry {
     /// The value of `Keyspace::inserted` when this key was inserted. It orders the keys of a slot.
     number: u64,
     encoding: StringEncoding,
+    /// The time of the last use in Unix seconds. Zero for a key that was loaded from a real file and not used since.
+    used: u32,
 }
 
 impl PartialEq for Entry {
-    /// Compares everything but the encoding.
+    /// Compares everything but the encoding and the last use.
     fn eq(&self, other: &Self) -> bool {
         self.object == other.object && self.number == other.number
     }
@@ -87,6 +91,17 @@ impl Keyspace {
     }
     pub fn contains(&self, key: &[u8]) -> bool {
         self.get(key).is_some()
+    }
+
+    /// Returns the value of a key, and notes its use. redis: db.c lookupKey @7.0.15
+    pub(crate) fn touch(&mut self, key: &[u8]) -> Option<&Object> {
+        let entry = self.keys.get_mut_at(place(key), key)?;
+        entry.used = self.now;
+        Some(&entry.object)
+    }
+    /// Returns the time of a key's last use in Unix seconds, or zero if it is unknown.
+    pub(crate) fn last_use(&self, key: &[u8]) -> u64 {
+        self.entry(key).map_or(0, |entry| entry.used.into())
     }
 
     pub fn string_encoding(&self, key: &[u8]) -> StringEncoding {
@@ -127,13 +142,14 @@ impl Keyspace {
         if let Some(entry) = self.keys.get_mut_at(place, key) {
             journal::record(&mut self.journal, &self.expires, key, Some(&*entry));
             self.bytes = self.bytes - entry.object.bytes() + object.bytes();
-            (entry.object, entry.encoding) = (object, StringEncoding::default());
+            (entry.object, entry.encoding, entry.used) = (object, StringEncoding::default(), self.now);
             return;
         }
         journal::record(&mut self.journal, &self.expires, key, None);
         let number = self.inserted;
         self.inserted += 1;
-        self.add_at(place, key.clone(), Entry { object, number, encoding: StringEncoding::default() });
+        let entry = Entry { object, number, encoding: StringEncoding::default(), used: self.now };
+        self.add_at(place, key.clone(), entry);
     }
 
     /// Inserts a key, which must not exist yet.

@@ -6,13 +6,13 @@ use crate::base::{Bytes, Release};
 const NAMES: [(&str, &str); 15] = [
     (
         "Redis 6.2",
-        "acl|cat acl|genpass acl|getuser acl|list acl|load acl|log acl|save geoadd geodist geohash \
+        "acl|cat acl|genpass acl|list acl|load acl|log acl|save geoadd geodist geohash \
          geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore \
          latency|doctor latency|graph lolwut module pfadd pfcount pfdebug \
          pfmerge pfselftest xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread \
          xreadgroup xrevrange xsetid xtrim",
     ),
-    ("Redis 7.0", "acl|dryrun fcall fcall_ro function|delete function|kill function|load function|stats"),
+    ("Redis 7.0", "fcall fcall_ro function|delete function|kill function|load function|stats"),
     ("Redis 7.2", "waitaof"),
     (
         "Redis 7.4, Valkey 9.0",
@@ -23,7 +23,7 @@ const NAMES: [(&str, &str); 15] = [
     ("Redis 8.4, Valkey 9.1", "msetex"),
     ("Redis 8.2", "xackdel xdelex"),
     ("Redis 8.4", "delex digest trimslots"),
-    ("Redis 8.6", "hotkeys xcfgset"),
+    ("Redis 8.6", "hotkeys xcfgset xidmprecord"),
     ("Valkey 8.0", "client|capa script|show"),
     ("Valkey 8.1", "client|import-source commandlog"),
     ("Valkey 9.0", "cluster|flushslot delifeq"),

@@ -1,9 +1,11 @@
 //! ACL: users, their passwords and permissions.
 
-use super::super::command::prop::*;
+use super::super::command::{find, prop::*};
 use super::client::control::part_with;
-use super::{Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, refuse, shown, sub};
-use crate::redis::users::DEFAULT;
+use super::{
+    Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, refuse, shown, sub, wrong_arity,
+};
+use crate::redis::users::{DEFAULT, Denial};
 
 const ANY: u32 = STALE | LOADING;
 
@@ -15,6 +17,13 @@ pub const SUBS: &[Spec] = &[
     sub("deluser", -3, ADMIN | ANY | NOSCRIPT, deluser, "DELUSER <username> [<username> ...]",
         "Delete a list of users.",
         "server 6.0.0 O(1) | username..."),
+    sub("dryrun", -4, ADMIN | ANY | NOSCRIPT, dryrun, "DRYRUN <username> <command> [<arg> ...]",
+        "Returns whether the user can execute the given command without executing the command.",
+        "server 7.0.0 O(1) | username command [arg...]"),
+    sub("getuser", 3, ADMIN | ANY | NOSCRIPT, |s, cx, _, args| Some(s.sessions.access.users.describe(&shown(&args[2]), &s.conf, cx.release())),
+        "GETUSER <username>",
+        "Get the user's details.",
+        "server 6.0.0 O(N) | username"),
     sub("setuser", -3, ADMIN | ANY | NOSCRIPT, setuser, "SETUSER <username> <attribute> [<attribute> ...]",
         "Create or modify a user with the specified attributes.",
         "server 6.0.0 O(N) | username [rule...]"),
@@ -33,6 +42,30 @@ fn setuser(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
         Ok(()) => Some(Value::ok()),
         Err(why) => refuse(why),
     }
+}
+
+/// ACL DRYRUN name command \[argument...\]
+fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
+    let (users, user, words) = (&s.sessions.access.users, shown(&args[2]), &args[3..]);
+    if users.names().all(|name| name != user) {
+        return refuse(format!("User '{user}' not found"));
+    }
+    let Some(found) = find(words).filter(|found| found.is_in(cx.rules.version)) else {
+        return refuse(format!("Command '{}' not found", shown(&words[0])));
+    };
+    let command = found.full_name();
+    if !found.takes(words.len(), cx.release()) {
+        return wrong_arity(&command);
+    }
+    let denial = users.denial(&user, &command, words, &found.spec.key_flags(words));
+    let what = match denial.filter(|_| !found.spec.is(NO_AUTH)) {
+        None => return Some(Value::ok()),
+        Some(Denial::Command) => format!("run the '{command}' command"),
+        Some(Denial::Key(at)) => format!("access the '{}' key", shown(&words[at])),
+        Some(Denial::Channel(at)) => format!("access the '{}' channel", shown(&words[at])),
+    };
+    let who = if cx.release().has("Redis 7.2") { format!("User {user}") } else { "This user".into() };
+    Some(Value::bulk(format!("{who} has no permissions to {what}")))
 }
 
 /// ACL DELUSER name... Also closes the connections of these users. redis: acl.c ACLFreeUserAndKillClients @7.0.15

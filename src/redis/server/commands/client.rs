@@ -125,7 +125,7 @@ fn on_or_off(word: &[u8]) -> Option<bool> {
     }
 }
 
-/// CLIENT NO-TOUCH ON|OFF. Has no effect, because access times are not simulated.
+/// CLIENT NO-TOUCH ON|OFF. Has no effect.
 pub fn no_touch(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if on_or_off(&args[2]).is_some() { Some(Value::ok()) } else { refuse(SYNTAX) }
 }

@@ -5,11 +5,18 @@ use super::{
     cluster::lookup_node, granted, int, not_negative, refuse, shown,
 };
 use crate::base::Dur;
-use crate::redis::data::keyspace::rdb::{digest, digest_of_all};
+use crate::redis::data::commands::keys::idle_time;
+use crate::redis::data::keyspace::rdb::{Output, digest, digest_of_all};
 use crate::redis::{Effect, bus::packet, data::keyspace::Object};
 
 /// The upper limit of DEBUG SLEEP, one year.
 const LONGEST_SLEEP: Dur = Dur::secs(365 * 86_400);
+
+/// The subcommands of Redis 7.0 that the simulator does not support.
+const ABSENT: &str = "aof-flush-sleep assert change-repl-id client-eviction config-rewrite-force-all crash-and-recover error \
+                      help htstats htstats-key leak listpack loadaof log mallctl mallctl-str oom panic pause-cron protocol \
+                      quicklist quicklist-packed-threshold replicate replybuffer restart sdslen segfault \
+                      set-disable-deny-scripts set-skip-checksum-validation stringmatch-test structsize";
 
 /// DEBUG subcommand \[argument...\]. redis: debugCommand @7.0.15
 pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -21,6 +28,7 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         }
         (b"drop-cluster-packet-filter", [_]) => return drop_packets(s, args),
         (b"clusterlink", [word, _, _]) if word.eq_ignore_ascii_case(b"kill") => return cut_link(s, cx, args),
+        (b"object", [key]) => return object(s, cx, key),
         (b"reload", []) if s.save(cx) => {}
         (b"reload", []) => return refuse("Error trying to load the RDB dump, check server logs."),
         (b"reload", _) => return refuse("the simulator only supports DEBUG RELOAD without options"),
@@ -30,6 +38,9 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         (b"populate", [count, rest @ ..]) if rest.len() <= 2 => {
             granted!(populate(s, cx, caller, count, rest));
         }
+        (name, _) if ABSENT.split(' ').any(|known| known.as_bytes() == name) => {
+            return refuse(format!("the simulator does not support DEBUG {}", shown(name).to_uppercase()));
+        }
         _ => {
             return refuse(format!(
                 "unknown subcommand or wrong number of arguments for '{}'. Try DEBUG HELP.",
@@ -38,6 +49,22 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         }
     }
     Some(Value::ok())
+}
+
+/// DEBUG OBJECT key
+///
+/// redis: debugCommand @7.0.15
+/// deviates: the address is zero, and the details of a list's nodes are missing.
+fn object(s: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
+    let Some(object) = s.db.get(key) else { return refuse("no such key") };
+    let mut stored = Output::default();
+    stored.value(object);
+    let (encoding, idle) = (object.encoding(s.db.string_encoding(key)), idle_time(s, cx, key));
+    // Redis keeps the lowest 24 bits of the time.
+    let (length, lru) = (stored.bytes.len(), (cx.now.unix() - idle) % (1 << 24));
+    Some(Value::status(format!(
+        "Value at:0x0 refcount:1 encoding:{encoding} serializedlength:{length} lru:{lru} lru_seconds_idle:{idle}"
+    )))
 }
 
 /// DEBUG SLEEP seconds. Blocks the whole process.

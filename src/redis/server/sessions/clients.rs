@@ -30,6 +30,7 @@ pub struct Client {
     /// The last command. `None` if it was unknown.
     pub last_command: Option<Found>,
     pub no_evict: bool,
+    pub(crate) debugs_scripts: bool,
     pub readonly: bool,
     pub asking: bool,
     /// Whether the client sent the password, or did not need one when it connected.
