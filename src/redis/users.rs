@@ -340,7 +340,7 @@ impl Permissions {
         channels.iter().position(|channel| !may_hear(channel)).map(|i| Denial::Channel(i + 1))
     }
 
-    /// redis: acl.c aclAddReplySelectorDescription @7.0.15
+    /// Returns the fields of ACL GETUSER about these permissions.
     fn describe(&self) -> [(&'static str, Value); 3] {
         let none = self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
         let keys = self.keys.iter().map(|(access, pattern)| match access.len() {

@@ -63,7 +63,7 @@ fn last_use(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command, fre
     ))
 }
 
-/// Returns the seconds since the last use of a key. redis: evict.c estimateObjectIdleTime @7.0.15
+/// Returns the seconds since the last use of a key.
 pub(crate) fn idle_time(s: &Server, cx: &Cx<'_>, key: &[u8]) -> u64 {
     let used = s.db.last_use(key);
     cx.now.unix().saturating_sub(if used == 0 { s.started_unix } else { used })
