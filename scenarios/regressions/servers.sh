@@ -21,28 +21,10 @@ node() {
     start "$1" --cluster-enabled yes --cluster-port $((port + 50 + $1)) --cluster-node-timeout 5000 "${@:2}"
 }
 
-# Starts three sentinels. The argument is the failover timeout in milliseconds.
-sentinels() {
-    for i in 1 2 3; do
-        mkdir -p "$folder/s$i"
-        printf '%s\n' "port $((port + 20 + i))" "bind 127.0.0.1" "dir $folder/s$i" "logfile $folder/s$i/log" \
-            "sentinel monitor mymaster 127.0.0.1 $((port + 1)) 2" "sentinel down-after-milliseconds mymaster 5000" \
-            "sentinel failover-timeout mymaster $1" >"$folder/s$i.conf"
-        "$server" "$folder/s$i.conf" --sentinel >/dev/null 2>&1 &
-        pid[s$i]=$!
-        disown
-    done
-    sleep 14 # They find each other.
-}
-
-# Runs a command on the data server or sentinel with this number.
+# Runs a command on the server with this number.
 n() { redis-cli -p $((port + $1)) "${@:2}"; }
-s() { redis-cli -p $((port + 20 + $1)) "${@:2}"; }
 
 # Waits until a command succeeds, for up to a minute.
 until_ok() { for _ in {1..600}; do "$@" >/dev/null 2>&1 && return; sleep 0.1; done; echo "not in time: $*"; exit 1; }
 in_sync() { n "$1" info replication | grep -q master_link_status:up; }
 is_master() { n "$1" role | head -1 | grep -q master; }
-
-# Kills a server as if it had crashed.
-crash() { kill -KILL "${pid[$1]}"; sleep 0.2; }

@@ -1,0 +1,145 @@
+#!/bin/sh
+# A planned switch of the master that cannot work stops all writes
+#
+# Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
+# Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
+# valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
+ports="21001 21002 21003 21004 21005" # n1=21001 n2=21002 s1=21003 s2=21004 s3=21005
+server=${1:?the path of redis-server or valkey-server is missing}
+cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 2; }
+dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
+
+conf() { # conf PORT: print the configuration of a server
+    case $1 in
+    21002) cat <<'END' ;;
+replicaof 127.0.0.1 21001
+save ""
+END
+    21001) cat <<'END' ;;
+save ""
+END
+    21003 | 21004 | 21005) cat <<'END' ;;
+sentinel monitor mymaster 127.0.0.1 21001 2
+sentinel down-after-milliseconds mymaster 5000
+sentinel failover-timeout mymaster 20000
+sentinel config-epoch mymaster 0
+sentinel leader-epoch mymaster 0
+sentinel current-epoch 0
+END
+    esac
+}
+start() { # start PORT
+    mkdir -p "$dir/$1"
+    [ -e "$dir/$1/conf" ] || conf "$1" > "$dir/$1/conf"
+    mode=
+    ! grep -q '^sentinel monitor' "$dir/$1/conf" || mode=--sentinel
+    "$server" "$dir/$1/conf" --port "$1" --bind 127.0.0.1 --dir "$dir/$1" --logfile "$dir/$1/log" $mode >> "$dir/$1/out" 2>&1 &
+    eval "pid_$1=$!"
+}
+signal() { # signal NAME PORT
+    eval "pid=\${pid_$2:-}"
+    [ -z "$pid" ] || kill "-$1" "$pid" 2>/dev/null
+}
+stop() { # stop PORT: kill a server
+    signal KILL "$1"
+    wait "$pid" 2>/dev/null
+    eval "pid_$1="
+}
+empty() { # empty PORT: delete the data and the configuration of a server
+    (cd "$dir/$1" && rm -rf conf nodes.conf dump.rdb appendonly*)
+}
+ask() { # ask PORT COMMAND...
+    port=$1
+    shift
+    timeout 60 "$cli" -p "$port" "$@"
+}
+await() { # await PORT TEXT COMMAND...: repeat a command until the reply contains the text
+    at=$1 text=$2
+    shift 2
+    for _ in $(seq 300); do
+        ! ask "$at" "$@" 2>/dev/null | grep -q "$text" || return 0
+        sleep 0.1
+    done
+    echo "port $at never replied $text to: $*. See $dir/$at" >&2
+    exit 2
+}
+logged() { # logged PATTERN PORT: wait until the server logs such a line. With the port '*', $who is the first one that does
+    for _ in $(seq 1500); do
+        # shellcheck disable=SC2086
+        who=$(cd "$dir" && grep -Els "$1" $2/log) && who=${who%%/*} && return 0
+        sleep 0.02
+    done
+    echo "$dir/$2/log has no line with: $1" >&2
+    exit 2
+}
+logs() { # print all logs in the order of time, with the port before each line
+    for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
+}
+own() { # print how each cluster node describes itself
+    for p in $ports; do ask "$p" cluster nodes 2>/dev/null | grep myself; done
+}
+wins() { # print the epoch of each election that was won
+    for p in $ports; do
+        awk '/Starting a failover election/ { sub(/.*epoch /, ""); epoch = $0 + 0 }
+             /election won/ { print epoch }' "$dir/$p/log"
+    done
+}
+# The script looks for a violation of this rule: A replica that a sentinel promotes has been in sync with a master since its start. The clients must also be unable to write for at least 10024 ms.
+violations() {
+    logs | awk '
+        /Ready to accept/ { synced[$1] = 0 }
+        /Finished with success|Successful partial resync/ { synced[$1] = 1 }
+        /[+]selected-slave/ && !synced[$12] { print "sentinel " $1 " chose " $12 ", which has not been in sync since its start" }'
+}
+
+trap 'for p in $ports; do signal KILL "$p"; done' EXIT
+trap 'exit 2' HUP INT TERM
+
+form() { # start the servers and connect them
+    for p in 21001 21002 21003 21004 21005; do start $p; done
+    for p in 21001 21002 21003 21004 21005; do logged 'Ready to accept|Sentinel ID' $p; done
+    sleep 15
+}
+form > "$dir/form.txt"
+
+# Each server has a client that keeps incrementing a counter of its shard. Replicas refuse these writes.
+incr="local t = redis.call('time') return string.format('%s.%06d %s %d', t[1], t[2], KEYS[1], redis.call('incr', KEYS[1]))"
+writer() { # writer PORT KEY: record the time, key and value of each acknowledged write
+    while kill -0 $$; do
+        "$cli" -p "$1" -r -1 -i 0.0499 eval "$incr" 1 "$2"
+        sleep 0.1
+    done >> "$dir/$1.writes" 2>/dev/null
+}
+writer 21001 k0 &
+writer 21002 k0 &
+
+sleep 12
+# 12s: kill n2 (SIGKILL) and start it again with an empty disk
+stop 21002; empty 21002; start 21002
+sleep 2
+# 14s: send to s1: SENTINEL FAILOVER mymaster COORDINATED
+ask 21003 SENTINEL FAILOVER mymaster COORDINATED
+sleep 26
+
+ended=$(date +%s)
+found=$(violations)
+echo "Logs: $dir"
+# A write is lost if its value was acknowledged again later, or is larger than the last value of its counter.
+# shellcheck disable=SC2046
+set -- $(grep -h '^[0-9]' "$dir"/*.writes | sort -n | awk -v end="$ended" '
+    function since(key, now) { if ((key in time) && now - time[key] > gap) gap = now - time[key] }
+    { since($2, $1); time[$2] = $1; last[$2] = $3; seen[$2 " " $3] = 1 }
+    END {
+        for (key in time) since(key, end)
+        for (write in seen) { split(write, part, " "); kept += (part[2] + 0 <= last[part[1]] + 0) }
+        printf "%d %d %d", NR - kept, NR, gap * 1000
+    }')
+echo "Lost writes: $1 of $2 acknowledged. Longest time without a write to a shard: $3 ms."
+[ "$1" -ge 0 ] && [ "$3" -ge 10024 ] || found=
+if [ -n "$found" ]; then
+    echo "The defect occurred:"
+    echo "$found"
+    exit 0
+fi
+echo "The defect did not occur."
+exit 1
