@@ -204,6 +204,7 @@ impl Server {
             Err(e) if e.kind() != io::ErrorKind::Interrupted => return Err(format!("sockets: {e}")),
             _ => {}
         }
+        let mut ready = Vec::new();
         for event in &*events {
             let Some(number) = event.token().0.checked_sub(self.listeners.len()) else {
                 self.accept(event.token().0);
@@ -213,9 +214,10 @@ impl Server {
             if let Some(connection) = self.connections.get_mut(&number) {
                 connection.readable |= event.is_readable();
                 self.pending.insert(number);
+                ready.push(number);
             }
         }
-        self.read();
+        self.read(&ready);
         if !self.inputs.is_empty() {
             self.deliver();
         }
@@ -265,10 +267,11 @@ impl Server {
         }
     }
 
-    /// Reads requests from all connections that have not reached their limits.
-    fn read(&mut self) {
+    /// Reads requests from all connections that have not reached their limits. Like Redis, begins with the `ready` ones, in the
+    /// order in which the kernel reported them.
+    fn read(&mut self, ready: &[u32]) {
         let mut gone = Vec::new();
-        for &number in &self.pending {
+        for &number in ready.iter().chain(&self.pending) {
             let Some(connection) =
                 self.connections.get_mut(&number).filter(|connection| connection.can_read())
             else {

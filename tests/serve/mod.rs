@@ -163,6 +163,20 @@ fn a_read_from_a_replica_does_not_overtake_a_write_on_loopback() {
 }
 
 #[test]
+fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
+    let served = Served::start(&["--masters", "1"]);
+    let [mut first, mut second] = [0, 1].map(|_| served.to(served.port).expect("it answers"));
+    let count = redis::cmd("INCR").arg("a").get_packed_command();
+    // Both requests are waiting when the program goes on.
+    programs::signal(&served.program, "-STOP");
+    for client in [&mut second, &mut first] {
+        client.send_packed_command(&count).expect("it is sent");
+    }
+    programs::signal(&served.program, "-CONT");
+    assert_eq!([second.recv_response(), first.recv_response()], [Ok(Value::Int(1)), Ok(Value::Int(2))]);
+}
+
+#[test]
 fn clients_that_ask_hear_of_planned_maintenance() {
     let served = Served::start(&["--maintenance"]);
     let mut client = TcpStream::connect(("127.0.0.1", served.port + 1)).expect("n2 answers");

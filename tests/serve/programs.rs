@@ -58,7 +58,7 @@ fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     }
 }
 
-fn signal(program: &Child, name: &str) {
+pub(super) fn signal(program: &Child, name: &str) {
     let sent = Command::new("kill").args([name, &program.id().to_string()]).status().expect("kill runs");
     assert!(sent.success());
 }
