@@ -28,7 +28,7 @@ pub struct HuntArgs {
     /// Scenario with the deployment, clients and steps. Its expectations are ignored
     #[arg(value_name = "FILE", required_unless_present = "checks")]
     file: Option<PathBuf>,
-    /// Range of random seeds, including both ends [default: 1..200; with --for, as many as time allows]
+    /// Range of random seeds, including both ends [default: 1..200; with --orders, 1..10; with --for, as many as time allows]
     #[arg(long, value_name = "A..B")]
     seeds: Option<Seeds>,
     /// Stop after this time, such as 8h
@@ -37,6 +37,10 @@ pub struct HuntArgs {
     /// Kinds of faults to inject [default: all that fit the deployment]
     #[arg(long, value_name = "KIND", value_delimiter = ',')]
     faults: Vec<String>,
+    /// At each promotion, new epoch and slot handover, try every order in which up to five other nodes hear of it. A scenario
+    /// with steps gets only the random faults that --faults names
+    #[arg(long)]
+    orders: bool,
     /// Invariants that the run must violate, all in the same run. Other violations are only counted [default: any invariant]
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     check: Vec<String>,
@@ -112,12 +116,13 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     let targets = args.check.iter().map(|name| hunt::wanted(name)).collect::<Result<Vec<_>, _>>()?;
     let file = args.file.as_deref().ok_or("no scenario given")?;
     let base = scenario::load(file).map_err(|d| d.to_string())?;
-    let hunt = Hunt::new(&base, &args.faults)?;
+    let mut hunt = Hunt::new(&base, &args.faults)?;
     if let Some(n) = args.threads {
         set_threads(n);
     }
+    let few = if args.orders { 10 } else { 200 };
     let seeds =
-        args.seeds.unwrap_or(Seeds { first: 1, last: if args.time.is_some() { MOST_SEEDS } else { 200 } });
+        args.seeds.unwrap_or(Seeds { first: 1, last: if args.time.is_some() { MOST_SEEDS } else { few } });
     if let Some(path) = &args.save {
         check_writable(path)?;
     }
@@ -126,18 +131,22 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
         // Some deployments cannot be written as a scenario. Report that before searching for hours.
         subject += &scenario::write(&hunt.scenario(seeds.first))?;
     }
-    let programs = args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
-    if let Some(dir) = &args.report {
-        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
-    }
-    let saved = args.report.as_ref().map(|dir| dir.join("search.json"));
-    let mut search = Search::open(saved.as_deref(), subject, seeds.first)?;
     let known = match &args.known {
         Some(path) => read_text(path, scenario::MAX_BYTES)
             .and_then(|file| Known::parse(&file.text))
             .map_err(|e| format!("{}: {e}", path.display()))?,
         None => Known::default(),
     };
+    if args.orders {
+        hunt.try_orders(&targets, &known, base.plan.steps.is_empty() || !args.faults.is_empty())?;
+        subject += "orders\n";
+    }
+    let programs = args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
+    if let Some(dir) = &args.report {
+        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+    }
+    let saved = args.report.as_ref().map(|dir| dir.join("search.json"));
+    let mut search = Search::open(saved.as_deref(), subject, seeds.first)?;
     let stop = stop_on_ctrl_c();
     let report = |dir| Reports { dir, base: &base, hunt: &hunt, programs, trials: args.trials, stop: &stop };
     let reports = args.report.as_deref().map(report);
@@ -278,7 +287,13 @@ fn table(
 ) -> io::Result<()> {
     let faults: Vec<&str> = hunt.faults().iter().map(|f| f.name).collect();
     writeln!(out, "{}   (seeds {} to {})", base.title, first, first + planned - 1)?;
-    writeln!(out, "{WINDOW} of faults each: {}\n", faults.join(", "))?;
+    if !faults.is_empty() {
+        writeln!(out, "{WINDOW} of faults each: {}", faults.join(", "))?;
+    }
+    if let Some(tried) = hunt.orders_tried() {
+        writeln!(out, "{tried} orders of messages tried at promotions, new epochs and slot handovers")?;
+    }
+    writeln!(out)?;
     writeln!(out, "{:<11} {:<22} {:>7} {:>7}  first seed", "must hold", "check", "judged", "broken")?;
     for t in search.tally() {
         let word = if t.kind == Kind::Sometimes { "seen" } else { "" };

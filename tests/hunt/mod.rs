@@ -159,6 +159,23 @@ fn finds_and_shrinks(defects: &[Defect]) {
 }
 
 #[test]
+fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let [file, saved] =
+        ["failover.toml", "saved.toml"].map(|name| dir.path().join(name).display().to_string());
+    let text = "title = \"t\"\n[cluster]\nmasters = 1\nreplicas-per-master = 2\nform = \"nodes.conf\"\nversion = \"redis-8.0\"\n\
+                config = { cluster-node-timeout = 2000, repl-diskless-sync-delay = 0 }\n\
+                [[step]]\nat = \"1s\"\ndo.command = { node = \"n2\", run = \"CLUSTER FAILOVER\" }\n";
+    std::fs::write(&file, text).expect("written");
+    assert!(hunt::run(&load(Path::new(&file))).ok());
+    let (code, text) = slotscope(["hunt", &file, "--orders", "--save", &saved]);
+    assert!(code == Some(3) && text.contains("after = { what = \"promoted\", on = \"n2\" }"), "{text}");
+    assert!(shows(&load(Path::new(&saved)), &["replicas-follow-owner"]), "{text}");
+    let (code, text) = slotscope(["hunt", "scenarios/hunt/sentinel.toml", "--orders"]);
+    assert!(code == Some(2) && text.contains("no cluster"), "{text}");
+}
+
+#[test]
 fn known_violations_are_only_counted() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("known.txt");

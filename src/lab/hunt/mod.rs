@@ -4,11 +4,13 @@
 //! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and [`crate::check::invariant`] lists the
 //! invariants. Read first: [`Hunt`], then [`swarm::FAULTS`].
 
+mod orders;
 pub(crate) mod report;
 pub(crate) mod search;
 pub mod shrink;
 pub mod swarm;
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::base::Dur;
@@ -24,6 +26,17 @@ use swarm::Fault;
 pub struct Hunt {
     base: Scenario,
     faults: Vec<&'static Fault>,
+    aim: Option<Arc<Aim>>,
+}
+
+/// The goal of a search through the [`orders`] of messages.
+#[derive(Debug)]
+struct Aim {
+    /// The invariants to violate, or any if this is empty.
+    targets: Vec<&'static Invariant>,
+    known: Known,
+    /// Number of orders that [`Hunt::verdict`] has run.
+    tried: AtomicU64,
 }
 
 /// The result of one seed. Findings are in the order of [`INVARIANTS`].
@@ -65,7 +78,33 @@ impl Hunt {
         base.script.breaks.clear();
         base.questions.clear();
         base.oracle = None;
-        Ok(Hunt { base, faults })
+        Ok(Hunt { base, faults, aim: None })
+    }
+
+    /// Makes each seed try the [`orders`] of messages in its run, until one violates the `targets` in a way that is not
+    /// `known`. Unless `with_faults` is set, the run has only the scenario's own steps.
+    ///
+    /// # Errors
+    /// If the deployment is no cluster.
+    pub(crate) fn try_orders(
+        &mut self,
+        targets: &[&'static Invariant],
+        known: &Known,
+        with_faults: bool,
+    ) -> Result<(), String> {
+        if !self.base.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
+            return Err(
+                "--orders varies messages of the cluster bus, and this deployment is no cluster".into()
+            );
+        }
+        self.faults.retain(|_| with_faults);
+        self.aim = Some(Arc::new(Aim { targets: targets.to_vec(), known: known.clone(), tried: 0.into() }));
+        Ok(())
+    }
+
+    /// Returns the number of orders that have run so far, if the search tries orders.
+    pub(crate) fn orders_tried(&self) -> Option<u64> {
+        self.aim.as_ref().map(|aim| aim.tried.load(Ordering::Relaxed))
     }
 
     /// Returns the kinds of faults to inject.
@@ -75,22 +114,54 @@ impl Hunt {
 
     /// Returns the scenario with the random faults of this seed, followed by their repair and time to recover.
     pub fn scenario(&self, seed: u64) -> Scenario {
+        match self.aim {
+            Some(_) => self.search(seed).0,
+            None => self.with_faults(seed),
+        }
+    }
+
+    /// Runs the scenario with the faults of this seed, and checks the invariants.
+    pub fn verdict(&self, seed: u64) -> Verdict {
+        let (_, verdict, tried) = self.search(seed);
+        self.aim.iter().for_each(|aim| _ = aim.tried.fetch_add(tried, Ordering::Relaxed));
+        verdict
+    }
+
+    fn with_faults(&self, seed: u64) -> Scenario {
         let mut s = self.base.clone();
         let plan = Arc::make_mut(&mut s.plan);
-        let begin = plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + CALM;
-        let end = begin + WINDOW;
-        let drawn = swarm::draw(plan, &self.faults, seed, begin, WINDOW);
-        let mended = swarm::mend(plan, &drawn, end);
-        plan.steps.extend(drawn);
-        plan.steps.extend(mended);
+        let mut end = plan.steps.iter().map(|step| step.at).max().unwrap_or_default() + CALM;
+        if !self.faults.is_empty() {
+            let drawn = swarm::draw(plan, &self.faults, seed, end, WINDOW);
+            end += WINDOW;
+            let mended = swarm::mend(plan, &drawn, end);
+            plan.steps.extend(drawn);
+            plan.steps.extend(mended);
+        }
         s.seed = seed;
         s.script.end = end + swarm::recovery(plan);
         s
     }
 
-    /// Runs the scenario with the faults of this seed, and checks the invariants.
-    pub fn verdict(&self, seed: u64) -> Verdict {
-        Verdict { seed, findings: run(&self.scenario(seed)).findings }
+    /// Runs a seed. Returns its scenario, the result, and the number of orders tried. If an order reaches the aim, the
+    /// scenario and the result are those of that order.
+    fn search(&self, seed: u64) -> (Scenario, Verdict, u64) {
+        let s = self.with_faults(seed);
+        let Outcome { world, findings, .. } = run(&s);
+        let (plain, mut tried) = (Verdict { seed, findings }, 0);
+        let is_hit = |aim: &Aim, v: &Verdict| {
+            !aim.known.has(v) && smallest(std::slice::from_ref(v), &aim.targets).is_some()
+        };
+        if let Some(aim) = self.aim.as_ref().filter(|aim| !is_hit(aim, &plain)) {
+            for order in orders::orders(&s, &world) {
+                let verdict = Verdict { seed, findings: run(&order).findings };
+                tried += 1;
+                if is_hit(aim, &verdict) {
+                    return (order, verdict, tried);
+                }
+            }
+        }
+        (s, plain, tried)
     }
 }
 

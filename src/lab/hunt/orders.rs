@@ -1,0 +1,136 @@
+//! Tries every order in which the other nodes hear of a promotion, a new epoch or a slot that was handed over.
+//!
+//! From the event until its turn, each node hears only its predecessor in the order without delay. So it cannot get the news
+//! early from a third node, but it can get it second-hand. The steps that slow the links wait for the event, so they keep
+//! their aim when other steps or the seed change.
+
+use std::sync::Arc;
+
+use crate::base::Dur;
+use crate::check::happening::{Pattern, happening};
+use crate::scenario::Scenario;
+use crate::trace::{Event, HostId, Level};
+use crate::world::plan::{Action, Step};
+use crate::world::{World, trigger::Trigger};
+
+/// The events whose news is reordered.
+const EVENTS: [&str; 3] = ["promoted", "move-taken", "epoch-taken"];
+/// Maximum number of nodes whose order is varied. Five nodes have 120 orders.
+const MOST: usize = 5;
+
+/// An event of a run, and the nodes that hear of it.
+struct News {
+    event: Pattern,
+    /// A time from which this is the first event that matches.
+    from: Dur,
+    listeners: Vec<String>,
+    /// Time between two listeners. It is a tenth of the node timeout, so the last one can still reply in time.
+    gap: Dur,
+}
+
+/// Returns a scenario for each event of the finished run and each order of its listeners.
+pub(super) fn orders<'a>(s: &'a Scenario, finished: &World) -> impl Iterator<Item = Scenario> + use<'a> {
+    news(s, finished).into_iter().flat_map(move |news| {
+        let count = (1..=news.listeners.len()).product();
+        (0..count).map(move |k| news.in_order(s, permutation(&news.listeners, k)))
+    })
+}
+
+fn news(s: &Scenario, finished: &World) -> Vec<News> {
+    let Some(formed) = finished.formed_at else { return Vec::new() };
+    let (events, mut all, mut last) = (&finished.trace.events, Vec::new(), None);
+    // Repeats the run, to see the roles of the nodes at each event.
+    let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
+    for e in events.iter().filter(|e| e.at >= formed && e.host != HostId(u32::MAX)) {
+        let node = finished.names.host_name(e.host);
+        let mut kinds =
+            EVENTS.into_iter().filter_map(happening).map(|h| Pattern::new(h, Some(node.into()), None));
+        let Some(event) = kinds.find(|kind| kind.matches(finished, e)) else { continue };
+        if last.replace((e.at, e.host)) == Some((e.at, e.host)) {
+            continue;
+        }
+        w.run_until(e.at);
+        let at = e.at.since(formed);
+        let before =
+            events.iter().rfind(|old| (formed..e.at).contains(&old.at) && event.matches(finished, old));
+        let steps = s.plan.steps.iter().map(|step| step.at).filter(|step| *step <= at);
+        let from = steps.chain(before.map(|old| Dur(old.at.since(formed).0 + 1))).max().unwrap_or_default();
+        let Some(bus) = w.bus(e.host) else { continue };
+        let (gap, listeners) = (Dur::ms(bus.conf.cluster_node_timeout / 10), listeners(&w, e, &event));
+        all.extend((listeners.len() > 1).then_some(News { event, from, listeners, gap }));
+    }
+    all
+}
+
+/// Returns the running nodes that an event concerns most: those of the shards involved, then masters, then other replicas.
+fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
+    let involved = [Some(e.host), event.subject(w, e).flatten()];
+    let others = w.node_hosts().filter(|&host| host != e.host && w.hosts[host].is_active());
+    let rank = |host| {
+        let bus = w.bus(host)?;
+        let master = w.names.owner(bus.row(bus.my_master_or_me()).id);
+        Some((!involved.contains(&master), !bus.me().may_vote(), host))
+    };
+    let mut ranked: Vec<(bool, bool, HostId)> = others.filter_map(rank).collect();
+    ranked.sort_unstable();
+    ranked.into_iter().take(MOST).map(|(.., host)| w.names.host_name(host).into()).collect()
+}
+
+/// Returns the permutation with this number, counted from 0 in lexicographic order of the positions.
+fn permutation(items: &[String], mut number: usize) -> Vec<String> {
+    let (mut left, mut out) = (items.to_vec(), Vec::new());
+    while !left.is_empty() {
+        let each: usize = (1..left.len()).product();
+        out.push(left.remove(number / each));
+        number %= each;
+    }
+    out
+}
+
+impl News {
+    /// Returns the scenario in which the first node of `order` hears of the event at once, and the others one after another.
+    fn in_order(&self, s: &Scenario, order: Vec<String>) -> Scenario {
+        let after = |by| Trigger { event: self.event.clone(), by }.to_action();
+        let (mut hold, mut release) = (vec![after(Dur::ZERO)], Vec::new());
+        for rank in 1..order.len() {
+            // Later listeners slow their own links, by more.
+            let others =
+                s.plan.nodes.iter().map(|n| n.name.clone()).filter(|n| !order[rank - 1..].contains(n));
+            let slow =
+                |extra| Action::Slow { from: vec![order[rank].clone()], to: others.clone().collect(), extra };
+            let turn = Dur(self.gap.0 * rank as u64);
+            hold.push(slow(turn));
+            release.extend([after(turn), slow(Dur::ZERO)]);
+        }
+        let mut s = s.clone();
+        let steps = &mut Arc::make_mut(&mut s.plan).steps;
+        steps.extend(hold.into_iter().chain(release).map(|action| Step { at: self.from, action }));
+        steps.sort_by_key(|step| step.at);
+        s
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{collections::BTreeSet, path::Path};
+
+    use super::*;
+    use crate::lab::hunt::run;
+    use crate::trace::Fact;
+
+    #[test]
+    fn the_nodes_hear_of_a_promotion_in_every_order() {
+        let text = "title = \"t\"\nend = \"5s\"\n[cluster]\nform = \"nodes.conf\"\nmasters = 3\nreplicas-per-master = 1\n\
+                    config = { cluster-node-timeout = 1000 }\n[[step]]\nat = \"1s\"\ndo.kill = [\"n1\", \"n6\"]\n";
+        let s = crate::scenario::parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+        let heard = |s: Scenario| -> Vec<HostId> {
+            let events = run(&s).world.trace.events;
+            let later = events.iter().skip_while(|e| !matches!(e.fact, Fact::Promoted { .. }));
+            let is_news = |e: &&Event| e.host != HostId(3) && e.fact == Fact::StateChanged { ok: true };
+            later.filter(is_news).map(|e| e.host).collect()
+        };
+        let seen: Vec<Vec<HostId>> = orders(&s, &run(&s).world).map(heard).collect();
+        assert!(seen.len() == 6 && seen.iter().all(|order| order.len() == 3), "{seen:?}");
+        assert_eq!(BTreeSet::from_iter(&seen).len(), 6, "{seen:?}");
+    }
+}
