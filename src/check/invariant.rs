@@ -11,7 +11,7 @@ use crate::redis::bus::node::{NO_ROW, flag};
 use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId, rules::SubReplica};
 use crate::trace::sentinel::{self, SentinelEvent};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
-use crate::world::{World, plan::NodeSpec};
+use crate::world::{World, plan::Action, plan::NodeSpec};
 
 /// When an invariant applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,6 +66,7 @@ invariants! {
     WinMajority Always "win-by-majority" "A replica wins only with the votes of a majority of the masters in its own epoch."
     NeededFailover Always "no-needless-failover" "No master is replaced that all voters consider healthy, unless an operator asks for it."
     OneSuccessor Always "one-successor" "A failed master is replaced only once, as long as its successor is healthy."
+    NeededElection Always "no-needless-election" "A replica of a dead master needs only one election if it has no rival, a majority of the masters runs, and the last fault is a node timeout ago."
     PromotedHasData Always "promoted-has-data" "A replica that takes over without force has been in sync with its shard."
     MovedSlotsStay Always "moved-slots-stay" "A failover does not take back slots that have moved to another shard."
     ReturnsByVote Always "returns-by-vote" "A master that lost slots takes them back only after an election."
@@ -179,6 +180,10 @@ pub struct Monitor {
     epochs: BTreeMap<NodeId, u64>,
     elections: BTreeMap<u64, HostId>,
     asked: BTreeSet<HostId>,
+    /// The time and the replica of the two latest elections, the latest first.
+    campaigns: [Option<(SimTime, HostId)>; 2],
+    /// When the last busy process is free again.
+    busy_until: SimTime,
     /// Replicas whose latest election was part of a manual failover.
     ordered: BTreeSet<HostId>,
     downs: BTreeMap<HostId, u32>,
@@ -295,6 +300,9 @@ impl Monitor {
                 self.clocks_right = self.clocks_right.max(e.at + Dur::ms(by_ms.min(0).unsigned_abs()));
             }
             Fact::Paused | Fact::Resumed | Fact::Busy { .. } => {
+                if let Fact::Busy { time, .. } = e.fact {
+                    self.busy_until = self.busy_until.max(e.at + time);
+                }
                 self.last_fault = e.at;
                 self.faults.insert(e.host, e.at);
             }
@@ -313,6 +321,7 @@ impl Monitor {
             Fact::VoteGranted { to, epoch } => self.vote(w, e, to, epoch),
             Fact::VoteDenied { .. } => drop(self.met.insert(What::VoteDenied)),
             Fact::ElectionStarted { epoch, .. } => {
+                self.election(w, e);
                 if *self.elections.entry(epoch).or_insert(e.host) != e.host {
                     self.met.insert(What::SameEpoch);
                 }
@@ -375,6 +384,42 @@ impl Monitor {
         if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
             let (who, a, b) = (w.names.host_name(e.host), w.names.nick(before.to), w.names.nick(to));
             self.broke(What::OneVote, e.at, format!("{who} voted for {a} and for {b} in epoch {epoch}"));
+        }
+    }
+
+    /// Checks that a replica which asks for votes again had a reason to lose its previous election.
+    fn election(&mut self, w: &World, e: &Event) {
+        let [last, earlier] = self.campaigns;
+        self.campaigns = [Some((e.at, e.host)), last];
+        let (Some((lost, _)), Some(bus)) = (last.filter(|&(_, host)| host == e.host), w.bus(e.host)) else {
+            return;
+        };
+        let timeout = Dur::ms(bus.conf.cluster_node_timeout);
+        // These faults do not count for `last_fault`. Messages that they delayed may arrive after they have ended.
+        let delays = w
+            .step_times()
+            .filter(|(_, step)| matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. }));
+        let faults = delays.map(|(at, _)| at + timeout).filter(|at| *at <= e.at + timeout);
+        let fault =
+            faults.chain([self.last_fault, self.busy_until, self.clocks_right]).max().unwrap_or_default();
+        // A master that has voted refuses other replicas of the same master for two node timeouts.
+        let had_rival = earlier.is_some_and(|(at, _)| lost <= at + timeout + timeout);
+        let is_calm = fault + timeout <= lost && w.net.cuts.is_empty() && w.net.slow.is_empty();
+        let master = served_by(bus);
+        let voters =
+            running(w).filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
+        if is_calm
+            && !had_rival
+            && w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO)
+            && voters.count() as u32 > bus.size / 2
+            && running(w).all(|(_, other)| other.me().id != master)
+        {
+            let (who, master) = (w.names.host_name(e.host), w.names.nick(master));
+            self.broke(
+                What::NeededElection,
+                e.at,
+                format!("{who} needed another election to replace {master}, without a rival or a fault"),
+            );
         }
     }
 

@@ -25,6 +25,26 @@ fn a_replica_with_data_must_replace_a_dead_master() {
 }
 
 #[test]
+fn a_replica_without_a_rival_must_win_its_first_election() {
+    // Because of its long timeout, n5 does not suspect n1 yet when n6 needs its vote.
+    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 5\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
+                config = { cluster-node-timeout = 1000 }\nrules = { \"election.delay-fixed\" = 1500 }\n\
+                [[node]]\nname = \"n5\"\nconfig = { cluster-node-timeout = 3000 }\n\
+                [[step]]\nat = \"0s\"\ndo.kill = [\"n5\", \"n9\", \"n10\"]\n[[step]]\nat = \"3s\"\ndo.kill = \"n1\"\n\
+                [[step]]\nafter = { what = \"election-scheduled\" }\ndo.kill = \"n4\"\n\
+                [[step]]\nafter = { what = \"election-scheduled\" }\ndo.start = \"n5\"\n";
+    let seen = violation(text, "no-needless-election");
+    assert!(seen.contains("n6 needed another election to replace n1"), "{seen}");
+    let late = text.replace("}\ndo.start", ", by = \"1400ms\" }\ndo.start");
+    let findings = parse(&late).run(1, Level::Headline).findings;
+    let held = |name| findings.iter().any(|f| f.invariant.name == name && f.held == Held::Yes);
+    assert!(
+        held("election-repeated") && held("no-needless-election"),
+        "a voter that has just started is a reason"
+    );
+}
+
+#[test]
 fn sentinels_must_not_know_replicas_that_do_not_exist() {
     let text = "title = \"t\"\nend = \"40s\"\n[replication]\nreplicas = 1\n\
                 [sentinel]\nsentinels = 3\ndown-after-milliseconds = 1000\nfailover-timeout = 5000\n\
