@@ -204,3 +204,11 @@ fn explains_partitioned_sentinels() {
     output.has(&["s2 knows 3 sentinels, itself included, of which 1 is running and connected. 2 must agree"]);
     output.lacks(&["a later `end`"]);
 }
+
+#[test]
+fn says_when_a_replica_had_the_lost_writes() {
+    let (_, text) = crate::support::program::slotscope(["run", "oldest-data-wins"]);
+    let line = text.lines().find(|line| line.ends_with("a replica had it, but another one was promoted"));
+    let count = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
+    assert!(count >= Some(1000), "{text}");
+}

@@ -81,6 +81,8 @@ pub struct Book {
     survived: BTreeMap<HostId, Vec<usize>>,
     /// The number of dispatched events and the number of recorded events when [`Book::close`] last settled all writes.
     closed: Option<(u64, usize)>,
+    /// Number of applications' writes lost by [`Cause::DiedFirst`] that a replica had which was not promoted.
+    pub(crate) on_other_replica: u64,
 }
 
 impl Book {
@@ -178,6 +180,12 @@ impl Book {
                 {
                     self.settle(&mut page, &app.history, n, c.from, Some(c.to.host));
                     let has = holds(w, c.to, app, n);
+                    if c.cause == Cause::DiedFirst && has < r.acked {
+                        let is_other = |host| c.from.is_none_or(|from| from.host != host);
+                        let replicas = w.servers().filter(|(host, s)| s.repl.is_replica() && is_other(*host));
+                        let best = replicas.map(|(host, _)| version_on(w, host, app, n)).max().unwrap_or(0);
+                        self.on_other_replica += page.lose(&app.history, n, has, best.min(r.acked), c.cause);
+                    }
                     page.cut(&app.history, n, has, c, self.comes_back(c, r.slot));
                 }
             }
@@ -429,10 +437,10 @@ impl Page {
         self.keys[key as usize] = Settled { upto: acked, base: has };
     }
 
-    /// Marks the writes after `from`, up to and including `to`, as lost, unless they already were.
-    fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) {
+    /// Marks the writes after `from`, up to and including `to`, as lost, unless they already were. Returns how many it marked.
+    fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
         if from >= to {
-            return;
+            return 0;
         }
         let before = self.lost.get(&key).map_or(&[][..], Vec::as_slice);
         let mut n = h.acked_between(key, from, to);
@@ -440,7 +448,7 @@ impl Page {
             n -= h.acked_between(key, a.max(from), b.min(to));
         }
         if n == 0 {
-            return;
+            return 0;
         }
         *self.lost_by_cause.entry(cause).or_default() += n;
         let list = self.lost.entry(key).or_default();
@@ -454,6 +462,7 @@ impl Page {
             }
         }
         *list = merged;
+        n
     }
 
     /// Returns the number of acknowledged writes to the key that are not lost.
@@ -470,13 +479,17 @@ fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {
 /// Returns the number of the write that produced the key's value on this node. If the slot is being migrated and the target
 /// node has a later write, returns the number of that write. Zero if the key does not exist.
 fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
-    let at = |host: HostId| match w.server(host).and_then(|s| s.db.get(&app.key(key))) {
-        Some(Object::String(v)) => version(v),
-        _ => 0,
-    };
+    let at = |host| version_on(w, host, app, key);
     let slot = app.history.registers[key as usize].slot;
     let target = w.bus(p.host).and_then(|b| b.migrating_to.get(&slot)).and_then(|&id| w.names.owner(id));
     at(p.host).max(target.map_or(0, at))
+}
+
+fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
+    match w.server(host).and_then(|s| s.db.get(&app.key(key))) {
+        Some(Object::String(v)) => version(v),
+        _ => 0,
+    }
 }
 
 /// Returns whether an operator's command may change data.

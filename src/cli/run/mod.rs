@@ -224,10 +224,16 @@ fn write_writes(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
     }
     if all.lost > 0 {
         writeln!(out, "\nlost writes by cause")?;
-        for (cause, n) in &all.lost_by_cause {
-            writeln!(out, "{n:>9}  {}", cause.name())?;
-            if !cause.remedy().is_empty() {
-                writeln!(out, "           how to prevent this: {}", cause.remedy())?;
+        let other = outcome.book.on_other_replica;
+        let own = |cause| if cause == check::Cause::DiedFirst { other } else { 0 };
+        let causes = all.lost_by_cause.iter().map(|(&c, n)| (n - own(c), c.name(), c.remedy()));
+        let remedy =
+            "run WAIT with the number of all replicas after the write, because any of them may be promoted";
+        let rows = causes.chain([(other, "a replica had it, but another one was promoted", remedy)]);
+        for (n, cause, remedy) in rows.filter(|(n, ..)| *n > 0) {
+            writeln!(out, "{n:>9}  {cause}")?;
+            if !remedy.is_empty() {
+                writeln!(out, "           how to prevent this: {remedy}")?;
             }
         }
     }
