@@ -7,8 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use slotscope::base::Dur;
+use slotscope::check::{Finding, Held};
 use slotscope::lab::hunt::{self, Hunt, shrink::shrink};
 use slotscope::scenario::{self, Scenario};
+use slotscope::trace::Fact;
 use slotscope::world::plan::{Action, Step};
 
 use crate::support::program::slotscope;
@@ -169,10 +171,39 @@ fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
     std::fs::write(&file, text).expect("written");
     assert!(hunt::run(&load(Path::new(&file))).ok());
     let (code, text) = slotscope(["hunt", &file, "--orders", "--save", &saved]);
-    assert!(code == Some(3) && text.contains("after = { what = \"promoted\", on = \"n2\" }"), "{text}");
+    assert!(code == Some(3) && text.contains("after = { what = \"promoted\", on = \"n2\""), "{text}");
     assert!(shows(&load(Path::new(&saved)), &["replicas-follow-owner"]), "{text}");
     let (code, text) = slotscope(["hunt", "scenarios/hunt/sentinel.toml", "--orders"]);
     assert!(code == Some(2) && text.contains("no cluster"), "{text}");
+}
+
+#[test]
+fn a_cluster_recovers_from_forgetting_and_from_an_upgrade() {
+    let base = load(&root().join("scenarios/hunt/cluster.toml"));
+    let run = |fault: &str| {
+        let outcome = hunt::run(&Hunt::new(&base, &[fault.into()]).expect("a hunt").scenario(1));
+        let judged = |f: &Finding| f.invariant.name == "coverage-returns" && f.held == Held::Yes;
+        assert!(outcome.ok() && outcome.findings.iter().any(judged), "{fault}: {:?}", outcome.findings);
+        outcome.world
+    };
+    let w = run("forget");
+    assert!(w.trace.events.iter().any(|e| matches!(e.fact, Fact::NodeForgotten { .. })));
+    assert!(w.node_hosts().all(|h| w.bus(h).is_some_and(|bus| bus.nodes.len() == w.plan.nodes.len())));
+    let w = run("upgrade");
+    assert!(w.plan.nodes.iter().all(|n| n.rules.version.name().starts_with("redis-6.2")));
+    assert!(w.node_hosts().all(|h| w.hosts[h].rules.version == base.plan.nodes[0].rules.version));
+    assert!(w.trace.events.iter().any(|e| matches!(e.fact, Fact::Promoted { .. })));
+}
+
+#[test]
+fn a_lost_name_stops_resolving_where_sentinels_use_names() {
+    let mut base = load(&root().join("scenarios/hunt/sentinel.toml"));
+    let names = ["lost-name".to_string()];
+    assert!(Hunt::new(&base, &names).is_err());
+    let sentinels = Arc::make_mut(&mut base.plan).nodes.iter_mut().filter_map(|n| n.sentinel.as_mut());
+    sentinels.for_each(|conf| Arc::make_mut(conf).resolve_hostnames = true);
+    let plan = Hunt::new(&base, &names).expect("a hunt").scenario(1).plan;
+    assert!(plan.network.lost_names.is_some() && matches!(plan.steps[0].action, Action::Kill { .. }));
 }
 
 #[test]

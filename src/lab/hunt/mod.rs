@@ -135,6 +135,7 @@ impl Hunt {
             let drawn = swarm::draw(plan, &self.faults, seed, end, WINDOW);
             end += WINDOW;
             let mended = swarm::mend(plan, &drawn, end);
+            end = mended.last().map_or(end, |step| step.at);
             plan.steps.extend(drawn);
             plan.steps.extend(mended);
         }

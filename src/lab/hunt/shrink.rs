@@ -240,6 +240,17 @@ fn is_undone(fault: &Action, undo: &Action) -> bool {
         (Action::Slow { from, to, extra }, Action::Slow { from: a, to: b, extra: Dur::ZERO }) => {
             *extra > Dur::ZERO && covers(a, from) && covers(b, to)
         }
+        (Action::DiskFull { node, full: true }, Action::DiskFull { node: again, full: false })
+        | (Action::SlowDisk { node, extra: Dur(1..) }, Action::SlowDisk { node: again, extra: Dur::ZERO })
+        | (Action::Error { node, error: Some(_), .. }, Action::Error { node: again, error: None, .. }) => {
+            node == again
+        }
+        (Action::Command { node, words }, Action::Command { node: again, words: later }) => {
+            let is = |words: &[String], what: &str| {
+                words.get(1).is_some_and(|word| word.eq_ignore_ascii_case(what))
+            };
+            node == again && (is(words, "FORGET") || is(words, "RESET")) && is(later, "MEET")
+        }
         _ => false,
     }
 }
@@ -358,4 +369,30 @@ fn action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
         Action::Copy { from, to } => Action::Copy { from, to },
         Action::Say { text } => Action::Say { text },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_is_dropped_together_with_its_undo() {
+        let command = |line: &str| Action::Command {
+            node: "n1".into(),
+            words: line.split(' ').map(Into::into).collect(),
+        };
+        let disk = |full| Action::DiskFull { node: "n1".into(), full };
+        for (fault, undo) in [
+            (command("CLUSTER FORGET {n4.id}"), command("CLUSTER MEET 127.0.0.1 7003")),
+            (command("CLUSTER RESET HARD"), command("CLUSTER MEET 127.0.0.1 7003")),
+            (disk(true), disk(false)),
+        ] {
+            for dropped in [0..1, 2..3] {
+                let actions = [fault.clone(), command("PING"), undo.clone()];
+                let mut steps = actions.map(|action| Step { at: Dur::ZERO, action }).to_vec();
+                drop_steps(&mut steps, dropped);
+                assert!(steps.len() == 1 && steps[0].action == command("PING"), "{steps:?}");
+            }
+        }
+    }
 }

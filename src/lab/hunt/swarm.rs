@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::base::{Dur, Rng, address};
+use crate::redis::rules::Version;
 use crate::redis::tools::{cli::master_range, clients::ClientSpec};
 use crate::slot::key_slot;
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Step};
@@ -32,7 +33,7 @@ faults! {
     Kill "kill" "Kills a node with SIGKILL. In most cases, it restarts within 15 s."
     Restart "restart" "Kills a node with SIGKILL and restarts it immediately."
     RestartEmpty "restart-empty" "Kills a node with SIGKILL, empties its disk and restarts it. Not for clusters."
-    PowerOff "power-off" "Cuts the power of one node's machine, which stays off."
+    PowerOff "power-off" "Cuts the power of one node's machine, which stays off. Not in seeds with `reset` or `forget`."
     Pause "pause" "Freezes a node with SIGSTOP for up to 15 s."
     Cut "cut" "Splits the network in two, in one or both directions. In most cases, it heals within 15 s."
     Slow "slow" "Delays packets between a node and all others by up to 2 s, for up to 15 s."
@@ -45,6 +46,9 @@ faults! {
     MoveSlot "move-slot" "Sends some of the CLUSTER SETSLOT commands that move a slot to another master or cancel the move (IMPORTING, MIGRATING, NODE, STABLE), in random order. Moves no keys."
     MoveRange "move-range" "Starts an atomic slot migration. In most cases, its source or target fails at about the time of the handover. Since Redis 8.4 and Valkey 9.0."
     Reset "reset" "Sends CLUSTER RESET to a replica, and adds it again with CLUSTER MEET and CLUSTER REPLICATE."
+    Forget "forget" "Sends CLUSTER FORGET for a replica to some or all other nodes, and CLUSTER MEET when their ban of 60 s is over. Only a few seeds use it, because it doubles the length of a run."
+    LostName "lost-name" "Kills a node. In this run, the host names of nodes that are down do not resolve, and a lookup takes up to 5 s to fail. Only for sentinels with `resolve-hostnames`."
+    Upgrade "upgrade" "Starts all nodes with the previous version, and upgrades them one by one, with a failover before each master. Only if `--faults` names it, because it also finds the defects of the previous version."
     SentinelFailover "sentinel-failover" "Sends SENTINEL FAILOVER to a sentinel."
     SentinelReset "sentinel-reset" "Sends SENTINEL RESET to a sentinel."
     Proxy "proxy" "Puts the servers behind proxies, as a service mesh does: they connect from another address and announce their own. Then one restarts and loses one of its new connections. With sentinels, since Redis 8.0."
@@ -57,6 +61,9 @@ pub const FAULTS: &[Fault] = ROWS;
 const MOST: u32 = 12;
 /// Maximum duration of a fault that ends before the final repair.
 const LONGEST_MS: u32 = 15_000;
+/// Time after CLUSTER FORGET until a node can be added again, with a second to spare.
+/// redis: cluster.c CLUSTER_BLACKLIST_TTL @7.0.15
+const BAN: Dur = Dur::secs(61);
 
 impl Fault {
     fn fits(&self, plan: &Plan) -> bool {
@@ -64,11 +71,15 @@ impl Fault {
         match self.kind {
             Kind::RestartEmpty => !clustered,
             Kind::Failover | Kind::Force | Kind::BumpEpoch => clustered,
-            Kind::OneNeighbour | Kind::Reset => (1..plan.nodes.len()).contains(&masters(plan)),
+            Kind::OneNeighbour | Kind::Reset | Kind::Forget => (1..plan.nodes.len()).contains(&masters(plan)),
             Kind::MoveSlot => masters(plan) >= 2,
             Kind::MoveRange => masters(plan) >= 2 && move_command(plan).is_some(),
             Kind::SentinelFailover | Kind::SentinelReset => plan.has_sentinels(),
             Kind::Proxy => plan.has_sentinels() && plan.nodes.iter().any(|n| n.rules.replication.rdb_channel),
+            Kind::LostName => {
+                plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).any(|s| s.resolve_hostnames)
+            }
+            Kind::Upgrade => previous_version(plan).is_some(),
             Kind::Cut | Kind::Slow | Kind::PowerOff => plan.nodes.len() > 1,
             _ => true,
         }
@@ -96,7 +107,7 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
         found.push(fault);
     }
     if names.is_empty() {
-        found = FAULTS.iter().filter(|f| f.fits(plan)).collect();
+        found = FAULTS.iter().filter(|f| f.fits(plan) && f.kind != Kind::Upgrade).collect();
     }
     if plan.nodes.is_empty() || found.is_empty() {
         return Err("no fault suits this deployment".into());
@@ -104,10 +115,23 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
     Ok(found)
 }
 
-/// Returns random faults for a seed, as steps sorted by time. All of them are between `begin` and `begin + window`.
-pub(super) fn draw(plan: &Plan, faults: &[&'static Fault], seed: u64, begin: Dur, window: Dur) -> Vec<Step> {
+/// Returns random faults for a seed, as steps sorted by time. All of them are between `begin` and `begin + window`. Changes
+/// the plan if a fault needs another version or network.
+pub(super) fn draw(
+    plan: &mut Plan,
+    faults: &[&'static Fault],
+    seed: u64,
+    begin: Dur,
+    window: Dur,
+) -> Vec<Step> {
     let mut d = Draw { plan, rng: Rng::named(seed, "swarm"), begin, end: begin + window, steps: Vec::new() };
-    let mut kinds: Vec<Kind> = faults.iter().filter(|_| d.one_in(2)).map(|f| f.kind).collect();
+    let is_used = |kind: &Kind| match kind {
+        // The more kinds there are, the fewer seeds are made long by this one.
+        Kind::Forget => Rng::named(seed, "forget").below(faults.len() as u32) == 0,
+        Kind::Upgrade => true,
+        _ => d.one_in(2),
+    };
+    let mut kinds: Vec<Kind> = faults.iter().map(|f| f.kind).filter(is_used).collect();
     if kinds.is_empty() {
         let k = d.rng.below(faults.len() as u32);
         kinds.push(faults[k as usize].kind);
@@ -125,17 +149,32 @@ pub(super) fn draw(plan: &Plan, faults: &[&'static Fault], seed: u64, begin: Dur
         let at = begin + Dur::ms(d.rng.below64(span.as_ms()));
         d.fault(kind, at);
     }
-    d.steps.sort_by_key(|s| s.at);
-    d.steps
+    let previous = previous_version(d.plan).filter(|_| kinds.contains(&Kind::Upgrade));
+    if previous.is_some() {
+        d.upgrade();
+    }
+    let Draw { mut steps, mut rng, .. } = d;
+    previous.into_iter().for_each(|version| plan.follow(version));
+    if kinds.contains(&Kind::LostName) {
+        plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(5000)));
+    }
+    // A node cannot meet a machine that stays off, so it would never know that machine's slots again.
+    let forgets = |s: &Step| matches!(&s.action, Action::Command { words, .. } if words[0] == "CLUSTER" && ["FORGET", "RESET"].contains(&&*words[1]));
+    if steps.iter().any(forgets) {
+        steps.retain(|s| !matches!(s.action, Action::Crash { .. }));
+    }
+    steps.sort_by_key(|s| s.at);
+    steps
 }
 
 /// Returns steps at `at` that undo most faults. They start killed nodes, resume paused ones, end network splits and delays,
-/// and undo CLUSTER SETSLOT. Machines without power stay off, and clocks stay wrong.
+/// and undo CLUSTER SETSLOT. CLUSTER MEET undoes CLUSTER FORGET after [`BAN`]. Machines without power stay off, and clocks
+/// stay wrong.
 pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let (mut down, mut paused) = (BTreeSet::new(), BTreeSet::new());
     // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
     let mut moved: BTreeSet<(u16, String)> = BTreeSet::new();
-    let (mut slowed, mut cut) = (false, false);
+    let (mut slowed, mut cut, mut forgotten) = (false, false, BTreeSet::new());
     for s in steps {
         match &s.action {
             Action::Kill { node } => drop(down.insert(node.clone())),
@@ -144,6 +183,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
             Action::Resume { node } => drop(paused.remove(node)),
             Action::Cut { .. } => cut = true,
             Action::Slow { .. } => slowed = true,
+            Action::Command { words, .. } if words[1] == "FORGET" => drop(forgotten.insert(&words[2])),
             Action::Command { node, words } => {
                 if let [_, what, slot, ..] = words.as_slice()
                     && what == "SETSLOT"
@@ -164,13 +204,17 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let back = moved.into_iter().flat_map(|(slot, node)| {
         let owner = &plan.nodes[owner(slot, masters)].name;
         let line = |what: &str| format!("CLUSTER SETSLOT {slot} {what}");
-        [line("STABLE"), line(&format!("NODE {{{owner}.id}}"))].map(|line| Action::Command {
-            node: node.clone(),
-            words: line.split(' ').map(str::to_string).collect(),
-        })
+        [line("STABLE"), line(&format!("NODE {{{owner}.id}}"))].map(|line| command(&node, &line))
     });
     let all = heal.into_iter().chain(hurry).chain(resume).chain(start).chain(back);
-    all.map(|action| Step { at, action }).collect()
+    // Since Redis 7.2, all nodes forget a node if one does.
+    let lost = plan.nodes.iter().filter(|n| forgotten.contains(&format!("{{{}.id}}", n.name)));
+    let meet = lost.flat_map(|lost| {
+        let line = format!("CLUSTER MEET {} {}", lost.ip, lost.conf.port);
+        let others = plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself());
+        others.map(move |n| Step { at: at + BAN, action: command(&n.name, &line) })
+    });
+    all.map(|action| Step { at, action }).chain(meet).collect()
 }
 
 /// Returns the time in which a healed deployment must recover. It is long enough for a failed election and a second one.
@@ -213,6 +257,18 @@ fn move_command(plan: &Plan) -> Option<&'static str> {
         return Some("CLUSTER MIGRATION IMPORT");
     }
     release.has("Valkey 9.0").then_some("CLUSTER MIGRATESLOTS SLOTSRANGE")
+}
+
+/// Returns the version from which users upgrade to that of the deployment.
+fn previous_version(plan: &Plan) -> Option<Version> {
+    let own = plan.nodes.first()?.rules.version.release();
+    let is_before =
+        |v: &Version| v.release().valkey == own.valkey && v.release().number[..2] < own.number[..2];
+    Version::ALL.into_iter().rfind(is_before).or(own.valkey.then_some(Version::REDIS_72))
+}
+
+fn command(node: &str, line: &str) -> Action {
+    Action::Command { node: node.into(), words: line.split(' ').map(str::to_string).collect() }
 }
 
 struct Draw<'a> {
@@ -262,7 +318,7 @@ impl Draw<'_> {
 
     fn strike(&mut self, kind: Kind, at: Dur, node: String) {
         match kind {
-            Kind::Kill => {
+            Kind::Kill | Kind::LostName => {
                 self.push(at, Action::Kill { node: node.clone() });
                 if !self.one_in(4) {
                     let then = self.later(at, LONGEST_MS);
@@ -300,6 +356,9 @@ impl Draw<'_> {
             Kind::MoveRange => self.move_range(at),
             Kind::Reset => self.reset(at),
             Kind::Proxy => self.proxy(at, node),
+            Kind::Forget => self.forget(at),
+            // `draw` adds the upgrade once.
+            Kind::Upgrade => {}
             Kind::SentinelReset => self.command(at, &node, "SENTINEL RESET *"),
             Kind::SentinelFailover => {
                 let conf = self.plan.nodes.iter().find_map(|n| n.sentinel.as_ref());
@@ -311,8 +370,7 @@ impl Draw<'_> {
     }
 
     fn command(&mut self, at: Dur, node: &str, line: &str) {
-        let words = line.split(' ').map(str::to_string).collect();
-        self.push(at, Action::Command { node: node.into(), words });
+        self.push(at, command(node, line));
     }
 
     fn pause(&mut self, at: Dur, node: String) {
@@ -463,6 +521,37 @@ impl Draw<'_> {
         self.command(met, &node.name, &format!("CLUSTER MEET {} {}", master.ip, master.conf.port));
         let then = self.later(met, 5000);
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
+    }
+
+    /// Makes all other nodes forget a replica, or about half of them.
+    fn forget(&mut self, at: Dur) {
+        let (plan, replica, all) = (self.plan, self.replica().0, self.one_in(2));
+        for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
+            if k != replica && (all || self.one_in(2)) {
+                self.command(at, &node.name, &format!("CLUSTER FORGET {{{}.id}}", plan.nodes[replica].name));
+            }
+        }
+    }
+
+    /// Restarts the nodes in the versions of the plan, spread over the window: sentinels and replicas, then each master after
+    /// a failover.
+    fn upgrade(&mut self) {
+        let (plan, masters) = (self.plan, masters(self.plan));
+        let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();
+        let each = Dur(self.end.saturating_sub(self.begin).0 / nodes.len() as u64);
+        for (turn, (k, node)) in (0..).zip(nodes.iter().enumerate().rev()) {
+            let at = self.begin + Dur(each.0 * turn);
+            match nodes.get(k + masters).filter(|_| k < masters) {
+                Some(replica) => self.strike(Kind::Failover, at, replica.name.clone()),
+                None if k == 0 && plan.has_sentinels() => self.fault(Kind::SentinelFailover, at),
+                None => {}
+            }
+            let then = self.later(at, each.as_ms() as u32);
+            self.push(
+                then,
+                Action::Upgrade { node: node.name.clone(), version: node.rules.version, wipe: false },
+            );
+        }
     }
 
     fn move_slot(&mut self, at: Dur) {
