@@ -192,7 +192,7 @@ const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 
 /// Remark for a directive that Redis 7.0.15 does not have, but that has an effect in the simulator. The parser does not know
 /// the version of the nodes that will read the file.
-const OF_ITS_VERSION: &str = "but on nodes whose version has it";
+const OF_ITS_VERSION: &str = "except on nodes whose version has it";
 const WITHOUT_EFFECT: &str = "known to Redis, without effect in the simulator";
 
 /// Returns a sentence that lists the file's directives without effect, except directives in `told`. Adds the listed ones to

@@ -97,6 +97,9 @@ impl Dict {
     }
     /// Sorts rows into the order of iteration.
     pub fn sort(&self, rows: &mut [RowIdx]) {
+        if rows.len() < 2 {
+            return;
+        }
         // Sorting plain numbers is several times as fast as sorting by a key.
         rows.iter_mut().for_each(|r| *r = self.positions[usize::from(*r)]);
         rows.sort_unstable();
