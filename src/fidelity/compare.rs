@@ -37,7 +37,7 @@ use serde::Serialize;
 
 use super::recording::Recording;
 use crate::lab::samples::{Samples, Unit, VariantSamples};
-use crate::lab::stats::{Bootstrap, Interval, Ks};
+use crate::lab::stats::{Bootstrap, Interval};
 use crate::lab::{parallel::par_map, stats};
 
 /// Metrics that the recorder sets itself. They are parameters of a trial, not results.
@@ -247,7 +247,7 @@ fn compare_except(
     simulated: &Samples,
     recorded: &Samples,
     options: Options,
-    except: &Exceptions,
+    skip: &Exceptions,
 ) -> Comparison {
     let nothing = VariantSamples::default();
     let variants: BTreeSet<&String> = simulated.variants.keys().chain(recorded.variants.keys()).collect();
@@ -258,7 +258,7 @@ fn compare_except(
         trials.insert(variant.clone(), Trials { simulated: s.trials, recorded: r.trials });
         let metrics: BTreeSet<&String> = s.metrics.keys().chain(r.metrics.keys()).collect();
         for metric in metrics {
-            let reason = except.get(&(variant.clone(), metric.clone())).map(String::as_str);
+            let reason = skip.get(&(variant.clone(), metric.clone())).map(String::as_str);
             let pair = Pair { variant, metric, simulated: s, recorded: r, reason };
             if pair.values(s).is_empty() && pair.values(r).is_empty() {
                 never.push(format!("{variant} {metric}"));
@@ -336,10 +336,7 @@ impl Pair<'_> {
     fn compare_values(&self, options: &Options) -> Row {
         let (s, r) = (self.values(self.simulated), self.values(self.recorded));
         let mut row = self.row(Kind::Value, Verdict::Agrees);
-        if let Some(Ks { distance, p, .. }) = stats::ks_two_sample(s, r) {
-            row.ks_distance = Some(distance);
-            row.p = Some(p);
-        }
+        (row.ks_distance, row.p) = stats::ks_two_sample(s, r).map(|ks| (ks.distance, ks.p)).unzip();
         row.median_difference = row.simulated.median.zip(row.recorded.median).map(|(s, r)| s - r);
         let stream = format!("{} {}", self.variant, self.metric);
         let b = options.bootstrap;
@@ -392,10 +389,11 @@ fn judge(rows: &mut [Row], options: &Options) {
         let Some(p) = row.p_holm else { continue };
         let mut why = Vec::new();
         if p < options.alpha {
-            why.push(match row.kind {
-                Kind::Share => format!("happens too {}", rarely_or_often(row)),
-                _ => "the distributions differ".to_owned(),
-            });
+            why.push(String::from(match row.kind {
+                Kind::Share if row.simulated.share() < row.recorded.share() => "happens too rarely",
+                Kind::Share => "happens too often",
+                _ => "the distributions differ",
+            }));
         }
         if row.kind == Kind::Value {
             why.extend(medians_apart(row, options));
@@ -406,10 +404,6 @@ fn judge(rows: &mut [Row], options: &Options) {
             row.notes = why;
         }
     }
-}
-
-fn rarely_or_often(row: &Row) -> &'static str {
-    if row.simulated.share() < row.recorded.share() { "rarely" } else { "often" }
 }
 
 /// Returns a message if the medians are too far apart, which is condition 2 of the rule in the module's documentation.

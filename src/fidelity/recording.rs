@@ -10,7 +10,12 @@
 //! They are counted, but not used.
 
 use std::io::Read as _;
-use std::{borrow::Cow, collections::BTreeMap, fmt, fs::File, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    fs::File,
+    path::Path,
+};
 
 use serde::de::{self, Deserialize, Deserializer, IgnoredAny, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -199,13 +204,8 @@ impl Recording {
             return Err(not_one("is JSON, but not a recording: it has neither `scenario` nor `header`"));
         };
         let total = items.len();
-        let (mut trials, mut failed) = (Vec::new(), Vec::new());
-        for item in items {
-            match item {
-                Ok(trial) => trials.push(trial),
-                Err(why) => failed.push(why),
-            }
-        }
+        let failed: Vec<String> = items.iter().filter_map(|item| item.as_ref().err().cloned()).collect();
+        let trials: Vec<Trial> = items.into_iter().flatten().collect();
         if trials.is_empty() {
             let what = match failed.first() {
                 None => "has no trials".to_owned(),
@@ -237,13 +237,8 @@ impl Recording {
 
     /// Returns the variants that have trials, ordered by first trial.
     pub fn variants(&self) -> Vec<&str> {
-        let mut found: Vec<&str> = Vec::new();
-        for t in &self.trials {
-            if !found.contains(&t.variant.as_str()) {
-                found.push(&t.variant);
-            }
-        }
-        found
+        let mut seen = BTreeSet::new();
+        self.trials.iter().map(|t| t.variant.as_str()).filter(|variant| seen.insert(*variant)).collect()
     }
 
     /// Returns the times at which the recorder acted on the servers (`restart_at`, `heal_at` and so on) in the trials of one
@@ -330,15 +325,9 @@ impl RecordingError {
         } else {
             "from here on, it isn't valid JSON"
         };
-        let (what, help) = match message.split_once(" || ") {
-            Some((what, help)) => (what, help),
-            None => (message, help),
-        };
-        let tail: String = {
-            let n = before.chars().count().saturating_sub(36);
-            before.chars().skip(n).collect()
-        };
-        let near: String = tail.chars().chain(rest.chars().take(24)).filter(|c| !c.is_control()).collect();
+        let (what, help) = message.split_once(" || ").unwrap_or((message, help));
+        let tail = before.chars().skip(before.chars().count().saturating_sub(36));
+        let near: String = tail.chain(rest.chars().take(24)).filter(|c| !c.is_control()).collect();
         RecordingError {
             file: file.to_owned(),
             at: Some((line, column)),
@@ -477,7 +466,7 @@ impl<const STRICT: bool> RawTrial<STRICT> {
         Ok(Ok(Trial {
             number: self.trial,
             variant: self.variant.unwrap_or_else(|| "default".to_owned()),
-            victim: self.victim.as_deref().map(plain_text).map(Cow::into_owned),
+            victim: self.victim.as_deref().map(plain_text),
             topology: self.topology.and_then(|t| serde_json::from_str(t.get()).ok()).unwrap_or_default(),
             nodes: self.nodes,
             metrics: metrics.numbers,
@@ -492,8 +481,8 @@ impl<const STRICT: bool> RawTrial<STRICT> {
 }
 
 /// Returns a JSON string without its quotes. Other values stay as they are.
-fn plain_text(value: &RawValue) -> Cow<'_, str> {
-    serde_json::from_str::<String>(value.get()).map_or(Cow::Borrowed(value.get()), Cow::Owned)
+fn plain_text(value: &RawValue) -> String {
+    serde_json::from_str(value.get()).unwrap_or_else(|_| value.get().into())
 }
 
 struct Metrics<const STRICT: bool> {
@@ -513,22 +502,19 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
                 let mut all = Metrics { numbers: BTreeMap::new(), other: BTreeMap::new() };
                 while let Some(name) = map.next_key::<String>()? {
                     let value: Box<RawValue> = map.next_value()?;
-                    match value.get().as_bytes().first() {
+                    let number = match value.get().bytes().next() {
                         Some(b'-' | b'0'..=b'9') => {
-                            let number: f64 = value.get().parse().unwrap_or(f64::NAN);
-                            if !number.is_finite() {
-                                return Err(wrong_metric(&name, "out of range", &value));
-                            }
-                            all.numbers.insert(name, Some(number));
+                            let number = value.get().parse().ok().filter(|n: &f64| n.is_finite());
+                            Some(number.ok_or_else(|| wrong_metric(&name, "out of range", &value))?)
                         }
-                        Some(b'n') => {
-                            all.numbers.insert(name, None);
-                        }
-                        _ if !STRICT => {
+                        Some(b'n') => None,
+                        first if STRICT => return Err(wrong_metric(&name, kind(first), &value)),
+                        _ => {
                             all.other.insert(name, value);
+                            continue;
                         }
-                        first => return Err(wrong_metric(&name, kind(first.copied()), &value)),
-                    }
+                    };
+                    all.numbers.insert(name, number);
                 }
                 Ok(all)
             }

@@ -5,7 +5,10 @@ use crate::base::Rng;
 use crate::lab::measure::Metrics;
 use crate::redis::Addr;
 use crate::trace::HostId;
-use crate::world::{World, plan::Action};
+use crate::world::{
+    World,
+    plan::{Action, Formation, NodeSpec, Plan},
+};
 
 /// A finished trial.
 #[derive(Clone, Debug, serde::Serialize)]
@@ -17,6 +20,16 @@ pub struct Trial {
     pub metrics: Metrics,
     pub digest: String,
     pub events: u64,
+}
+
+/// Returns a plan with these nodes, and with the network, the host model and the rules of `base`. Nothing happens in it
+/// unless the script acts.
+pub(super) fn empty_plan(base: &Plan, title: &str, nodes: Vec<NodeSpec>) -> Plan {
+    let mut plan = Plan { title: title.into(), nodes, formation: Formation::None, ..base.clone() };
+    plan.take_rules(base);
+    plan.steps.clear();
+    plan.clients.clear();
+    plan
 }
 
 /// A recorder's script that runs on a simulated deployment instead of real servers.
@@ -58,6 +71,12 @@ pub(crate) trait Script {
     fn kill(&mut self, h: HostId) {
         self.act(Action::Kill { node: self.name(h) });
     }
+    /// Cuts the network between two groups of hosts, in both directions.
+    fn cut_between(&mut self, from: &[HostId], to: &[HostId]) {
+        let [from, to] = [from, to].map(|hosts| hosts.iter().map(|&h| self.name(h)).collect());
+        self.act(Action::Cut { from, to, both: true });
+    }
+
     /// Returns the finished trial. `before` is the number of simulated events before the trial started.
     fn trial(&mut self, number: u64, seed: u64, variant: &str, victim: String, before: u64) -> Trial {
         let metrics = std::mem::take(self.metrics());

@@ -106,6 +106,16 @@ pub struct Logger {
     needed: Option<u32>,
 }
 
+/// Returns all log lines of a run, each with the event that wrote it.
+pub(crate) fn all<'a>(events: &'a [Event], names: &impl Names) -> impl Iterator<Item = (&'a Event, LogLine)> {
+    let mut logger = Logger::default();
+    events.iter().enumerate().flat_map(move |(i, event)| {
+        let mut lines = Vec::new();
+        logger.lines(events, i, names, &mut lines);
+        lines.into_iter().map(move |line| (event, line))
+    })
+}
+
 impl Logger {
     /// Appends the lines that event `i` produces in the log of its host.
     pub fn lines(&mut self, events: &[Event], i: usize, names: &impl Names, out: &mut Vec<LogLine>) {

@@ -4,8 +4,6 @@ use super::*;
 use std::collections::BTreeMap;
 
 impl Recorder<'_> {
-    // ---- S11 ------------------------------------------------------------------------------------
-
     pub(super) fn creation(&mut self, variant: &str) {
         self.w.run_until(SimTime::ZERO + self.executed);
         self.wait_up();
@@ -64,11 +62,7 @@ impl Recorder<'_> {
                     state.insert(h, self.now());
                 }
             }
-            if state.len() == n
-                && knows.len() == n
-                && slots.len() == n
-                && (cli.is_none() || cli_done.is_some())
-            {
+            if [&state, &knows, &slots].iter().all(|x| x.len() == n) && cli.is_some() == cli_done.is_some() {
                 break;
             }
             self.sleep(if n > 12 { 50.0 } else { 30.0 });

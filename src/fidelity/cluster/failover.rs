@@ -3,16 +3,13 @@
 use super::*;
 
 impl Recorder<'_> {
-    // ---- S1, S2 ---------------------------------------------------------------------------------
-
+    /// S1 and S2.
     pub(super) fn master_dies(&mut self, variant: &str) {
         self.settle(true);
-        let mut laggard = None;
-        if variant == "lag" && self.reps.len() > 1 {
+        let lags = variant == "lag" && self.reps.len() > 1;
+        if lags {
             let i = (self.turn / self.masters.len() as u64) as usize % self.reps.len();
-            laggard = Some(self.reps[i]);
-            let (a, b) = (self.name(self.reps[i]), self.name(self.victim));
-            self.act(Action::Cut { from: vec![a], to: vec![b], both: true });
+            self.cut_between(&[self.reps[i]], &[self.victim]);
             self.sleep(300.0);
         }
         for _ in &self.nodes.clone() {
@@ -24,19 +21,19 @@ impl Recorder<'_> {
         self.watch_failover(&live);
         self.sleep(300.0);
         self.evaluate(&live);
-        if laggard.is_some() {
+        if lags {
             self.act(Action::Heal { from: vec![], to: vec![] });
             self.sleep(15.0);
         }
-        if let Some(new) = self.promoted() {
+        if self.promoted().is_some() {
             self.takes(REQUEST);
-            self.put_lost_writes(new);
+            self.put_lost_writes();
         }
         self.read_logs();
         self.sleep(700.0);
         let base = self.restart(self.victim);
         self.put_rel("restart_at", Some(base), self.t0);
-        let [ready, demoted, synced] = self.rejoin(self.victim, base, 60000.0);
+        let [ready, demoted, synced] = self.rejoin(self.victim, base);
         self.put_rel("ready_after_restart", ready, base);
         self.put_rel("demoted_after_restart", demoted, base);
         self.put_rel("in_sync_after_restart", synced, base);
@@ -44,8 +41,7 @@ impl Recorder<'_> {
         self.cleared("after_restart", base);
     }
 
-    // ---- S3 -------------------------------------------------------------------------------------
-
+    /// S3.
     pub(super) fn pause(&mut self) {
         self.settle(true);
         let live = self.live_without(&[self.victim]);
@@ -61,30 +57,26 @@ impl Recorder<'_> {
         let queued = self.writer.map(|_| self.writes().iter().filter(|w| w.done.is_none()).count());
         self.act(Action::Resume { node: name });
         self.put_rel("cont_at", Some(base), self.t0);
-        let [_, demoted, synced] = self.rejoin(self.victim, base, 60000.0);
+        let [_, demoted, synced] = self.rejoin(self.victim, base);
         self.put_rel("demoted_after_cont", demoted, base);
         self.put_rel("in_sync_after_cont", synced, base);
         self.sleep(500.0);
         self.cleared("after_cont", base);
-        if let Some(new) = self.promoted() {
-            let is_late =
-                |w: &&Write| matches!(w.done, Some((t, Outcome::Acked)) if t.0 as f64 / 1000.0 >= base);
-            let late = self.writes().iter().filter(is_late).count();
+        if self.promoted().is_some() {
+            let late = self.write_times(Outcome::Acked).into_iter().filter(|t| *t >= base).count();
             self.put("writes_queued_at_cont", queued.map(|q| q as f64));
             self.put("writes_acked_after_cont", late as f64);
-            self.put_lost_writes(new);
+            self.put_lost_writes();
         }
     }
 
-    // ---- S4 -------------------------------------------------------------------------------------
-
+    /// S4.
     pub(super) fn manual(&mut self, variant: &str) {
         self.settle(true);
         let rep = self.reps[0];
         let live = self.live_without(&[self.victim]);
-        let mut killed = None;
-        if variant != "manual" {
-            killed = Some(self.now());
+        let killed = (variant != "manual").then(|| self.now());
+        if killed.is_some() {
             self.kill_node(self.victim);
             self.takes(KILL);
             self.sleep(self.o.lead as f64);
@@ -135,17 +127,10 @@ impl Recorder<'_> {
             for (name, host, is_it) in steps {
                 self.put_rel(name, self.first(t0, |h, f| h == host && is_it(f)), t0);
             }
-            let [_, _, synced] = self.rejoin(v, t0, 60000.0);
+            let [_, _, synced] = self.rejoin(v, t0);
             self.put_rel("old_master_in_sync", synced, t0);
-            let (mut last_ok, mut first_bad) = (None, None);
-            for (t, outcome) in self.writes().iter().filter_map(|w| w.done) {
-                let at = t.0 as f64 / 1000.0;
-                match outcome {
-                    Outcome::Acked => last_ok = Some(at),
-                    Outcome::Refused => first_bad = first_bad.or(Some(at)),
-                    _ => {}
-                }
-            }
+            let last_ok = self.write_times(Outcome::Acked).last().copied();
+            let first_bad = self.write_times(Outcome::Refused).first().copied();
             self.put_rel("old_master_last_ack", last_ok, t0);
             self.put_rel("old_master_first_moved", first_bad, t0);
             let served = self.m.get("slots_served").copied().flatten();
@@ -153,14 +138,12 @@ impl Recorder<'_> {
                 self.put("writes_blocked_ms", Some(round1(served - round1(ok - t0))));
             }
         }
-        if let Some(new) = self.promoted() {
-            self.put_lost_writes(new);
-        }
+        self.put_lost_writes();
         if let Some(at) = killed {
             self.put_rel("killed_at", Some(at), t0);
             self.sleep(700.0);
             let base = self.restart(self.victim);
-            let [_, _, synced] = self.rejoin(self.victim, base, 60000.0);
+            let [_, _, synced] = self.rejoin(self.victim, base);
             self.put_rel("in_sync_after_restart", synced, base);
         }
     }

@@ -47,7 +47,7 @@ impl Recorder<'_> {
         self.put_rel("back_at", Some(base), t0);
         let now_live = [&live[..], &[back]].concat();
         let done = |r: &Self| {
-            let w = r.all(base, |_, f| matches!(f, Fact::ElectionWon { .. }));
+            let w = r.all(base, is_win);
             let Some(&(won, winner)) = w.last() else { return false };
             let is_ok = |h: HostId, s: (f64, bool)| s.1 && (h != winner || s.0 >= won - 1.0);
             now_live.iter().all(|&h| r.states(h, base).last().is_some_and(|&s| is_ok(h, s)))
@@ -55,27 +55,22 @@ impl Recorder<'_> {
         let limit = (6 * self.o.node_timeout + 10000) as f64;
         self.watch(done, limit, &[]);
         self.sleep(500.0);
-        let after: Vec<(HostId, Vec<(f64, bool)>)> =
-            now_live.iter().map(|&h| (h, self.states(h, base))).collect();
-        let first_ok: Vec<f64> =
-            after.iter().filter_map(|(_, v)| v.iter().find(|s| s.1).map(|s| s.0)).collect();
-        self.put_rel("first_ok_first_node_after_back", min(&first_ok), base);
-        let last = max(&first_ok).filter(|_| first_ok.len() == now_live.len());
-        self.put_rel("first_ok_last_node_after_back", last, base);
-        let finals: Vec<f64> =
-            after.iter().filter_map(|(_, v)| v.last().filter(|s| s.1).map(|s| s.0)).collect();
-        let last = max(&finals).filter(|_| finals.len() == now_live.len());
-        self.put_rel("final_ok_last_node_after_back", last, base);
-        let ok_of =
-            |h: HostId| after.iter().find(|a| a.0 == h).and_then(|a| a.1.iter().find(|s| s.1)).map(|s| s.0);
-        self.put_rel("returning_master_ok_after_back", ok_of(back), base);
-        self.put_rel("survivor_ok_after_back", survivor.and_then(ok_of), base);
+        let first_ok = |h: HostId| self.states(h, base).iter().find(|s| s.1).map(|s| s.0);
+        let final_ok = |h: HostId| self.states(h, base).last().filter(|s| s.1).map(|s| s.0);
+        let firsts: Vec<f64> = now_live.iter().copied().filter_map(first_ok).collect();
+        let finals: Vec<f64> = now_live.iter().copied().filter_map(final_ok).collect();
+        let (back_ok, survivor_ok) = (first_ok(back), survivor.and_then(first_ok));
+        let last = |times: &[f64]| max(times).filter(|_| times.len() == now_live.len());
+        self.put_rel("first_ok_first_node_after_back", min(&firsts), base);
+        self.put_rel("first_ok_last_node_after_back", last(&firsts), base);
+        self.put_rel("final_ok_last_node_after_back", last(&finals), base);
+        self.put_rel("returning_master_ok_after_back", back_ok, base);
+        self.put_rel("survivor_ok_after_back", survivor_ok, base);
         self.put_rel("ready_after_back", self.ready(back, base), base);
         for (name, host) in [("fail_of_gone_first_after_back", gone), ("fail_of_back_after_back", back)] {
-            let first = self.fail_times(host, &now_live, base).into_iter().map(|x| x.1).reduce(f64::min);
-            self.put_rel(name, first, base);
+            self.put_rel(name, min(&self.fail_times(host, &now_live, base)), base);
         }
-        let w = self.all(base, |_, f| matches!(f, Fact::ElectionWon { .. }));
+        let w = self.all(base, is_win);
         self.put_rel("won_after_back", w.first().map(|x| x.0), base);
         self.put("promotions_after_back", Some(w.len() as f64));
         for d in down {
@@ -91,9 +86,7 @@ impl Recorder<'_> {
         self.settle(true);
         let rest = self.live_without(&[self.victim]);
         let hold = self.o.hold.unwrap_or(4 * self.o.node_timeout) as f64;
-        let from = vec![self.name(self.victim)];
-        let to: Vec<String> = rest.iter().map(|&h| self.name(h)).collect();
-        self.act(Action::Cut { from, to, both: true });
+        self.cut_between(&[self.victim], &rest);
         self.w.run_for(Dur::us(500));
         self.t0 = self.now();
         let t0 = self.t0;
@@ -111,7 +104,7 @@ impl Recorder<'_> {
         self.w.run_for(Dur::us(500));
         let base = self.now();
         self.put_rel("heal_at", Some(base), t0);
-        let [_, demoted, synced] = self.rejoin(v, base, 60000.0);
+        let [_, demoted, synced] = self.rejoin(v, base);
         self.put_rel("demoted_after_heal", demoted, base);
         self.put_rel("in_sync_after_heal", synced, base);
         self.watch(|r| r.all_ok(&r.nodes), 20000.0, &[]);
@@ -119,15 +112,11 @@ impl Recorder<'_> {
         let ok = self.states(v, base).iter().rfind(|s| s.1).map(|s| s.0);
         self.put_rel("old_master_state_ok_after_heal", ok, base);
         self.cleared("after_heal", base);
-        if let Some(new) = self.promoted() {
-            let acked = |w: &Write| match w.done {
-                Some((t, Outcome::Acked)) => Some(t.0 as f64 / 1000.0),
-                _ => None,
-            };
-            let acked: Vec<f64> = self.writes().iter().filter_map(acked).collect();
+        if self.promoted().is_some() {
+            let acked = self.write_times(Outcome::Acked);
             self.put_rel("minority_last_ack", acked.last().copied(), t0);
             self.put("writes_acked_after_cut", acked.iter().filter(|t| **t >= t0).count() as f64);
-            self.put_lost_writes(new);
+            self.put_lost_writes();
         }
     }
 
@@ -137,13 +126,9 @@ impl Recorder<'_> {
         let rep = self.reps[0];
         let factor = self.o.validity_factor.unwrap_or(10);
         let allowed = 10000 + factor * self.o.node_timeout;
-        let hold = if variant == "stale" {
-            self.o.hold.unwrap_or(allowed + 2 * self.o.node_timeout + 3000)
-        } else {
-            allowed / 3
-        } as f64;
-        let (a, b) = (self.name(rep), self.name(self.victim));
-        self.act(Action::Cut { from: vec![a], to: vec![b], both: true });
+        let too_long = self.o.hold.unwrap_or(allowed + 2 * self.o.node_timeout + 3000);
+        let hold = if variant == "stale" { too_long } else { allowed / 3 } as f64;
+        self.cut_between(&[rep], &[self.victim]);
         let cut = self.now();
         self.sleep((hold - 3000.0).max(100.0));
         self.settle(true);
@@ -171,8 +156,7 @@ impl Recorder<'_> {
         if variant == "stale" {
             let ok = self.times(base, |_, f| matches!(f, Fact::StateChanged { ok: true }));
             self.put_range("state_ok_*_after_restart", &ok, base);
-            let w = self.first(base, |_, f| matches!(f, Fact::ElectionWon { .. }));
-            self.put_rel("won_after_restart", w, base);
+            self.put_rel("won_after_restart", self.first(base, is_win), base);
         }
     }
 }

@@ -271,12 +271,8 @@ impl<'a> Recorder<'a> {
     /// Returns each change of `cluster_state` that the node logged since `after`: its time in ms, and whether the new state is
     /// ok.
     fn states(&self, h: HostId, after: f64) -> Vec<(f64, bool)> {
-        self.log()
-            .filter(|(t, x, _)| *t >= after - 1.0 && *x == h)
-            .filter_map(|(t, _, f)| match f {
-                Fact::StateChanged { ok } => Some((t, *ok)),
-                _ => None,
-            })
+        let own = self.log().filter(|(t, x, _)| *t >= after - 1.0 && *x == h);
+        own.filter_map(|(t, _, f)| if let Fact::StateChanged { ok } = f { Some((t, *ok)) } else { None })
             .collect()
     }
     fn all_ok(&self, live: &[HostId]) -> bool {
@@ -308,35 +304,31 @@ impl<'a> Recorder<'a> {
     fn writes(&self) -> &[Write] {
         self.writer.and_then(|h| self.w.client(h)).map_or(&[], |c| &c.writes)
     }
+    /// Returns the times in ms at which the writer's commands ended with this outcome.
+    fn write_times(&self, outcome: Outcome) -> Vec<f64> {
+        let ended = self.writes().iter().filter_map(|w| w.done).filter(|done| done.1 == outcome);
+        ended.map(|(t, _)| t.0 as f64 / 1000.0).collect()
+    }
+
     fn prober_changes(&self, node: HostId) -> Vec<(f64, bool)> {
         let Some(c) = self.probers.get(&node).and_then(|&p| self.w.client(p)) else { return Vec::new() };
         c.changes.iter().map(|(t, a)| (t.0 as f64 / 1000.0, *a == Answer::Ok)).collect()
     }
     /// Returns the first time at or after `after` at which the node accepted writes, in ms.
     fn first_ok(&self, node: HostId, after: f64) -> Option<f64> {
-        let ch = self.prober_changes(node);
-        for (i, &(t, ok)) in ch.iter().enumerate() {
-            if ok {
-                if t >= after {
-                    return Some(t);
-                }
-                if ch.get(i + 1).is_none_or(|n| n.0 > after) {
-                    return Some(after);
-                }
-            }
-        }
-        None
+        let changes = self.prober_changes(node);
+        let lasts = |i: usize| changes.get(i + 1).is_none_or(|next| next.0 > after);
+        let found = changes.iter().enumerate().find(|&(i, &(t, ok))| ok && (t >= after || lasts(i)));
+        found.map(|(_, (t, _))| t.max(after))
     }
     /// Returns the total time since `after` during which the node rejected writes. An outage that hasn't ended doesn't count.
     fn down_ms(&self, node: HostId, after: f64) -> f64 {
         let (mut total, mut bad) = (0.0, None::<f64>);
         for (t, ok) in self.prober_changes(node) {
-            if ok {
-                if let Some(b) = bad.take() {
-                    total += (t - b.max(after)).max(0.0);
-                }
-            } else if bad.is_none() {
-                bad = Some(t);
+            if !ok {
+                bad.get_or_insert(t);
+            } else if let Some(since) = bad.take() {
+                total += (t - since.max(after)).max(0.0);
             }
         }
         round1(total)
@@ -378,9 +370,8 @@ impl<'a> Recorder<'a> {
     }
 
     fn replicas_of(&self, master: HostId) -> Vec<HostId> {
-        let Some(id) = self.w.node_id(master) else { return Vec::new() };
         let Some(bus) = self.w.bus(self.nodes[0]) else { return Vec::new() };
-        let Some(m) = bus.find(id) else { return Vec::new() };
+        let Some(m) = self.w.node_id(master).and_then(|id| bus.find(id)) else { return Vec::new() };
         let mut v: Vec<HostId> =
             bus.replicas_of(m).filter_map(|r| self.w.names.owner(bus.row(r).id)).collect();
         v.sort();
@@ -451,10 +442,8 @@ impl<'a> Recorder<'a> {
                 next_view = self.now() + 50.0;
                 let id = self.about(new);
                 for &h in views {
-                    if self.view_ok.contains_key(&h) || self.w.bus(h).is_none() {
-                        continue;
-                    }
-                    if self.sees_slots_of(h, id) {
+                    if !self.view_ok.contains_key(&h) && self.w.bus(h).is_some() && self.sees_slots_of(h, id)
+                    {
                         self.view_ok.insert(h, self.now());
                     }
                 }
@@ -472,10 +461,8 @@ impl<'a> Recorder<'a> {
 
     fn failover_done(&self, live: &[HostId]) -> bool {
         let Some(new) = self.promoted() else { return false };
-        if self.probers.contains_key(&new) && self.first_ok(new, self.t0).is_none() {
-            return false;
-        }
-        self.all_ok(live) && live.iter().all(|h| self.view_ok.contains_key(h))
+        let serves = !self.probers.contains_key(&new) || self.first_ok(new, self.t0).is_some();
+        serves && self.all_ok(live) && live.iter().all(|h| self.view_ok.contains_key(h))
     }
 
     /// Returns the log time in ms at which `by` first suspected `node` after the fault.
@@ -484,18 +471,12 @@ impl<'a> Recorder<'a> {
         self.first(self.t0, |h, f| h == by && matches!(f, Fact::Pfail { node } if *node == id))
     }
 
-    fn fail_times(&self, victim: HostId, live: &[HostId], after: f64) -> Vec<(HostId, f64)> {
+    /// Returns the log time in ms at which each node of `by` first marked `victim` as failed since `after`, if it did.
+    fn fail_times(&self, victim: HostId, by: &[HostId], after: f64) -> Vec<f64> {
         let id = self.about(victim);
-        live.iter()
-            .filter_map(|&h| {
-                let t = self.log().find(|(t, x, f)| {
-                    *t >= after
-                        && *x == h
-                        && matches!(f, Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } if *node == id)
-                });
-                t.map(|t| (h, t.0))
-            })
-            .collect()
+        let fails = |f: &Fact| matches!(f, Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } if *node == id);
+        let first = |h: &HostId| self.log().find(|(t, x, f)| *t >= after && x == h && fails(f));
+        by.iter().filter_map(first).map(|(t, ..)| t).collect()
     }
 
     /// Computes the metrics of the victim's failover.
@@ -503,14 +484,12 @@ impl<'a> Recorder<'a> {
         let t0 = self.t0;
         let read = live.iter().filter(|_| !self.o.unread.suspicions);
         let pf: Vec<f64> = read.filter_map(|&h| self.suspected(h, self.victim)).collect();
-        let fl: Vec<f64> = self.fail_times(self.victim, live, t0).into_iter().map(|x| x.1).collect();
+        let fl = self.fail_times(self.victim, live, t0);
         self.put_range("pfail_*", &pf, t0);
         self.put("pfail_nodes", pf.len() as f64);
         self.put_range("fail_*", &fl, t0);
         let new = self.promoted();
-        let won = self
-            .first(t0, |_, f| matches!(f, Fact::ElectionWon { .. }))
-            .or_else(|| self.first(t0, |_, f| matches!(f, Fact::TakingOver)));
+        let won = self.first(t0, is_win).or_else(|| self.first(t0, |_, f| *f == Fact::TakingOver));
         let scheduled = self
             .log()
             .filter(|(t, h, _)| *t >= t0 - 1.0 && Some(*h) == new && won.is_some_and(|w| w >= *t))
@@ -554,12 +533,8 @@ impl<'a> Recorder<'a> {
         self.put_rel("state_ok_first", min(&oo), t0);
         let last = max(&oo).filter(|_| self.all_ok(live));
         self.put_rel("state_ok_last", last, t0);
-        let downs: Vec<f64> = self
-            .masters
-            .iter()
-            .filter(|m| **m != self.victim && self.probers.contains_key(m))
-            .map(|&m| self.down_ms(m, t0))
-            .collect();
+        let others = self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
+        let downs: Vec<f64> = others.map(|&m| self.down_ms(m, t0)).collect();
         if !downs.is_empty() {
             self.put("other_shards_down_max", max(&downs));
         }
@@ -572,11 +547,11 @@ impl<'a> Recorder<'a> {
         ready.filter(|_| !self.o.unread.ready)
     }
 
-    /// Waits until the node is a replica in sync, for at most `timeout` ms. Returns three wall-clock timestamps in ms: when
+    /// Waits until the node is a replica in sync, for at most a minute. Returns three wall-clock timestamps in ms: when
     /// the node accepted connections, when it became a replica, and when it was in sync. A timestamp is `None` if the script
     /// did not see that step.
-    fn rejoin(&mut self, node: HostId, base: f64, timeout: f64) -> [Option<f64>; 3] {
-        let end = self.now() + timeout;
+    fn rejoin(&mut self, node: HostId, base: f64) -> [Option<f64>; 3] {
+        let end = self.now() + 60_000.0;
         let mut up = None;
         while self.now() < end {
             if self.w.server(node).is_some() {
@@ -584,10 +559,7 @@ impl<'a> Recorder<'a> {
                 self.w.command_from_local_process(node, &["INFO", "replication"], Dur::ZERO);
             }
             self.takes(REQUEST_AFTER_SLEEP);
-            let in_sync = self.w.server(node).is_some_and(|s| {
-                s.repl.is_replica() && s.repl.state == crate::redis::repl::LinkState::Connected
-            });
-            if in_sync {
+            if self.w.server(node).is_some_and(|s| s.repl.is_replica() && s.repl.is_connected()) {
                 up = Some(self.now());
                 break;
             }
@@ -595,19 +567,17 @@ impl<'a> Recorder<'a> {
         }
         let ready = self.ready(node, base);
         let demoted = self.first(base, |h, f| h == node && matches!(f, Fact::Reconfigured { .. }));
-        let synced = self
-            .all(base, |h, f| match f {
-                Fact::SyncDone => h == node,
-                Fact::PartialResync { .. } => h == node && !self.o.unread.resumed,
-                _ => false,
-            })
-            .last()
-            .map(|x| x.0);
-        [ready, demoted, synced.or(up)]
+        let synced = self.times(base, |h, f| match f {
+            Fact::SyncDone => h == node,
+            Fact::PartialResync { .. } => h == node && !self.o.unread.resumed,
+            _ => false,
+        });
+        [ready, demoted, synced.last().copied().or(up)]
     }
 
-    /// Stores how many acknowledged writes the new master lacks.
-    fn put_lost_writes(&mut self, new: HostId) {
+    /// Stores how many acknowledged writes the new master lacks, if there is a new master.
+    fn put_lost_writes(&mut self) {
+        let Some(new) = self.promoted() else { return };
         let have = match self.w.server(new).and_then(|s| s.db.get(self.wkey.as_bytes())) {
             Some(Object::Set(set)) => set.clone(),
             _ => Default::default(),
@@ -672,6 +642,10 @@ impl<'a> Recorder<'a> {
         }
         false
     }
+}
+
+fn is_win(_: HostId, fact: &Fact) -> bool {
+    matches!(fact, Fact::ElectionWon { .. })
 }
 
 fn round3(v: f64) -> f64 {

@@ -193,11 +193,10 @@ impl Recorder<'_> {
             ("other", after.other - before.other),
         ];
         let ok = (after.ok - before.ok) as f64;
-        if self.o.load.chaser {
-            self.put(format!("{name}_ok_writes"), Some(ok));
-        } else {
-            self.put("writes_ok_during", Some(ok));
-        }
+        self.put(
+            if self.o.load.chaser { format!("{name}_ok_writes") } else { "writes_ok_during".into() },
+            ok,
+        );
         for (what, n) in counts {
             if self.o.load.chaser {
                 self.put(format!("{name}_{what}_seen"), Some(n as f64));

@@ -5,7 +5,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 use super::{Recorder, reshard, words::Unread};
 use crate::base::{Dur, Quantiles};
 use crate::fidelity::recording::{Params, Recording};
-use crate::fidelity::script::{Script as _, Trial};
+use crate::fidelity::script::{Script as _, Trial, empty_plan};
 use crate::lab::samples::Samples;
 use crate::lab::stats::{quantile, sorted};
 use crate::params::{LogLevel, Source};
@@ -121,11 +121,8 @@ impl Setup {
         for v in recorded.variants.values() {
             // The names of the counters show whether the recording had a second client.
             self.load.chaser = !v.metrics.contains_key("writes_ok_during");
-            for (name, values) in &v.metrics {
-                if name.contains(said) {
-                    ms.extend(values.iter().map(|ms| ms - later));
-                }
-            }
+            let starts = v.metrics.iter().filter(|(name, _)| name.contains(said));
+            ms.extend(starts.flat_map(|(_, values)| values).map(|ms| ms - later));
         }
         if ms.is_empty() {
             return false;
@@ -148,8 +145,7 @@ impl Setup {
     }
 
     pub(super) fn plan(&self) -> Plan {
-        let mut plan = (*self.base).clone();
-        let mut conf = plan.nodes.first().map(|n| (*n.conf).clone()).unwrap_or_default();
+        let mut conf = self.base.nodes.first().map(|n| (*n.conf).clone()).unwrap_or_default();
         conf.cluster_enabled = true;
         conf.cluster_node_timeout = self.node_timeout;
         if self.scenario != "S11" {
@@ -165,30 +161,19 @@ impl Setup {
         let _ = conf.set("save", save, Source::File);
         let extra = u32::from(self.scenario == "S8");
         let n = self.masters * (1 + self.replicas) + extra;
-        plan.nodes = (1..=n)
-            .map(|i| {
-                let mut conf = conf.clone();
-                conf.port = 23000 + i as u16;
-                NodeSpec {
-                    ip: Ipv4Addr::new(127, 0, 1 + (i / 250) as u8, (i % 250) as u8),
-                    start: Start::At(Dur::ZERO),
-                    ..NodeSpec::new(format!("n{i}"), conf)
-                }
-            })
-            .collect();
-        plan.take_rules(&self.base);
+        let node = |i: u32| {
+            let mut conf = conf.clone();
+            conf.port = 23000 + i as u16;
+            let ip = Ipv4Addr::new(127, 0, 1 + (i / 250) as u8, (i % 250) as u8);
+            let start = if i == n && extra == 1 { Start::Never } else { Start::At(Dur::ZERO) };
+            NodeSpec { ip, start, ..NodeSpec::new(format!("n{i}"), conf) }
+        };
+        let mut plan = empty_plan(&self.base, &self.scenario, (1..=n).map(node).collect());
         // The recorded nodes kept their files in memory.
         plan.host.machine.replace = Dur::ZERO;
-        if extra == 1 {
-            plan.nodes.last_mut().expect("just made").start = Start::Never;
+        if !matches!(self.scenario.as_str(), "S8" | "S11") {
+            plan.formation = Formation::RedisCli { replicas: self.replicas };
         }
-        plan.formation = match self.scenario.as_str() {
-            "S8" | "S11" => Formation::None,
-            _ => Formation::RedisCli { replicas: self.replicas },
-        };
-        plan.steps.clear();
-        plan.clients.clear();
-        plan.title.clone_from(&self.scenario);
         plan
     }
 

@@ -9,8 +9,7 @@ impl Recorder<'_> {
 
     /// Forms a cluster in which the first master has an additional replica.
     pub(super) fn form_with_spare(&mut self) -> bool {
-        let spare = *self.nodes.last().expect("nodes");
-        self.nodes.pop();
+        let spare = self.nodes.pop().expect("nodes");
         self.wait_up();
         let cli = self.create_cluster();
         for _ in 0..600 {
@@ -64,7 +63,7 @@ impl Recorder<'_> {
         let moves = migrations(self);
         if let Some(&(t, h)) = moves.first() {
             self.put_rel("migrated", Some(t), t0);
-            let own = self.fail_times(self.victim, &live, t0).into_iter().find(|x| x.0 == h).map(|x| x.1);
+            let own = self.fail_times(self.victim, &[h], t0).pop();
             let reference = if variant == "master" {
                 self.m.get("won").copied().flatten()
             } else {
@@ -77,7 +76,7 @@ impl Recorder<'_> {
         }
         self.put("migrations", Some(moves.len() as f64));
         let base = self.restart(self.victim);
-        let [_, _, synced] = self.rejoin(self.victim, base, 60000.0);
+        let [_, _, synced] = self.rejoin(self.victim, base);
         self.put_rel("in_sync_after_restart", synced, base);
         self.wait_stable(60000.0);
         self.sleep(2000.0);
@@ -142,10 +141,8 @@ impl Recorder<'_> {
             self.sleep(300.0);
             let ready = self.ready(n, s);
             let logged = self.states(n, s).first().map(|x| x.0);
-            let mut add = |field: &'static str, v: Option<f64>| {
-                if let Some(v) = v {
-                    steps.entry((role, field)).or_default().push(v);
-                }
+            let mut add = |field, v: Option<f64>| {
+                v.into_iter().for_each(|v| steps.entry((role, field)).or_default().push(v))
             };
             add("shutdown_ms", Some(round1(b - a)));
             add("ready_after_start", ready.map(|t| round1(t - s)));
@@ -163,7 +160,6 @@ impl Recorder<'_> {
             self.put(format!("{role}_{field}"), mid.map(round1));
         }
         self.put_rel("total_ms", Some(self.now()), t0);
-        let wins = self.all(t0, |_, f| matches!(f, Fact::ElectionWon { .. })).len();
-        self.put("failovers", Some(wins as f64));
+        self.put("failovers", self.all(t0, is_win).len() as f64);
     }
 }

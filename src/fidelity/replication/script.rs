@@ -1,10 +1,10 @@
 //! The recorder's scripts for replication.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::{net::Ipv4Addr, ops::Range, sync::Arc};
 
 use super::steps::{self, MASTER, REPLICA, round1, round2};
 use crate::base::{Dur, Rng, SimTime};
-use crate::fidelity::script::{Script as _, script};
+use crate::fidelity::script::{Script as _, empty_plan, script};
 use crate::lab::measure::Metrics;
 use crate::params::{Config, ReplicaOf, Source};
 use crate::redis::data::keyspace::{Databases, Object};
@@ -12,7 +12,7 @@ use crate::redis::{Disk, Rdb};
 use crate::resp::Value;
 use crate::trace::{HostId, Level};
 use crate::world::World;
-use crate::world::plan::{Action, Formation, NodeSpec, Plan};
+use crate::world::plan::{Action, NodeSpec, Plan};
 
 const PORT: u16 = 24_000;
 /// Maximum time until a node replies, a replica is connected or the deployment is in sync, in seconds.
@@ -69,15 +69,14 @@ impl Recorder {
         }
     }
 
-    /// Runs the trial and returns its metrics. `None` if the deployment doesn't start.
-    pub fn run(&mut self) -> Option<Metrics> {
+    /// Runs the trial. Returns `None` if the deployment doesn't start.
+    pub fn run(&mut self) -> Option<()> {
         match self.scenario.as_str() {
-            "R1handshake" => self.handshake()?,
-            "R1lag" => self.lag()?,
-            "R1cut" => self.cut()?,
-            _ => self.full()?,
+            "R1handshake" => self.handshake(),
+            "R1lag" => self.lag(),
+            "R1cut" => self.cut(),
+            _ => self.full(),
         }
-        Some(std::mem::take(&mut self.m))
     }
 
     // ---- time -----------------------------------------------------------------------------------
@@ -95,6 +94,12 @@ impl Recorder {
         }
         self.w.run_until(end);
     }
+    /// Advances the simulation by a random number of microseconds from this range.
+    fn takes(&mut self, us: Range<u32>) {
+        let us = us.start + self.rng.below(us.end - us.start);
+        self.pass(Dur::us(u64::from(us)));
+    }
+
     /// Sleeps for `s` seconds, plus the 60 to 360 us by which a real script oversleeps.
     fn sleep(&mut self, s: f64) {
         let late = 60 + u64::from(self.rng.below(300));
@@ -127,8 +132,7 @@ impl Recorder {
             Action::Heal { .. } => 9000 + self.rng.below(6000),
             _ => 500 + self.rng.below(1000),
         };
-        let works = 2000 + self.rng.below(6000);
-        self.pass(Dur::us(u64::from(works)));
+        self.takes(2000..8000);
         self.w.act(&action);
         self.pass(Dur::us(u64::from(ends)));
     }
@@ -142,10 +146,8 @@ impl Recorder {
         self.until(0.02, |r| r.ask(host, &["PING"], true) == Some(Value::status("PONG")))
     }
     fn is_connected(&mut self, host: HostId, fresh: bool) -> bool {
-        match self.ask(host, &["ROLE"], fresh) {
-            Some(Value::Array(items)) => items.get(3) == Some(&Value::bulk("connected")),
-            _ => false,
-        }
+        let role = self.ask(host, &["ROLE"], fresh);
+        matches!(role, Some(Value::Array(items)) if items.get(3) == Some(&Value::bulk("connected")))
     }
     /// Polls the first replica until it is connected to its master. Returns the time since `t0` in ms, or `None` after
     /// [`LIMIT`].
@@ -157,10 +159,8 @@ impl Recorder {
     fn info(&mut self, host: HostId, fresh: bool) -> Vec<(String, String)> {
         let reply = self.ask(host, &["INFO", "replication"], fresh);
         let text = reply.as_ref().and_then(|v| v.as_str()).unwrap_or_default();
-        text.lines()
-            .filter_map(|l| l.trim_end().split_once(':'))
-            .map(|(k, v)| (k.to_string(), v.to_string()))
-            .collect()
+        let fields = text.lines().filter_map(|l| l.trim_end().split_once(':'));
+        fields.map(|(k, v)| (k.to_string(), v.to_string())).collect()
     }
     fn offset(&mut self, host: HostId, field: &str) -> f64 {
         number(&self.info(host, true), field)
@@ -172,9 +172,8 @@ impl Recorder {
             let connects = 500 + self.rng.below(600);
             let first = self.w.now() + Dur::us(u64::from(connects));
             self.writer = Some(Writer { first, interval, written: 0 });
-            // Starting the thread takes the script 0.25 to 0.55 ms.
-            let starts = 250 + self.rng.below(300);
-            self.pass(Dur::us(u64::from(starts)));
+            // The time that the script needs to start the thread.
+            self.takes(250..550);
         }
     }
 
@@ -221,8 +220,7 @@ impl Recorder {
         for host in 0..=replicas {
             self.exec(HostId(host));
             // Real processes took 6.4 ms to start, on average over 12 starts.
-            let takes = 2000 + self.rng.below(9000);
-            self.pass(Dur::us(u64::from(takes)));
+            self.takes(2000..11_000);
         }
         for host in 0..=replicas {
             self.wait_ping(HostId(host))?;
@@ -244,9 +242,8 @@ impl Recorder {
         self.writer(rate);
         self.sleep(2.0);
         self.t0 = self.now();
-        // The script first opens three connections, which takes 0.5 to 1.4 ms.
-        let connects = 500 + self.rng.below(900);
-        self.pass(Dur::us(u64::from(connects)));
+        // The script first opens three connections.
+        self.takes(500..1400);
         // Time, the master's offset, acknowledged offset, lag, the replica's offset.
         let mut rows: Vec<[f64; 5]> = Vec::new();
         let mut next = self.since();
@@ -260,13 +257,9 @@ impl Recorder {
                 let found = slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
                 found.and_then(|v| v.parse().ok()).unwrap_or(0.0)
             };
-            rows.push([
-                t,
-                number(&master, "master_repl_offset"),
-                part("offset"),
-                part("lag"),
-                number(&replica, "slave_repl_offset"),
-            ]);
+            let (sent, applied) =
+                (number(&master, "master_repl_offset"), number(&replica, "slave_repl_offset"));
+            rows.push([t, sent, part("offset"), part("lag"), applied]);
             next += 100.0;
             self.sleep((next - self.since()) / 1000.0);
         }
@@ -346,7 +339,7 @@ impl Recorder {
     }
 
     /// Adds a metric for each step in `wanted` that the node logged, with the time of the first such line in ms since `t0`.
-    fn put_logged(&mut self, host: HostId, steps: &[(&'static str, &str)], prefix: &str, wanted: &[&str]) {
+    fn put_logged(&mut self, host: HostId, steps: &steps::Steps, prefix: &str, wanted: &[&str]) {
         for (name, at) in steps::logged(&self.w, host, steps, self.t0) {
             if wanted.contains(&name) {
                 self.put(format!("{prefix}{name}"), at);
@@ -390,7 +383,6 @@ fn median(values: &[f64]) -> f64 {
 
 /// Returns the deployment of a trial: m1, r1 and so on, at the recorder's addresses. The script starts the nodes.
 fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
-    let mut plan = base.clone();
     let mut conf = Config::default();
     let mut set = |name: &str, value: &str| {
         let _ = conf.set(name, &[value], Source::File);
@@ -414,27 +406,17 @@ fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
         _ => {}
     }
     let replicas = if scenario == "R1lag" { 2 } else { 1 };
-    plan.nodes = (0..=replicas)
-        .map(|i: u32| {
-            let mut conf = conf.clone();
-            conf.port = PORT + i as u16;
-            if i > 0 && scenario != "R1full" {
-                conf.replicaof = Some(ReplicaOf { host: "127.0.2.1".into(), port: PORT });
-            }
-            let disk = match (scenario, i) {
-                ("R1full", 0) => blobs(variant),
-                _ => Disk::default(),
-            };
-            let name = if i == 0 { "m1".to_string() } else { format!("r{i}") };
-            NodeSpec { ip: Ipv4Addr::new(127, 0, 2, 1 + i as u8), disk, ..NodeSpec::new(name, conf) }
-        })
-        .collect();
-    plan.take_rules(base);
-    plan.formation = Formation::None;
-    plan.steps.clear();
-    plan.clients.clear();
-    plan.title = scenario.into();
-    plan
+    let node = |i: u32| {
+        let mut conf = conf.clone();
+        conf.port = PORT + i as u16;
+        if i > 0 && scenario != "R1full" {
+            conf.replicaof = Some(ReplicaOf { host: "127.0.2.1".into(), port: PORT });
+        }
+        let disk = if scenario == "R1full" && i == 0 { blobs(variant) } else { Disk::default() };
+        let name = if i == 0 { "m1".to_string() } else { format!("r{i}") };
+        NodeSpec { ip: Ipv4Addr::new(127, 0, 2, 1 + i as u8), disk, ..NodeSpec::new(name, conf) }
+    };
+    empty_plan(base, scenario, (0..=replicas).map(node).collect())
 }
 
 /// Returns a disk with the recorder's initial dataset, in values of 1000 bytes. The variant's name ends with the total size

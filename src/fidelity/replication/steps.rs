@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 pub use crate::lab::measure::round1;
-use crate::trace::log::{LogLine, Logger};
-use crate::trace::{Fact, HostId};
+use crate::trace::{Fact, HostId, log};
 use crate::world::World;
 
-/// The recorder's names for a replica's log lines, each with a text that identifies the line.
-pub const REPLICA: &[(&str, &str)] = &[
+/// The recorder's names for log lines, each with a text that identifies the line.
+pub type Steps = [(&'static str, &'static str)];
+
+pub const REPLICA: &Steps = &[
     ("connecting", "Connecting to MASTER"),
     ("sync_started", "MASTER <-> REPLICA sync started"),
     ("connected", "Non blocking connect for SYNC fired"),
@@ -27,8 +28,7 @@ pub const REPLICA: &[(&str, &str)] = &[
     ("reconnecting", "Reconnecting to MASTER"),
 ];
 
-/// Log lines of a master, as pairs of the recorder's name for the line and the text that identifies it.
-pub const MASTER: &[(&str, &str)] = &[
+pub const MASTER: &Steps = &[
     ("bgsave_start", "Starting BGSAVE for SYNC"),
     ("bgsave_done", "Background saving terminated with success"),
     ("transfer_done", "Background RDB transfer terminated with success"),
@@ -41,25 +41,12 @@ pub const MASTER: &[(&str, &str)] = &[
 
 /// Returns when each step was first logged, in ms since `t0` (ms of the wall clock). Ignores lines from more than 2 ms
 /// before `t0`.
-pub fn logged(
-    w: &World,
-    host: HostId,
-    steps: &[(&'static str, &str)],
-    t0: f64,
-) -> BTreeMap<&'static str, f64> {
-    let mut logger = Logger::default();
-    let mut lines: Vec<LogLine> = Vec::new();
+pub fn logged(w: &World, host: HostId, steps: &Steps, t0: f64) -> BTreeMap<&'static str, f64> {
     let mut out = BTreeMap::new();
-    for i in 0..w.trace.events.len() {
-        logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        for line in lines.drain(..) {
-            let at = (line.clock / 1000) as f64;
-            if w.trace.events[i].host != host || at < t0 - 2.0 {
-                continue;
-            }
-            for (name, _) in steps.iter().filter(|(_, text)| line.text.contains(text)) {
-                out.entry(*name).or_insert(round1(at - t0));
-            }
+    for (_, line) in log::all(&w.trace.events, &w.names).filter(|(e, _)| e.host == host) {
+        let at = (line.clock / 1000) as f64;
+        for (name, _) in steps.iter().filter(|(_, text)| at >= t0 - 2.0 && line.text.contains(text)) {
+            out.entry(*name).or_insert(round1(at - t0));
         }
     }
     out
@@ -82,15 +69,11 @@ pub fn wire(w: &World, master: HostId, replica: HostId, since: f64) -> BTreeMap<
             Fact::BgsaveStarted { .. } if e.host == master => &["FULLRESYNC"],
             Fact::ReplicaPartial { .. } if e.host == master => &["CONTINUE"],
             Fact::ReplicaLost { .. } if e.host == master => &["fin"],
-            Fact::CommandRead { from, text } if e.host == master && *from == ip => {
-                if text.starts_with("REPLCONF ACK") {
-                    &["first_ACK"]
-                } else if &**text == "PING" {
-                    &["PONG"]
-                } else {
-                    &[]
-                }
-            }
+            Fact::CommandRead { from, text } if e.host == master && *from == ip => match &**text {
+                "PING" => &["PONG"],
+                text if text.starts_with("REPLCONF ACK") => &["first_ACK"],
+                _ => &[],
+            },
             _ => &[],
         };
         for name in names {

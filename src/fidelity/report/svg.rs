@@ -23,18 +23,10 @@ pub fn distributions(
         let v = side.variants.get(variant)?.metrics.get(metric)?;
         (!v.is_empty()).then(|| stats::sorted(v))
     };
-    let panels: Vec<Panel> = comparison
-        .rows
-        .iter()
-        .filter(|r| r.variant == variant && r.kind == Kind::Value)
-        .filter_map(|row| {
-            Some(Panel {
-                row,
-                simulated: values(simulated, &row.metric)?,
-                recorded: values(recorded, &row.metric)?,
-            })
-        })
-        .collect();
+    let both = |row: &Row| values(simulated, &row.metric).zip(values(recorded, &row.metric));
+    let panel = |row| both(row).map(|(simulated, recorded)| Panel { row, simulated, recorded });
+    let rows = comparison.rows.iter().filter(|r| r.variant == variant && r.kind == Kind::Value);
+    let panels: Vec<Panel> = rows.filter_map(panel).collect();
     if panels.is_empty() {
         return None;
     }

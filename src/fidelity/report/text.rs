@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::fidelity::compare::{Comparison, Kind, Row, Side, Trials, Verdict};
+use crate::fidelity::compare::{Comparison, Kind, Options, Row, Side, Trials, Verdict};
 use crate::lab::report::{name, number, spark::Glyphs};
 
 /// Formats a comparison: the recording, two lines per metric (simulated above recorded), and the verdict.
@@ -19,12 +19,9 @@ pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
             let _ = write!(t, ", {m} masters with {r} replica{} each", if r == 1 { "" } else { "s" });
         }
         t += "\n";
-        if let Some((median, worst)) = s.loop_lag_ms {
-            let _ = writeln!(
-                t,
-                "Scheduling delay of the recorder per trial: median {} ms, maximum {} ms",
-                number(median),
-                number(worst)
+        if let Some([median, worst]) = s.loop_lag_ms.map(|(median, worst)| [median, worst].map(number)) {
+            t += &format!(
+                "Scheduling delay of the recorder per trial: median {median} ms, maximum {worst} ms\n"
             );
         }
         if s.failed_trials > 0 {
@@ -74,26 +71,16 @@ pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
     t += "\n";
     let failures: Vec<&Row> = c.failures().collect();
     if c.passes {
-        let o = &c.options;
-        let _ = writeln!(
-            t,
-            "{} AGREES: none of {} tests has p < {} after Holm's correction. All medians differ by at most {}%\n  \
-             or {} ms, or the interval of their difference contains 0.",
-            mark(Verdict::Agrees, glyphs),
-            c.tests,
-            o.alpha,
-            o.relative * 100.0,
-            o.absolute_ms
+        let Options { alpha, relative, absolute_ms, .. } = c.options;
+        let (mark, tests, percent) = (mark(Verdict::Agrees, glyphs), c.tests, relative * 100.0);
+        t += &format!(
+            "{mark} AGREES: none of {tests} tests has p < {alpha} after Holm's correction. All medians differ by at most \
+             {percent}%\n  or {absolute_ms} ms, or the interval of their difference contains 0.\n"
         );
     } else {
-        let _ = writeln!(
-            t,
-            "{} DIFFERS: {} of {} rows{}",
-            mark(Verdict::Differs, glyphs),
-            failures.len(),
-            c.rows.iter().filter(|r| r.verdict != Verdict::NotCompared).count(),
-            if failures.is_empty() { "" } else { ":" }
-        );
+        let compared = c.rows.iter().filter(|r| r.verdict != Verdict::NotCompared).count();
+        let (mark, colon) = (mark(Verdict::Differs, glyphs), if failures.is_empty() { "" } else { ":" });
+        let _ = writeln!(t, "{mark} DIFFERS: {} of {compared} rows{colon}", failures.len());
         let simulated = |r: &&Row| c.trials.get(&r.variant).is_none_or(|t| t.simulated > 0);
         for (variant, _) in c.trials.iter().filter(|(_, t)| t.simulated == 0 && t.recorded > 0) {
             let _ = writeln!(t, "  {}: not simulated", name(variant, 60));
@@ -107,14 +94,11 @@ pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
 
 /// Formats a p-value in at most 6 characters.
 pub(crate) fn p_value(p: f64) -> String {
-    if p >= 0.9995 {
-        "1".to_owned()
-    } else if p >= 0.001 {
-        format!("{p:.3}")
-    } else if p > 0.0 {
-        format!("{p:.0e}")
-    } else {
-        "0".to_owned()
+    match p {
+        0.9995.. => "1".to_owned(),
+        0.001.. => format!("{p:.3}"),
+        _ if p > 0.0 => format!("{p:.0e}"),
+        _ => "0".to_owned(),
     }
 }
 
@@ -170,14 +154,12 @@ fn coarse(x: f64) -> String {
 }
 
 fn mark(verdict: Verdict, glyphs: Glyphs) -> char {
-    match (verdict, glyphs) {
-        (Verdict::Agrees, Glyphs::Unicode) => '✓',
-        (Verdict::Differs, Glyphs::Unicode) => '✗',
-        (Verdict::NotCompared, Glyphs::Unicode) => '·',
-        (Verdict::Agrees, Glyphs::Ascii) => '+',
-        (Verdict::Differs, Glyphs::Ascii) => 'X',
-        (Verdict::NotCompared, Glyphs::Ascii) => '.',
-    }
+    let (unicode, ascii) = match verdict {
+        Verdict::Agrees => ('✓', '+'),
+        Verdict::Differs => ('✗', 'X'),
+        Verdict::NotCompared => ('·', '.'),
+    };
+    if glyphs == Glyphs::Ascii { ascii } else { unicode }
 }
 
 #[cfg(test)]

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use crate::lab::measure::round1;
 use crate::production::ingest::sentinel_metrics::Line;
-use crate::trace::{HostId, LogLevel, log::Logger};
+use crate::trace::{
+    HostId, LogLevel,
+    log::{self, LogLine},
+};
 use crate::world::World;
 
 /// Lines that contain one of these texts are left out.
@@ -26,21 +29,16 @@ pub fn events(w: &World, t0: f64) -> Vec<Line> {
             Some((id, w.hosts[h].name.clone()))
         })
         .collect();
-    let trace = &w.trace.events;
-    let mut logger = Logger::default();
-    let mut by_host: BTreeMap<HostId, Vec<(u64, LogLevel, String)>> = BTreeMap::new();
-    let mut lines = Vec::new();
-    for i in 0..trace.len() {
-        logger.lines(trace, i, &w.names, &mut lines);
-        let own = by_host.entry(trace[i].host).or_default();
-        own.extend(lines.drain(..).map(|l| (l.clock / 1000, l.level, l.text)));
+    let mut by_host: BTreeMap<HostId, Vec<LogLine>> = BTreeMap::new();
+    for (event, line) in log::all(&w.trace.events, &w.names) {
+        by_host.entry(event.host).or_default().push(line);
     }
     let mut out = Vec::new();
     for h in w.node_hosts() {
         let name = &w.hosts[h].name;
         let mut seen: BTreeMap<String, u32> = BTreeMap::new();
-        for (clock, level, text) in by_host.remove(&h).unwrap_or_default() {
-            let at = clock as f64;
+        for LogLine { clock, level, text, .. } in by_host.remove(&h).unwrap_or_default() {
+            let at = (clock / 1000) as f64;
             if at < t0 - 1.0 || level == LogLevel::Debug || NOISE.iter().any(|n| text.contains(n)) {
                 continue;
             }
@@ -71,13 +69,8 @@ fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
         let hex = |s: &str| s.len() == 40 && s.bytes().all(|b| b.is_ascii_hexdigit());
         // `(request <id>:<offset>).` has the id inside the word.
         let id = bare.split(':').find(|part| hex(part));
-        words.push(match id {
-            Some(id) => {
-                let short = format!("{}~", &id[..8]);
-                word.replace(id, ids.get(id).unwrap_or(&short))
-            }
-            None => word.to_string(),
-        });
+        let name = |id: &str| ids.get(id).cloned().unwrap_or_else(|| format!("{}~", &id[..8]));
+        words.push(id.map_or(word.to_string(), |id| word.replace(id, &name(id))));
     }
     let text = words.join(" ");
     match (text.find("(user request from '"), text.rfind("')")) {
@@ -87,15 +80,7 @@ fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
 }
 
 fn without_numbers(text: &str) -> String {
-    let mut out = String::new();
-    let mut in_number = false;
-    for c in text.chars() {
-        if !c.is_ascii_digit() {
-            out.push(c);
-        } else if !in_number {
-            out.push('N');
-        }
-        in_number = c.is_ascii_digit();
-    }
-    out
+    let mut chars: Vec<char> = text.chars().collect();
+    chars.dedup_by(|a, b| a.is_ascii_digit() && b.is_ascii_digit());
+    chars.into_iter().map(|c| if c.is_ascii_digit() { 'N' } else { c }).collect()
 }

@@ -19,12 +19,9 @@ const STALL: f64 = 60.0;
 /// Returns the metrics whose values are due to the recording machine, each with an explanation. They measure the longest gap
 /// between acknowledgements, in trials where neither the fault nor the failover explains it.
 pub fn machines_own(recording: &Recording) -> Exceptions {
-    let mut of_variant: BTreeMap<&str, Vec<&Trial>> = BTreeMap::new();
-    for t in &recording.trials {
-        of_variant.entry(&t.variant).or_default().push(t);
-    }
     let mut out = Exceptions::new();
-    for (variant, trials) in of_variant {
+    for variant in recording.variants() {
+        let trials: Vec<&Trial> = recording.trials.iter().filter(|t| t.variant == variant).collect();
         let nobody_promoted = || trials.iter().all(|t| value(t, "switch_first").is_none());
         let (why, gaps) = match (recording.scenario.as_str(), variant) {
             ("T4", _) => (manual(&trials), &GAPS[..]),

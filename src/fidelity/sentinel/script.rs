@@ -81,15 +81,21 @@ impl<'a> Recorder<'a> {
     /// Sleeps for `s` seconds, plus a random delay of less than half a millisecond until the script wakes up.
     fn sleep(&mut self, s: f64) {
         let late = Dur::us(60 + u64::from(self.rng.below(300)));
-        let end = self.w.now() + Dur(secs(s.max(0.0)).0 + late.0);
-        self.w.run_until(end);
+        self.w.run_for(secs(s.max(0.0)) + late);
     }
-    /// Advances the world by the time that a command on a new connection takes. The distribution was measured with 900 commands
-    /// to idle sentinels. The measured times are increased by half, because the writers are threads of the same Python
-    /// interpreter.
-    fn question(&mut self) {
-        let takes = Quantiles::new(200, 450, 900, 2700, 10_000).draw(&mut self.rng);
-        self.w.run_for(takes);
+    /// Advances the world by the time that `count` commands take, each on a new connection. The distribution was measured
+    /// with 900 commands to idle sentinels. The measured times are increased by half, because the writers are threads of the
+    /// same Python interpreter.
+    fn questions(&mut self, count: usize) {
+        for _ in 0..count {
+            self.w.run_for(Quantiles::new(200, 450, 900, 2700, 10_000).draw(&mut self.rng));
+        }
+    }
+
+    /// Returns `count` different sentinels, chosen at random.
+    fn random_sentinels(&mut self, count: usize) -> Vec<HostId> {
+        let mut left = self.sentinels.clone();
+        (0..count).map(|_| left.remove(self.rng.below(left.len() as u32) as usize)).collect()
     }
     fn mark(&mut self, name: &str) {
         self.marks.insert(name.into(), round1(self.since()));
@@ -107,17 +113,17 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Polls a condition every `step` seconds. Returns false if it doesn't hold within `limit` seconds.
-    fn until(&mut self, limit: f64, step: f64, ready: impl Fn(&Recorder<'_>) -> bool) -> bool {
+    /// Polls a condition every `step` seconds. Returns `None` if it doesn't hold within `limit` seconds.
+    fn until(&mut self, limit: f64, step: f64, ready: impl Fn(&Recorder<'_>) -> bool) -> Option<()> {
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
-            self.question();
+            self.questions(1);
             if ready(self) {
-                return true;
+                return Some(());
             }
             self.sleep(step);
         }
-        false
+        None
     }
 
     fn deploy(&mut self) -> Option<()> {
@@ -129,13 +135,10 @@ impl<'a> Recorder<'a> {
             self.exec(h);
             self.sleep(0.002);
         }
-        let ready = self.until(20.0, 0.05, |r| {
+        self.until(20.0, 0.05, |r| {
             r.w.server(r.master).is_some_and(|m| m.online_replicas() == r.replicas.len())
                 && r.replicas.iter().all(|&h| r.in_sync(h))
-        });
-        if !ready {
-            return None;
-        }
+        })?;
         // Sentinels should see a replication offset above zero.
         for i in 0..10 {
             self.w.ask(self.master, &["SET", &format!("seed:{i}"), &i.to_string()]);
@@ -146,9 +149,7 @@ impl<'a> Recorder<'a> {
             let wait = self.uniform(0.0, 0.3);
             self.sleep(wait);
         }
-        if !self.until(40.0, 0.1, |r| r.sentinels.iter().all(|&s| r.knows_all(s))) {
-            return None;
-        }
+        self.until(40.0, 0.1, |r| r.sentinels.iter().all(|&s| r.knows_all(s)))?;
         let (lo, hi) = self.knobs.settle;
         let settle = self.uniform(lo, hi);
         self.sleep(settle);
@@ -205,9 +206,7 @@ impl<'a> Recorder<'a> {
     /// Simulates the time in which the recorder sends two commands to each sentinel, then records the time of the fault.
     /// Called right before the fault.
     fn inject(&mut self) {
-        for _ in 0..2 * self.sentinels.len() {
-            self.question();
-        }
+        self.questions(2 * self.sentinels.len());
         self.t0 = self.now();
         self.seen = self.w.trace.events.len();
     }
@@ -275,22 +274,22 @@ impl<'a> Recorder<'a> {
         f64::from(u8::from(self.sentinel_events().any(|(_, e)| e.event == Kind::Switch)))
     }
 
+    /// Waits for `s` seconds, records whether there was a failover, and finishes the trial.
+    fn expect_no_failover(&mut self, s: f64) {
+        self.sleep(s);
+        self.put("failover_happened", self.failover_happened());
+        self.finish(None);
+    }
+
     /// Returns the master according to most running sentinels.
     fn current_master(&self) -> Option<HostId> {
         let named = self.sentinels.iter().filter_map(|&s| {
             let s = self.w.sentinel(s)?;
             Some(s.current_address(s.group(GROUP)?))
         });
-        let mut votes: Vec<(Addr, usize)> = Vec::new();
-        for addr in named {
-            match votes.iter_mut().find(|(a, _)| *a == addr) {
-                Some((_, n)) => *n += 1,
-                None => votes.push((addr, 1)),
-            }
-        }
+        let named: Vec<Addr> = named.collect();
         // In a tie, the address that was counted first wins, as in Python's `Counter`.
-        let most = votes.iter().map(|v| v.1).max()?;
-        let (addr, _) = votes.into_iter().find(|v| v.1 == most)?;
+        let addr = *named.iter().rev().max_by_key(|addr| named.iter().filter(|a| a == addr).count())?;
         self.w.node_hosts().find(|&h| self.addr(h) == addr)
     }
 
@@ -319,9 +318,7 @@ impl<'a> Recorder<'a> {
         for &c in &self.writers {
             writers::report(&self.w, c, fin, &mut x.metrics);
         }
-        let own = std::mem::take(&mut self.m);
-        self.m = x.metrics.clone();
-        self.m.extend(own);
+        self.m = x.metrics.clone().into_iter().chain(std::mem::take(&mut self.m)).collect();
         x
     }
 
@@ -348,27 +345,13 @@ impl<'a> Recorder<'a> {
     /// T2: kills the master of a deployment with five sentinels. In the variant `nomajority`, three of them are killed first.
     fn five_sentinels(&mut self) {
         self.resolver();
-        let mut dead = Vec::new();
-        if self.variant == "nomajority" {
-            let mut left = self.sentinels.clone();
-            for _ in 0..3 {
-                let i = self.rng.below(left.len() as u32) as usize;
-                dead.push(left.remove(i));
-            }
-            for &s in &dead {
-                self.kill(s);
-            }
-            self.sleep(3.0);
-        } else {
-            self.sleep(1.0);
-        }
+        let dead = self.random_sentinels(if self.variant == "nomajority" { 3 } else { 0 });
+        dead.iter().for_each(|&s| self.kill(s));
+        self.sleep(if dead.is_empty() { 1.0 } else { 3.0 });
         self.inject();
         self.kill(self.master);
         if !dead.is_empty() {
-            self.sleep(48.0);
-            self.put("failover_happened", self.failover_happened());
-            self.finish(None);
-            return;
+            return self.expect_no_failover(48.0);
         }
         self.wait_switch(60.0);
         self.sleep(1.5);
@@ -404,9 +387,8 @@ impl<'a> Recorder<'a> {
         self.resolver();
         self.sticky("sticky", 1);
         self.sleep(1.0);
-        let i = self.rng.below(self.sentinels.len() as u32) as usize;
-        let s = self.sentinels[i];
-        self.question();
+        let s = self.random_sentinels(1)[0];
+        self.questions(1);
         self.inject();
         // The time until the command reaches the sentinel.
         self.w.run_for(Dur::us(100 + u64::from(self.rng.below(150))));
@@ -423,14 +405,11 @@ impl<'a> Recorder<'a> {
     fn two_sentinels(&mut self) {
         self.resolver();
         self.sleep(1.0);
-        let i = self.rng.below(self.sentinels.len() as u32) as usize;
-        let s = self.sentinels[i];
+        let s = self.random_sentinels(1)[0];
         self.inject();
         self.kill(self.master);
         self.kill(s);
-        self.sleep(48.0);
-        self.put("failover_happened", self.failover_happened());
-        self.finish(None);
+        self.expect_no_failover(48.0);
     }
 
     /// T6: isolates the master together with one client for 15 s.
@@ -438,14 +417,10 @@ impl<'a> Recorder<'a> {
         self.client("w", Preset::Resolve, 1, Ipv4Addr::new(127, 0, 2, 102));
         self.client("minority", Preset::Sticky, 1, Ipv4Addr::new(127, 0, 2, 101));
         self.sleep(1.0);
-        let names = |r: &Recorder<'_>, hosts: &[HostId]| hosts.iter().map(|&h| r.name(h)).collect::<Vec<_>>();
         let minority = self.writers[1];
-        let alone = names(self, &[self.master, minority]);
-        let mut rest = names(self, &self.replicas);
-        rest.extend(names(self, &self.sentinels));
-        rest.push(self.name(self.writers[0]));
         self.inject();
-        self.act(Action::Cut { from: alone, to: rest, both: true });
+        let rest = [&self.replicas[..], &self.sentinels, &self.writers[..1]].concat();
+        self.cut_between(&[self.master, minority], &rest);
         self.sleep(15.0 - self.since() / 1000.0);
         self.mark("heal");
         self.act(Action::Heal { from: Vec::new(), to: Vec::new() });
@@ -473,21 +448,15 @@ impl<'a> Recorder<'a> {
             _ => None,
         };
         if let Some(lag) = lag {
-            let (from, to) = (vec![self.name(self.master)], vec![self.name(lag)]);
-            self.act(Action::Cut { from, to, both: true });
+            self.cut_between(&[self.master], &[lag]);
             // Wait until every sentinel has sent INFO again, which it does every 10 s.
             self.sleep(11.5);
         }
-        for _ in 0..self.replicas.len() {
-            self.question();
-        }
+        self.questions(self.replicas.len());
         self.inject();
         self.kill(self.master);
         if self.variant == "allprio0" {
-            self.sleep(30.0);
-            self.put("failover_happened", self.failover_happened());
-            self.finish(None);
-            return;
+            return self.expect_no_failover(30.0);
         }
         self.wait_switch(40.0);
         self.sleep(1.5);
@@ -523,9 +492,7 @@ impl<'a> Recorder<'a> {
     fn fast_restart(&mut self) {
         self.resolver();
         self.sleep(2.0);
-        for _ in 0..=self.replicas.len() {
-            self.question();
-        }
+        self.questions(self.replicas.len() + 1);
         self.inject();
         if self.variant == "rdb_shutdown" {
             self.w.ask(self.master, &["SHUTDOWN", "SAVE"]);
@@ -546,7 +513,7 @@ impl<'a> Recorder<'a> {
         let end = self.now() + 20_000.0;
         while !left.is_empty() && self.now() < end {
             for r in self.replicas.clone() {
-                self.question();
+                self.questions(1);
                 let offset = self.w.server(r).map_or(0, |s| s.repl.announced_offset());
                 if left.contains(&r) && self.in_sync(r) && offset > 0 && answers < self.since() - 300.0 {
                     left.retain(|&h| h != r);
@@ -570,14 +537,7 @@ impl<'a> Recorder<'a> {
     fn tilt(&mut self) {
         self.resolver();
         self.sleep(1.0);
-        let mut left = self.sentinels.clone();
-        let count = if self.variant == "two_kill" { 2 } else { 1 };
-        let stopped: Vec<HostId> = (0..count)
-            .map(|_| {
-                let i = self.rng.below(left.len() as u32) as usize;
-                left.remove(i)
-            })
-            .collect();
+        let stopped = self.random_sentinels(if self.variant == "two_kill" { 2 } else { 1 });
         self.inject();
         for &s in &stopped {
             self.act(Action::Pause { node: self.name(s) });

@@ -6,10 +6,10 @@ use serde_json::Value as Json;
 
 use super::{machine, variants};
 use crate::base::Dur;
-use crate::fidelity::recording::Recording;
+use crate::fidelity::{recording::Recording, script::empty_plan};
 use crate::params::{Config, LogLevel, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, Source};
 use crate::production::ingest::sentinel_metrics::may_be_missing;
-use crate::world::plan::{Formation, NodeSpec, Plan};
+use crate::world::plan::{NodeSpec, Plan};
 
 /// The name of the monitored master in all recordings.
 pub const GROUP: &str = "mymaster";
@@ -141,7 +141,6 @@ impl Setup {
 
     /// Returns the deployment of a trial: m1, r1, s1 and so on, at the recorder's addresses. The script starts the nodes.
     pub(super) fn plan(&self, knobs: &Knobs, variant: &str) -> Plan {
-        let mut plan = (*self.base).clone();
         let lo = |last: u32| Ipv4Addr::new(127, 0, 2, last as u8);
         let mut nodes = Vec::new();
         for i in 0..=knobs.replicas {
@@ -177,13 +176,7 @@ impl Setup {
             let sentinel = Some(Arc::new(SentinelConf { masters: vec![master], ..SentinelConf::default() }));
             nodes.push(NodeSpec { ip: lo(10 + i), sentinel, ..NodeSpec::new(format!("s{i}"), conf) });
         }
-        plan.nodes = nodes;
-        plan.take_rules(&self.base);
-        plan.formation = Formation::None;
-        plan.steps.clear();
-        plan.clients.clear();
-        plan.title.clone_from(&self.scenario);
-        plan
+        empty_plan(&self.base, &self.scenario, nodes)
     }
 }
 
