@@ -15,7 +15,7 @@ use super::{
     target,
 };
 use crate::base::Bytes;
-use crate::redis::request::Command;
+use crate::redis::request::{Command, request};
 use crate::slot::key_slot;
 use crate::trace::{Fact, Level};
 
@@ -106,6 +106,11 @@ pub(super) const NEVER: NodeTime = NodeTime(u64::MAX);
 impl Lane {
     fn idle() -> Lane {
         Lane { node: NOBODY, deadline: NEVER, ..Lane::default() }
+    }
+
+    /// Returns whether the command waits for this connection to open.
+    pub fn waits_for(&self, link: u32) -> bool {
+        self.stage == Stage::Connecting && self.link == link
     }
 }
 
@@ -238,11 +243,8 @@ impl App {
             Some(lane) => self.start(cx, lane),
             None => self.history.counts.dropped += 1,
         }
-        self.next_due += self.spec.load.gap(&mut self.keys);
-        if self.next_due < cx.now {
-            // After a pause of the process, missed commands are skipped.
-            self.next_due = cx.now;
-        }
+        // After a pause of the process, missed commands are skipped.
+        self.next_due = (self.next_due + self.spec.load.gap(&mut self.keys)).max(cx.now);
         cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
     }
 
@@ -279,7 +281,9 @@ impl App {
 
     /// Ends the command in this lane. If the lane belongs to a worker, its next command starts after a pause.
     fn rest(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
-        self.leave(at);
+        // Later replies to the command are ignored.
+        let lane = &mut self.lanes[at as usize];
+        (lane.stage, lane.serial) = (Stage::Free, lane.serial.wrapping_add(1));
         match self.spec.load {
             Load::Closed { think, .. } if self.running => {
                 // The pause keeps a worker from spinning if its commands fail immediately.
@@ -292,13 +296,6 @@ impl App {
             }
             _ => self.free.push(at),
         }
-    }
-
-    /// Marks the lane as free. Later replies to the command that was in it are ignored.
-    fn leave(&mut self, at: u32) {
-        let lane = &mut self.lanes[at as usize];
-        lane.stage = Stage::Free;
-        lane.serial = lane.serial.wrapping_add(1);
     }
 
     /// Starts a worker's next command after a pause, or frees the worker if the client has stopped.
@@ -335,15 +332,11 @@ impl App {
         if self.links.is_up(link) {
             self.transmit(cx, at);
         } else {
-            let timeout = if self.waits_for_links() {
-                self.spec.rules.timeout
-            } else {
-                self.spec.rules.connect_timeout
-            };
+            let rules = &self.spec.rules;
+            let timeout = if self.waits_for_links() { rules.timeout } else { rules.connect_timeout };
+            let deadline = timeout.map_or(NEVER, |t| cx.now + t);
             let lane = &mut self.lanes[at as usize];
-            lane.stage = Stage::Connecting;
-            lane.deadline = timeout.map_or(NEVER, |t| cx.now + t);
-            let deadline = lane.deadline;
+            (lane.stage, lane.deadline) = (Stage::Connecting, deadline);
             self.links.wait(link, at);
             self.expire_by(cx, deadline);
         }
@@ -397,12 +390,8 @@ impl App {
                 lane.stage = Stage::Waits;
                 lane.deadline = self.spec.rules.timeout.map_or(NEVER, |t| cx.now + t + time);
                 let deadline = lane.deadline;
-                let words = [
-                    Bytes::from(b"WAIT"),
-                    Bytes::from(replicas.to_string()),
-                    Bytes::from(time.as_ms().to_string()),
-                ];
-                self.links.command(cx, link, Message::Request(words.into()), at, serial);
+                let words = request(&["WAIT", &replicas.to_string(), &time.as_ms().to_string()]);
+                self.links.command(cx, link, Message::Request(words), at, serial);
                 return self.expire_by(cx, deadline);
             }
             self.links.give_back(link);
@@ -436,14 +425,9 @@ impl App {
         lane.asking = ask;
         let slot = lane.slot;
         let node = self.topology.node(addr);
-        if ask {
-            if let OnMoved::Follow { refresh_after: Some(d) } = rules.moved {
-                self.refresh_in_background(cx, d);
-            }
-            return self.send_to(cx, at, node);
-        }
         match rules.moved {
-            OnMoved::Patch { refresh_every } => {
+            OnMoved::Follow { refresh_after: Some(d) } => self.refresh_in_background(cx, d),
+            OnMoved::Patch { refresh_every } if !ask => {
                 self.redirected += 1;
                 if refresh_every > 0 && self.redirected >= refresh_every {
                     self.redirected = 0;
@@ -451,20 +435,15 @@ impl App {
                     return self.await_map(cx, at, None);
                 }
                 self.topology.patch(slot, node);
-                self.send_to(cx, at, node);
             }
-            OnMoved::Refresh => {
+            OnMoved::Refresh if !ask => {
                 // The command goes to the node that MOVED named, even if the new map has a different one.
                 self.lanes[at as usize].node = node;
-                self.await_map(cx, at, Some(from));
+                return self.await_map(cx, at, Some(from));
             }
-            OnMoved::Follow { refresh_after } => {
-                if let Some(d) = refresh_after {
-                    self.refresh_in_background(cx, d);
-                }
-                self.send_to(cx, at, node);
-            }
+            _ => {}
         }
+        self.send_to(cx, at, node);
     }
 
     /// Handles CLUSTERDOWN, TRYAGAIN and LOADING, which are temporary errors.
@@ -476,8 +455,7 @@ impl App {
             }
             OnBusy::Retry if self.may_retry(at) => {
                 self.lanes[at as usize].failures += 1;
-                let pause = self.pause(at, cx.now);
-                self.sleep(cx, at, pause);
+                self.back_off(cx, at);
             }
             _ => self.end(cx, at, Outcome::Refused, text),
         }
@@ -493,7 +471,7 @@ impl App {
         lane.maybe |= matches!(lane.stage, Stage::Sent | Stage::Waits);
         lane.failures += 1;
         lane.deadline = NEVER;
-        let failures = lane.failures;
+        let (failures, node) = (lane.failures, lane.node);
         let text = match why {
             Why::Refused => "connection refused",
             Why::Closed => "connection lost",
@@ -513,20 +491,13 @@ impl App {
                 self.lanes[at as usize].node = NOBODY;
                 self.await_map(cx, at, None);
             }
-            OnFailure::RetryThenRefresh if failures < 2 => {
-                let node = self.lanes[at as usize].node;
-                self.send_to(cx, at, node);
-            }
+            OnFailure::RetryThenRefresh if failures < 2 => self.send_to(cx, at, node),
             OnFailure::RetryThenRefresh => {
                 self.lanes[at as usize].failures = 0;
                 self.lanes[at as usize].node = NOBODY;
-                let pause = self.pause(at, cx.now);
-                self.sleep(cx, at, pause);
+                self.back_off(cx, at);
             }
-            OnFailure::Retry => {
-                let pause = self.pause(at, cx.now);
-                self.sleep(cx, at, pause);
-            }
+            OnFailure::Retry => self.back_off(cx, at),
         }
     }
 
@@ -543,20 +514,22 @@ impl App {
         true
     }
 
-    fn pause(&mut self, at: u32, now: NodeTime) -> Dur {
+    /// Pauses a command before its next attempt, for as long as the library does.
+    fn back_off(&mut self, cx: &mut Cx<'_>, at: u32) {
         let lane = &self.lanes[at as usize];
-        match self.spec.rules.pause {
+        let pause = match self.spec.rules.pause {
             Backoff::None => Dur::ZERO,
             Backoff::Exponential { min, max } => {
                 let part = self.chance.below64(min.0 << lane.retries.min(20));
                 Dur(min.0 + part).min(max)
             }
             Backoff::OfTimeLeft { total } => {
-                let left = total.saturating_sub(now.since(lane.began)).as_ms();
+                let left = total.saturating_sub(cx.now.since(lane.began)).as_ms();
                 let attempts = u64::from(self.spec.rules.retries.saturating_sub(lane.retries)).max(1);
                 Dur::ms(self.chance.below64(left / (attempts * attempts) + 1))
             }
-        }
+        };
+        self.sleep(cx, at, pause);
     }
 
     fn sleep(&mut self, cx: &mut Cx<'_>, at: u32, d: Dur) {

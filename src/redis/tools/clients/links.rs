@@ -72,16 +72,11 @@ impl Links {
     /// Adds a connection that is about to be opened.
     pub fn add(&mut self, node: Node, shared: bool) -> u32 {
         let fresh = Link { node, conn: ConnId::NONE, shared, ..Link::default() };
-        let link = match self.free.pop() {
-            Some(i) => {
-                self.links[i as usize] = fresh;
-                i
-            }
-            None => {
-                self.links.push(fresh);
-                self.links.len() as u32 - 1
-            }
-        };
+        let link = self.free.pop().unwrap_or_else(|| {
+            self.links.push(Link::default());
+            self.links.len() as u32 - 1
+        });
+        *self.get_mut(link) = fresh;
         if shared {
             self.pool(node).1 = Some(link);
         }
@@ -110,12 +105,8 @@ impl Links {
             pool.1 = None;
         }
         self.free.push(link);
-        let l = self.get_mut(link);
-        l.up = false;
-        let (expected, waiting) = (std::mem::take(&mut l.expected), std::mem::take(&mut l.waiting));
-        let gone = Link { expected, waiting, ..*l };
-        l.conn = ConnId::NONE;
-        gone
+        let closed = Link { node, conn: ConnId::NONE, shared: self.get(link).shared, ..Link::default() };
+        std::mem::replace(self.get_mut(link), closed)
     }
 
     #[inline]

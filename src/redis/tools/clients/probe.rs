@@ -1,8 +1,6 @@
 //! The writer and the prober, which work like the clients in recordings of real clusters. Each uses one node, one key and
 //! one connection.
 
-use std::sync::Arc;
-
 use super::{
     Answer, Client, ClientSpec, ConnId, Cx, Dur, EXPIRE, Input, Message, NodeTime, Outcome, SEND, Timer,
     Value, Write, answer,
@@ -65,7 +63,8 @@ impl Client {
         self.probe.conn = ConnId::NONE;
         self.probe.connected = false;
         if let ClientSpec::Writer { reconnects, .. } = self.spec {
-            self.fail_pending(cx.now, unanswered);
+            self.writes[self.probe.oldest..].iter_mut().for_each(|w| w.done = Some((cx.now, unanswered)));
+            self.probe.oldest = self.writes.len();
             self.running &= reconnects;
         } else {
             self.answered(cx, Answer::NoConnection);
@@ -163,18 +162,9 @@ impl Client {
             return;
         }
         let (by, slot) = (cx.host, self.writes.get(self.probe.oldest).map_or(0, |w| w.slot));
-        if ok {
-            cx.emit(Fact::WriteAccepted { by, slot });
-        } else {
-            let error: Arc<str> = v.as_str().unwrap_or("").into();
-            cx.emit(Fact::WriteRefused { by, slot, error });
-        }
-    }
-
-    fn fail_pending(&mut self, now: NodeTime, outcome: Outcome) {
-        for w in &mut self.writes[self.probe.oldest..] {
-            w.done = Some((now, outcome));
-        }
-        self.probe.oldest = self.writes.len();
+        cx.emit(match ok {
+            true => Fact::WriteAccepted { by, slot },
+            false => Fact::WriteRefused { by, slot, error: v.as_str().unwrap_or("").into() },
+        });
     }
 }

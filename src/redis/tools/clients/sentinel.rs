@@ -177,8 +177,7 @@ impl SentinelClient {
     /// Stops writing. Writes without a reply remain unacknowledged.
     pub fn stop(&mut self) {
         self.running = false;
-        let open = std::mem::take(&mut self.inflight);
-        self.unacked.extend(open.into_iter().map(|(n, _)| n));
+        self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
     }
 
     #[inline(never)] // see `Program::handle`
@@ -191,9 +190,10 @@ impl SentinelClient {
         if starts {
             self.running = true;
             self.next_send = cx.now;
-            self.listen(cx);
-            self.find(cx);
-            return;
+            if self.spec.preset == Preset::Jedis {
+                (0..self.spec.sentinels.len()).for_each(|s| self.subscribe(cx, s));
+            }
+            return self.find(cx);
         }
         if !self.running {
             return;
@@ -215,10 +215,10 @@ impl SentinelClient {
             }
             Input::ConnectFailed { tag, .. } | Input::Closed { tag, .. } => self.sentinel_gone(cx, tag),
             Input::Message { message: Message::Published(words), .. } => self.hear(cx, &published(&words)),
-            Input::Message { conn, tag, message: Message::Reply(value) } => match conn == self.conn {
-                true => self.answer(cx, &value),
-                false => self.sentinel_answer(cx, tag, &value),
-            },
+            Input::Message { conn, message: Message::Reply(v), .. } if conn == self.conn => {
+                self.answer(cx, &v)
+            }
+            Input::Message { tag, message: Message::Reply(v), .. } => self.sentinel_answer(cx, tag, &v),
             _ => {}
         }
     }
@@ -239,7 +239,7 @@ impl SentinelClient {
         let ok = error.is_none();
         let news = self.serves != Some(ok) && (ok || self.serves.is_some());
         self.serves = Some(ok);
-        if !news {
+        if !news || self.at_once {
             return;
         }
         let (by, slot) = (cx.host, key_slot(format!("{}:{n}", self.spec.prefix).as_bytes()));
@@ -259,15 +259,9 @@ impl SentinelClient {
     // ---- finding the master ---------------------------------------------------------------------
 
     fn find(&mut self, cx: &mut Cx<'_>) {
-        match self.spec.preset {
-            Preset::Sticky => match self.spec.addr {
-                Some(addr) => self.connect(cx, addr),
-                None => self.rest(cx),
-            },
-            Preset::Jedis if self.believed.is_some() => {
-                let addr = self.believed.expect("just looked");
-                self.connect(cx, addr);
-            }
+        match (self.spec.preset, self.spec.addr, self.believed) {
+            (Preset::Sticky, Some(addr), _) | (Preset::Jedis, _, Some(addr)) => self.connect(cx, addr),
+            (Preset::Sticky, ..) => self.rest(cx),
             _ => self.ask(cx, 0),
         }
     }
@@ -276,8 +270,7 @@ impl SentinelClient {
     fn ask(&mut self, cx: &mut Cx<'_>, i: usize) {
         let Some(&s) = self.order.get(i) else {
             self.note(cx, "no-address");
-            self.rest(cx);
-            return;
+            return self.rest(cx);
         };
         self.phase = Phase::Asking(i);
         if self.sentinel_conns[s] == ConnId::NONE {
@@ -293,8 +286,7 @@ impl SentinelClient {
 
     fn sentinel_answer(&mut self, cx: &mut Cx<'_>, tag: u32, value: &Value) {
         if matches!(value, Value::Push(_)) {
-            self.hear(cx, value);
-            return;
+            return self.hear(cx, value);
         }
         let Phase::Asking(i) = self.phase else { return };
         if self.order.get(i) != Some(&(tag as usize)) {
@@ -304,17 +296,12 @@ impl SentinelClient {
             Preset::RedisPy => self.in_masters(value),
             _ => address(value),
         };
-        match found {
-            Some(addr) => {
-                if self.spec.preset == Preset::RedisPy {
-                    let s = self.order.remove(i);
-                    self.order.insert(0, s);
-                }
-                self.believed = Some(addr);
-                self.connect(cx, addr);
-            }
-            None => self.ask(cx, i + 1),
+        let Some(addr) = found else { return self.ask(cx, i + 1) };
+        if self.spec.preset == Preset::RedisPy {
+            self.order[..=i].rotate_right(1);
         }
+        self.believed = Some(addr);
+        self.connect(cx, addr);
     }
 
     /// Returns the master's address from a reply to SENTINEL MASTERS, unless the sentinel considers the master down.
@@ -326,19 +313,16 @@ impl SentinelClient {
             };
             let flags: Vec<&str> = field("flags")?.split(',').collect();
             let fine = flags.contains(&"master") && !flags.contains(&"s_down") && !flags.contains(&"o_down");
-            (field("name")? == self.spec.group && fine).then(|| {
-                Some(Addr { ip: address::told(field("ip")?)?, port: field("port")?.parse().ok()? })
-            })?
+            let addr = Addr { ip: address::told(field("ip")?)?, port: field("port")?.parse().ok()? };
+            (field("name")? == self.spec.group && fine).then_some(addr)
         })
     }
 
     fn sentinel_gone(&mut self, cx: &mut Cx<'_>, tag: u32) {
-        let listens = tag >= DATA_TAG;
         let s = (tag % DATA_TAG) as usize;
-        if listens {
+        if tag >= DATA_TAG {
             self.lost_subscriptions.push((cx.now + RESUBSCRIBE, s));
-            cx.arm(Timer::Tick(LISTEN), RESUBSCRIBE);
-            return;
+            return cx.arm(Timer::Tick(LISTEN), RESUBSCRIBE);
         }
         if let Some(conn) = self.sentinel_conns.get_mut(s) {
             *conn = ConnId::NONE;
@@ -347,16 +331,6 @@ impl SentinelClient {
             && self.order.get(i) == Some(&s)
         {
             self.ask(cx, i + 1);
-        }
-    }
-
-    /// Subscribes to all sentinels, for Jedis only.
-    fn listen(&mut self, cx: &mut Cx<'_>) {
-        if self.spec.preset != Preset::Jedis {
-            return;
-        }
-        for s in 0..self.spec.sentinels.len() {
-            self.subscribe(cx, s);
         }
     }
 
@@ -369,10 +343,8 @@ impl SentinelClient {
     ///
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
     fn listen_again(&mut self, cx: &mut Cx<'_>) {
-        let due: Vec<usize> =
-            self.lost_subscriptions.iter().filter(|(at, _)| *at <= cx.now).map(|(_, s)| *s).collect();
-        self.lost_subscriptions.retain(|(at, _)| *at > cx.now);
-        due.into_iter().for_each(|s| self.subscribe(cx, s));
+        let due: Vec<_> = self.lost_subscriptions.extract_if(.., |(at, _)| *at <= cx.now).collect();
+        due.into_iter().for_each(|(_, s)| self.subscribe(cx, s));
         if let Some(next) = self.lost_subscriptions.iter().map(|(at, _)| *at).min() {
             cx.arm(Timer::Tick(LISTEN), next.since(cx.now));
         }
@@ -401,13 +373,10 @@ impl SentinelClient {
     fn connect(&mut self, cx: &mut Cx<'_>, addr: Addr) {
         self.conn = cx.connect(addr, DATA_TAG * 2);
         self.phase = Phase::Connecting;
-        self.current = match self.addrs.iter().position(|a| *a == addr) {
-            Some(i) => i,
-            None => {
-                self.addrs.push(addr);
-                self.addrs.len() - 1
-            }
-        };
+        self.current = self.addrs.iter().position(|a| *a == addr).unwrap_or_else(|| {
+            self.addrs.push(addr);
+            self.addrs.len() - 1
+        });
         cx.arm(Timer::Tick(EXPIRE), select_time(self.spec.timeout));
     }
 
@@ -441,11 +410,8 @@ impl SentinelClient {
     fn drop_connection(&mut self, cx: &mut Cx<'_>, why: &str) {
         self.close(cx);
         self.note(cx, why);
-        if !self.at_once {
-            self.tell(cx, self.sent, Some(why));
-        }
-        let open = std::mem::take(&mut self.inflight);
-        self.unacked.extend(open.into_iter().map(|(n, _)| n));
+        self.tell(cx, self.sent, Some(why));
+        self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
         self.phase = Phase::Resting;
     }
 
@@ -476,17 +442,13 @@ impl SentinelClient {
         let Some((n, _)) = self.inflight.pop_front() else { return };
         let Value::Error(text) = value else {
             self.acks.push((n, cx.now, self.current));
-            if !self.at_once {
-                self.tell(cx, n, None);
-            }
-            self.due(cx);
-            return;
+            self.tell(cx, n, None);
+            return self.due(cx);
         };
         let class = text.split(' ').next().unwrap_or("").to_string();
         if self.spec.preset == Preset::Sticky {
             self.note(cx, &class);
-            self.due(cx);
-            return;
+            return self.due(cx);
         }
         self.drop_connection(cx, &class);
         self.rest(cx);

@@ -41,18 +41,14 @@ impl Session {
         let mut out =
             format!("{HEAD}\n# seconds, connection, action: + opens it, > sends a command, - closes it\n");
         for TimedAction { at, conn, what } in &self.0 {
-            let _ = write!(out, "{}.{:06} {conn}", at.0 / 1_000_000, at.0 % 1_000_000);
-            match what {
-                ClientAction::Open(to) => {
-                    let _ = write!(out, " + {to}");
-                }
+            let what = match what {
+                ClientAction::Open(to) => format!("+ {to}"),
                 ClientAction::Send(words) => {
-                    out.push_str(" >");
-                    words.iter().for_each(|word| out.extend([" ", &quote_if_odd(word)]));
+                    words.iter().fold(">".into(), |line, w| format!("{line} {}", quote_if_odd(w)))
                 }
-                ClientAction::Close => out.push_str(" -"),
-            }
-            out.push('\n');
+                ClientAction::Close => "-".into(),
+            };
+            let _ = writeln!(out, "{}.{:06} {conn} {what}", at.0 / 1_000_000, at.0 % 1_000_000);
         }
         out
     }
@@ -113,7 +109,7 @@ pub enum Received {
 }
 
 /// The simulated client that sends the requests of real programs, either live or from a recorded session.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Outside {
     session: Arc<Session>,
     /// Index of the next action of the session.
@@ -129,14 +125,7 @@ pub struct Outside {
 
 impl Outside {
     pub fn new(session: &Arc<Session>) -> Outside {
-        Outside {
-            session: session.clone(),
-            next: 0,
-            formed: None,
-            due: Vec::new(),
-            conns: BTreeMap::new(),
-            heard: None,
-        }
+        Outside { session: session.clone(), ..Outside::default() }
     }
 
     /// Starts to collect received data and events for [`Outside::take`].

@@ -38,13 +38,10 @@ pub struct Topology {
 
 impl Topology {
     pub fn node(&mut self, addr: Addr) -> Node {
-        if let Some(&n) = self.by_addr.get(&addr) {
-            return n;
-        }
-        let n = self.nodes.len() as Node;
-        self.nodes.push(addr);
-        self.by_addr.insert(addr, n);
-        n
+        *self.by_addr.entry(addr).or_insert_with(|| {
+            self.nodes.push(addr);
+            (self.nodes.len() - 1) as Node
+        })
     }
 
     /// Returns whether a slot map was ever received.
@@ -74,19 +71,16 @@ impl Topology {
         if !self.is_known() || self.shard(slot).is_some_and(|s| s.master == node) {
             return;
         }
-        let shard = match self.shards.iter().position(|s| s.master == node) {
-            Some(i) => i,
-            None => {
-                // If a replica was promoted, the old master becomes its replica.
-                let mut replicas = Vec::new();
-                if let Some(old) = self.shard(slot).filter(|s| s.replicas.contains(&node)) {
-                    replicas.extend(old.replicas.iter().copied().filter(|&r| r != node));
-                    replicas.push(old.master);
-                }
-                self.shards.push(Shard { master: node, replicas });
-                self.shards.len() - 1
+        let shard = self.shards.iter().position(|s| s.master == node).unwrap_or_else(|| {
+            // If a replica was promoted, the old master becomes its replica.
+            let mut replicas = Vec::new();
+            if let Some(old) = self.shard(slot).filter(|s| s.replicas.contains(&node)) {
+                replicas.extend(old.replicas.iter().copied().filter(|&r| r != node));
+                replicas.push(old.master);
             }
-        };
+            self.shards.push(Shard { master: node, replicas });
+            self.shards.len() - 1
+        });
         Arc::make_mut(&mut self.of_slot)[usize::from(slot)] = shard as u16;
         self.ranges.clear();
     }
@@ -102,13 +96,10 @@ impl Topology {
             let Some(master) = address(master, from) else { continue };
             let master = self.node(master);
             let replicas = replicas.iter().filter_map(|r| address(r, from)).map(|a| self.node(a)).collect();
-            let shard = match shards.iter().position(|s| s.master == master) {
-                Some(i) => i,
-                None => {
-                    shards.push(Shard { master, replicas });
-                    shards.len() - 1
-                }
-            };
+            let shard = shards.iter().position(|s| s.master == master).unwrap_or_else(|| {
+                shards.push(Shard { master, replicas });
+                shards.len() - 1
+            });
             let range =
                 first.clamp(0, i64::from(SLOTS)) as usize..(last + 1).clamp(0, i64::from(SLOTS)) as usize;
             ranges.push((range, shard as u16));

@@ -54,7 +54,7 @@ impl App {
             self.ask_map(cx, tag);
         }
         for lane in waiting {
-            if self.lanes[lane as usize].stage == Stage::Connecting && self.lanes[lane as usize].link == tag {
+            if self.lanes[lane as usize].waits_for(tag) {
                 self.transmit(cx, lane);
             }
         }
@@ -78,9 +78,7 @@ impl App {
                 }
             }
             for lane in gone.waiting {
-                if self.lanes[lane as usize].stage == Stage::Connecting
-                    && self.lanes[lane as usize].link == tag
-                {
+                if self.lanes[lane as usize].waits_for(tag) {
                     self.failed(cx, lane, why);
                 }
             }
@@ -121,13 +119,11 @@ impl App {
             return;
         }
         match self.links.get_mut(tag).expected.pop_front() {
-            Some(Expected::Command { lane, serial }) => {
-                if self.lanes[lane as usize].serial == serial {
-                    self.answered(cx, lane, v);
-                }
+            Some(Expected::Command { lane, serial }) if self.lanes[lane as usize].serial == serial => {
+                self.answered(cx, lane, v);
             }
             Some(Expected::Map) => self.receive_map(cx, tag, v),
-            Some(Expected::Nothing) | None => {}
+            _ => {}
         }
     }
 
@@ -212,19 +208,15 @@ impl App {
             return;
         }
         let from = self.addr(self.links.get(link).node);
-        match self.topology.replace(v, from) {
-            true => {
-                if !self.grouped {
-                    self.grouped = true;
-                    let topology = &self.topology;
-                    self.history.group(|slot| topology.group(slot));
-                }
-                self.history.counts.refreshes += 1;
-                self.refreshed_at = cx.now;
-                self.refreshed(cx, true);
-            }
-            false => self.ask_next(cx),
+        if !self.topology.replace(v, from) {
+            return self.ask_next(cx);
         }
+        if !std::mem::replace(&mut self.grouped, true) {
+            self.history.group(|slot| self.topology.group(slot));
+        }
+        self.history.counts.refreshes += 1;
+        self.refreshed_at = cx.now;
+        self.refreshed(cx, true);
     }
 
     /// Continues the commands that wait for a slot map, after one was received or no node has provided one.
@@ -267,11 +259,8 @@ impl App {
                     Stage::Sleeping => self.slept(cx, lane),
                     _ => {}
                 },
-                Wake::Link(link) => {
-                    if self.links.has(link) && !self.links.get(link).conn.is_some() {
-                        self.open(cx, link);
-                    }
-                }
+                Wake::Link(link) if self.is_current(ConnId::NONE, link) => self.open(cx, link),
+                Wake::Link(_) => {}
             }
         }
         if let Some(&(at, _)) = self.wakes.first()
@@ -307,8 +296,7 @@ impl App {
     /// Handles all requests that have timed out.
     pub(super) fn expire(&mut self, cx: &mut Cx<'_>) {
         self.expiry_at = NEVER;
-        if self.refresh.as_ref().is_some_and(|r| r.deadline <= cx.now) {
-            let link = self.refresh.as_ref().map_or(0, |r| r.link);
+        if let Some(link) = self.refresh.as_ref().filter(|r| r.deadline <= cx.now).map(|r| r.link) {
             self.drop_link(cx, link);
             self.ask_next(cx);
         }
