@@ -193,14 +193,11 @@ pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Requ
         .iter()
         .map(|w| String::from_utf8_lossy(w).into_owned())
         .collect();
-    let Some(first) = words.first() else {
-        return Err(localized(
-            "Type a command for a node or a fault. `help` lists them.",
-            "请输入给节点的命令或故障；`help` 列出全部",
-        )
-        .get(lang)
-        .into());
-    };
+    let empty = localized(
+        "Type a command for a node or a fault. `help` lists them.",
+        "请输入给节点的命令或故障；`help` 列出全部",
+    );
+    let first = words.first().ok_or(empty.get(lang))?;
     if !named && VERBS.iter().any(|v| v.word == first) {
         return verb_line(first, &words[1..], rest, plan, lang);
     }
@@ -311,26 +308,12 @@ fn verb_line(verb: &str, words: &[String], rest: &str, plan: &Plan, lang: Lang) 
         "steps" => Ok(Request::Steps),
         "help" => Ok(Request::Help),
         "when" => {
-            let (believer, about, opinion) = match words {
-                [a, b] => (a, b, None),
-                [a, b, what] => {
-                    let all = [Opinion::Fine, Opinion::Suspected, Opinion::Failed];
-                    let o = all.into_iter().find(|o| o.word().eq_ignore_ascii_case(what));
-                    (
-                        a,
-                        b,
-                        Some(o.ok_or_else(|| {
-                            localized(
-                                "The opinion must be ok, pfail or fail.",
-                                "看法只能是 ok、pfail 或 fail",
-                            )
-                            .get(lang)
-                            .to_string()
-                        })?),
-                    )
-                }
-                _ => return Err(usage()),
-            };
+            let ([believer, about] | [believer, about, _]) = words else { return Err(usage()) };
+            let unknown = localized("The opinion must be ok, pfail or fail.", "看法只能是 ok、pfail 或 fail");
+            let mut all = [Opinion::Fine, Opinion::Suspected, Opinion::Failed].into_iter();
+            let parse =
+                |word: &String| all.find(|o| o.word().eq_ignore_ascii_case(word)).ok_or(unknown.get(lang));
+            let opinion = words.get(2).map(parse).transpose()?;
             let (believer, about) = (find(plan, believer, lang)?, find(plan, about, lang)?);
             Ok(Request::When { believer, about, opinion })
         }

@@ -275,12 +275,10 @@ fn tables(m: &Model) -> Areas {
         _ => 3,
     };
     let phase_rows = (m.lanes.shown_failovers().count() as u16).min(phase_rows);
-    let inspector_rows = if low {
-        0
-    } else if h < 22 || (alone && m.panel != Panel::Events) {
-        1
-    } else {
-        2
+    let inspector_rows = match h {
+        _ if low => 0,
+        22.. if !alone || m.panel == Panel::Events => 2,
+        _ => 1,
     };
     let strangers = m.shot.nodes.len().saturating_sub(m.nodes()).min(4);
     let wanted = (m.nodes() + strangers) as u16;
@@ -367,18 +365,9 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     loop {
         let before = first.checked_sub(1).filter(|&i| used + width(&all[i]) <= room);
         let after = Some(last + 1).filter(|&i| i < all.len() && used + width(&all[i]) <= room);
-        match (before, after) {
-            (None, None) => break,
-            (Some(i), after) if after.is_none() || at - i <= last + 1 - at => {
-                first = i;
-                used += width(&all[i]);
-            }
-            (_, Some(i)) => {
-                last = i;
-                used += width(&all[i]);
-            }
-            (Some(_), None) => unreachable!("taken above"),
-        }
+        let Some(nearest) = before.into_iter().chain(after).min_by_key(|i| i.abs_diff(at)) else { break };
+        (first, last) = (first.min(nearest), last.max(nearest));
+        used += width(&all[nearest]);
     }
     let mut x = title.x + 2;
     let mut out = Vec::new();

@@ -34,6 +34,12 @@ pub(super) struct Item {
     does: Command,
 }
 
+impl Item {
+    fn new(key: &str, name: &str, what: &str, also: &str, does: Command) -> Item {
+        Item { key: key.into(), name: name.into(), what: what.into(), also: also.into(), does }
+    }
+}
+
 /// The effect of a key in the palette.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
@@ -74,24 +80,17 @@ impl Palette {
             verbs(lang, &mut items);
         }
         if !entries.is_empty() {
-            items.push(Item {
-                key: LESSON.get(lang).into(),
-                name: localized("all lessons and scenarios", "全部课程和场景").get(lang).into(),
-                what: localized("the list", "列表").get(lang).into(),
-                also: String::new(),
-                does: Command::List,
-            });
+            let name = localized("all lessons and scenarios", "全部课程和场景").get(lang);
+            let what = localized("the list", "列表").get(lang);
+            items.push(Item::new(LESSON.get(lang), name, what, "", Command::List));
         }
-        items.extend(entries.iter().enumerate().map(|(i, e)| Item {
-            key: if e.number.is_some() { LESSON } else { SCENARIO }.get(lang).into(),
-            name: match e.number {
-                Some(n) => format!("{n}  {}", e.title.get(lang)),
-                None => e.title.get(lang).to_string(),
-            },
-            what: if e.number.is_some() { String::new() } else { e.name.clone() },
-            also: e.search_text(),
-            does: Command::Open(i),
-        }));
+        for (i, e) in entries.iter().enumerate() {
+            let (key, name, what) = match e.number {
+                Some(n) => (LESSON, format!("{n}  {}", e.title.get(lang)), ""),
+                None => (SCENARIO, e.title.get(lang).to_string(), e.name.as_str()),
+            };
+            items.push(Item::new(key.get(lang), &name, what, &e.search_text(), Command::Open(i)));
+        }
         let found = (0..items.len()).collect();
         Palette { query: String::new(), chosen: 0, items, found, console: player.is_some(), lang }
     }
@@ -124,13 +123,8 @@ impl Palette {
                 query.contains('>') || (first.len() > 1 && first.bytes().all(|b| b.is_ascii_uppercase()));
             let place = if command { 0 } else { self.found.len() };
             self.found.insert(place, self.items.len());
-            self.items.push(Item {
-                key: ":".into(),
-                name: query.to_string(),
-                what: localized("run this in the console", "在控制台输入这一行").get(self.lang).into(),
-                also: String::new(),
-                does: Command::Type(query.to_string()),
-            });
+            let what = localized("run this in the console", "在控制台输入这一行").get(self.lang);
+            self.items.push(Item::new(":", query, what, "", Command::Type(query.to_string())));
         }
     }
 
@@ -140,11 +134,8 @@ impl Palette {
         match key.code {
             KeyCode::Esc => return Outcome::Close,
             KeyCode::Char('p') if control => return Outcome::Close,
-            KeyCode::Enter => {
-                return match self.found.get(self.chosen) {
-                    Some(&i) => Outcome::Do(self.items[i].does.clone()),
-                    None => Outcome::Stay,
-                };
+            KeyCode::Enter if let Some(item) = self.shown().nth(self.chosen) => {
+                return Outcome::Do(item.does.clone());
             }
             KeyCode::Up => self.chosen = self.chosen.saturating_sub(1),
             KeyCode::Down | KeyCode::Tab => self.chosen = (self.chosen + 1).min(last),
@@ -178,60 +169,46 @@ fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
         if for_lessons || b.action == Action::Everything || b.action == Action::NodeByNumber {
             continue;
         }
-        items.push(Item {
-            key: b.keys[0].name(lang),
-            name: b.help.get(lang).into(),
-            what: b.group.title().get(lang).into(),
-            also: format!("{} {}", b.help.en, b.footer.map_or("", |(_, name)| name.en)),
-            does: Command::Press(b.keys[0]),
-        });
+        let (key, name, what) = (b.keys[0], b.help.get(lang), b.group.title().get(lang));
+        let also = format!("{} {}", b.help.en, b.footer.map_or("", |(_, name)| name.en));
+        items.push(Item::new(&key.name(lang), name, what, &also, Command::Press(key)));
     }
-    items.extend(Panel::of(m).into_iter().map(|p| Item {
-        key: PANEL.get(lang).into(),
-        name: p.title().get(lang).into(),
-        what: p.what().get(lang).into(),
-        also: p.name().into(),
-        does: Command::Show(p),
-    }));
+    for p in Panel::of(m) {
+        let (name, what) = (p.title().get(lang), p.what().get(lang));
+        items.push(Item::new(PANEL.get(lang), name, what, p.name(), Command::Show(p)));
+    }
 }
 
 /// Adds the nodes and their actions.
 fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     for i in 0..m.nodes() {
-        items.push(Item {
-            key: NODE.get(lang).into(),
-            name: m.node_name(i).into(),
-            what: localized("select this node", "选择这个节点").get(lang).into(),
-            also: String::new(),
-            does: Command::Select(i),
-        });
+        let what = localized("select this node", "选择这个节点").get(lang);
+        items.push(Item::new(NODE.get(lang), m.node_name(i), what, "", Command::Select(i)));
     }
     for i in (0..m.nodes()).filter(|&i| m.nodes() <= MANY || i == m.node) {
         for (_, what, line) in ACTS.iter().filter(|(_, _, line)| line.contains("{}")) {
             let line = line.replace("{}", m.node_name(i));
-            items.push(Item {
-                key: NODE.get(lang).into(),
-                name: line.clone(),
-                what: what.get(lang).into(),
-                also: what.en.into(),
-                does: Command::Line(line),
-            });
+            items.push(Item::new(
+                NODE.get(lang),
+                &line,
+                what.get(lang),
+                what.en,
+                Command::Line(line.clone()),
+            ));
         }
     }
 }
 
 /// Adds the console commands. Commands that need no arguments run immediately.
 fn verbs(lang: Lang, items: &mut Vec<Item>) {
-    items.extend(VERBS.iter().map(|v| Item {
-        key: CONSOLE.get(lang).into(),
-        name: format!("{} {}", v.word, v.form).trim_end().to_string(),
-        what: v.what.get(lang).into(),
-        also: v.what.en.into(),
-        does: match v.form.is_empty() || v.form.starts_with('[') {
+    for v in VERBS {
+        let does = match v.form.is_empty() || v.form.starts_with('[') {
             true => Command::Line(v.word.into()),
             false => Command::Type(format!("{} ", v.word)),
-        },
-    }));
+        };
+        let name = format!("{} {}", v.word, v.form);
+        items.push(Item::new(CONSOLE.get(lang), name.trim_end(), v.what.get(lang), v.what.en, does));
+    }
 }
 
 /// Minimum rank of a match whose letters are scattered over the name. Better matches have lower ranks.

@@ -4,6 +4,7 @@ use ratatui::Frame;
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
+use std::collections::BTreeSet;
 
 use super::palette::{best_first, rank};
 use super::session::{Request, Screen};
@@ -161,17 +162,6 @@ impl List {
         self.update_rows();
     }
 
-    /// Selects the next row.
-    pub(super) fn step(&mut self) {
-        self.go(1);
-    }
-
-    pub(super) fn search(&mut self) {
-        self.query = Some(String::new());
-        self.chosen = 0;
-        self.update_rows();
-    }
-
     fn update_rows(&mut self) {
         self.rows.clear();
         if let Some(query) = &self.query {
@@ -179,13 +169,9 @@ impl List {
             let found = all.filter_map(|(i, e)| Some((rank(query, &e.search_text(), "")?, i)));
             self.rows.extend(best_first(found.collect()).into_iter().map(Row::Entry));
         } else {
-            let mut folders: Vec<&str> = Vec::new();
-            for e in &self.entries {
-                if !folders.contains(&e.folder()) {
-                    folders.push(e.folder());
-                }
-            }
-            for (n, folder) in folders.into_iter().enumerate() {
+            let mut seen = BTreeSet::new();
+            let folders = self.entries.iter().map(Entry::folder).filter(|folder| seen.insert(*folder));
+            for (n, folder) in folders.enumerate() {
                 let all = || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);
                 let first = all().next().unwrap_or(0);
                 self.rows.push(if n == 0 { Row::Head(first) } else { Row::Folder(first) });
@@ -248,7 +234,8 @@ impl List {
         self.chosen.saturating_sub(count / 2).min(self.rows.len().saturating_sub(count))
     }
 
-    fn go(&mut self, by: i64) {
+    /// Moves the selection down by this number of rows.
+    pub(super) fn go(&mut self, by: i64) {
         let last = self.rows.len().saturating_sub(1) as i64;
         let to = (self.chosen as i64 + by).clamp(0, last) as usize;
         // Headings can't be selected.
@@ -311,7 +298,10 @@ impl List {
         match key.code {
             KeyCode::Esc => self.quit = true,
             KeyCode::Char('q') => self.request = Some(Request::Quit),
-            KeyCode::Char('/') => self.search(),
+            KeyCode::Char('/') => {
+                (self.query, self.chosen) = (Some(String::new()), 0);
+                self.update_rows();
+            }
             KeyCode::Char('?' | 'h') => self.help = true,
             KeyCode::Char(c @ '0'..='9') => {
                 self.digits = typed;

@@ -50,20 +50,11 @@ struct Look {
 
 fn look(cell: &Cell) -> Look {
     let has = |m| cell.modifier.contains(m);
-    let (mut fg, mut bg) = (color(cell.fg), color(cell.bg));
+    let (mut fg, mut bg) = (color(cell.fg).unwrap_or_else(|| FOREGROUND.into()), color(cell.bg));
     if has(Modifier::REVERSED) {
-        (fg, bg) = (
-            Some(bg.unwrap_or_else(|| BACKGROUND.to_string())),
-            Some(fg.unwrap_or_else(|| FOREGROUND.to_string())),
-        );
+        (fg, bg) = (bg.unwrap_or_else(|| BACKGROUND.into()), Some(fg));
     }
-    Look {
-        fg: fg.unwrap_or_else(|| FOREGROUND.to_string()),
-        bg,
-        bold: has(Modifier::BOLD),
-        dim: has(Modifier::DIM),
-        underlined: has(Modifier::UNDERLINED),
-    }
+    Look { fg, bg, bold: has(Modifier::BOLD), dim: has(Modifier::DIM), underlined: has(Modifier::UNDERLINED) }
 }
 
 /// Returns a colour as hex code, or `None` for the default colour. Pictures use the 24-bit colours of the palette. Other colours are
@@ -79,30 +70,22 @@ fn color(c: Color) -> Option<String> {
 }
 
 fn row(out: &mut String, buffer: &Buffer, y: u16) {
-    let cell = |x: u16| &buffer[(x, y)];
-    let width = buffer.area.width;
-    let top = u32::from(y) * H + H / 2;
-    let mut x = 0;
-    while x < width {
-        let style = look(cell(x));
-        let solid = shape(cell(x).symbol()).is_some();
-        let mut end = x + 1;
-        while end < width && look(cell(end)) == style && shape(cell(end).symbol()).is_some() == solid {
-            end += 1;
-        }
-        let symbols: Vec<&str> = (x..end).map(|i| cell(i).symbol()).collect();
-        let left = u32::from(x) * W + W;
+    let cells: Vec<&Cell> = (0..buffer.area.width).map(|x| &buffer[(x, y)]).collect();
+    let is_solid = |cell: &Cell| shape(cell.symbol()).is_some();
+    let (mut left, top) = (W, u32::from(y) * H + H / 2);
+    for run in cells.chunk_by(|a, b| look(a) == look(b) && is_solid(a) == is_solid(b)) {
+        let (style, w) = (look(run[0]), run.len() as u32 * W);
+        let symbols: Vec<&str> = run.iter().map(|cell| cell.symbol()).collect();
         if let Some(bg) = &style.bg {
-            let w = u32::from(end - x) * W;
             let _ =
                 writeln!(out, "<rect x=\"{left}\" y=\"{top}\" width=\"{w}\" height=\"{H}\" fill=\"{bg}\"/>");
         }
-        if solid {
+        if is_solid(run[0]) {
             shapes(out, &symbols, left, top, &style);
         } else {
             text(out, &symbols, left, top, &style);
         }
-        x = end;
+        left += w;
     }
 }
 
@@ -137,13 +120,10 @@ fn text(out: &mut String, symbols: &[&str], left: u32, top: u32, style: &Look) {
     let weight = if style.bold { " font-weight=\"bold\"" } else { "" };
     let line = if style.underlined { " text-decoration=\"underline\"" } else { "" };
     let escaped = shown.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
-    let _ = writeln!(
-        out,
-        "<text x=\"{x}\" y=\"{}\" textLength=\"{}\" lengthAdjust=\"spacingAndGlyphs\" xml:space=\"preserve\" fill=\"{}\"{weight}{line}{}>{escaped}</text>",
-        top + 15,
-        n * W,
-        style.fg,
-        opacity(style),
+    let (y, length, fg, opacity) = (top + 15, n * W, &style.fg, opacity(style));
+    *out += &format!(
+        "<text x=\"{x}\" y=\"{y}\" textLength=\"{length}\" lengthAdjust=\"spacingAndGlyphs\" xml:space=\"preserve\" \
+         fill=\"{fg}\"{weight}{line}{opacity}>{escaped}</text>\n"
     );
 }
 
@@ -167,25 +147,15 @@ fn shape(symbol: &str) -> Option<(u32, u32, u32, u32)> {
     })
 }
 
-fn shapes(out: &mut String, symbols: &[&str], left: u32, top: u32, style: &Look) {
-    let mut i = 0;
-    while i < symbols.len() {
-        let (dx, dy, w, h) = shape(symbols[i]).expect("checked by the caller");
-        let joins = dx == 0 && w == W;
-        let mut n = 1;
-        while joins && i + n < symbols.len() && symbols[i + n] == symbols[i] {
-            n += 1;
-        }
-        let x = left + i as u32 * W + dx;
-        let fill = format!("fill=\"{}\"", style.fg);
-        let width = if joins { n as u32 * W } else { w };
-        let _ = writeln!(
-            out,
-            "<rect x=\"{x}\" y=\"{}\" width=\"{width}\" height=\"{h}\" {fill}{}/>",
-            top + dy,
-            opacity(style)
-        );
-        filling(out, symbols[i], x, top + dy);
-        i += n;
+fn shapes(out: &mut String, symbols: &[&str], mut left: u32, top: u32, style: &Look) {
+    // Equal shapes that fill the width of their cells become one rectangle.
+    let joins = |a: &&str, b: &&str| a == b && matches!(shape(a), Some((0, _, W, _)));
+    let fill = format!("fill=\"{}\"{}", style.fg, opacity(style));
+    for run in symbols.chunk_by(joins) {
+        let (dx, dy, w, h) = shape(run[0]).expect("checked by the caller");
+        let (x, y, width) = (left + dx, top + dy, w * run.len() as u32);
+        let _ = writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{h}\" {fill}/>");
+        filling(out, run[0], x, y);
+        left += run.len() as u32 * W;
     }
 }

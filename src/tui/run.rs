@@ -59,17 +59,6 @@ pub fn pick(picker: Picker) -> io::Result<Option<usize>> {
 /// # Errors
 /// Fails if the terminal cannot be read or written.
 pub fn show(session: &mut Session) -> io::Result<()> {
-    with_terminal(|terminal| {
-        let size = terminal.size()?;
-        session.update(Msg::Term(Event::Resize(size.width, size.height)));
-        play(session, terminal)?;
-        session.close();
-        Ok(())
-    })
-}
-
-/// Runs `f` with a full-screen terminal and mouse support. Restores the terminal afterwards, even after a panic.
-fn with_terminal(f: impl FnOnce(&mut ratatui::DefaultTerminal) -> io::Result<()>) -> io::Result<()> {
     let mut terminal = ratatui::try_init()?;
     let hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
@@ -77,7 +66,7 @@ fn with_terminal(f: impl FnOnce(&mut ratatui::DefaultTerminal) -> io::Result<()>
         hook(info);
     }));
     execute!(io::stdout(), EnableMouseCapture)?;
-    let result = f(&mut terminal);
+    let result = play(session, &mut terminal);
     execute!(io::stdout(), DisableMouseCapture)?;
     ratatui::try_restore()?;
     result
@@ -122,6 +111,8 @@ fn end_with_terminal() {
 }
 
 fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::Result<()> {
+    let size = terminal.size()?;
+    session.update(Msg::Term(Event::Resize(size.width, size.height)));
     let mut last = Instant::now();
     while !session.has_quit() && !end_flag().load(Ordering::Relaxed) {
         let start = Instant::now();
@@ -153,5 +144,6 @@ fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::R
             last = Instant::now();
         }
     }
+    session.close();
     Ok(())
 }

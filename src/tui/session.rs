@@ -141,16 +141,8 @@ pub struct Session {
 
 impl Session {
     pub fn new(first: AnyScreen, catalog: Box<dyn Catalog>) -> Session {
-        let size = super::layout::SMALLEST;
-        Session {
-            screens: vec![first],
-            catalog,
-            palette: None,
-            size,
-            chosen: None,
-            unkept: None,
-            quit: false,
-        }
+        let (screens, size) = (vec![first], super::layout::SMALLEST);
+        Session { screens, catalog, palette: None, size, chosen: None, unkept: None, quit: false }
     }
 
     /// Returns the bottom screen.
@@ -187,10 +179,7 @@ impl Session {
     pub fn update(&mut self, msg: Msg) {
         match &msg {
             Msg::Term(Event::Resize(w, h)) => self.size = (*w, *h),
-            Msg::Term(event) if is_ctrl_c(event) => {
-                self.quit = true;
-                return;
-            }
+            Msg::Term(event) if is_ctrl_c(event) => return self.quit = true,
             Msg::Term(Event::Key(key)) if key.kind == KeyEventKind::Release => return,
             Msg::Term(Event::Key(key)) if self.palette.is_some() => return self.palette_key(*key),
             Msg::Term(Event::Key(key)) if keys::action(*key) == Some(Action::Everything) => {
@@ -235,7 +224,7 @@ impl Session {
             Some(AnyScreen::List(list)) => {
                 list.refresh(self.catalog.entries());
                 if matches!(left, Some(AnyScreen::Lesson(player)) if player.passed) {
-                    list.step();
+                    list.go(1);
                 }
             }
             _ => {}
@@ -314,24 +303,15 @@ impl Session {
     }
 
     fn run_command(&mut self, does: Command) {
-        if let Command::Open(entry) = does {
-            return self.open(entry);
-        }
-        if does == Command::List {
-            return self.list();
-        }
         let top = self.top_mut();
         match does {
             Command::Press(key) => top.update(Msg::Term(Event::Key(KeyEvent::new(key.0, key.1)))),
             Command::Line(line) => top.update(Msg::Line(line)),
             Command::Show(panel) => top.player().into_iter().for_each(|m| m.show_panel(panel)),
             Command::Select(node) => top.player().into_iter().for_each(|m| m.select(node)),
-            Command::Type(line) => {
-                if let Some(m) = top.player() {
-                    m.open_console(line);
-                }
-            }
-            Command::Open(_) | Command::List => {}
+            Command::Type(line) => top.player().into_iter().for_each(|m| m.open_console(line.clone())),
+            Command::Open(entry) => self.open(entry),
+            Command::List => self.list(),
         }
     }
 }

@@ -3,8 +3,8 @@
 
 use std::borrow::Cow;
 
-use ratatui::style::{Color, Modifier, Style};
-use ratatui::text::Span;
+use ratatui::style::{Color, Style};
+use ratatui::text::{Line, Span};
 
 use super::words::{Localized, localized};
 
@@ -74,14 +74,6 @@ impl Palette {
     pub fn of(name: &str) -> Option<Palette> {
         Palette::ALL.into_iter().find(|p| p.name() == name)
     }
-
-    fn next(self) -> Palette {
-        match self {
-            Palette::OkabeIto => Palette::Brightness,
-            Palette::Brightness => Palette::Plain,
-            Palette::Plain => Palette::OkabeIto,
-        }
-    }
 }
 
 pub use crate::player::panels::Ink;
@@ -130,7 +122,7 @@ impl Theme {
 
     /// Returns the theme with the next palette.
     pub fn next(self) -> Theme {
-        self.with(self.palette.next())
+        self.with(Palette::ALL[(self.palette as usize + 1) % Palette::ALL.len()])
     }
 
     fn shows_colours(self) -> bool {
@@ -142,44 +134,29 @@ impl Theme {
         Span::styled(text, self.style(ink))
     }
 
+    /// Returns a line of text with the style of `ink`.
+    pub(super) fn line<'a>(self, text: impl Into<Cow<'a, str>>, ink: Ink) -> Line<'a> {
+        Line::styled(text, self.style(ink))
+    }
+
     pub fn style(self, ink: Ink) -> Style {
-        let plain = Style::new();
+        // Without hues, problems are bright and underlined.
+        let grey = self.palette == Palette::Brightness;
         match ink {
-            Ink::Text => return plain,
-            Ink::Strong => return plain.add_modifier(Modifier::BOLD),
-            Ink::Faint if self.shows_colours() => return self.hue(DARK),
-            Ink::Faint => return plain.add_modifier(Modifier::DIM),
-            _ => {}
-        }
-        match self.palette {
-            Palette::Brightness => self.shade(ink),
-            Palette::OkabeIto | Palette::Plain => self.colour(ink),
-        }
-    }
-
-    /// Returns the style in greys. Problems are bright and underlined.
-    fn shade(self, ink: Ink) -> Style {
-        match ink {
-            Ink::Text | Ink::Strong | Ink::Faint => Style::new(),
-            Ink::Accent => self.hue(BRIGHT).add_modifier(Modifier::BOLD),
-            Ink::Good => self.hue(LIGHT),
-            Ink::Warn => self.hue(BRIGHT).add_modifier(Modifier::UNDERLINED),
-            Ink::Bad => self.hue(BRIGHT).add_modifier(Modifier::BOLD | Modifier::UNDERLINED),
-            Ink::Paused => self.hue(LIGHT).add_modifier(Modifier::UNDERLINED),
-            Ink::Voice => self.hue(BRIGHT),
-            Ink::Node(i) => self.hue(SHADES[i % SHADES.len()]),
-        }
-    }
-
-    fn colour(self, ink: Ink) -> Style {
-        match ink {
-            Ink::Text | Ink::Strong | Ink::Faint => Style::new(),
-            Ink::Accent => self.hue(SKY).add_modifier(Modifier::BOLD),
-            Ink::Good => self.hue(GREEN),
+            Ink::Text => Style::new(),
+            Ink::Strong => Style::new().bold(),
+            Ink::Faint if self.shows_colours() => self.hue(DARK),
+            Ink::Faint => Style::new().dim(),
+            Ink::Accent => self.hue(if grey { BRIGHT } else { SKY }).bold(),
+            Ink::Good => self.hue(if grey { LIGHT } else { GREEN }),
+            Ink::Warn if grey => self.hue(BRIGHT).underlined(),
             Ink::Warn => self.hue(ORANGE),
-            Ink::Bad => self.hue(VERMILLION).add_modifier(Modifier::BOLD),
+            Ink::Bad if grey => self.hue(BRIGHT).bold().underlined(),
+            Ink::Bad => self.hue(VERMILLION).bold(),
+            Ink::Paused if grey => self.hue(LIGHT).underlined(),
             Ink::Paused => self.hue(PURPLE),
-            Ink::Voice => self.hue(YELLOW),
+            Ink::Voice => self.hue(if grey { BRIGHT } else { YELLOW }),
+            Ink::Node(i) if grey => self.hue(SHADES[i % SHADES.len()]),
             Ink::Node(i) => self.hue(OWNERS[i % OWNERS.len()]),
         }
     }

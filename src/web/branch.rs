@@ -98,10 +98,11 @@ impl Branch {
             self.ahead.approach(end, events);
         } else {
             self.near = None;
-            self.count(events);
+            if !self.is_counted() {
+                self.accounts.go_on(&self.ahead, events);
+            }
         }
-        let (lanes, line) = (&mut self.lanes, &self.ahead);
-        lanes.read(line.record(), line.names());
+        self.lanes.read(self.ahead.record(), self.ahead.names());
         Ok(())
     }
 
@@ -127,11 +128,6 @@ impl Branch {
     /// Returns whether all writes that have been simulated so far are counted.
     pub fn is_counted(&self) -> bool {
         self.accounts.are_ready(&self.ahead)
-    }
-    fn count(&mut self, events: u64) {
-        if !self.is_counted() {
-            self.accounts.go_on(&self.ahead, events);
-        }
     }
 
     fn seek(&mut self, t: SimTime) -> &Timeline {

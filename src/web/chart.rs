@@ -27,15 +27,9 @@ pub fn chart(b: &Branch, end: SimTime, lang: Lang) -> Value {
     });
     let flights = messages::recorded(&record[from..], line.names());
     let flights = flights.iter().filter(|m| m.to.is_some()).take(MAX_ITEMS);
-    let flights = flights.map(|m| {
-        json!([
-            m.from.0,
-            m.to.map(|h| h.0),
-            packet_kind(m.kind),
-            m.sent.map(|t| b.relative(t)),
-            m.read.map(|t| b.relative(t))
-        ])
-    });
+    let time = |t: Option<SimTime>| t.map(|t| b.relative(t));
+    let flights = flights
+        .map(|m| json!([m.from.0, m.to.map(|h| h.0), packet_kind(m.kind), time(m.sent), time(m.read)]));
     json!({
         "known": b.relative(b.reached().min(end)),
         "lanes": lanes.collect::<Vec<_>>(),
@@ -102,13 +96,9 @@ fn failovers(b: &Branch, lang: Lang) -> Vec<Value> {
     }
     let one = |a: &explain::Failover| {
         let votes = a.ballots.iter().flat_map(|ballot| {
-            let granted = ballot
-                .granted
-                .iter()
-                .map(|(by, at)| json!([by.0, ballot.candidate.0, b.relative(*at), true]));
-            granted.chain(
-                ballot.denied.iter().map(|r| json!([r.by.0, ballot.candidate.0, b.relative(r.at), false])),
-            )
+            let granted = ballot.granted.iter().map(|&(by, at)| (by, at, true));
+            let all = granted.chain(ballot.denied.iter().map(|r| (r.by, r.at, false)));
+            all.map(|(by, at, granted)| json!([by.0, ballot.candidate.0, b.relative(at), granted]))
         });
         json!({"of": names.host_name(a.victim), "by": a.winner.map(|w| names.host_name(w)), "phases": phases(&a.phases),
                "votes": votes.collect::<Vec<_>>(), "began": b.relative(a.injected_at), "outage": a.outage().map(|d| d.0)})
@@ -121,11 +111,9 @@ fn writes(b: &Branch) -> Vec<Value> {
     let line = b.timeline();
     let first = HostId::new(line.world().plan.nodes.len()).0;
     let one = |e: &Event| match e.fact {
-        Fact::WriteAcked { by, slot, .. } => {
-            Some(json!([b.relative(e.at), by.0.checked_sub(first)?, slot, 1]))
-        }
-        Fact::WriteFailed { by, slot, .. } => {
-            Some(json!([b.relative(e.at), by.0.checked_sub(first)?, slot, 0]))
+        Fact::WriteAcked { by, slot, .. } | Fact::WriteFailed { by, slot, .. } => {
+            let acked = u8::from(matches!(e.fact, Fact::WriteAcked { .. }));
+            Some(json!([b.relative(e.at), by.0.checked_sub(first)?, slot, acked]))
         }
         _ => None,
     };

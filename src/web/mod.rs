@@ -104,9 +104,8 @@ impl Session {
             }
             "line" => self.line(t, line(), index("node")),
             "complete" => {
-                let (longer, all) =
-                    (console::complete(line(), &self.plan), console::completions(line(), &self.plan));
-                Ok(json!({"line": longer, "all": all}))
+                let all = console::completions(line(), &self.plan);
+                Ok(json!({"line": console::complete(line(), &self.plan), "all": all}))
             }
             "console" => Ok(self.branch_mut().transcript(t, lang)),
             "branch" => {
@@ -229,9 +228,8 @@ impl Session {
     fn act(&mut self, t: SimTime, actions: Vec<Action>) -> Result<(), String> {
         let b = self.branch();
         if !b.is_formed() {
-            return Err(localized("Wait until the cluster is formed.", "请等集群组建完成。")
-                .get(self.lang)
-                .into());
+            let wait = localized("Wait until the cluster is formed.", "请等集群组建完成。");
+            return Err(wait.get(self.lang).into());
         }
         let Some(first) = actions.first() else { return Ok(()) };
         if branches::is_needed(b.timeline(), t, &actions) {

@@ -35,27 +35,20 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
         "已分配槽 {0}，pfail {1}，fail {2}；纪元 {3}",
     )
     .with(m.lang, &[&h.slots_assigned, &h.slots_pfail, &h.slots_fail, &h.current_epoch]);
-    let mut out = vec![vec![
-        (format!(" {} ", m.say(crate::player::words::health(h.level))), ink),
-        (numbers, Ink::Text),
-    ]];
+    let level = m.say(crate::player::words::health(h.level));
+    let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];
     out.extend(h.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
-    out.push(m.heading(
-        &m.say(localized("node", "节点")),
-        &m.say(localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么")),
-    ));
+    let what = localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么");
+    out.push(m.heading(&m.say(localized("node", "节点")), &m.say(what)));
     for (i, verdict) in m.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
             None => (m.say(localized("does not answer", "没有回答")), Ink::Faint),
             Some(v) if v.hides_a_failure => (v.text(m.lang), Ink::Bad),
-            Some(v) => {
-                let ink = match v.overall {
-                    Overall::Healthy => Ink::Good,
-                    Overall::Degraded => Ink::Warn,
-                    Overall::Unhealthy => Ink::Bad,
-                };
-                (v.text(m.lang), ink)
-            }
+            Some(v) => match v.overall {
+                Overall::Healthy => (v.text(m.lang), Ink::Good),
+                Overall::Degraded => (v.text(m.lang), Ink::Warn),
+                Overall::Unhealthy => (v.text(m.lang), Ink::Bad),
+            },
         };
         out.push(vec![(format!("   {}", padded(m.name(HostId::new(i)), 9)), Ink::Text), (text, ink)]);
     }

@@ -27,10 +27,8 @@ fn advice(m: &Moment<'_>, cause: Cause) -> Localized {
 
 pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     if m.accounts.clients() == 0 {
-        return vec![m.heading(
-            &m.say(localized("This deployment has no clients that write.", "这里没有客户端写入。")),
-            "",
-        )];
+        let none = localized("This deployment has no clients that write.", "这里没有客户端写入。");
+        return vec![m.heading(&m.say(none), "")];
     }
     let Some(l) = m.accounts.at(m.now()) else {
         let none = localized("no writes yet, or not counted yet", "还没有，或还没有统计完");
@@ -39,35 +37,18 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     let is_behind = m.accounts.counted_to() < m.now();
     let behind =
         if is_behind { m.say(localized("   counting…", "   正在统计…")) } else { String::new() };
-    let mut out = vec![vec![
-        (
-            localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入").with(m.lang, &[&l.sent]),
-            Ink::Strong,
-        ),
-        (behind, Ink::Warn),
-    ]];
+    let sent = localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入").with(m.lang, &[&l.sent]);
+    let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
     out.extend(clients(m));
+    let unserved = localized("acknowledged, but its slot is down", "已确认，但现在没有节点为它的槽服务");
+    let unknown = localized("never answered: may have succeeded or not", "没有回答：可能写了，也可能没写");
+    let refused = localized("answered with an error: not written", "返回了错误：没有写");
     let rows = [
         (KEPT, l.kept, Ink::Good, localized("acknowledged, and still there", "已确认，数据还在")),
         (LOST, l.lost, Ink::Bad, localized("acknowledged, but gone", "已确认，数据没了")),
-        (
-            localized("unavailable", "无法访问"),
-            l.unserved,
-            Ink::Warn,
-            localized("acknowledged, but its slot is down", "已确认，但现在没有节点为它的槽服务"),
-        ),
-        (
-            UNKNOWN,
-            l.unknown,
-            Ink::Warn,
-            localized("never answered: may have succeeded or not", "没有回答：可能写了，也可能没写"),
-        ),
-        (
-            REFUSED,
-            l.refused,
-            Ink::Paused,
-            localized("answered with an error: not written", "返回了错误：没有写"),
-        ),
+        (localized("unavailable", "无法访问"), l.unserved, Ink::Warn, unserved),
+        (UNKNOWN, l.unknown, Ink::Warn, unknown),
+        (REFUSED, l.refused, Ink::Paused, refused),
     ];
     for (name, n, ink, what) in rows {
         let ink = if n == 0 { Ink::Faint } else { ink };

@@ -105,15 +105,12 @@ fn is_column(area: Rect) -> bool {
 /// otherwise below it.
 fn inside(area: Rect, chrome: &Chrome) -> (Rect, u16) {
     let (heads, rows) = (chrome.heads.len() as u16, chrome.key_rows as u16);
-    let (y, keys, height) = match is_column(area) {
-        true => {
-            let keys = area.y + heads + 1;
-            (keys + rows + 1, keys, area.height.saturating_sub(heads + rows + 2))
-        }
-        false => {
-            (area.y + heads, area.bottom().saturating_sub(rows), area.height.saturating_sub(heads + rows))
-        }
+    let above = area.y + heads + 1;
+    let (y, keys, gaps) = match is_column(area) {
+        true => (above + rows + 1, above, 2),
+        false => (area.y + heads, area.bottom().saturating_sub(rows), 0),
     };
+    let height = area.height.saturating_sub(heads + rows + gaps);
     (Rect { x: area.x + 1, y, width: area.width.saturating_sub(2), height }, keys)
 }
 
@@ -164,10 +161,7 @@ fn key_lines(keys: &str, room: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for key in keys.split("  ") {
         match lines.last_mut() {
-            Some(line) if width(line) + 2 + width(key) <= room => {
-                line.push_str("  ");
-                line.push_str(key);
-            }
+            Some(line) if width(line) + 2 + width(key) <= room => line.extend(["  ", key]),
             _ => lines.push(key.to_string()),
         }
     }

@@ -43,10 +43,9 @@ pub(super) fn panel(c: &LessonPlayer, room: usize, height: usize) -> Vec<Line> {
     // If there is not enough space, remove empty lines first.
     let mut over = p.lines.len().saturating_sub(height);
     p.lines.retain(|(text, _)| {
-        !text.is_empty() || over == 0 || {
-            over -= 1;
-            false
-        }
+        let goes = text.is_empty() && over > 0;
+        over -= usize::from(goes);
+        !goes
     });
     p.lines
 }
@@ -161,19 +160,14 @@ impl Page<'_> {
             _ if close => (&words::CLOSE, Ink::Warn),
             _ => (&words::WRONG, Ink::Bad),
         };
-        let mut told = self.say(verdict).to_string();
-        let space = if c.lang == Lang::En { " " } else { "" };
-        if let Some(given) = r.given.filter(|given| *given != truth) {
-            told += space;
-            told += &words::YOU_SAID.with(c.lang, &[&said(c, i, given)]);
+        let mut told = vec![self.say(verdict).to_string()];
+        let other = r.given.filter(|given| *given != truth);
+        told.extend(other.map(|given| words::YOU_SAID.with(c.lang, &[&said(c, i, given)])));
+        told.push(words::ANSWER.with(c.lang, &[&said(c, i, truth)]));
+        if let (Answer::Number { measure, near }, Some(_)) = (&p.answer, other) {
+            told.push(tolerance(measure, *near, c.lang));
         }
-        told += space;
-        told += &words::ANSWER.with(c.lang, &[&said(c, i, truth)]);
-        if let (Answer::Number { measure, near }, true) = (&p.answer, r.given.is_some_and(|g| g != truth)) {
-            told += space;
-            told += &tolerance(measure, *near, c.lang);
-        }
-        self.add(ink, told.trim_end());
+        self.add(ink, told.join(if c.lang == Lang::En { " " } else { "" }).trim_end());
         self.unkept();
         self.gap();
         self.add(Ink::Voice, p.because.get(c.lang));
@@ -294,16 +288,12 @@ impl Page<'_> {
 /// Returns the title and the text of the dialog.
 pub(super) fn dialog_text(c: &LessonPlayer, room: usize) -> (&'static str, Vec<Line>) {
     let mut p = Page { c, room, lines: Vec::new() };
-    let name = match c.stage {
-        Stage::Goal => {
-            p.goal();
-            &words::GOAL
-        }
-        _ => {
-            p.summary();
-            &words::SUMMARY
-        }
-    };
+    let name = if c.stage == Stage::Goal { words::GOAL } else { words::SUMMARY };
+    if c.stage == Stage::Goal {
+        p.goal()
+    } else {
+        p.summary()
+    }
     p.gap();
     (name.get(c.lang), p.lines)
 }

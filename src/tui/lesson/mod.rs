@@ -259,17 +259,13 @@ impl LessonPlayer {
         if self.model.overlay != Overlay::None {
             return update(&mut self.model, Msg::Term(TermEvent::Key(key)));
         }
-        if self.has_dialog()
-            && let KeyCode::Up | KeyCode::Down | KeyCode::PageUp | KeyCode::PageDown = key.code
-        {
-            return self.scroll_by(match key.code {
-                KeyCode::Up => -1,
-                KeyCode::PageUp => -8,
-                KeyCode::Down => 1,
-                _ => 8,
-            });
+        match key.code {
+            KeyCode::Up if self.has_dialog() => self.scroll_by(-1),
+            KeyCode::Down if self.has_dialog() => self.scroll_by(1),
+            KeyCode::PageUp if self.has_dialog() => self.scroll_by(-8),
+            KeyCode::PageDown if self.has_dialog() => self.scroll_by(8),
+            _ => self.key_in_stage(key, keys::action(key)),
         }
-        self.key_in_stage(key, keys::action(key));
     }
 
     fn mouse(&mut self, mouse: MouseEvent) {
@@ -289,20 +285,13 @@ impl LessonPlayer {
             (MouseEventKind::ScrollUp, _) => self.scroll_by(-1),
             (MouseEventKind::ScrollDown, _) => self.scroll_by(1),
             (_, Stage::Ask(_)) if click => {
-                if let Some(digit) =
-                    draw::choice_at(self, at).and_then(|i| char::from_digit(i as u32 + 1, 10))
-                {
-                    self.key(KeyEvent::from(KeyCode::Char(digit)));
-                }
+                let digit = draw::choice_at(self, at).and_then(|i| char::from_digit(i as u32 + 1, 10));
+                digit.into_iter().for_each(|digit| self.key(KeyEvent::from(KeyCode::Char(digit))));
             }
             (_, stage) if click => {
-                let resumes = match self.has_dialog() {
-                    true => draw::is_in_dialog(self, at),
-                    false => {
-                        self.narration.waits
-                            || matches!(stage, Stage::Known(_) | Stage::Advice | Stage::Proof)
-                    }
-                };
+                let waits =
+                    self.narration.waits || matches!(stage, Stage::Known(_) | Stage::Advice | Stage::Proof);
+                let resumes = if self.has_dialog() { draw::is_in_dialog(self, at) } else { waits };
                 if resumes {
                     self.key(KeyEvent::from(KeyCode::Enter));
                 }
@@ -411,9 +400,8 @@ impl LessonPlayer {
                 digit => return digit.is_some(),
             },
             (Answer::Number { .. }, KeyCode::Char(c)) if c.is_ascii_digit() => {
-                if self.typed.len() < 9 {
-                    self.typed.push(c);
-                }
+                self.typed.push(c);
+                self.typed.truncate(9);
                 return true;
             }
             (Answer::Number { .. }, KeyCode::Backspace) => {

@@ -10,6 +10,7 @@ use crate::tui::panel::Panel;
 use crate::world::probe::view::Observer;
 
 /// Which caption is visible, and how long each one has been shown.
+#[derive(Default)]
 pub(super) struct Narration {
     /// Index of the current caption.
     pub at: Option<usize>,
@@ -68,14 +69,7 @@ impl Overrides {
 
 impl Narration {
     pub fn new(texts: usize) -> Narration {
-        Narration {
-            at: None,
-            seen: vec![Dur::ZERO; texts],
-            waits: false,
-            resumes: false,
-            by_key: false,
-            overrides: Overrides::default(),
-        }
+        Narration { seen: vec![Dur::ZERO; texts], ..Narration::default() }
     }
 }
 

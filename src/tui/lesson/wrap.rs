@@ -3,6 +3,8 @@
 
 use ratatui::text::Span;
 
+use crate::scenario::lesson::text::is_wide;
+
 /// Returns the width of `text` in columns.
 pub fn width(text: &str) -> usize {
     Span::raw(text).width()
@@ -81,10 +83,6 @@ fn pieces(text: &str) -> Vec<&str> {
     }
     out.push(&text[start..]);
     out
-}
-
-fn is_wide(c: char) -> bool {
-    crate::scenario::lesson::text::is_wide(c)
 }
 
 #[cfg(test)]

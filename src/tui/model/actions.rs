@@ -13,6 +13,7 @@ use crate::tui::{panel::Panel, steps, words::localized};
 use crate::world::{plan::Action, probe::view::Process, timeline::Timeline};
 
 /// A branch of the run.
+#[derive(Default)]
 pub struct Future {
     /// Empty for the original run.
     pub name: String,
@@ -22,12 +23,6 @@ pub struct Future {
     pub parted: Option<SimTime>,
     /// Write counts, outages and takeovers of the branch. `None` for the current branch, because the model has them.
     pub(super) accounts: Option<Accounts>,
-}
-
-impl Future {
-    pub(super) fn original() -> Future {
-        Future { name: String::new(), timeline: None, parted: None, accounts: None }
-    }
 }
 
 /// A row in the side-by-side view of two traces. Contains the event's index in each trace that has the event.
@@ -174,21 +169,18 @@ impl Model {
     /// Goes to the moment before the user's last action.
     pub(super) fn undo(&mut self) {
         let now = self.now();
-        match self.timeline.actions().iter().rev().find(|(at, _)| *at <= now) {
-            Some((at, action)) => {
-                let (at, words) = (SimTime(at.0 - 1), steps::short(action));
-                self.seek(at);
-                let back = localized(
-                    "Rewound to just before \"{0}\". Your next action starts a new branch.",
-                    "回到“{0}”之前。你的下一次操作会开始新的分支。",
-                );
-                self.notify(back, &[&words]);
-            }
-            None => self.notify(
-                localized("There is nothing to undo before this moment.", "在这之前没有可以撤销的操作。"),
-                &[],
-            ),
-        }
+        let Some((at, action)) = self.timeline.actions().iter().rfind(|(at, _)| *at <= now) else {
+            let none =
+                localized("There is nothing to undo before this moment.", "在这之前没有可以撤销的操作。");
+            return self.notify(none, &[]);
+        };
+        let words = steps::short(action);
+        self.seek(SimTime(at.0 - 1));
+        let back = localized(
+            "Rewound to just before \"{0}\". Your next action starts a new branch.",
+            "回到“{0}”之前。你的下一次操作会开始新的分支。",
+        );
+        self.notify(back, &[&words]);
     }
 
     /// Selects a slot by its number or by a key in it.
@@ -248,10 +240,7 @@ impl Model {
         let formed = self.timeline.formed_at().unwrap_or_default();
         let actions: Vec<(Dur, Action)> =
             self.timeline.actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
-        let named = match &self.named {
-            Some(named) => Ok(named.clone()),
-            None => scenario::named(source).map_err(|e| e.to_string()),
-        };
+        let named = self.named.clone().map_or_else(|| scenario::named(source).map_err(|e| e.to_string()), Ok);
         let saved = named.and_then(|named| {
             let run = Run { source, named: &named, seed: self.seed, actions: &actions, end: self.end };
             save(&run, Path::new(file), self.lang)

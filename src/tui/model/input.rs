@@ -30,13 +30,10 @@ impl Model {
             Overlay::Asking(ask, line) => self.typed(key, ask, line),
             Overlay::Panels => self.choose_panel(key),
             Overlay::Acts => self.choose_act(key),
-            overlay => {
-                if let Some(action) = action {
-                    self.act(action, key, overlay);
-                } else {
-                    self.overlay = overlay;
-                }
-            }
+            overlay => match action {
+                Some(action) => self.act(action, key, overlay),
+                None => self.overlay = overlay,
+            },
         }
     }
 
@@ -119,17 +116,13 @@ impl Model {
     }
 
     fn choose_panel(&mut self, key: KeyEvent) {
-        if let KeyCode::Char(c) = key.code
-            && let Some(panel) = Panel::of(self).into_iter().find(|p| p.letter() == c)
-        {
+        if let Some(panel) = Panel::of(self).into_iter().find(|p| key.code.is_char(p.letter())) {
             self.show_panel(panel);
         }
     }
 
     fn choose_act(&mut self, key: KeyEvent) {
-        if let KeyCode::Char(c) = key.code
-            && let Some((_, _, line)) = console::ACTS.iter().find(|(k, ..)| *k == c)
-        {
+        if let Some((_, _, line)) = console::ACTS.iter().find(|(k, ..)| key.code.is_char(*k)) {
             let line = line.replace("{}", self.node_name(self.node));
             self.do_line(&line);
         }
@@ -216,13 +209,9 @@ impl Model {
             Action::NodeUp => self.walk(-1),
             Action::NodeDown => self.walk(1),
             Action::NodeByNumber => {
-                if let KeyCode::Char(c) = key.code
-                    && let Some(n) = c.to_digit(10)
-                {
-                    let i = n.saturating_sub(1) as usize;
-                    if i < self.nodes() {
-                        self.select(i);
-                    }
+                let number = key.code.as_char().and_then(|c| c.to_digit(10));
+                if let Some(i) = number.map(|n| n.saturating_sub(1) as usize).filter(|i| *i < self.nodes()) {
+                    self.select(i);
                 }
             }
             Action::Slot => self.ask(Ask::Slot, String::new()),
@@ -313,8 +302,7 @@ impl Model {
             Observer::Truth => 0,
             Observer::Node(h) => h.index() as i64 + 1,
         };
-        let next = (at + by).rem_euclid(n);
-        self.observer = match next {
+        self.observer = match (at + by).rem_euclid(n) {
             0 => Observer::Truth,
             i => Observer::Node(HostId::new(i as usize - 1)),
         };

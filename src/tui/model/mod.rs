@@ -282,7 +282,7 @@ impl Model {
             expanded: false,
             scroll: 0,
             bookmarks: Vec::new(),
-            futures: vec![Future::original()],
+            futures: vec![Future::default()],
             future: 0,
             other: None,
             awaited: None,
@@ -323,14 +323,13 @@ impl Model {
         while self.is_forming() && self.is_waiting() {
             update(self, Msg::Work(u64::MAX));
         }
-        let formed = self.timeline.formed_at().unwrap_or_default();
-        self.seek(formed + self.end);
+        self.seek(self.end());
     }
 
     /// Returns whether the end of the run is shown, no popup is open, and the user hasn't changed the run.
     pub fn is_at_end(&self) -> bool {
-        let end = self.timeline.formed_at().unwrap_or_default() + self.end;
-        self.overlay == Overlay::None && self.futures.len() == 1 && !self.is_waiting() && self.now() >= end
+        let is_idle = self.overlay == Overlay::None && !self.is_waiting();
+        is_idle && self.futures.len() == 1 && self.now() >= self.end()
     }
 
     /// Copies the view settings of another player.
@@ -375,6 +374,16 @@ impl Model {
     pub fn record(&self) -> &[Event] {
         self.timeline.record()
     }
+    /// Returns the events up to the current moment.
+    fn past(&self) -> &[Event] {
+        &self.record()[..self.record().partition_point(|e| e.at <= self.now())]
+    }
+
+    /// Returns the events of the last `span`, the latest first.
+    fn recent(&self, span: Dur) -> impl Iterator<Item = &Event> {
+        self.past().iter().rev().take_while(move |e| e.at + span > self.now())
+    }
+
     /// Returns the area of the screen without the reserved columns and rows.
     pub fn area(&self) -> Rect {
         let (w, h) = self.size;
@@ -476,7 +485,7 @@ impl Model {
 
     /// Returns the latest narration. It disappears after a while if something has happened since.
     fn current_narration(&self) -> Option<String> {
-        let past = &self.record()[..self.record().partition_point(|e| e.at <= self.now())];
+        let past = self.past();
         let (i, text) = past.iter().enumerate().rev().find_map(|(i, e)| match &e.fact {
             Fact::Say { text } => Some((i, text)),
             _ => None,
@@ -694,12 +703,9 @@ impl Model {
                 self.details.slot_keys = keys.unwrap_or_default();
             }
             Panel::Sentinels => self.details.sentinels = w.sentinel_views(),
-            Panel::Packets => {
-                let rows = usize::from(areas.panel().height);
-                self.details.flights = self.packets_around(rows);
-            }
+            Panel::Packets => self.details.flights = self.packets_around(usize::from(areas.panel().height)),
             Panel::Votes => {
-                let known = self.record().partition_point(|e| e.at <= self.now());
+                let known = self.past().len();
                 if self.analysed != known {
                     self.details.failovers = failovers(&self.timeline, self.lang);
                     self.analysed = known;
@@ -739,10 +745,8 @@ impl Model {
 
     fn is_listed(&self, e: &Event) -> bool {
         let f = &self.filter;
-        if self.muted && matches!(e.fact, Fact::Say { .. }) {
-            return false;
-        }
-        if e.fact.level() > f.level || !self.is_noticed(e) {
+        let is_muted = self.muted && matches!(e.fact, Fact::Say { .. });
+        if is_muted || e.fact.level() > f.level || !self.is_noticed(e) {
             return false;
         }
         if let Some(node) = f.node

@@ -276,11 +276,8 @@ impl Model {
     /// writes. Ignores clients whose link to the node is cut.
     pub(crate) fn writer(&self, node: usize) -> Option<(HostId, usize)> {
         let shard = self.shard_of(node)?;
-        let (record, now) = (self.record(), self.now());
-        let second =
-            record.partition_point(|e| e.at + Dur::secs(1) <= now)..record.partition_point(|e| e.at <= now);
         let mut writes: BTreeMap<HostId, usize> = BTreeMap::new();
-        for e in &record[second] {
+        for e in self.recent(Dur::secs(1)) {
             if let Fact::WriteAcked { by, slot, .. } = e.fact
                 && self.owns(shard, slot)
                 && !self.is_cut(by.index(), node)
@@ -347,9 +344,7 @@ impl Model {
 
     /// Returns when a write to a shard was first acknowledged after `after`, or `None` if that has not happened yet.
     fn first_write(&self, shard: &Shard, after: SimTime) -> Option<SimTime> {
-        let record = self.record();
-        let from = record.partition_point(|e| e.at <= after);
-        let mut rest = record[from..].iter().take_while(|e| e.at <= self.now());
+        let mut rest = self.past()[self.past().partition_point(|e| e.at <= after)..].iter();
         let succeeds = |e: &&Event| match e.fact {
             Fact::WriteAcked { slot, .. } => self.owns(shard, slot),
             Fact::WriteAccepted { by, slot } => by == e.host && self.owns(shard, slot),
@@ -490,23 +485,23 @@ impl Model {
 
     /// Returns a replica's election, if it was scheduled or started in the last five seconds and is still open.
     pub(crate) fn election(&self, node: usize) -> Option<Election> {
-        const RECENT: Dur = Dur::secs(5);
-        let (host, now) = (HostId::new(node), self.now());
-        let known = &self.record()[..self.record().partition_point(|e| e.at <= now)];
-        let mine = known.iter().rev().take_while(|e| e.at + RECENT > now).filter(|e| e.host == host);
-        mine.map(|e| match e.fact {
-            Fact::VoteReceived { votes, needed, .. } => Some(Some(Election::Votes(votes, Some(needed)))),
-            Fact::ElectionStarted { .. } => Some(Some(Election::Votes(0, None))),
-            Fact::ElectionScheduled { delay_ms, .. } => {
-                let due = SimTime(e.at.0.saturating_add_signed(delay_ms * 1000));
-                Some(Some(Election::Due(due.since(now.min(due)))))
-            }
-            Fact::ElectionWon { .. } | Fact::Promoted { .. } | Fact::Reconfigured { .. } | Fact::Killed => {
-                Some(None)
-            }
-            _ => None,
-        })
-        .find_map(|found| found)?
+        let now = self.now();
+        for e in self.recent(Dur::secs(5)).filter(|e| e.host.index() == node) {
+            return Some(match e.fact {
+                Fact::VoteReceived { votes, needed, .. } => Election::Votes(votes, Some(needed)),
+                Fact::ElectionStarted { .. } => Election::Votes(0, None),
+                Fact::ElectionScheduled { delay_ms, .. } => {
+                    let due = SimTime(e.at.0.saturating_add_signed(delay_ms * 1000));
+                    Election::Due(due.since(now.min(due)))
+                }
+                Fact::ElectionWon { .. }
+                | Fact::Promoted { .. }
+                | Fact::Reconfigured { .. }
+                | Fact::Killed => break,
+                _ => continue,
+            });
+        }
+        None
     }
 
     /// Returns the candidate for whom a master has just voted.
@@ -553,30 +548,26 @@ impl Model {
         let first = record.partition_point(|e| e.at + least.max(LONGEST) < now);
         for (i, e) in record.iter().enumerate().skip(first).take_while(|(_, e)| e.at <= now) {
             let mut later = record[i + 1..].iter().take_while(|r| r.at <= e.at + LONGEST);
+            let is_sender = |node: NodeId| self.host_of(node) == Some(e.host);
             match e.fact {
-                Fact::ElectionStarted { .. } => later.for_each(|r| match r.fact {
-                    Fact::VoteGranted { to, .. } | Fact::VoteDenied { to, .. }
-                        if self.host_of(to) == Some(e.host) =>
-                    {
-                        add(e.host, r.host, MessageKind::VoteRequest, e.at, r.at);
-                    }
-                    _ => {}
-                }),
+                Fact::ElectionStarted { .. } => {
+                    let answers = |r: &&Event| matches!(r.fact, Fact::VoteGranted { to, .. } | Fact::VoteDenied { to, .. } if is_sender(to));
+                    later
+                        .filter(answers)
+                        .for_each(|r| add(e.host, r.host, MessageKind::VoteRequest, e.at, r.at));
+                }
                 Fact::VoteGranted { to, .. } => {
                     let Some(candidate) = self.host_of(to) else { continue };
-                    let counts = |fact: &Fact| matches!(fact, Fact::VoteReceived { from, .. } if self.host_of(*from) == Some(e.host));
+                    let counts =
+                        |fact: &Fact| matches!(fact, Fact::VoteReceived { from, .. } if is_sender(*from));
                     if let Some(r) = later.find(|r| r.host == candidate && counts(&r.fact)) {
                         add(e.host, candidate, MessageKind::Vote, e.at, r.at);
                     }
                 }
-                Fact::FailQuorum { node, .. } => later.for_each(|r| match r.fact {
-                    Fact::FailMessage { from, node: about }
-                        if about == node && self.host_of(from) == Some(e.host) =>
-                    {
-                        add(e.host, r.host, MessageKind::Fail, e.at, r.at);
-                    }
-                    _ => {}
-                }),
+                Fact::FailQuorum { node: failed, .. } => {
+                    let reads = |r: &&Event| matches!(r.fact, Fact::FailMessage { from, node } if node == failed && is_sender(from));
+                    later.filter(reads).for_each(|r| add(e.host, r.host, MessageKind::Fail, e.at, r.at));
+                }
                 _ => {}
             }
         }
@@ -608,13 +599,11 @@ impl Model {
     /// Returns the redirection (`ASK` or `MOVED`) with which a node replied to an operator's latest command, and the name
     /// of the target node. `None` if the reply was something else, or is more than two seconds old.
     pub(crate) fn redirection(&self, node: usize) -> Option<(&str, &str)> {
-        const RECENT: Dur = Dur::secs(2);
-        let known = &self.record()[..self.record().partition_point(|e| e.at <= self.now())];
-        let recent = known.iter().rev().take_while(|e| e.at + RECENT > self.now());
-        let reply = recent.filter(|e| e.host.index() == node).find_map(|e| match &e.fact {
-            Fact::Command { reply, .. } => Some(reply),
-            _ => None,
-        })?;
+        let reply =
+            self.recent(Dur::secs(2)).filter(|e| e.host.index() == node).find_map(|e| match &e.fact {
+                Fact::Command { reply, .. } => Some(reply),
+                _ => None,
+            })?;
         let mut words = reply.strip_prefix("(error) ")?.split(' ');
         let kind = words.next().filter(|kind| ["ASK", "MOVED"].contains(kind))?;
         let to = words.next_back()?;
@@ -667,15 +656,11 @@ impl Model {
     /// Whether the run can play fast: nothing important has happened in the last three seconds, the next step of the
     /// scenario is not due soon, and the narration has been read.
     fn is_quiet(&self) -> bool {
-        const BEFORE: Dur = Dur::secs(3);
-        const AHEAD: Dur = Dur::ms(1500);
-        let now = self.now();
         let next = self.next_step(|_| true).unwrap_or(self.end());
-        let latest = self.record()[..self.record().partition_point(|e| e.at <= now)].iter().rev();
         !self.is_sandbox()
-            && next > now + AHEAD
+            && next > self.now() + Dur::ms(1500)
             && self.unread() == Dur::ZERO
-            && !latest.take_while(|e| e.at + BEFORE > now).any(|e| super::is_landmark(&e.fact))
+            && !self.recent(Dur::secs(3)).any(|e| super::is_landmark(&e.fact))
     }
 
     /// Returns how much longer the current narration has to be visible.

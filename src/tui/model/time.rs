@@ -300,10 +300,7 @@ impl Model {
     }
 
     pub(super) fn next(&mut self, what: Kind) {
-        let from = match self.cursor {
-            Some(i) => i + 1,
-            None => self.record().partition_point(|e| e.at <= self.now()),
-        };
+        let from = self.cursor.map_or(self.past().len(), |i| i + 1);
         let until = self.timeline.known_to().max(self.now()) + SEARCH_LIMIT;
         if what == Kind::Loss && self.accounts.clients() == 0 {
             let none = localized(
@@ -350,36 +347,24 @@ impl Model {
             self.goal = Goal::At(after);
             self.playing = plays;
         }
-        let name = self.say(what.name());
-        self.notify(
-            localized("There is no {0} in the next 10 minutes.", "接下来 10 分钟没有{0}。"),
-            &[&name],
-        );
+        let none = localized("There is no {0} in the next 10 minutes.", "接下来 10 分钟没有{0}。");
+        self.notify(none, &[&self.say(what.name())]);
     }
 
     pub(super) fn prev(&mut self, what: Kind) {
         if what == Kind::Loss {
-            match self.accounts.last_loss(self.now()) {
+            let none =
+                localized("No lost write was found before this moment.", "在这之前没有发现丢失的写入。");
+            return match self.accounts.last_loss(self.now()) {
                 Some(t) => self.seek(t),
-                None => {
-                    let none = localized(
-                        "No lost write was found before this moment.",
-                        "在这之前没有发现丢失的写入。",
-                    );
-                    self.notify(none, &[]);
-                }
-            }
-            return;
+                None => self.notify(none, &[]),
+            };
         }
-        let before = match self.cursor {
-            Some(i) => i,
-            None => self.record().partition_point(|e| e.at < self.now()),
-        };
+        let before = self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         match (0..before).rev().find(|&i| self.is_kind(i, what)) {
             Some(i) => self.show(i),
             None => {
-                let name = self.say(what.name());
-                self.notify(localized("There is no earlier {0}.", "之前没有{0}。"), &[&name]);
+                self.notify(localized("There is no earlier {0}.", "之前没有{0}。"), &[&self.say(what.name())])
             }
         }
     }
@@ -458,17 +443,11 @@ impl Model {
 
     pub(super) fn go_to_bookmark(&mut self, forward: bool) {
         let now = self.now();
-        let found = if forward {
-            self.bookmarks.iter().find(|t| **t > now)
-        } else {
-            self.bookmarks.iter().rev().find(|t| **t < now)
-        };
-        match found {
+        let mut all = self.bookmarks.iter();
+        let none = localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
+        match if forward { all.find(|t| **t > now) } else { all.rfind(|t| **t < now) } {
             Some(&t) => self.seek(t),
-            None => self.notify(
-                localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。"),
-                &[],
-            ),
+            None => self.notify(none, &[]),
         }
     }
 
@@ -477,10 +456,7 @@ impl Model {
     fn opinions(&self, believer: usize, about: usize) -> Vec<(SimTime, Opinion, usize)> {
         let mut out = vec![(SimTime::ZERO, Opinion::Fine, 0)];
         let names = &self.timeline.world().names;
-        for (i, e) in self.record().iter().enumerate().take_while(|(_, e)| e.at <= self.now()) {
-            if e.host != HostId::new(believer) {
-                continue;
-            }
+        for (i, e) in self.past().iter().enumerate().filter(|(_, e)| e.host.index() == believer) {
             if let Some((node, opinion)) = changed_opinion(e)
                 && names.owner(node) == Some(HostId::new(about))
             {
@@ -495,41 +471,35 @@ impl Model {
     pub(super) fn when(&mut self, believer: usize, about: usize, opinion: Option<Opinion>) {
         let all = self.opinions(believer, about);
         let (who, whom) = (self.node_name(believer).to_string(), self.node_name(about).to_string());
-        let Some(wanted) = opinion else {
-            match all.iter().skip(1).rev().find(|(at, ..)| *at < self.now()) {
-                Some(&(_, o, i)) => {
-                    self.show(i);
-                    let from =
-                        localized("From here on, {0} sees {1} as {2}.", "从这里起 {0} 认为 {1} 是 {2}。");
-                    self.notify(from, &[&who, &whom, &o.word()]);
-                }
-                None => {
-                    let never =
-                        localized("{0} has never changed its opinion of {1}.", "{0} 对 {1} 的看法从未改变。");
-                    self.notify(never, &[&who, &whom]);
-                }
+        let last_change = all.iter().skip(1).rfind(|(at, ..)| *at < self.now());
+        let (text, opinion) = match (opinion, last_change) {
+            (None, Some(&(_, opinion, i))) => {
+                self.show(i);
+                (localized("From here on, {0} sees {1} as {2}.", "从这里起 {0} 认为 {1} 是 {2}。"), opinion)
             }
-            return;
+            (None, None) => {
+                let never =
+                    localized("{0} has never changed its opinion of {1}.", "{0} 对 {1} 的看法从未改变。");
+                return self.notify(never, &[&who, &whom]);
+            }
+            (Some(wanted), _) => (self.go_to_opinion(&all, wanted), wanted),
         };
-        match all.iter().rposition(|(_, o, _)| *o == wanted) {
-            Some(i) if i + 1 == all.len() => {
-                let now = localized("{0} sees {1} as {2} right now.", "{0} 现在就认为 {1} 是 {2}。");
-                self.notify(now, &[&who, &whom, &wanted.word()]);
-            }
-            Some(i) => {
-                self.seek(SimTime(all[i + 1].0.0.saturating_sub(1)));
-                let last =
-                    localized("The last moment when {0} saw {1} as {2}.", "{0} 认为 {1} 是 {2} 的最后一刻。");
-                self.notify(last, &[&who, &whom, &wanted.word()]);
-            }
-            None => {
-                let never = localized(
-                    "{0} has never seen {1} as {2} so far.",
-                    "到目前为止 {0} 从未认为 {1} 是 {2}。",
-                );
-                self.notify(never, &[&who, &whom, &wanted.word()]);
-            }
-        }
+        self.notify(text, &[&who, &whom, &opinion.word()]);
+    }
+
+    /// Goes to the last moment of an opinion, if it is in the past. Returns the message for the user.
+    fn go_to_opinion(&mut self, all: &[(SimTime, Opinion, usize)], wanted: Opinion) -> Localized {
+        let Some(i) = all.iter().rposition(|(_, o, _)| *o == wanted) else {
+            return localized(
+                "{0} has never seen {1} as {2} so far.",
+                "到目前为止 {0} 从未认为 {1} 是 {2}。",
+            );
+        };
+        let Some((changed, ..)) = all.get(i + 1) else {
+            return localized("{0} sees {1} as {2} right now.", "{0} 现在就认为 {1} 是 {2}。");
+        };
+        self.seek(SimTime(changed.0.saturating_sub(1)));
+        localized("The last moment when {0} saw {1} as {2}.", "{0} 认为 {1} 是 {2} 的最后一刻。")
     }
 
     /// Goes to the last time when the observing node changed its opinion of the selected node. With [`Observer::Truth`], any
@@ -578,8 +548,7 @@ fn changed_opinion(e: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
 
 /// Whether an event is important for following the run.
 pub fn is_landmark(fact: &Fact) -> bool {
-    is_fault(fact)
-        || is_failure(fact)
+    is_failure(fact)
         || is_election(fact)
         || matches!(
             fact,
@@ -611,13 +580,8 @@ fn is_fault(fact: &Fact) -> bool {
 fn is_failure(fact: &Fact) -> bool {
     use crate::trace::sentinel::Kind as Sentinel;
     is_fault(fact)
-        || matches!(
-            fact,
-            Fact::FailQuorum { .. }
-                | Fact::ElectionStarted { .. }
-                | Fact::ElectionWon { .. }
-                | Fact::Promoted { .. }
-        )
+        || matches!(fact, Fact::FailQuorum { .. } | Fact::ElectionStarted { .. })
+        || matches!(fact, Fact::ElectionWon { .. } | Fact::Promoted { .. })
         || matches!(fact, Fact::Sentinel(e) if matches!(e.event, Sentinel::Odown | Sentinel::Switch))
 }
 

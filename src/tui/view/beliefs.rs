@@ -5,6 +5,7 @@ use ratatui::{Frame, layout::Rect, style::Modifier};
 
 use super::{head, put_line};
 use crate::base::Id;
+use crate::trace::HostId;
 use crate::tui::words::{self, localized};
 use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::beliefs::{Belief, SlotBelief};
@@ -45,19 +46,14 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         }
         k => localized("they disagree about {0} nodes", "对 {0} 个节点看法不一致").with(m.lang, &[&k]),
     };
-    let title = Line::from(vec![
-        t.span(
-            m.say(localized(" How each row's node sees the others  ", " 每行的节点怎样看待其他节点  ")),
-            Ink::Accent,
-        ),
-        t.span(more, if differ.is_empty() && !disputed { Ink::Good } else { Ink::Warn }),
-    ]);
-    put_line(frame, area, 0, title);
+    let title = localized(" How each row's node sees the others  ", " 每行的节点怎样看待其他节点  ");
+    let ink = if differ.is_empty() && !disputed { Ink::Good } else { Ink::Warn };
+    put_line(frame, area, 0, vec![t.span(m.say(title), Ink::Accent), t.span(more, ink)]);
 
     if ruled {
         let names = (first_column..first_column + columns).map(|i| m.node_name(i));
         let line = " ".repeat(usize::from(name) + 2) + &tens(names);
-        put_line(frame, area, 1, Line::styled(line, t.style(Ink::Faint)));
+        put_line(frame, area, 1, t.line(line, Ink::Faint));
     }
     let mut heads = vec![Span::raw(" ".repeat(usize::from(name) + 2))];
     for i in first_column..first_column + columns {
@@ -72,7 +68,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     for (row, i) in (first_row..first_row + rows).enumerate() {
         let mut spans = vec![
             t.span(if i == m.node { "▌" } else { " " }, Ink::Accent),
-            t.span(fit(m.node_name(i), name + 1), believer_ink(m, i)),
+            t.span(
+                fit(m.node_name(i), name + 1),
+                if m.observer == Observer::Node(HostId::new(i)) { Ink::Accent } else { Ink::Text },
+            ),
         ];
         let runs = m.details.beliefs.rows.get(i).is_some_and(Option::is_some);
         for j in first_column..first_column + columns {
@@ -103,13 +102,6 @@ fn tens<'a>(names: impl Iterator<Item = &'a str>) -> String {
         }
     }
     line
-}
-
-fn believer_ink(m: &Model, i: usize) -> Ink {
-    match m.observer {
-        Observer::Node(h) if h.index() == i => Ink::Accent,
-        _ => Ink::Text,
-    }
 }
 
 /// Truncates or pads text to the width of a cell.

@@ -1,10 +1,11 @@
 //! Draws a table with the totals of all branches, and the events of two branches side by side.
 
 use ratatui::text::{Line, Span};
-use ratatui::{Frame, layout::Rect, style::Modifier};
+use ratatui::{Frame, layout::Rect};
 
 use super::{events, health_ink, padded, put, put_line, shorten};
 use crate::base::Dur;
+use crate::player::accounts::Takeover;
 use crate::trace::Event;
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::model::{Model, Row, merged};
@@ -27,6 +28,9 @@ const COLUMNS: [(Localized, usize, u16); 5] = [
     (localized("unavailable", "不可用"), 9, 100),
 ];
 const LONGEST_NAME: usize = 30;
+// Marks of the first difference, and of an event that both branches have.
+const FIRST: char = '◆';
+const SAME: char = ' ';
 /// Number of lines above the events.
 const HEAD: u16 = 4;
 
@@ -36,10 +40,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     match m.compared() {
         Some(other) => side_by_side(m, frame, area, other),
         None => {
-            for (i, line) in
-                wrap(m.say(ONLY_ONE), usize::from(area.width).saturating_sub(2)).iter().enumerate()
-            {
-                put(frame, area, i as u16 + 1, &format!(" {line}"), m.theme.style(Ink::Text));
+            for (row, line) in (1..).zip(wrap(m.say(ONLY_ONE), usize::from(area.width).saturating_sub(2))) {
+                put(frame, area, row, &format!(" {line}"), m.theme.style(Ink::Text));
             }
         }
     }
@@ -89,11 +91,8 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
             };
             spans.push(t.span(format!("{text:>wide$}"), ink));
         }
-        let took: Vec<String> = totals
-            .takeovers
-            .iter()
-            .map(|o| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1)))
-            .collect();
+        let describe = |o: &Takeover| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1));
+        let took: Vec<String> = totals.takeovers.iter().map(describe).collect();
         let (took, ink) = match (took.is_empty(), totals.is_counted) {
             _ if !elects => (String::new(), Ink::Text),
             (true, true) => (m.say(NOBODY).to_string(), Ink::Faint),
@@ -125,8 +124,8 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     let right = Rect { x: area.x + half + 1, width: area.width - half - 1, ..area };
     let there = other.world().view(m.observer);
     let theirs = m.other.unwrap_or_default();
-    summary(m, frame, left, (theirs, m.future), other, &there);
-    summary(m, frame, right, (m.future, theirs), m.timeline(), &m.shot);
+    summary(m, frame, left, [theirs, m.future], other, &there);
+    summary(m, frame, right, [m.future, theirs], m.timeline(), &m.shot);
     for y in area.y..area.bottom() {
         let rule = Rect { x: area.x + half, y, width: 1, height: u16::from(y != area.y + HEAD - 1) };
         put(frame, rule, 0, "│", t.style(Ink::Faint));
@@ -149,9 +148,10 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
             Row::Left(i) => (Some(&a[i]), None),
             Row::Right(j) => (None, Some(&b[j])),
         };
-        let both = matches!(r, Row::Both(..));
-        event(m, frame, left, y, (x, other), both, here);
-        event(m, frame, right, y, (z, m.timeline()), both, here);
+        let usual = if matches!(r, Row::Both(..)) { SAME } else { '▸' };
+        let mark = if here { FIRST } else { usual };
+        put_line(frame, left, y, event(m, x, other, mark, left.width));
+        put_line(frame, right, y, event(m, z, m.timeline(), mark, right.width));
     }
     let line = match first.map(|i| rows[i]) {
         Some(r) => {
@@ -171,41 +171,26 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
 }
 
 /// Draws three lines about a branch: its name and health, its nodes, and the actions that the other branch doesn't have.
-fn summary(
-    m: &Model,
-    frame: &mut Frame<'_>,
-    area: Rect,
-    (future, other): (usize, usize),
-    t: &Timeline,
-    view: &ClusterView,
-) {
+fn summary(m: &Model, frame: &mut Frame<'_>, area: Rect, ids: [usize; 2], t: &Timeline, view: &ClusterView) {
+    let [future, other] = ids;
     let theme = m.theme;
     let name = m.future_name(future);
     let (ink, dot) = health_ink(view.health.level);
     let world = t.world();
-    put_line(
-        frame,
-        area,
-        0,
-        Line::from(vec![
-            Span::styled(
-                format!(" {} ", shorten(name, usize::from(area.width).saturating_sub(24))),
-                theme.style(Ink::Accent).add_modifier(Modifier::REVERSED),
-            ),
-            theme.span(format!(" {dot} {}", m.say(health(view.health.level))), ink),
-            theme.span(format!(" {} {}", m.say(EPOCH), view.health.current_epoch), Ink::Text),
-        ]),
-    );
+    let name = shorten(name, usize::from(area.width).saturating_sub(24));
+    let title = vec![
+        Span::styled(format!(" {name} "), theme.style(Ink::Accent).reversed()),
+        theme.span(format!(" {dot} {}", m.say(health(view.health.level))), ink),
+        theme.span(format!(" {} {}", m.say(EPOCH), view.health.current_epoch), Ink::Text),
+    ];
+    put_line(frame, area, 0, title);
     let mut spans = vec![Span::raw(" ")];
     for (i, n) in view.nodes.iter().enumerate() {
-        let sign = if n.slots > 0 { theme.owner_glyph(i) } else { '↳' };
-        let down = n.host.is_some_and(|h| !world.process(h).runs());
-        let ink = match (down, n.slots > 0) {
-            (true, _) => Ink::Bad,
-            (_, true) => Ink::Node(i),
-            _ => Ink::Faint,
+        let (sign, ink) = match n.slots {
+            _ if n.host.is_some_and(|h| !world.process(h).runs()) => ('†', Ink::Bad),
+            0 => ('↳', Ink::Faint),
+            _ => (theme.owner_glyph(i), Ink::Node(i)),
         };
-        let sign = if down { '†' } else { sign };
         spans.push(theme.span(format!("{sign} {} ", n.name), ink));
     }
     if let Observer::Node(_) = m.observer {
@@ -223,41 +208,13 @@ fn summary(
     put(frame, area, 2, &format!(" {}", shorten(&done, room)), theme.style(ink));
 }
 
-fn event(
-    m: &Model,
-    frame: &mut Frame<'_>,
-    area: Rect,
-    y: u16,
-    (e, future): (Option<&Event>, &Timeline),
-    both: bool,
-    first: bool,
-) {
-    let t = m.theme;
-    let Some(e) = e else {
-        if first {
-            put(frame, area, y, " ◆", t.style(Ink::Accent));
-        }
-        return;
-    };
-    let ink = match (both, e.at > m.now()) {
-        (true, _) | (_, true) => Ink::Faint,
-        _ => events::ink_of(&e.fact),
-    };
-    let mark = match (first, both) {
-        (true, _) => '◆',
-        (_, true) => ' ',
-        _ => '▸',
-    };
-    let host = future.names().host_name(e.host);
-    let text =
-        format!("{:>11} {:<6} {}", seconds(m.relative(e.at), 4), shorten(host, 6), m.words_of(future, e));
-    let mut style = t.style(ink);
-    if first {
-        style = style.add_modifier(Modifier::BOLD);
-    }
-    let line = Line::from(vec![
-        t.span(format!(" {mark}"), Ink::Accent),
-        Span::styled(shorten(&text, usize::from(area.width).saturating_sub(3)), style),
-    ]);
-    put_line(frame, area, y, line);
+/// Returns one side of a row. `e` is `None` if only the other branch has the event.
+fn event(m: &Model, e: Option<&Event>, branch: &Timeline, mark: char, width: u16) -> Vec<Span<'static>> {
+    let sign = m.theme.span(format!(" {mark}"), Ink::Accent);
+    let Some(e) = e else { return if mark == FIRST { vec![sign] } else { Vec::new() } };
+    let ink = if mark == SAME || e.at > m.now() { Ink::Faint } else { events::ink_of(&e.fact) };
+    let host = shorten(branch.names().host_name(e.host), 6);
+    let text = format!("{:>11} {host:<6} {}", seconds(m.relative(e.at), 4), m.words_of(branch, e));
+    let style = if mark == FIRST { m.theme.style(ink).bold() } else { m.theme.style(ink) };
+    vec![sign, Span::styled(shorten(&text, usize::from(width).saturating_sub(3)), style)]
 }

@@ -57,15 +57,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
 /// Returns the time between two ticks in microseconds: 1, 2 or 5 times a power of ten, with space for labels.
 fn tick(span: u64, width: u16) -> u64 {
     let least = span * 11 / u64::from(width.max(1));
-    let mut step = 1000;
-    loop {
-        for k in [1, 2, 5] {
-            if step * k >= least {
-                return step * k;
-            }
-        }
-        step *= 10;
-    }
+    let mut steps = (3..).flat_map(|power| [1, 2, 5].map(|k| k * 10u64.pow(power)));
+    steps.find(|step| *step >= least).expect("the steps have no end")
 }
 
 fn axis(m: &Model, frame: &mut Frame<'_>, a: &Areas, scale: &Scale) {

@@ -54,7 +54,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let form = |(form, what): &(&str, Localized)| format!("   {form:<width$}  {}", m.say(*what));
         let forms = FORMS.iter().flat_map(|each| fold(&form(each), room));
         let all = about.chain([String::new()]).chain(forms);
-        lines.extend(all.map(|text| Line::styled(text, t.style(Ink::Text))));
+        lines.extend(all.map(|text| t.line(text, Ink::Text)));
     }
     let rest = completions(m, area.width);
     let rows = usize::from(area.height).saturating_sub(usize::from(rest.is_some()));
@@ -82,5 +82,5 @@ fn completions(m: &Model, width: u16) -> Option<Line<'static>> {
         text.push_str("  ");
         text.push_str(c.trim_end());
     }
-    (!text.is_empty()).then(|| Line::styled(text, m.theme.style(Ink::Faint)))
+    (!text.is_empty()).then(|| m.theme.line(text, Ink::Faint))
 }

@@ -104,7 +104,7 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     let why = if causes.is_empty() { String::new() } else { format!("  ⟵ {}", causes.join("  ⟵ ")) };
     let what = format!("{} {}", m.who(e), m.words(e));
     if area.height == 1 {
-        let line = Line::styled(format!(" {}", shorten(&format!("{what}{why}"), width)), t.style(Ink::Text));
+        let line = t.line(format!(" {}", shorten(&format!("{what}{why}"), width)), Ink::Text);
         return put_line(frame, area, 0, line);
     }
     let first = vec![
@@ -113,7 +113,7 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     ];
     put_line(frame, area, 0, Line::from(first));
     let text = if why.is_empty() { format!("  {}", origin(m, e)) } else { why };
-    put_line(frame, area, 1, Line::styled(shorten(&text, width), t.style(Ink::Faint)));
+    put_line(frame, area, 1, t.line(shorten(&text, width), Ink::Faint));
 }
 
 /// Says whether the user or the scenario acted at the time of an event. Returns an empty string if neither did.
@@ -131,30 +131,19 @@ pub fn origin(m: &Model, e: &Event) -> &'static str {
 /// Returns the causes of an event as text, the latest first.
 fn because(m: &Model, i: usize) -> Vec<String> {
     let at = m.record()[i].at;
-    causes(m, i)
-        .into_iter()
-        .map(|c| {
-            let e = &m.record()[c];
-            let what = format!("{} {}", m.who(e), m.words(e));
-            match at.since(e.at) {
-                Dur::ZERO => what,
-                before => {
-                    localized("{0} ({1} earlier)", "{0}（早 {1}）").with(m.lang, &[&what, &about(before)])
-                }
-            }
-        })
-        .collect()
+    let describe = |c: usize| {
+        let e = &m.record()[c];
+        let what = format!("{} {}", m.who(e), m.words(e));
+        match at.since(e.at) {
+            Dur::ZERO => what,
+            before => localized("{0} ({1} earlier)", "{0}（早 {1}）").with(m.lang, &[&what, &about(before)]),
+        }
+    };
+    causes(m, i).into_iter().map(describe).collect()
 }
 
 /// Returns the indices of an event's causes, the latest first.
 pub fn causes(m: &Model, i: usize) -> Vec<usize> {
-    let mut out = Vec::new();
-    let mut at = m.record()[i].cause;
-    while at.is_some()
-        && let Some(e) = m.record().get(at.0 as usize)
-    {
-        out.push(at.0 as usize);
-        at = e.cause;
-    }
-    out
+    let cause = |i: &usize| Some(m.record()[*i].cause.0 as usize).filter(|c| *c < m.record().len());
+    std::iter::successors(cause(&i), cause).collect()
 }

@@ -3,11 +3,11 @@
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect};
 
-use super::{boxed, put, put_line, sanitize, shorten};
+use super::{padded, popup, put, put_line, sanitize, shorten};
 use crate::tui::lesson::banner;
 use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::picker::{Entry, List, Row, group};
-use crate::tui::theme::{Ink, Theme};
+use crate::tui::theme::Ink;
 use crate::tui::words::{self, Localized, localized};
 
 /// Minimum width for a description beside the list.
@@ -179,20 +179,12 @@ fn foot(l: &List, below: usize) -> Line<'static> {
 
 fn help(l: &List, frame: &mut Frame<'_>) {
     let name = localized("Keys of the list", "列表的按键").get(l.lang);
-    key_box(l.theme, frame, name, KEYS.iter().map(|(key, what)| (*key, what.get(l.lang))).collect());
-}
-
-/// Draws a box with keys and their descriptions.
-pub(super) fn key_box(t: Theme, frame: &mut Frame<'_>, name: &str, keys: Vec<(&str, &str)>) {
-    let all = frame.area();
+    let (t, all) = (l.theme, frame.area());
+    let keys = KEYS.map(|(key, what)| (key, what.get(l.lang)));
     let wide = keys.iter().map(|(_, what)| width(what)).max().unwrap_or(0) as u16 + 14;
-    let inside = boxed(t, frame, all, (wide, keys.len() as u16 + 2), name);
+    let inside = popup(t, frame, all, (wide, keys.len() as u16 + 2), name);
     for (row, (key, what)) in keys.into_iter().enumerate() {
-        let pad = " ".repeat(9usize.saturating_sub(width(key)));
-        let line = Line::from(vec![
-            t.span(format!(" {key}{pad}"), Ink::Accent),
-            t.span(what.to_string(), Ink::Text),
-        ]);
+        let line = vec![t.span(format!(" {}", padded(key, 9)), Ink::Accent), t.span(what, Ink::Text)];
         put_line(frame, inside, row as u16, line);
     }
 }

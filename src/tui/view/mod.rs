@@ -139,22 +139,14 @@ fn view_of(m: &Model) -> Vec<Span<'static>> {
 fn tabs(m: &Model, frame: &mut Frame<'_>, a: &Areas, area: Rect, right: Vec<Span<'_>>) {
     let t = m.theme;
     title(m, frame, area, "", "", right);
-    let first = a.tabs.first().is_some_and(|(p, _)| *p != Panel::Events);
-    if first {
+    if a.tabs.first().is_some_and(|(p, _)| *p != Panel::Events) {
         put(frame, area, 0, "‹", t.style(Ink::Accent));
     }
     for (p, r) in &a.tabs {
-        let name = format!(" {} ", m.say(p.title()));
-        if *p == m.panel {
-            let style = t.style(Ink::Accent).add_modifier(Modifier::REVERSED);
-            put(frame, *r, 0, &name, style);
-        } else {
-            put(frame, *r, 0, &name, t.style(Ink::Text));
-        }
+        let style = if *p == m.panel { t.style(Ink::Accent).reversed() } else { t.style(Ink::Text) };
+        put(frame, *r, 0, &format!(" {} ", m.say(p.title())), style);
     }
-    if a.tabs.last().is_some_and(|(p, _)| Panel::of(m).last() != Some(p))
-        && let Some((_, r)) = a.tabs.last()
-    {
+    if let Some((_, r)) = a.tabs.last().filter(|(p, _)| Panel::of(m).last() != Some(p)) {
         put(frame, Rect { x: r.right(), width: 1, ..area }, 0, "›", t.style(Ink::Accent));
     }
     if m.panel == Panel::Events && a.tabs.is_empty() {
@@ -218,9 +210,9 @@ fn put(frame: &mut Frame<'_>, area: Rect, row: u16, text: &str, style: Style) {
 }
 
 /// Writes styled text in a row of an area.
-fn put_line(frame: &mut Frame<'_>, area: Rect, row: u16, line: Line<'_>) {
+fn put_line<'a>(frame: &mut Frame<'_>, area: Rect, row: u16, line: impl Into<Line<'a>>) {
     if row < area.height {
-        frame.render_widget(line, Rect { y: area.y + row, height: 1, ..area });
+        frame.render_widget(line.into(), Rect { y: area.y + row, height: 1, ..area });
     }
 }
 
@@ -264,12 +256,9 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     };
     let h = &m.shot.health;
     // The nodes notice a partition only after a while.
-    let (ink, dot, health) = match m.is_split() && h.level == HealthLevel::Healthy {
-        true => (Ink::Warn, '◐', localized("partitioned", "网络分区")),
-        false => {
-            let (ink, dot) = health_ink(h.level);
-            (ink, dot, words::health(h.level))
-        }
+    let ((ink, dot), health) = match m.is_split() && h.level == HealthLevel::Healthy {
+        true => ((Ink::Warn, '◐'), localized("partitioned", "网络分区")),
+        false => (health_ink(h.level), words::health(h.level)),
     };
     let mut right = vec![
         t.span(format!("{dot} {}", m.say(health)), ink),
@@ -433,19 +422,14 @@ pub(super) fn clear(frame: &mut Frame<'_>, r: Rect) {
     }
 }
 
-/// Draws a popup in the middle of an area and returns its content area.
-fn popup(m: &Model, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &str) -> Rect {
-    boxed(m.theme, frame, area, size, name)
-}
-
-/// Draws an empty box in the middle of an area and returns its content area.
-fn boxed(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &str) -> Rect {
+/// Draws an empty popup in the middle of an area and returns its content area.
+fn popup(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &str) -> Rect {
     let (w, h) = (size.0.min(area.width), size.1.min(area.height));
     let r = Rect::new(area.x + (area.width - w) / 2, area.y + (area.height - h) / 2, w, h);
     clear(frame, r);
     let block = ratatui::widgets::Block::bordered()
         .border_style(t.style(Ink::Faint))
-        .title(Line::styled(format!(" {name} "), t.style(Ink::Accent)));
+        .title(t.line(format!(" {name} "), Ink::Accent));
     let inside = block.inner(r);
     frame.render_widget(block, r);
     inside
@@ -461,15 +445,11 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {
         let last = lines.last_mut().expect("there is a line");
-        let used = Span::raw(last.as_str()).width();
-        let w = Span::raw(word).width();
-        if used > 0 && used + 1 + w > width {
+        let used = self::width(last);
+        if used > 0 && used + 1 + self::width(word) > width {
             lines.push(word.to_string());
         } else {
-            if used > 0 {
-                last.push(' ');
-            }
-            last.push_str(word);
+            last.extend([if used > 0 { " " } else { "" }, word]);
         }
     }
     lines

@@ -79,10 +79,7 @@ fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
         },
         Column::Slots => (n.slots.to_string(), if n.slots > 0 { Ink::Text } else { Ink::Faint }),
         Column::Epoch => (n.epoch.to_string(), Ink::Text),
-        Column::Pong => match n.pong_age {
-            Some(d) => (about(d), Ink::Text),
-            None => dash(),
-        },
+        Column::Pong => n.pong_age.map_or_else(dash, |d| (about(d), Ink::Text)),
         Column::Held => match n.opinion {
             Opinion::Failed => (format!("FAIL {}", n.doubts), Ink::Bad),
             Opinion::Suspected => (format!("PFAIL {}", n.doubts), Ink::Warn),
@@ -109,17 +106,13 @@ fn status(m: &Model, n: &NodeView) -> (String, Ink) {
     let by = |word: &str| if n.doubts > 0 { format!("{word} {}", n.doubts) } else { word.to_string() };
     if m.observer == Observer::Truth {
         let ink = match n.process {
-            Process::Up if n.state_ok == Some(false) => Ink::Bad,
+            Process::Up if n.state_ok == Some(false) => return (m.say(words::UP_FAIL).to_string(), Ink::Bad),
             Process::Up => Ink::Good,
             Process::Busy | Process::Starting => Ink::Warn,
             Process::Paused => Ink::Paused,
             Process::Stopped | Process::Off => Ink::Bad,
         };
-        let word = match (n.process, n.state_ok) {
-            (Process::Up, Some(false)) => words::UP_FAIL,
-            (p, _) => words::process(p),
-        };
-        return (m.say(word).to_string(), ink);
+        return (m.say(words::process(n.process)).to_string(), ink);
     }
     match n.opinion {
         Opinion::Failed => (by("FAIL"), Ink::Bad),

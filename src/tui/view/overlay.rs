@@ -10,7 +10,7 @@ use crate::trace::text::Topic;
 use crate::tui::keys::{Group, KEYMAP, PICTURE_KEYS};
 use crate::tui::lesson::wrap::{width as columns, wrap};
 use crate::tui::text::{about, seconds};
-use crate::tui::words::{self, localized};
+use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console::ACTS, layout::Areas, model::Model, panel::Panel, theme::Ink};
 
 /// Minimum width for two columns of help.
@@ -31,7 +31,7 @@ pub fn glossary(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     let lines = glossary_lines(m);
     let size = (glossary_width(m) as u16 + 4, (lines.len() as u16 + 2).min(all.height));
     let name = localized("Glossary: ↑ ↓ for more, esc closes", "术语表：↑ ↓ 看更多，esc 关闭");
-    let inside = popup(m, frame, all, size, m.say(name));
+    let inside = popup(m.theme, frame, all, size, m.say(name));
     frame.render_widget(Text::from_iter(lines.into_iter().skip(usize::from(skip))), inside);
 }
 
@@ -46,12 +46,12 @@ fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
         (localized("In other lessons", "其他课的术语"), rest),
     ] {
         if m.lesson.is_some() {
-            lines.push(Line::styled(format!(" {}", m.say(name)), t.style(Ink::Accent)));
+            lines.push(t.line(format!(" {}", m.say(name)), Ink::Accent));
         }
         for term in terms {
-            lines.push(Line::styled(format!(" {}", m.say(term.word)), t.style(Ink::Strong)));
+            lines.push(t.line(format!(" {}", m.say(term.word)), Ink::Strong));
             let meaning = wrap(m.say(term.meaning), room.saturating_sub(3));
-            lines.extend(meaning.into_iter().map(|l| Line::styled(format!("   {l}"), t.style(Ink::Text))));
+            lines.extend(meaning.into_iter().map(|l| t.line(format!("   {l}"), Ink::Text)));
         }
     }
     lines
@@ -82,7 +82,7 @@ pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     let (mut keys, signs) = (key_lines(m, column), sign_lines(m, column));
     let height = help_height(m).min(all.height);
     let name = if height < help_height(m) { words::HELP_MORE } else { words::HELP };
-    let inside = popup(m, frame, all, (width, height), m.say(name));
+    let inside = popup(m.theme, frame, all, (width, height), m.say(name));
     let rows = if two { two_columns(keys.len(), signs.len()) } else { keys.len() + signs.len() };
     keys.extend(signs);
     let other = keys.split_off(rows.min(keys.len()));
@@ -96,80 +96,68 @@ pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
 
 /// Returns the keyboard shortcuts, by group. If the picture of the cluster is visible, the most useful shortcuts come first.
 fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
+    let first = PICTURE_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a));
+    let first = m.has_picture().then(|| (words::FIRST_KEYS, first.collect::<Vec<_>>()));
+    let groups = Group::ALL.map(|g| (g.title(), KEYMAP.iter().filter(|b| b.group == g).collect()));
     let mut lines = Vec::new();
-    if m.has_picture() {
-        lines.push(Line::styled(format!(" {}", m.say(words::FIRST_KEYS)), m.theme.style(Ink::Accent)));
-        for b in PICTURE_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a)) {
-            lines.extend(pair(m, &b.keys_in(m.lang), m.say(b.help), column));
-        }
-    }
-    for group in Group::ALL {
-        lines.push(Line::styled(format!(" {}", m.say(group.title())), m.theme.style(Ink::Accent)));
-        for b in KEYMAP.iter().filter(|b| b.group == group) {
-            lines.extend(pair(m, &b.keys_in(m.lang), m.say(b.help), column));
-        }
+    for (title, keys) in first.into_iter().chain(groups) {
+        lines.push(m.theme.line(format!(" {}", m.say(title)), Ink::Accent));
+        lines.extend(keys.iter().flat_map(|b| pair(m, &b.keys_in(m.lang), m.say(b.help), column)));
     }
     lines
 }
 
 fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
-    let title = |name: words::Localized| Line::styled(m.say(name), m.theme.style(Ink::Accent));
+    let title = |name: Localized| m.theme.line(m.say(name), Ink::Accent);
+    let explain = |(sign, means): (&str, Localized)| pair(m, sign, m.say(means), column);
     let mut lines = vec![title(words::SIGNS_CHART)];
-    for (sign, means) in [
-        ("━ ─", localized("master, replica", "正常的主节点、从节点")),
-        (
-            "▁ ▆",
-            localized("PFAIL: suspected by few or many nodes", "疑似下线（PFAIL）：被少数、多数节点怀疑"),
-        ),
-        ("█", localized("FAIL: a majority of masters agreed", "已下线（FAIL）：多数主节点已认定")),
-        ("×", localized("reports cluster_state:fail", "它报告 cluster_state:fail")),
-        ("·", localized("not running", "没有运行")),
-        (
-            "∘ ↓",
-            localized("loading its data; full sync from its master", "启动并加载数据；接收主节点的全部数据"),
-        ),
-        (
-            "▄",
-            localized(
-                "in a node's view: PFAIL in its own opinion",
-                "某个节点的视角：它自己认为疑似下线（PFAIL）",
-            ),
-        ),
-        ("╌ ≈", localized("paused; busy with a slow command", "被暂停；被一条慢命令占用")),
-    ] {
-        lines.extend(pair(m, sign, m.say(means), column));
-    }
+    lines.extend(LANE_SIGNS.into_iter().flat_map(explain));
     for (kind, means) in chart::MARKS {
-        let (_, glyph, _) = chart::mark(kind);
-        lines.extend(pair(m, &glyph.to_string(), m.say(means), column));
+        lines.extend(explain((&chart::mark(kind).1.to_string(), means)));
     }
     lines.push(title(words::SIGNS_SLOTS));
-    for (sign, means) in [
-        (
-            "■ ▤ ▦",
-            localized(
-                "served, by owner; dim without keys, bold with many",
-                "正常服务，按负责节点；暗：没有键，粗：键多",
-            ),
-        ),
-        ("?", localized("the owner is suspected (PFAIL)", "负责节点疑似下线（PFAIL）")),
-        (
-            "×",
-            localized(
-                "the owner has failed (FAIL); in the actual state, it does not respond",
-                "负责节点已下线（FAIL）；在实际情况里：它没有回应",
-            ),
-        ),
-        ("·", localized("no owner", "没有负责节点")),
-    ] {
-        lines.extend(pair(m, sign, m.say(means), column));
-    }
+    lines.extend(SLOT_SIGNS.into_iter().flat_map(explain));
     lines.push(title(words::SIGNS_EVENTS));
     for topic in Topic::ALL {
-        lines.extend(pair(m, &topic.mark().to_string(), m.say(words::topic(topic)), column));
+        lines.extend(explain((&topic.mark().to_string(), words::topic(topic))));
     }
     lines
 }
+
+const LANE_SIGNS: [(&str, Localized); 8] = [
+    ("━ ─", localized("master, replica", "正常的主节点、从节点")),
+    ("▁ ▆", localized("PFAIL: suspected by few or many nodes", "疑似下线（PFAIL）：被少数、多数节点怀疑")),
+    ("█", localized("FAIL: a majority of masters agreed", "已下线（FAIL）：多数主节点已认定")),
+    ("×", localized("reports cluster_state:fail", "它报告 cluster_state:fail")),
+    ("·", localized("not running", "没有运行")),
+    ("∘ ↓", localized("loading its data; full sync from its master", "启动并加载数据；接收主节点的全部数据")),
+    (
+        "▄",
+        localized(
+            "in a node's view: PFAIL in its own opinion",
+            "某个节点的视角：它自己认为疑似下线（PFAIL）",
+        ),
+    ),
+    ("╌ ≈", localized("paused; busy with a slow command", "被暂停；被一条慢命令占用")),
+];
+const SLOT_SIGNS: [(&str, Localized); 4] = [
+    (
+        "■ ▤ ▦",
+        localized(
+            "served, by owner; dim without keys, bold with many",
+            "正常服务，按负责节点；暗：没有键，粗：键多",
+        ),
+    ),
+    ("?", localized("the owner is suspected (PFAIL)", "负责节点疑似下线（PFAIL）")),
+    (
+        "×",
+        localized(
+            "the owner has failed (FAIL); in the actual state, it does not respond",
+            "负责节点已下线（FAIL）；在实际情况里：它没有回应",
+        ),
+    ),
+    ("·", localized("no owner", "没有负责节点")),
+];
 
 /// Returns a key or symbol with its meaning, wrapped.
 fn pair(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {
@@ -185,7 +173,7 @@ fn pair(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {
 /// Draws the menu of panels: letter, name and description.
 pub fn panels(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let list = Panel::of(m);
-    let inside = popup(m, frame, all, (72, list.len() as u16 + 2), m.say(words::PANELS));
+    let inside = popup(m.theme, frame, all, (72, list.len() as u16 + 2), m.say(words::PANELS));
     for (row, p) in list.iter().enumerate() {
         let here = if *p == m.panel { "▶" } else { " " };
         let line = Line::from(vec![
@@ -203,14 +191,11 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let rows = if two { ACTS.len().div_ceil(2) } else { ACTS.len() };
     let width = if two { 74 } else { 40 };
     let name = words::ACTS.with(m.lang, &[&m.node_name(m.node)]);
-    let inside = popup(m, frame, all, (width, rows as u16 + 2), &name);
+    let inside = popup(m.theme, frame, all, (width, rows as u16 + 2), &name);
     for (i, (key, what, _)) in ACTS.iter().enumerate() {
         let (column, row) = (i / rows, i % rows);
         let area = Rect { x: inside.x + column as u16 * 36, width: inside.width.min(36), ..inside };
-        let line = Line::from(vec![
-            m.theme.span(format!(" {key} "), Ink::Accent),
-            m.theme.span(m.say(*what), Ink::Text),
-        ]);
+        let line = vec![m.theme.span(format!(" {key} "), Ink::Accent), m.theme.span(m.say(*what), Ink::Text)];
         put_line(frame, area, row as u16, line);
     }
 }
@@ -221,9 +206,9 @@ pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let lines: Vec<&str> = text.lines().skip(1).collect();
     let name = words::STEPS.with(m.lang, &[&m.future_name(m.future)]);
     let height = (lines.len().max(1) as u16 + 2).min(all.height);
-    let inside = popup(m, frame, all, (all.width.min(100), height), &name);
+    let inside = popup(m.theme, frame, all, (all.width.min(100), height), &name);
     if lines.is_empty() {
-        let none = Line::styled(m.say(words::NO_STEPS), m.theme.style(Ink::Faint));
+        let none = m.theme.line(m.say(words::NO_STEPS), Ink::Faint);
         return put_line(frame, inside, 0, none);
     }
     let skip = lines.len().saturating_sub(usize::from(inside.height));
@@ -252,23 +237,17 @@ pub fn why(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
         });
         before = Some(e.at);
         let head = format!(" {} {}", seconds(m.relative(e.at), 6), m.who(e));
-        lines.push(Line::from(vec![
-            t.span(if n == 0 { "   ".to_string() } else { " └▶".to_string() }, Ink::Faint),
-            t.span(head, Ink::Accent),
-            t.span(later, Ink::Faint),
-        ]));
+        let arrow = t.span(if n == 0 { "   " } else { " └▶" }, Ink::Faint);
+        lines.push(Line::from(vec![arrow, t.span(head, Ink::Accent), t.span(later, Ink::Faint)]));
         for text in wrap(&m.words(e), room.saturating_sub(4)) {
-            lines.push(Line::styled(
-                format!("     {text}"),
-                t.style(if last { Ink::Strong } else { Ink::Text }),
-            ));
+            lines.push(t.line(format!("     {text}"), if last { Ink::Strong } else { Ink::Text }));
         }
     }
     if chain.len() == 1 {
-        lines.push(Line::styled(format!("     {}", origin(m, &m.record()[i])), t.style(Ink::Faint)));
+        lines.push(t.line(format!("     {}", origin(m, &m.record()[i])), Ink::Faint));
     }
     let area = Rect { height: area.height.min(lines.len() as u16 + 2), ..area };
-    let inside = popup(m, frame, area, (width, area.height), m.say(words::WHY));
+    let inside = popup(m.theme, frame, area, (width, area.height), m.say(words::WHY));
     let skip = lines.len().saturating_sub(usize::from(inside.height));
     frame.render_widget(Text::from_iter(lines.into_iter().skip(skip)), inside);
 }

@@ -23,9 +23,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             true => localized(" There are no packets around this moment.", " 此刻前后没有报文。"),
             false => localized(" looking for packets…", " 正在寻找报文…"),
         };
-        let none = m.say(none);
-        put(frame, area, 0, none, t.style(Ink::Faint));
-        return;
+        return put(frame, area, 0, m.say(none), t.style(Ink::Faint));
     }
     let step = (area.width.saturating_sub(TIME + TOOK) / nodes.len() as u16).clamp(4, 22);
     let x_of = |h: HostId| -> Option<u16> {
@@ -52,7 +50,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         }
         if y < area.height {
             lifelines(m, frame, area, y, &nodes, step);
-            flight(m, frame, area, y, f, &x_of);
+            flight(m, frame, area, y, f, x_of(f.from).zip(f.to.and_then(x_of)));
         }
         y += 1;
     }
@@ -105,20 +103,14 @@ fn ink_of(kind: u16) -> Ink {
     }
 }
 
-fn flight(
-    m: &Model,
-    frame: &mut Frame<'_>,
-    area: Rect,
-    y: u16,
-    f: &Flight,
-    x_of: &impl Fn(HostId) -> Option<u16>,
-) {
+/// Draws a packet. `ends` are the columns of its sender and its receiver, if both are shown.
+fn flight(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, f: &Flight, ends: Option<(u16, u16)>) {
     let t = m.theme;
     let is_future = f.begins() > m.now();
     let style = t.style(if is_future { Ink::Faint } else { ink_of(f.kind) });
     put(frame, area, y, &format!("{:>12}", seconds(m.relative(f.begins()), 6)), t.style(Ink::Faint));
     let name = packet_kind(f.kind).to_string();
-    let (Some(from), Some(to)) = (x_of(f.from), f.to.and_then(x_of)) else {
+    let Some((from, to)) = ends else {
         let at = Rect { x: area.x + TIME + 3, width: area.width.saturating_sub(TIME + 3), ..area };
         let to = f.to.map_or("?", |h| m.host_name(h));
         return put(frame, at, y, &format!("{} {name} → {to}", m.host_name(f.from)), style);
@@ -133,15 +125,8 @@ fn flight(
         "─".repeat(inner)
     };
     put(frame, Rect { x: left + 1, width: inner as u16, ..area }, y, &body, style);
-    let open = f.read.is_none();
-    let (tail, tip) = (
-        if f.sent.is_some() { "●" } else { "◌" },
-        match (open, to > from) {
-            (true, _) => "…",
-            (_, true) => "▶",
-            (_, false) => "◀",
-        },
-    );
+    let tail = if f.sent.is_some() { "●" } else { "◌" };
+    let tip = f.read.map_or("…", |_| if to > from { "▶" } else { "◀" });
     put(frame, Rect { x: from, width: 1, ..area }, y, tail, style);
     put(frame, Rect { x: to, width: 1, ..area }, y, tip, style);
     let took = match (f.sent, f.read) {

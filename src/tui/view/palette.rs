@@ -3,7 +3,7 @@
 use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
 
-use super::{boxed, put_line, sanitize, shorten};
+use super::{popup, put_line, sanitize, shorten};
 use crate::tui::theme::{Ink, Theme};
 use crate::tui::{lesson::wrap::width, palette::Palette, words::localized};
 
@@ -14,7 +14,7 @@ pub fn draw(f: &Palette, t: Theme, frame: &mut Frame<'_>) {
     let all = frame.area();
     let size = (all.width.saturating_sub(4).min(110), all.height.saturating_sub(2).min(30));
     let name = localized("Commands: type a few letters", "命令：输入几个字母或汉字").get(f.lang);
-    let inside = boxed(t, frame, all, size, name);
+    let inside = popup(t, frame, all, size, name);
     if inside.height < 4 {
         return;
     }

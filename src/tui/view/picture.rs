@@ -80,108 +80,80 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
         return wrap(said, room).into_iter().map(|line| (line, Ink::Voice)).collect();
     }
     let scene = &m.scene;
-    let (now, nodes): (Localized, &[usize]) = match scene {
-        Scene::Forming => (
-            localized(
-                "Slotscope starts Redis nodes, which form a cluster…",
-                "Slotscope 正在启动 Redis 节点，它们会组成集群……",
-            ),
-            &[],
+    let now = match *scene {
+        Scene::Forming => localized(
+            "Slotscope starts Redis nodes, which form a cluster…",
+            "Slotscope 正在启动 Redis 节点，它们会组成集群……",
         ),
         // The following sentences are about clusters.
         _ if m.shot.slots.is_empty() => return Vec::new(),
         Scene::Healthy if !m.is_sandbox() => return Vec::new(),
-        Scene::Healthy => (
-            localized(
-                "Slotscope simulates Redis Cluster: three masters, each with a replica.",
-                "这是 Slotscope 模拟的 Redis Cluster：三个主节点，各有一个从节点。",
-            ),
-            &[],
+        Scene::Healthy => localized(
+            "Slotscope simulates Redis Cluster: three masters, each with a replica.",
+            "这是 Slotscope 模拟的 Redis Cluster：三个主节点，各有一个从节点。",
         ),
-        Scene::CutOff(v) if refuses_writes(&m.shot.nodes[*v]) => (
-            localized(
-                "{0} is cut off from most nodes. It has noticed, and refuses writes.",
-                "{0} 与多数节点断开了。它已经发现，于是拒绝写入。",
-            ),
-            &[*v],
+        Scene::CutOff(v) if refuses_writes(&m.shot.nodes[v]) => localized(
+            "{0} is cut off from most nodes. It has noticed, and refuses writes.",
+            "{0} 与多数节点断开了。它已经发现，于是拒绝写入。",
         ),
-        Scene::CutOff(v) => (
-            localized(
-                "{0} is cut off from most nodes. It still accepts writes, which may be lost.",
-                "{0} 与多数节点断开了，却还在接收写入，这些写入可能丢失。",
-            ),
-            &[*v],
+        Scene::CutOff(_) => localized(
+            "{0} is cut off from most nodes. It still accepts writes, which may be lost.",
+            "{0} 与多数节点断开了，却还在接收写入，这些写入可能丢失。",
         ),
-        Scene::Silent(v) => (
-            localized(
-                "{0} is down, but no other node knows yet. Writes to its slots fail.",
-                "{0} 宕机了，其他节点还不知道。对它负责的槽的写入会失败。",
-            ),
-            &[*v],
+        Scene::Silent(_) => localized(
+            "{0} is down, but no other node knows yet. Writes to its slots fail.",
+            "{0} 宕机了，其他节点还不知道。对它负责的槽的写入会失败。",
         ),
-        Scene::Suspected(v) => (
-            localized(
-                "{0} has been silent for too long, so others suspect it (PFAIL).",
-                "{0} 沉默太久：其他节点怀疑它已下线（PFAIL）。",
-            ),
-            &[*v],
+        Scene::Suspected(_) => localized(
+            "{0} has been silent for too long, so others suspect it (PFAIL).",
+            "{0} 沉默太久：其他节点怀疑它已下线（PFAIL）。",
         ),
-        Scene::Failed(v) => (
-            localized(
-                "A majority of the masters agrees that {0} has failed (FAIL).",
-                "多数主节点达成一致：{0} 已下线（FAIL）。",
-            ),
-            &[*v],
+        Scene::Failed(_) => localized(
+            "A majority of the masters agrees that {0} has failed (FAIL).",
+            "多数主节点达成一致：{0} 已下线（FAIL）。",
         ),
-        Scene::Voting { victim, candidate } => (
-            localized(
-                "{0} asks the masters to vote for it in place of {1}.",
-                "{0} 请求主节点投票，由它接替 {1}。",
-            ),
-            &[*candidate, *victim],
+        Scene::Voting { .. } => localized(
+            "{1} asks the masters to vote for it in place of {0}.",
+            "{1} 请求主节点投票，由它接替 {0}。",
         ),
-        Scene::Won { winner, .. } => (
-            localized("{0} has won the election and is now the master.", "{0} 当选，现在是主节点。"),
-            &[*winner],
-        ),
-        Scene::Recovered { victim, winner, .. } => {
-            (localized("{0} took over from {1}", "{0} 接管了 {1} 的槽"), &[*winner, *victim])
+        Scene::Won { .. } => {
+            localized("{1} has won the election and is now the master.", "{1} 当选，现在是主节点。")
         }
-        Scene::Returned { victim, winner } => (
-            localized(
-                "{0} is back as a replica. {1} remains the master.",
-                "{0} 回来了，成为从节点；{1} 仍是主节点。",
-            ),
-            &[*victim, *winner],
+        Scene::Recovered { .. } => localized("{1} took over from {0}", "{1} 接管了 {0} 的槽"),
+        Scene::Returned { .. } => localized(
+            "{0} is back as a replica. {1} remains the master.",
+            "{0} 回来了，成为从节点；{1} 仍是主节点。",
         ),
-        Scene::ReplicaDown(v) => (
-            localized(
-                "{0} is down. It is only a replica, so writes still succeed.",
-                "{0} 宕机了。它是从节点，所以写入照常成功。",
-            ),
-            &[*v],
+        Scene::ReplicaDown(_) => localized(
+            "{0} is down. It is only a replica, so writes still succeed.",
+            "{0} 宕机了。它是从节点，所以写入照常成功。",
         ),
-        Scene::ShardLost(_) => (
-            localized(
-                "All nodes with these slots are down, so nobody can take over.",
-                "拥有这些槽的节点都宕机了，没有节点可以接管。",
-            ),
-            &[],
+        Scene::ShardLost(_) => localized(
+            "All nodes with these slots are down, so nobody can take over.",
+            "拥有这些槽的节点都宕机了，没有节点可以接管。",
         ),
-        Scene::NoMajority => (
-            localized(
-                "At least half of the masters are down. The others are too few to elect a new one.",
-                "至少一半主节点宕机了，剩下的不够选出新的主节点。",
-            ),
-            &[],
+        Scene::NoMajority => localized(
+            "At least half of the masters are down. The others are too few to elect a new one.",
+            "至少一半主节点宕机了，剩下的不够选出新的主节点。",
         ),
     };
-    let names: Vec<&str> = nodes.iter().map(|i| m.node_name(*i)).collect();
-    let parts: Vec<&dyn std::fmt::Display> = names.iter().map(|name| name as _).collect();
-    let now = match scene {
-        Scene::Recovered { took, .. } => now.with(m.lang, &parts) + &where_time_went(m, *took),
-        _ => now.with(m.lang, &parts),
+    // `{0}` is the node that has the problem, and `{1}` the replica that replaces it.
+    let [victim, successor] = match *scene {
+        Scene::Forming | Scene::Healthy | Scene::ShardLost(_) | Scene::NoMajority => [""; 2],
+        Scene::CutOff(v)
+        | Scene::Silent(v)
+        | Scene::Suspected(v)
+        | Scene::Failed(v)
+        | Scene::ReplicaDown(v) => [m.node_name(v), ""],
+        Scene::Voting { victim, candidate: winner }
+        | Scene::Won { victim, winner }
+        | Scene::Recovered { victim, winner, .. }
+        | Scene::Returned { victim, winner } => [victim, winner].map(|i| m.node_name(i)),
     };
+    let mut now = now.with(m.lang, &[&victim, &successor]);
+    if let Scene::Recovered { took, .. } = scene {
+        now += &where_time_went(m, *took);
+    }
     let more = hint(m).into_iter().chain(lesson(m, scene)).map(|text| (text, Ink::Voice));
     let all = [(now, Ink::Text)].into_iter().chain(more);
     let lines = |(text, ink): (String, Ink)| wrap(&text, room).into_iter().map(move |line| (line, ink));
@@ -343,7 +315,7 @@ fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, nod
                 true => localized(" K: start ", " K：启动 "),
                 false => localized(" K: kill ", " K：杀死 "),
             };
-            block = block.title_bottom(Line::styled(key.get(lang), t.style(Ink::Accent)).right_aligned());
+            block = block.title_bottom(t.line(key.get(lang), Ink::Accent).right_aligned());
         }
         inside = block.inner(r);
         frame.render_widget(block, r);
@@ -357,11 +329,7 @@ fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, nod
         (false, _) if n.process == Process::Stopped => ("✗", localized("down", "宕机")),
         (false, _) => ("✗", words::process(n.process)),
     };
-    let name = if chosen && !boxed {
-        t.style(Ink::Strong).add_modifier(Modifier::UNDERLINED)
-    } else {
-        t.style(Ink::Strong)
-    };
+    let name = if chosen && !boxed { t.style(Ink::Strong).underlined() } else { t.style(Ink::Strong) };
     let mut head = vec![t.span(format!(" {sign} "), ink), Span::styled(n.name.clone(), name)];
     let (more, ink) = detail(m, node);
     let room = usize::from(inside.width);
@@ -487,10 +455,7 @@ fn route(m: &Model, p: &Picture, from: usize, to: usize) -> Option<Vec<(u16, u16
     let ((column, row, a), (goal, end, b)) = (place(from)?, place(to)?);
     // Messages leave and enter beside the stream of writes, on the side that faces the other node.
     let x = |r: Rect| r.x + (r.width / 2 + 4).min(r.width - 1);
-    let gap = |row: usize, other: usize| match row > other || row == other && row > 0 {
-        true => row - 1,
-        false => row,
-    };
+    let gap = |row: usize, other: usize| if row >= other { row.saturating_sub(1) } else { row };
     let (leaves, enters) = (p.gaps.get(gap(row, end))?, p.gaps.get(gap(end, row))?);
     let edge = |r: Rect, y: u16| if y < r.y { r.y - 1 } else { r.bottom() };
     let side = if column < goal { b.x - 1 } else { b.right() };
@@ -548,10 +513,7 @@ fn steps(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             ("▇", localized("acknowledged writes of a client", "客户端的成功写入")),
         ];
         for (row, (sign, what)) in signs.into_iter().enumerate() {
-            let line = Line::from(vec![
-                t.span(sign, Ink::Accent),
-                t.span(format!("  {}", what.get(lang)), Ink::Faint),
-            ]);
+            let line = vec![t.span(sign, Ink::Accent), t.span(format!("  {}", what.get(lang)), Ink::Faint)];
             put_line(frame, area, row as u16, line);
         }
         return;

@@ -15,11 +15,10 @@ const BOX_WIDTH: u16 = 53;
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let columns = (area.width / BOX_WIDTH).clamp(1, 5);
     let width = area.width / columns;
-    let boxes: Vec<Vec<Line<'_>>> = m.details.sentinels.iter().map(|s| sentinel_box(m, s, width)).collect();
     let mut parts: Vec<Vec<Line<'_>>> = vec![Vec::new(); usize::from(columns)];
-    for (i, lines) in boxes.into_iter().enumerate() {
+    for (i, sentinel) in m.details.sentinels.iter().enumerate() {
         let part = &mut parts[i % usize::from(columns)];
-        part.extend(lines);
+        part.extend(sentinel_box(m, sentinel, width));
         part.push(Line::default());
     }
     for (i, part) in parts.into_iter().enumerate() {
@@ -49,10 +48,6 @@ fn sentinel_box(m: &Model, s: &SentinelView, width: u16) -> Vec<Line<'static>> {
     out
 }
 
-fn vote((by, whom): (&String, &String)) -> String {
-    format!("{by} → {whom}")
-}
-
 /// Adds the lines about a master and its replicas, as the sentinel `me` knows them.
 fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'static>>) {
     let t = m.theme;
@@ -61,31 +56,25 @@ fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'
         (_, true) => ("S_DOWN", Ink::Warn),
         _ => ("ok", Ink::Good),
     };
+    let master = localized("  {0} is {1} ", "  {0} 是 {1} ").with(m.lang, &[&g.name, &g.master.name]);
+    let agree = localized("  {0} agree, quorum {1}", "  {0} 个同意，quorum {1}");
     out.push(Line::from(vec![
-        t.span(
-            localized("  {0} is {1} ", "  {0} 是 {1} ").with(m.lang, &[&g.name, &g.master.name]),
-            Ink::Text,
-        ),
+        t.span(master, Ink::Text),
         t.span(down, ink),
-        t.span(
-            localized("  {0} agree, quorum {1}", "  {0} 个同意，quorum {1}")
-                .with(m.lang, &[&g.agreeing, &g.quorum]),
-            Ink::Text,
-        ),
+        t.span(agree.with(m.lang, &[&g.agreeing, &g.quorum]), Ink::Text),
         t.span(localized(", {0} voters", "，共 {0} 票").with(m.lang, &[&g.voters]), Ink::Faint),
     ]));
+    let epoch = localized("  config epoch {0}", "  配置纪元 {0}").with(m.lang, &[&g.config_epoch]);
     let state_ink = if g.in_failover { Ink::Warn } else { Ink::Faint };
     let promoted = g.promoted.as_ref().map_or(String::new(), |p| format!(" {p}"));
     out.push(Line::from(vec![
         t.span(m.say(localized("  state ", "  状态 ")), Ink::Faint),
         t.span(format!("{}{promoted}", g.state), state_ink),
-        t.span(
-            localized("  config epoch {0}", "  配置纪元 {0}").with(m.lang, &[&g.config_epoch]),
-            Ink::Faint,
-        ),
+        t.span(epoch, Ink::Faint),
     ]));
     let others = g.sentinels.iter().filter_map(|s| Some((&s.name, s.voted_for.as_ref()?)));
-    let votes: Vec<String> = g.leader.iter().map(|mine| (me, mine)).chain(others).map(vote).collect();
+    let votes = g.leader.iter().map(|mine| (me, mine)).chain(others);
+    let votes: Vec<String> = votes.map(|(by, whom)| format!("{by} → {whom}")).collect();
     if !votes.is_empty() {
         out.push(Line::from(vec![
             t.span(m.say(localized("  votes ", "  投票 ")), Ink::Faint),
@@ -109,14 +98,12 @@ fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'
     }
     for r in &g.replicas {
         let (word, ink) = if r.s_down { ("S_DOWN", Ink::Warn) } else { ("ok", Ink::Good) };
+        let link = if r.link_up { "" } else { m.say(localized(" link down", " 链路断开")) };
+        let more = localized("offset {0} priority {1}{2}", "偏移量 {0} 优先级 {1}{2}");
         out.push(Line::from(vec![
             t.span(format!("  ↳ {:<7}", r.name), Ink::Text),
             t.span(format!("{word:<7}"), ink),
-            t.span(
-                localized("offset {0} priority {1}{2}", "偏移量 {0} 优先级 {1}{2}")
-                    .with(m.lang, &[&r.offset, &r.priority, &link(m, r.link_up)]),
-                Ink::Faint,
-            ),
+            t.span(more.with(m.lang, &[&r.offset, &r.priority, &link]), Ink::Faint),
         ]));
     }
     for s in g.sentinels.iter().filter(|s| s.s_down || s.agrees) {
@@ -125,10 +112,6 @@ fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'
         } else {
             localized("  {0} says the master is down", "  {0} 说主节点已下线")
         };
-        out.push(Line::styled(what.with(m.lang, &[&s.name]), t.style(Ink::Warn)));
+        out.push(t.line(what.with(m.lang, &[&s.name]), Ink::Warn));
     }
-}
-
-fn link(m: &Model, up: bool) -> &'static str {
-    if up { "" } else { m.say(localized(" link down", " 链路断开")) }
 }

@@ -23,14 +23,11 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         t.span(m.say(localized("   s: select a slot or key", "   s：换一个槽或键")), Ink::Faint),
     ]));
     out.push(zoom(m, area.width));
-    out.push(head(
-        m,
-        m.say(localized("node", "节点")),
-        m.say(localized(
-            "owner in this node's view, config epoch, number of keys, migration",
-            "它认为由谁负责、配置纪元、键的数量、迁移",
-        )),
-    ));
+    let columns = localized(
+        "owner in this node's view, config epoch, number of keys, migration",
+        "它认为由谁负责、配置纪元、键的数量、迁移",
+    );
+    out.push(head(m, m.say(localized("node", "节点")), m.say(columns)));
     let first = m.details.slot.first().and_then(|b| b.owner);
     for b in &m.details.slot {
         let who = m.host_name(b.believer);
@@ -57,7 +54,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         out.push(head(m, m.say(localized("keys", "键")), ""));
         let width = usize::from(area.width).saturating_sub(4);
         for line in super::wrap(&m.details.slot_keys.join("  "), width) {
-            out.push(Line::styled(format!("   {line}"), t.style(Ink::Text)));
+            out.push(t.line(format!("   {line}"), Ink::Text));
         }
     }
     lines(m, frame, area, out);
@@ -74,9 +71,7 @@ fn zoom(m: &Model, width: u16) -> Line<'static> {
             Some(run) => slots::run_style(m, run),
             None => (' ', m.theme.style(Ink::Faint)),
         };
-        let style =
-            if slot == m.slot { style.add_modifier(ratatui::style::Modifier::REVERSED) } else { style };
-        spans.push(Span::styled(glyph.to_string(), style));
+        spans.push(Span::styled(glyph.to_string(), if slot == m.slot { style.reversed() } else { style }));
     }
     spans.push(m.theme.span(format!(" {}", first + cells - 1), Ink::Faint));
     Line::from(spans)

@@ -2,17 +2,14 @@
 
 use ratatui::{Frame, style::Modifier, text::Span};
 
-use super::{health_ink, title};
+use super::title;
 use crate::slot::SLOTS;
 use crate::tui::{layout::Areas, model::Model, theme::Ink, words};
 use crate::world::probe::view::{SlotRun, SlotState};
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     let right = match m.shot.health.issues.first() {
-        Some(issue) => {
-            let (ink, _) = health_ink(m.shot.health.level);
-            vec![m.theme.span(issue.clone(), ink)]
-        }
+        Some(issue) => vec![m.theme.span(issue.clone(), m.shot.health.level.into())],
         None => legend(m, usize::from(a.slots_title.width).saturating_sub(30)),
     };
     title(m, frame, a.slots_title, m.say(words::SLOTS), &m.observer_text(), right);
@@ -32,11 +29,9 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
         let r = widest(&m.shot.slots[run..], first, last);
         let (x, y) =
             (a.slots.x + 1 + (i % u32::from(width)) as u16, a.slots.y + (i / u32::from(width)) as u16);
-        let (glyph, mut style) = run_style(m, &r);
-        style = style.add_modifier(key_density(m, i as usize, total));
-        let cell = &mut frame.buffer_mut()[(x, y)];
-        cell.set_char(glyph);
-        cell.set_style(style);
+        let (glyph, style) = run_style(m, &r);
+        let style = style.add_modifier(key_density(m, i as usize, total));
+        frame.buffer_mut()[(x, y)].set_char(glyph).set_style(style);
     }
     labels(m, frame, a, cells, u32::from(width));
 }
@@ -83,8 +78,7 @@ fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
         }
         let (_, style) = run_style(m, run);
         let (px, py) = (a.slots.x + 1 + (x + 1) as u16, a.slots.y + (from / width) as u16);
-        let style = style.add_modifier(Modifier::BOLD);
-        frame.buffer_mut().set_string(px, py, name, style);
+        frame.buffer_mut().set_string(px, py, name, style.bold());
     }
 }
 

@@ -11,14 +11,8 @@ use crate::tui::{lesson::wrap::fold, model::Model, panel::Panel};
 const INSPECTOR: u16 = 50;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
-    let moment = Moment {
-        timeline: m.timeline(),
-        accounts: &m.accounts,
-        view: &m.shot,
-        details: &m.details,
-        node: m.node,
-        lang: m.lang,
-    };
+    let (timeline, accounts, details) = (m.timeline(), &m.accounts, &m.details);
+    let moment = Moment { timeline, accounts, view: &m.shot, details, node: m.node, lang: m.lang };
     let columns = if m.panel == Panel::Inspector { (area.width / INSPECTOR).clamp(1, 4) } else { 1 };
     let width = area.width / columns;
     let mut all: Vec<Line<'_>> = Vec::new();
@@ -27,7 +21,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         match line.as_slice() {
             [(text, ink)] => {
                 let parts = fold(text, usize::from(width).saturating_sub(1));
-                all.extend(parts.into_iter().map(|part| Line::styled(part, m.theme.style(*ink))));
+                all.extend(parts.into_iter().map(|part| m.theme.line(part, *ink)));
             }
             _ => all.push(line.into_iter().map(|(text, ink)| m.theme.span(text, ink)).collect()),
         }
@@ -35,11 +29,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     // Columns are filled one after the other. If not all lines fit, the user can scroll.
     let rows = all.len().div_ceil(usize::from(columns)).max(usize::from(area.height)).max(1);
     for (i, part) in all.chunks(rows).enumerate() {
-        let at = Rect {
-            x: area.x + i as u16 * width,
-            width: width.saturating_sub(u16::from(columns > 1)),
-            ..area
-        };
-        lines(m, frame, at, part.to_vec());
+        let (x, width) = (area.x + i as u16 * width, width.saturating_sub(u16::from(columns > 1)));
+        lines(m, frame, Rect { x, width, ..area }, part.to_vec());
     }
 }

@@ -62,17 +62,14 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
                 "   ┗ no replica: another failure takes this shard down",
                 "   ┗ 没有从节点：再坏一个节点就失去这个分片",
             );
-            out.push(Line::styled(m.say(alone), m.theme.style(Ink::Warn)));
+            out.push(m.theme.line(m.say(alone), Ink::Warn));
         }
     }
     let rest: Vec<usize> = (0..nodes.len()).filter(|&i| !shown[i]).collect();
     if !rest.is_empty() {
         if !m.shot.slots.is_empty() {
-            out.push(head(
-                m,
-                m.say(localized("Without a shard", "不属于任何分片")),
-                m.say(localized("not running, or without a known master", "没有运行，或不知道主节点")),
-            ));
+            let what = localized("not running, or without a known master", "没有运行，或不知道主节点");
+            out.push(head(m, m.say(localized("Without a shard", "不属于任何分片")), m.say(what)));
         }
         out.extend(rest.into_iter().map(|i| row(m, i, &nodes[i], "· ")));
     }
@@ -216,7 +213,7 @@ fn links(m: &Model) -> Vec<Line<'static>> {
         ("~", SLOW),
         ("·", localized("none", "无")),
     ] {
-        out.push(Line::styled(format!(" {sign:<4}{}", m.say(what)), t.style(Ink::Faint)));
+        out.push(t.line(format!(" {sign:<4}{}", m.say(what)), Ink::Faint));
     }
     out
 }
@@ -249,20 +246,16 @@ fn broken_links(m: &Model) -> Vec<Line<'static>> {
     let all = &m.details.links;
     let whole = all.iter().filter(|l| l.bus >= 2).count();
     let moving = all.iter().filter(|l| l.moving[0] || l.moving[1]).count();
-    let mut out = vec![head(
-        m,
-        m.say(LINKS),
-        &localized(
-            "{0} of {1} pairs have both connections, {2} are transferring data",
-            "{1} 对节点中有 {0} 对两条连接都在，{2} 对正在传数据",
-        )
-        .with(m.lang, &[&whole, &all.len(), &moving]),
-    )];
+    let counts = localized(
+        "{0} of {1} pairs have both connections, {2} are transferring data",
+        "{1} 对节点中有 {0} 对两条连接都在，{2} 对正在传数据",
+    );
+    let mut out = vec![head(m, m.say(LINKS), &counts.with(m.lang, &[&whole, &all.len(), &moving]))];
     for l in all.iter().filter(|l| l.cut[0] || l.cut[1] || l.slow.0 > 0).take(40) {
         let what = m.say(if l.cut[0] || l.cut[1] { CUT } else { SLOW });
         let text = localized("   {0} and {1}: {2}", "   {0} 与 {1}：{2}")
             .with(m.lang, &[&m.host_name(l.a), &m.host_name(l.b), &what]);
-        out.push(Line::styled(text, m.theme.style(Ink::Bad)));
+        out.push(m.theme.line(text, Ink::Bad));
     }
     out
 }
