@@ -9,7 +9,7 @@ use crate::base::SimTime;
 use crate::explain::Phase;
 use crate::files::{Output, check_writable, printable, shell_quote, write_by};
 use crate::production::ingest;
-use crate::production::ingest::outage::{Outage, Sign, UNKNOWN, time_of_day};
+use crate::production::ingest::outage::{Outage, Sign, Stretch, UNKNOWN, time_of_day};
 use crate::production::ingest::{ALWAYS, Blow, Fault, Ingested, Known, LogFile, ingest_streams};
 use crate::trace::read::{clock, is_without_year};
 use crate::trace::text::{Topic, headline};
@@ -54,9 +54,8 @@ pub struct IngestArgs {
 const EXAMPLE: &str = "23 Nov 2026 09:48:33.119";
 
 fn fault(text: &str) -> Result<Fault, String> {
-    let (node, time) = text
-        .split_once('=')
-        .ok_or_else(|| format!("`{text}` is not NODE=TIME, for example n1=\"{EXAMPLE}\""))?;
+    let wrong = || format!("`{text}` is not NODE=TIME, for example n1=\"{EXAMPLE}\"");
+    let (node, time) = text.split_once('=').ok_or_else(wrong)?;
     Ok(Fault { node: node.into(), clock: moment(time)?, blow: Blow::Killed })
 }
 
@@ -105,15 +104,9 @@ fn try_run(args: &IngestArgs) -> Result<(), Vec<String>> {
     let mut wrong = Vec::new();
     let mut paths = Vec::new();
     for path in &args.logs {
-        match files(path) {
-            Ok(files) => paths.extend(files),
-            Err(e) => wrong.push(e),
-        }
+        paths.extend(files(path).map_err(|e| wrong.push(e)).unwrap_or_default());
     }
-    let logs = LogFile::open_all(&paths).unwrap_or_else(|e| {
-        wrong.extend(e);
-        Vec::new()
-    });
+    let logs = LogFile::open_all(&paths).map_err(|e| wrong.extend(e)).unwrap_or_default();
     let (node_timeout, faults) = (args.node_timeout, args.fault.clone());
     let mut known = Known { node_timeout, faults, ..Known::default() };
     for text in &args.node {
@@ -185,11 +178,8 @@ fn timeline(out: &mut impl Write, all: &Ingested, zero: u64) -> io::Result<()> {
         let seconds = (e.clock as i64 - zero as i64) as f64 / 1e6;
         let mark = Topic::of(&e.fact).mark();
         let (time, host) = (time_of_day(e.clock), all.names.host_name(e.host));
-        writeln!(
-            out,
-            "{time} {seconds:>10.3}s {mark} {host:<6} {}",
-            printable(&headline(&e.fact, &all.names))
-        )?;
+        let text = headline(&e.fact, &all.names);
+        writeln!(out, "{time} {seconds:>10.3}s {mark} {host:<6} {}", printable(&text))?;
     }
     Ok(())
 }
@@ -219,32 +209,24 @@ fn failover(out: &mut impl Write, o: &Outage) -> io::Result<()> {
         writeln!(out, "  {:<14} {:<42} {:>9}     {}", p.name, "", "unknown", p.what)?;
     }
     let at = |clock: u64| SimTime(clock - first);
-    let known = o
-        .phases
-        .iter()
-        .filter_map(|p| Some(Phase { name: p.name, from: at(p.from?), to: at(p.to), what: p.what.clone() }));
-    super::explain::bars(out, &known.collect::<Vec<Phase>>(), SimTime::ZERO)?;
+    let known =
+        |p: &Stretch| Some(Phase { name: p.name, from: at(p.from?), to: at(p.to), what: p.what.clone() });
+    super::explain::bars(out, &o.phases.iter().filter_map(known).collect::<Vec<_>>(), SimTime::ZERO)?;
     let name = o.master.split_once('(').map_or(o.master.as_str(), |(_, at)| at.trim_end_matches(')'));
     let fault = shell_quote(name);
-    match o.began {
-        None if o.master == UNKNOWN => {
-            writeln!(out, "  the logs do not show which master it was or when it was lost")?
+    let add = format!("add --fault {fault}=\"TIME\"");
+    let how = match o.began {
+        None if o.master == UNKNOWN => "the logs do not show which master it was or when it was lost",
+        None => &format!("the logs do not show when it was lost. If you know, {add}"),
+        Some((at, Sign::LastLine)) => {
+            let at = time_of_day(at);
+            &format!("its log ends at {at}, but it may have been lost later. If you know when, {add}")
         }
-        None => writeln!(
-            out,
-            "  the logs do not show when it was lost. If you know, add --fault {fault}=\"TIME\""
-        )?,
-        Some((at, Sign::LastLine)) => writeln!(
-            out,
-            "  its log ends at {}, but it may have been lost later. If you know when, add --fault {fault}=\"TIME\"",
-            time_of_day(at)
-        )?,
-        Some((_, Sign::Link)) => {
-            writeln!(out, "  time counts from when a replica lost its connection to it")?
-        }
-        Some((_, Sign::Exit)) => writeln!(out, "  time counts from the end of its process")?,
-        Some((_, Sign::Fault | Sign::Command)) => {}
-    }
+        Some((_, Sign::Link)) => "time counts from when a replica lost its connection to it",
+        Some((_, Sign::Exit)) => "time counts from the end of its process",
+        Some((_, Sign::Fault | Sign::Command)) => return remarks(out, o),
+    };
+    writeln!(out, "  {how}")?;
     remarks(out, o)
 }
 

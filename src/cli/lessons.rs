@@ -65,9 +65,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
                 ok &= good;
                 write!(out, "{text}")
             }
-            (false, true) => {
-                writeln!(out, "{:>3}  {name:<26} {}", lesson.order, lesson.title.get(lang))
-            }
+            (false, true) => writeln!(out, "{:>3}  {name:<26} {}", lesson.order, lesson.title.get(lang)),
             (false, false) => print(out, lesson, lang),
         })?;
     }
@@ -96,15 +94,11 @@ fn print(out: &mut impl Write, l: &Lesson, lang: Lang) -> io::Result<()> {
         }
     }
     writeln!(out, "\n{}\n\n{}\n", l.exercise.task.get(lang), l.summary.get(lang))?;
-    for command in &l.commands {
-        writeln!(out, "  {command}")?;
-    }
+    l.commands.iter().try_for_each(|command| writeln!(out, "  {command}"))?;
     if !l.notes.is_empty() {
         writeln!(out, "\n{}\n", NOTES.get(lang))?;
     }
-    for note in &l.notes {
-        writeln!(out, "  {}", note.text.get(lang))?;
-    }
+    l.notes.iter().try_for_each(|note| writeln!(out, "  {}", note.text.get(lang)))?;
     writeln!(out)
 }
 

@@ -1,7 +1,10 @@
 //! L6: the command line. Each subcommand has a module here and a row in `subcommands`.
 
 use std::io::{self, IsTerminal, Write as _};
-use std::sync::{Arc, LazyLock, atomic::AtomicBool};
+use std::sync::{
+    Arc, LazyLock,
+    atomic::{AtomicBool, Ordering},
+};
 use std::{ffi::OsString, path::Path, process::ExitCode};
 
 use clap::error::{ContextKind, ContextValue};
@@ -36,38 +39,32 @@ pub mod what_if;
 /// Returns all subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a subcommand is the first paragraph of
 /// the doc comment on its options struct.
 fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
+    let watch = vec![
+        Subcommand::new("play", play::run),
+        Subcommand::new("lessons", lessons::run),
+        Subcommand::new("run", run::run),
+        Subcommand::new("explain", explain::run),
+        Subcommand::new("export", export::run),
+    ];
+    let your_cluster = vec![
+        Subcommand::new("what-if", what_if::run),
+        Subcommand::new("ingest", ingest::run),
+        Subcommand::new("slot", slot::run),
+        Subcommand::new("verify", verify::run),
+    ];
+    let earlier = vec![
+        Subcommand::new("shot", export::picture::run),
+        Subcommand::new("budget", lab::budget::run),
+        Subcommand::new("versions", lab::versions::run),
+        Subcommand::new("no-return", lab::no_return::run),
+        Subcommand::new("install-shims", serve::install_shims::run),
+    ];
     [
-        (
-            "Watch",
-            vec![
-                Subcommand::new("play", play::run),
-                Subcommand::new("lessons", lessons::run),
-                Subcommand::new("run", run::run),
-                Subcommand::new("explain", explain::run),
-                Subcommand::new("export", export::run),
-            ],
-        ),
+        ("Watch", watch),
         ("Experiment", vec![Subcommand::new("lab", lab::run), Subcommand::new("hunt", hunt::run)]),
-        (
-            "Your cluster",
-            vec![
-                Subcommand::new("what-if", what_if::run),
-                Subcommand::new("ingest", ingest::run),
-                Subcommand::new("slot", slot::run),
-                Subcommand::new("verify", verify::run),
-            ],
-        ),
+        ("Your cluster", your_cluster),
         ("Real clients", vec![Subcommand::new("serve", serve::run)]),
-        (
-            EARLIER_NAMES,
-            vec![
-                Subcommand::new("shot", export::picture::run),
-                Subcommand::new("budget", lab::budget::run),
-                Subcommand::new("versions", lab::versions::run),
-                Subcommand::new("no-return", lab::no_return::run),
-                Subcommand::new("install-shims", serve::install_shims::run),
-            ],
-        ),
+        (EARLIER_NAMES, earlier),
     ]
 }
 
@@ -166,10 +163,8 @@ fn arguments() -> ArgMatches {
         if library::find(&word).is_some() || Path::new(&word).is_file() {
             tips.push(format!("`{word}` is a scenario: slotscope play {}", shell_quote(&word)));
         } else if error.get(ContextKind::SuggestedSubcommand).is_none() {
-            let near = library::nearest(&word);
-            tips.extend(
-                near.map(|near| format!("did you mean the scenario `{near}`? slotscope play {near}")),
-            );
+            let tip = |near| format!("did you mean the scenario `{near}`? slotscope play {near}");
+            tips.extend(library::nearest(&word).map(tip));
             tips.push("`slotscope` opens the player, `slotscope --help` lists the commands".into());
         }
         if !tips.is_empty() {
@@ -212,10 +207,30 @@ fn progress(total: u64, unit: &str) -> ProgressBar {
     if !io::stderr().is_terminal() {
         return ProgressBar::hidden();
     }
-    let style = ProgressStyle::with_template(&format!(
-        "{{wide_bar}} {{pos}}/{{len}} {unit}, {{per_sec}}, {{eta}} left"
-    ));
-    ProgressBar::new(total).with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+    let template = format!("{{wide_bar}} {{pos}}/{{len}} {unit}, {{per_sec}}, {{eta}} left");
+    ProgressBar::new(total).with_style(ProgressStyle::with_template(&template).expect("a valid template"))
+}
+
+/// Long work with a progress bar. Ctrl-C stops it.
+struct Job {
+    bar: ProgressBar,
+    stop: Arc<AtomicBool>,
+}
+
+impl Job {
+    fn new(total: u64, unit: &str) -> Job {
+        Job { bar: progress(total, unit), stop: stop_on_ctrl_c() }
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.stop.load(Ordering::Relaxed)
+    }
+
+    /// Counts finished units. Returns whether to continue.
+    fn advance(&self, units: u64) -> bool {
+        self.bar.inc(units);
+        !self.is_stopped()
+    }
 }
 
 /// Formats how far interrupted work got: `1,101 of 6,000`.

@@ -8,7 +8,7 @@ use clap::Args;
 
 use super::export::{check_out, write_out};
 use super::{finish, lessons, output};
-use crate::base::{Dur, SimTime};
+use crate::base::SimTime;
 use crate::scenario::{self, Scenario, lesson::Lang};
 use crate::serve::send_command;
 use crate::tui::session::{AnyScreen, Session};
@@ -173,11 +173,15 @@ fn make_picture(args: &PlayArgs, s: &Scenario, seed: u64) -> Result<String, Stri
         model.seek(t);
         settle(&mut model);
     }
-    for c in args.keys.chars() {
-        tui::press(&mut model, c);
-        settle(&mut model);
-    }
+    press_all(&mut model, &args.keys);
     Ok(picture::picture(&model))
+}
+
+pub(super) fn press_all(model: &mut Model, keys: &str) {
+    for c in keys.chars() {
+        tui::press(model, c);
+        settle(model);
+    }
 }
 
 /// Parses a time such as `12` or `250ms`, counted from the formation of the deployment.
@@ -199,8 +203,7 @@ pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
 }
 
 pub(super) fn model(s: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    let end: Dur = s.script.end;
-    Model::new(Arc::clone(&s.plan), seed, Some(end), theme, size)
+    Model::new(Arc::clone(&s.plan), seed, Some(s.script.end), theme, size)
 }
 
 fn is_terminal() -> bool {
@@ -220,10 +223,8 @@ fn theme(chosen: Option<Palette>) -> Result<Theme, String> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
     let (no_color, colorterm, term) = (var("NO_COLOR"), var("COLORTERM"), var("TERM"));
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
-    let named = || var("SLOTSCOPE_PALETTE").map(|v| palette(&v)).transpose();
-    let palette = match chosen {
-        Some(palette) => palette,
-        None => named().map_err(|e| format!("SLOTSCOPE_PALETTE: {e}"))?.unwrap_or_default(),
-    };
-    Ok(Theme::new(depth).with(palette))
+    let named =
+        || var("SLOTSCOPE_PALETTE").map(|v| palette(&v).map_err(|e| format!("SLOTSCOPE_PALETTE: {e}")));
+    let palette = chosen.map(Ok).or_else(named).transpose()?;
+    Ok(Theme::new(depth).with(palette.unwrap_or_default()))
 }

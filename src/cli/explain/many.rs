@@ -15,11 +15,10 @@ const MOST_NAMES: usize = 10;
 /// Lists the first few names, and the number of the others.
 pub fn names<T: AsRef<str>>(all: &[T]) -> String {
     let first: Vec<&str> = all.iter().take(MOST_NAMES).map(AsRef::as_ref).collect();
-    let others = match all.len() - first.len() {
-        0 => String::new(),
-        n => format!(" and {n} more"),
-    };
-    first.join(", ") + &others
+    match all.len() - first.len() {
+        0 => first.join(", "),
+        n => format!("{} and {n} more", first.join(", ")),
+    }
 }
 
 pub fn summarise(out: &mut impl Write, w: &World, all: &[Failover]) -> io::Result<()> {
@@ -30,11 +29,7 @@ pub fn summarise(out: &mut impl Write, w: &World, all: &[Failover]) -> io::Resul
         let all: Vec<&str> = open.iter().map(|f| w.names.host_name(f.victim)).collect();
         writeln!(out, "{} were not: {}", open.len(), names(&all))?;
     }
-    writeln!(
-        out,
-        "\n  {:<16} {:>10} {:>10} {:>10} {:>10} {:>8}",
-        "ms", "shortest", "median", "p99", "longest", "masters"
-    )?;
+    writeln!(out, "\n  ms                 shortest     median        p99    longest  masters")?;
     let mut phases: Vec<(&str, Vec<f64>)> = Vec::new();
     let (mut replaced, mut outages) = (Vec::new(), Vec::new());
     for f in &won {
@@ -54,12 +49,8 @@ pub fn summarise(out: &mut impl Write, w: &World, all: &[Failover]) -> io::Resul
     for (name, values) in &phases {
         let values = sorted(values);
         let of = |q: f64| quantile(&values, q).map_or("-".to_string(), |ms| format!("{ms:.1}"));
-        let (shortest, median, p99, longest) = (of(0.0), of(0.5), of(0.99), of(1.0));
-        writeln!(
-            out,
-            "  {name:<16} {shortest:>10} {median:>10} {p99:>10} {longest:>10} {:>8}",
-            values.len()
-        )?;
+        let ([shortest, median, p99, longest], masters) = ([0.0, 0.5, 0.99, 1.0].map(of), values.len());
+        writeln!(out, "  {name:<16} {shortest:>10} {median:>10} {p99:>10} {longest:>10} {masters:>8}")?;
     }
     if unserved > 0 {
         writeln!(

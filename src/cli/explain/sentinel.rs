@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::BAR;
 use crate::base::{SimTime, address};
+use crate::explain::Phase;
 use crate::explain::sentinel::{Attempt, Clock, Placement, attempts, placements_now, strays, stuck};
 use crate::trace::{HostId, text::headline};
 use crate::world::World;
@@ -41,19 +42,14 @@ fn attempt(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
     let (Attempt { group, master, epoch, .. }, by, outcome) = (a, name(a.by), a.outcome.text());
     writeln!(out, "\n{by} runs the failover of {group} ({master}) in epoch {epoch}{how}: {outcome}")?;
     match a.injected.and_then(|id| w.trace.get(id)) {
-        Some(e) => {
-            writeln!(out, "  ms count from: {} {}", name(e.host), headline(&e.fact, &w.names))?;
-        }
+        Some(e) => writeln!(out, "  ms count from: {} {}", name(e.host), headline(&e.fact, &w.names))?,
         None => writeln!(out, "  ms count from the first sentinel that saw {} as down", a.master)?,
     }
     super::bars(out, &a.phases, a.injected_at)?;
     votes(out, a, w)?;
     choice(out, a)?;
     clocks(out, a, w)?;
-    for m in &a.mechanisms {
-        writeln!(out, "\n  seen here: {m}")?;
-    }
-    Ok(())
+    a.mechanisms.iter().try_for_each(|m| writeln!(out, "\n  seen here: {m}"))
 }
 
 fn votes(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
@@ -105,7 +101,9 @@ fn clocks(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
     writeln!(out, "\n  timers, {:.1} to {:.1} ms (# ran, ! expired, . was left):", ms(a, from), ms(a, to))?;
     for c in &a.clocks {
         let (host, bar) = (w.names.host_name(c.host), bar(c, column));
-        writeln!(out, "  {host:<6} {:<24} |{bar}| {}", c.name, end(a, c))?;
+        let (length, how) = (c.due.since(c.from), if c.struck() { "expired" } else { "stopped" });
+        let end = format!("{length} from {:.1}, {how} at {:.1}", ms(a, c.from), ms(a, c.ended));
+        writeln!(out, "  {host:<6} {:<24} |{bar}| {end}: {}", c.name, c.what)?;
     }
     Ok(())
 }
@@ -120,12 +118,6 @@ fn bar(c: &Clock, column: impl Fn(SimTime) -> u64) -> String {
         _ => ' ',
     };
     (0..BAR).map(cell).collect()
-}
-
-fn end(a: &Attempt, c: &Clock) -> String {
-    let length = c.due.since(c.from);
-    let how = if c.struck() { "expired" } else { "stopped" };
-    format!("{length} from {:.1}, {how} at {:.1}: {}", ms(a, c.from), ms(a, c.ended), c.what)
 }
 
 fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
@@ -161,24 +153,22 @@ fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
 pub(super) fn as_json(w: &World) -> Value {
     let all = attempts(&w.trace, &w.names, &w.plan);
     let attempts: Vec<Value> = all.iter().map(|a| attempt_json(a, w)).collect();
-    let tables: Vec<Value> = placements_now(w)
-        .iter()
-        .map(|p| {
-            let rows = p.rows.iter().map(|r| {
-                json!({
-                    "lost": r.lost, "sentinels_left": r.sentinels_left, "detects": r.detects,
-                    "authorises": r.authorises, "master_lost": r.master_lost,
-                    "replicas_left": r.replicas_left, "verdict": r.verdict(),
-                })
-            });
-            let hosts: serde_json::Map<String, Value> =
-                p.hosts.iter().map(|(host, what)| (host.clone(), json!(what))).collect();
+    let table = |p: &Placement| {
+        let rows = p.rows.iter().map(|r| {
             json!({
-                "group": p.group, "sentinels": p.sentinels, "gone": p.gone, "quorum": p.quorum, "votes_needed": p.needed,
-                "hosts": hosts, "rows": rows.collect::<Vec<_>>(),
+                "lost": r.lost, "sentinels_left": r.sentinels_left, "detects": r.detects,
+                "authorises": r.authorises, "master_lost": r.master_lost,
+                "replicas_left": r.replicas_left, "verdict": r.verdict(),
             })
+        });
+        let hosts: serde_json::Map<String, Value> =
+            p.hosts.iter().map(|(host, what)| (host.clone(), json!(what))).collect();
+        json!({
+            "group": p.group, "sentinels": p.sentinels, "gone": p.gone, "quorum": p.quorum, "votes_needed": p.needed,
+            "hosts": hosts, "rows": rows.collect::<Vec<_>>(),
         })
-        .collect();
+    };
+    let tables: Vec<Value> = placements_now(w).iter().map(table).collect();
     json!({ "attempts": attempts, "placements": tables })
 }
 
@@ -186,10 +176,7 @@ fn attempt_json(a: &Attempt, w: &World) -> Value {
     let name = |h: HostId| w.names.host_name(h).to_string();
     let at = |t: SimTime| json!((ms(a, t) * 10.0).round() / 10.0);
     let cause = a.injected.and_then(|id| w.trace.get(id));
-    let phases = a
-        .phases
-        .iter()
-        .map(|p| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what }));
+    let phase = |p: &Phase| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what });
     let votes = a.votes.iter().map(|v| {
         json!({
             "of": name(v.of), "at": v.at.map(at), "granted": v.granted, "heard": v.heard.map(at), "why": v.why,
@@ -211,7 +198,7 @@ fn attempt_json(a: &Attempt, w: &World) -> Value {
         "group": a.group, "by": name(a.by), "epoch": a.epoch, "manual": a.manual, "master": a.master,
         "cause": cause.map(|e| format!("{} {}", name(e.host), headline(&e.fact, &w.names))),
         "began": at(a.began), "ended": at(a.ended), "outcome": a.outcome.word(), "result": a.outcome.text(),
-        "phases": phases.collect::<Vec<_>>(), "votes": votes.collect::<Vec<_>>(),
+        "phases": a.phases.iter().map(phase).collect::<Vec<_>>(), "votes": votes.collect::<Vec<_>>(),
         "replicas": choice.collect::<Vec<_>>(), "clocks": clocks.collect::<Vec<_>>(),
         "seen_here": a.mechanisms,
     })

@@ -74,10 +74,8 @@ fn can_run(source: &Source) -> bool {
 
 fn site(dir: &Path, source: Source, s: &Scenario, seed: u64) -> Result<(), String> {
     if !can_run(&source) {
-        return Err(format!(
-            "{}: a web site cannot open a scenario that refers to other files",
-            source.shown
-        ));
+        let file = source.shown;
+        return Err(format!("{file}: a web site cannot open a scenario that refers to other files"));
     }
     let files = page::site(&mut Session::of(s.clone(), source, Some(seed), Lang::En))?;
     let files = files.ok_or(
@@ -90,13 +88,11 @@ fn site(dir: &Path, source: Source, s: &Scenario, seed: u64) -> Result<(), Strin
 
 fn web_page(source: Source, s: &Scenario, seed: u64, lang: Lang) -> Result<String, String> {
     let can_run = can_run(&source);
-    if !can_run || page::ENGINE.is_none() {
-        let why = if can_run {
-            "this program was built without the engine of the page"
-        } else {
-            "the scenario refers to other files"
-        };
-        complain!("note: readers can replay the run but not change it, because {why}");
+    let note = "note: readers can replay the run but not change it, because";
+    if !can_run {
+        complain!("{note} the scenario refers to other files");
+    } else if page::ENGINE.is_none() {
+        complain!("{note} this program was built without the engine of the page");
     }
     let session = Session::of(s.clone(), source, Some(seed), lang);
     page::page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
@@ -131,12 +127,8 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
         let (nodes, dir) = (plan.nodes.len(), dir.display());
         writeln!(out, "Wrote {nodes} nodes to {dir}. Start them with: {start} start")?;
         left_out(&s.plan).iter().try_for_each(|what| writeln!(out, "not written: {what}"))?;
-        starts_once(&plan).iter().try_for_each(|node| {
-            writeln!(
-                out,
-                "{node} starts only once: it rewrites its configuration without the quotes that its master's password needs"
-            )
-        })
+        let why = "it rewrites its configuration without the quotes that its master's password needs";
+        starts_once(&plan).iter().try_for_each(|node| writeln!(out, "{node} starts only once: {why}"))
     })
 }
 

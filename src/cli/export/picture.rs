@@ -7,14 +7,14 @@ use clap::{ArgGroup, Args};
 
 use super::{check_out, length, write_out};
 use crate::base::{Dur, Id, SimTime};
-use crate::cli::play::{load, model, moment, palette, parse_size};
+use crate::cli::play::{load, model, moment, palette, parse_size, press_all};
 use crate::cli::{finish, lessons, output};
 use crate::files;
 use crate::scenario::{Scenario, lesson::Lang};
 use crate::trace::HostId;
 use crate::tui::cast::{self, Recording, settle};
 use crate::tui::theme::{Depth, Palette, Theme};
-use crate::tui::{Model, Msg, panel::Panel, picture, press, text, update};
+use crate::tui::{Model, Msg, panel::Panel, picture, text, update};
 use crate::world::probe::view::Observer;
 
 /// Draw the player's screen at a moment, or record it: same as `slotscope export --svg` and `--cast`
@@ -84,10 +84,8 @@ pub(super) struct PictureArgs {
 }
 
 pub fn run(args: &ShotArgs) -> ExitCode {
-    let drawn = load(&args.file)
-        .and_then(|s| args.picture.draw(&s, args.seed.unwrap_or(s.seed), args.lang))
-        .map(|()| ExitCode::SUCCESS);
-    finish("shot", drawn)
+    let drawn = load(&args.file).and_then(|s| args.picture.draw(&s, args.seed.unwrap_or(s.seed), args.lang));
+    finish("shot", drawn.map(|()| ExitCode::SUCCESS))
 }
 
 impl PictureArgs {
@@ -175,10 +173,7 @@ impl PictureArgs {
         })?);
         m.expanded = self.zoom;
         settle(m);
-        for c in self.keys.chars() {
-            press(m, c);
-            settle(m);
-        }
+        press_all(m, &self.keys);
         Ok(())
     }
 }

@@ -1,11 +1,12 @@
 //! `slotscope lab budget`: compares timeouts by their outages and unnecessary failovers, and recommends one.
 
 use std::io::{self, Write};
-use std::{path::PathBuf, process::ExitCode, sync::atomic::Ordering};
+use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use crate::cli::{Format, explain::no_takeover, finish, output, part, progress, stop_on_ctrl_c};
+use crate::cli::output::Out;
+use crate::cli::{Format, Job, explain::no_takeover, finish, output, part};
 use crate::lab::budget::{Cost, Detector, Pauses, budget, recommended};
 use crate::lab::stats::quantile;
 use crate::redis::rules::Version;
@@ -57,22 +58,17 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
         source.text = varied_text(&source.name, &source.text, &[setting])?;
     }
     let judge = Detector::of(&source)?;
-    let stop = stop_on_ctrl_c();
-    let bar = progress(args.trials * args.timeouts.len() as u64, "trials");
-    let tick = || {
-        bar.inc(1);
-        !stop.load(Ordering::Relaxed)
-    };
+    let all = args.trials * args.timeouts.len() as u64;
+    let job = Job::new(all, "trials");
     let trials = crate::lab::budget::Trials { count: args.trials, first_seed: args.seed };
-    let prices = budget(&source, &args.timeouts, args.pauses, trials, &tick)?;
-    bar.finish_and_clear();
-    let stopped = stop.load(Ordering::Relaxed);
+    let prices = budget(&source, &args.timeouts, args.pauses, trials, &|| job.advance(1))?;
+    job.bar.finish_and_clear();
+    let stopped = job.is_stopped();
     if !stopped && prices.iter().all(|p| p.outage.is_empty()) {
         let scenario = scenario::read(&source).map_err(|d| d.to_string())?;
         return Err(no_takeover(&scenario, args.seed));
     }
-    let all = args.trials * args.timeouts.len() as u64;
-    let stopped = stopped.then(|| bar.position().min(all));
+    let stopped = stopped.then(|| job.bar.position().min(all));
     match args.format {
         Format::Text => output::print(|out| text(out, args, judge, &prices, stopped.is_some()))?,
         Format::Json => {
@@ -93,13 +89,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
 /// Maximum length of a bar in characters.
 const BAR: f64 = 30.0;
 
-fn text(
-    out: &mut impl Write,
-    args: &BudgetArgs,
-    judge: Detector,
-    prices: &[Cost],
-    stopped: bool,
-) -> io::Result<()> {
+fn text(out: &mut Out, args: &BudgetArgs, judge: Detector, prices: &[Cost], stopped: bool) -> io::Result<()> {
     let Pauses { per_week, length: q, .. } = args.pauses;
     let (p50, p90, p99, max) = (q.p50(), q.p90(), q.p99(), q.max());
     writeln!(
@@ -136,22 +126,14 @@ fn text(
     if stopped {
         return writeln!(out, "Stopped: not all timeouts have been compared, so none is recommended.");
     }
-    match recommended(prices, args.limit) {
-        Some(p) => writeln!(
-            out,
-            "Use {} {}: the p99 outage is {:.1} s, and pauses cause {:.3} unnecessary failovers per week (limit: {}).",
-            judge.directive(),
-            p.timeout,
-            p.outage_at(0.99).unwrap_or_default() / 1000.0,
-            p.false_per_week,
-            args.limit
-        ),
-        None => writeln!(
-            out,
-            "No timeout stays below {} unnecessary failovers per week. Try longer ones, or avoid the pauses.",
-            args.limit
-        ),
-    }
+    let limit = args.limit;
+    let Some(p) = recommended(prices, limit) else {
+        let advice = "Try longer ones, or avoid the pauses.";
+        return writeln!(out, "No timeout stays below {limit} unnecessary failovers per week. {advice}");
+    };
+    let (outage, rate) = (p.outage_at(0.99).unwrap_or_default() / 1000.0, p.false_per_week);
+    write!(out, "Use {} {}: the p99 outage is {outage:.1} s, ", judge.directive(), p.timeout)?;
+    writeln!(out, "and pauses cause {rate:.3} unnecessary failovers per week (limit: {limit}).")
 }
 
 fn as_json(args: &BudgetArgs, judge: Detector, prices: &[Cost]) -> Value {

@@ -2,11 +2,10 @@
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::{process::ExitCode, sync::Mutex};
+use std::{process::ExitCode, sync::OnceLock};
 
 use super::{Format, LabArgs, glyphs};
-use crate::cli::{output, progress, stop_on_ctrl_c};
+use crate::cli::{Job, output};
 use crate::files;
 use crate::lab::experiment::{Experiment, FORMAT, Grid, Identity, Shard, Sweep};
 use crate::lab::parallel::par_filter_map;
@@ -128,11 +127,8 @@ fn prepare(args: &LabArgs, source: Source) -> Result<(Experiment, Shard), String
     };
     let e = Experiment::new(&source.dir, identity)?;
     e.notes().into_iter().for_each(|note| complain!("slotscope lab: {note}"));
-    let shard = match &a.shard {
-        Some(text) => Shard::parse(text, |name| std::env::var(name).ok())?,
-        None => Shard::WHOLE,
-    };
-    Ok((e, shard))
+    let shard = a.shard.as_ref().map(|text| Shard::parse(text, |name| std::env::var(name).ok()));
+    Ok((e, shard.unwrap_or(Ok(Shard::WHOLE))?))
 }
 
 /// File names of the reports in an experiment's folder.
@@ -161,8 +157,7 @@ pub(super) fn run(args: &LabArgs, source: Source) -> Result<ExitCode, String> {
         None => (None, Vec::new(), None),
     };
     check_outputs(a, shard)?;
-    let stop = stop_on_ctrl_c();
-    let rows = trials(&e, shard, rows, store.as_ref(), &stop)?;
+    let rows = trials(&e, shard, rows, store.as_ref())?;
     let far = Progress::of(&e.grid, &rows, shard);
     if let Some(far) = far {
         let kept = if a.out.is_some() { "; continue with --resume" } else { "" };
@@ -183,40 +178,31 @@ pub(super) fn run(args: &LabArgs, source: Source) -> Result<ExitCode, String> {
     Ok(if far.is_some() { code } else { held })
 }
 
-/// Runs the missing trials until all are done, `stop` is set or the store fails.
+/// Runs the missing trials until all are done, the user stops them or the store fails.
 fn trials(
     e: &Experiment,
     shard: Shard,
     mut rows: Vec<TrialRow>,
     store: Option<&Store>,
-    stop: &AtomicBool,
 ) -> Result<Vec<TrialRow>, String> {
-    let broken: Mutex<Option<String>> = Mutex::new(None);
-    let bar = progress(missing(&e.grid, &[], shard).len() as u64, "trials");
-    bar.inc(rows.len() as u64);
+    let job = Job::new(missing(&e.grid, &[], shard).len() as u64, "trials");
+    job.advance(rows.len() as u64);
+    let broken = OnceLock::new();
+    let goes_on = || !job.is_stopped() && broken.get().is_none();
     let run = |(p, i): (usize, u64)| {
-        if stop.load(Ordering::Relaxed) {
-            return None;
-        }
-        let row = e.trial(p, i);
-        if let Some(Err(message)) = store.map(|s| s.add(&row)) {
-            stop.store(true, Ordering::Relaxed);
-            broken.lock().unwrap_or_else(std::sync::PoisonError::into_inner).get_or_insert(message);
-            return None;
-        }
-        bar.inc(1);
+        let row = goes_on().then(|| e.trial(p, i))?;
+        store.map_or(Ok(()), |s| s.add(&row)).map_err(|message| broken.set(message)).ok()?;
+        job.advance(1);
         Some(row)
     };
     let mut remaining = Remaining::new(&e.grid, shard)?;
-    while !stop.load(Ordering::Relaxed) {
-        let todo = remaining.next(&rows);
-        if todo.is_empty() {
-            break;
-        }
+    while goes_on()
+        && let todo @ [_, ..] = &remaining.next(&rows)[..]
+    {
         rows.extend(par_filter_map(todo.len(), |i| run(todo[i])));
     }
-    bar.finish_and_clear();
-    match broken.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner) {
+    job.bar.finish_and_clear();
+    match broken.into_inner() {
         Some(message) => Err(format!("{message}; finished trials are kept, continue with --resume")),
         None => Ok(rows),
     }
@@ -234,14 +220,12 @@ fn report(
     let known = r.known();
     let (metrics, unknown): (Vec<String>, Vec<String>) =
         metrics.iter().cloned().partition(|m| known.contains(&m.as_str()));
-    let mut wrong: Vec<String> = unknown
-        .iter()
-        .map(|m| {
-            let near = crate::params::nearest(m, known.iter().copied());
-            let help = near.map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
-            format!("no trial has the metric `{m}`{help}")
-        })
-        .collect();
+    let mut wrong = Vec::new();
+    for m in &unknown {
+        let near = crate::params::nearest(m, known.iter().copied());
+        let help = near.map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
+        wrong.push(format!("no trial has the metric `{m}`{help}"));
+    }
     let html = page.map(|path| (path.to_path_buf(), render(r, "report.html", &metrics)));
     let all = dir.into_iter().flat_map(|dir| REPORTS.map(|name| (dir.join(name), render(r, name, &metrics))));
     for (path, bytes) in html.into_iter().chain(all) {
@@ -256,8 +240,7 @@ fn report(
     wrong.extend(printed.err());
     match wrong.is_empty() {
         false => Err(wrong.join("\n")),
-        true if r.rows.iter().all(|row| row.ok) => Ok(ExitCode::SUCCESS),
-        true => Ok(ExitCode::from(1)),
+        true => Ok(ExitCode::from(u8::from(r.rows.iter().any(|row| !row.ok)))),
     }
 }
 

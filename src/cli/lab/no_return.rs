@@ -1,10 +1,10 @@
 //! `slotscope lab no-return`: the moment from which a run was bound to end the way it did.
 
 use std::io::{self, Write};
-use std::{path::PathBuf, process::ExitCode, sync::atomic::Ordering};
+use std::{path::PathBuf, process::ExitCode};
 
 use super::glyphs;
-use crate::cli::{Format, finish, output, part, progress, stop_on_ctrl_c};
+use crate::cli::{Format, Job, finish, output, part};
 use crate::files::{check_writable, write_whole};
 use crate::lab::no_return::{Answer, Ending, Moment, Named, Question, examine};
 use crate::lab::report::{charts, spark::bar};
@@ -48,22 +48,13 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let scenario = scenario::load(&args.file).map_err(|d| d.to_string())?;
     args.svg.as_deref().map_or(Ok(()), check_writable)?;
     let seed = args.seed.unwrap_or(scenario.seed);
-    let stop = stop_on_ctrl_c();
-    let bar = progress(u64::from(args.moments) * u64::from(args.futures), "futures");
-    let go = |n| {
-        bar.inc(n);
-        !stop.load(Ordering::Relaxed)
-    };
-    let question = Question {
-        scenario: &scenario,
-        seed,
-        ending: args.ending.clone(),
-        futures: args.futures,
-        moments: args.moments,
-    };
-    let answer = examine(&question, &go)?;
-    bar.finish_and_clear();
-    let done = part(bar.position(), u64::from(args.moments) * u64::from(args.futures));
+    let (futures, moments) = (args.futures, args.moments);
+    let all = u64::from(moments) * u64::from(futures);
+    let job = Job::new(all, "futures");
+    let question = Question { scenario: &scenario, seed, ending: args.ending.clone(), futures, moments };
+    let answer = examine(&question, &|n| job.advance(n))?;
+    job.bar.finish_and_clear();
+    let done = part(job.bar.position(), all);
     let Some(answer) = answer else {
         complain!("slotscope lab no-return: stopped after {done} futures, too early for a result");
         return Ok(ExitCode::from(130));
@@ -131,12 +122,8 @@ fn row(m: &Moment) -> String {
     let event = m.event.as_ref().map_or_else(String::new, |e| format!("{} {}", e.host, e.text));
     let bar = bar(m.share(), BAR, glyphs());
     let range = format!("{:.0}-{:.0}", low * 100.0, high * 100.0);
-    let line = format!(
-        "{:>9}s  {bar:<BAR$}  {:>4} {range:>10}  {event}",
-        seconds(m.at_us as i64),
-        percent(m.share())
-    );
-    line.trim_end().to_string()
+    let (at, share) = (seconds(m.at_us as i64), percent(m.share()));
+    format!("{at:>9}s  {bar:<BAR$}  {share:>4} {range:>10}  {event}").trim_end().to_string()
 }
 
 fn percent(share: f64) -> String {

@@ -2,11 +2,11 @@
 //! differences.
 
 use std::io::{self, Write};
-use std::{path::PathBuf, process::ExitCode, sync::atomic::Ordering};
+use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
-use crate::cli::{explain::no_takeover, finish, output, progress, stop_on_ctrl_c};
+use crate::cli::{Job, explain::no_takeover, finish, output};
 use crate::lab::budget::Trials;
 use crate::lab::versions::{Cause, Figures, causes, figures, killing};
 use crate::redis::rules::{Rules, Version, rule};
@@ -58,6 +58,13 @@ struct Case {
     rows: Vec<Row>,
 }
 
+impl Case {
+    /// Returns the rules that changed the outage, each with the name of its version.
+    fn causes(&self) -> impl Iterator<Item = (String, &Cause)> {
+        self.rows.iter().flat_map(|(version, _, causes)| causes.iter().map(|c| (version.name(), c)))
+    }
+}
+
 /// Rules that change the median outage by less than this share are not reported.
 const NOTICEABLE: f64 = 0.03;
 
@@ -65,22 +72,15 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
     let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
     for &n in &args.killed {
-        let one = killing(&s, n).filter(|_| n > 0);
-        let one = one.ok_or_else(|| {
-            format!("--killed {n}: must be from 1 to the number of nodes that the scenario kills")
-        })?;
-        subjects.push((Some(n), one));
+        let wrong = format!("--killed {n}: must be from 1 to the number of nodes that the scenario kills");
+        subjects.push((Some(n), killing(&s, n).filter(|_| n > 0).ok_or(wrong)?));
     }
     if subjects.is_empty() {
         subjects.push((None, s.clone()));
     }
     let versions = if args.versions.is_empty() { Version::ALL.to_vec() } else { args.versions.clone() };
-    let stop = stop_on_ctrl_c();
-    let bar = progress(args.trials * (versions.len() * subjects.len()) as u64, "runs");
-    let tick = || {
-        bar.inc(1);
-        !stop.load(Ordering::Relaxed)
-    };
+    let job = Job::new(args.trials * (versions.len() * subjects.len()) as u64, "runs");
+    let tick = || job.advance(1);
     let trials = Trials { count: args.trials, first_seed: args.seed };
     let mut cases: Vec<Case> = Vec::new();
     for (killed, s) in subjects {
@@ -100,8 +100,8 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
         }
         cases.push(Case { killed, rows });
     }
-    bar.finish_and_clear();
-    let stopped = stop.load(Ordering::Relaxed);
+    job.bar.finish_and_clear();
+    let stopped = job.is_stopped();
     if !stopped && cases.iter().flat_map(|c| &c.rows).all(|(_, found, _)| found.outage.is_empty()) {
         return Err(no_takeover(&s, args.seed));
     }
@@ -146,14 +146,11 @@ fn text(out: &mut impl Write, title: &str, trials: u64, cases: &[Case]) -> io::R
         writeln!(out, "{}", case.killed.map_or(String::new(), |n| format!("\n{}", masters(n))))?;
         writeln!(out, "{}", line(&COLUMNS.map(String::from)))?;
         case.rows.iter().try_for_each(|row| writeln!(out, "{}", line(&cells(row))))?;
-        if case.rows.iter().any(|(.., causes)| !causes.is_empty()) {
+        if case.causes().next().is_some() {
             writeln!(out, "\nRules that changed the median outage:")?;
         }
-        for (version, _, causes) in &case.rows {
-            for c in causes {
-                let (version, change) = (version.name(), -c.worth);
-                writeln!(out, "  {version:<11} {} ({} → {}): {change:+.0} ms", c.key, c.from, c.to)?;
-            }
+        for (version, c) in case.causes() {
+            writeln!(out, "  {version:<11} {} ({} → {}): {:+.0} ms", c.key, c.from, c.to, -c.worth)?;
         }
     }
     Ok(())
@@ -168,22 +165,14 @@ fn markdown(out: &mut impl Write, args: &VersionsArgs, cases: &[Case]) -> io::Re
         }
         writeln!(out, "| {} |\n|{}", COLUMNS.join(" | "), " --- |".repeat(COLUMNS.len()))?;
         case.rows.iter().try_for_each(|row| writeln!(out, "| {} |", cells(row).join(" | ")))?;
-        let mut first = true;
-        for (version, _, causes) in &case.rows {
-            for c in causes {
-                if std::mem::take(&mut first) {
-                    writeln!(out)?;
-                }
-                let doc = rule(c.key).map_or("", |rule| rule.doc);
-                let (version, key) = (version.name(), c.key);
-                let (from, to) = (&c.from, &c.to);
-                let than = if c.worth > 0.0 { "shorter" } else { "longer" };
-                let by = c.worth.abs();
-                writeln!(
-                    out,
-                    "- {version}: `{key}` changed from `{from}` to `{to}`. {doc} This makes an outage {by:.0} ms {than}."
-                )?;
-            }
+        if case.causes().next().is_some() {
+            writeln!(out)?;
+        }
+        for (version, Cause { key, from, to, worth }) in case.causes() {
+            let doc = rule(key).map_or("", |rule| rule.doc);
+            let than = if *worth > 0.0 { "shorter" } else { "longer" };
+            write!(out, "- {version}: `{key}` changed from `{from}` to `{to}`. {doc} ")?;
+            writeln!(out, "This makes an outage {:.0} ms {than}.", worth.abs())?;
         }
     }
     Ok(())

@@ -6,13 +6,14 @@ mod timeline;
 use std::io::{self, IsTerminal, Write};
 use std::{collections::BTreeMap, fs, path::PathBuf, process::ExitCode};
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Format, explain::many, finish, lessons, output};
 use crate::base::Lang;
 use crate::check::invariant::{Finding, Held, Kind};
-use crate::check::{self, Ledger, Outcome};
+use crate::check::{self, Ledger, Outcome, Verdict};
 use crate::explain;
+use crate::explain::Failover;
 use crate::files::{check_writable, write_by};
 use crate::scenario::{self, Scenario};
 use crate::trace::{Level, MODEL, text::Topic};
@@ -57,9 +58,7 @@ pub fn run(args: &RunArgs) -> ExitCode {
 }
 
 fn try_run(args: &RunArgs, scenario: &Scenario) -> Result<ExitCode, String> {
-    if let Some(path) = &args.trace {
-        check_writable(path)?;
-    }
+    args.trace.as_deref().map_or(Ok(()), check_writable)?;
     if let Some(dir) = &args.log {
         fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
         scenario.plan.nodes.iter().try_for_each(|n| check_writable(&dir.join(logs::name(&n.name))))?;
@@ -71,7 +70,7 @@ fn try_run(args: &RunArgs, scenario: &Scenario) -> Result<ExitCode, String> {
     let written = write_files(args, &outcome.world);
     match args.format {
         Format::Text => {
-            output::print(|out| write_text(out, scenario, (seed, lessons::language(args.lang)), &outcome))?
+            output::print(|out| write_text(out, scenario, lessons::language(args.lang), &outcome))?
         }
         Format::Json => output::json(&as_json(scenario, seed, &outcome))?,
     }
@@ -84,10 +83,7 @@ fn write_files(args: &RunArgs, w: &World) -> Result<(), String> {
     if let Some(path) = &args.trace {
         write_by(path, |out| crate::trace::ndjson::write(&w.trace, &w.names, out))?;
     }
-    match &args.log {
-        Some(dir) => logs::write(dir, w),
-        None => Ok(()),
-    }
+    args.log.as_deref().map_or(Ok(()), |dir| logs::write(dir, w))
 }
 
 /// Formats a time as seconds since the formation of the deployment. Earlier times are negative.
@@ -97,14 +93,9 @@ fn seconds(w: &World, at: crate::base::SimTime) -> String {
     format!("{sign}{}.{:03}", us.unsigned_abs() / 1_000_000, us.unsigned_abs() / 1000 % 1000)
 }
 
-fn write_text(
-    out: &mut impl Write,
-    scenario: &Scenario,
-    (seed, lang): (u64, Lang),
-    outcome: &Outcome,
-) -> io::Result<()> {
+fn write_text(out: &mut impl Write, scenario: &Scenario, lang: Lang, outcome: &Outcome) -> io::Result<()> {
     let w = &outcome.world;
-    super::explain::heading(out, scenario, (seed, lang))?;
+    super::explain::heading(out, scenario, (w.seed, lang))?;
     writeln!(out)?;
     timeline::write(out, w)?;
     let marks: Vec<String> = Topic::ALL.iter().map(|t| format!("{} {}", t.mark(), t.name())).collect();
@@ -112,18 +103,15 @@ fn write_text(
     if w.formed_at.is_none() {
         super::explain::not_formed(out, w)?;
     }
-    let failovers = super::explain::failovers(w);
+    let mut failovers = super::explain::failovers(w);
     if !w.plan.has_sentinels() {
         super::explain::absences(w, &failovers).iter().try_for_each(|line| writeln!(out, "{line}\n"))?;
     }
-    let in_detail = if failovers.len() > many::MOST_IN_DETAIL {
-        many::summarise(out, w, &failovers)?;
+    if failovers.len() > many::MOST_IN_DETAIL {
+        many::summarise(out, w, &std::mem::take(&mut failovers))?;
         writeln!(out)?;
-        Vec::new()
-    } else {
-        failovers
-    };
-    for f in in_detail {
+    }
+    for f in failovers {
         let victim = w.names.host_name(f.victim);
         match f.winner {
             Some(winner) => writeln!(out, "{victim} was replaced by {}", w.names.host_name(winner))?,
@@ -240,7 +228,7 @@ fn write_writes(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
     writeln!(out)
 }
 
-fn writes_json(w: &World, outcome: &Outcome) -> serde_json::Value {
+fn writes_json(w: &World, outcome: &Outcome) -> Value {
     let one = |client: Option<&str>| {
         let l = check::ledger(w, &outcome.book, client);
         let causes: serde_json::Map<_, _> =
@@ -269,36 +257,27 @@ fn writes_json(w: &World, outcome: &Outcome) -> serde_json::Value {
     all
 }
 
-fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> serde_json::Value {
+fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
     let w = &outcome.world;
-    let expectations: Vec<_> = outcome
-        .verdicts
-        .iter()
-        .map(|v| json!({"at_ms": v.at.0 as f64 / 1000.0, "text": v.text, "ok": v.ok, "seen": v.seen}))
-        .collect();
-    let checks: Vec<_> = outcome
-        .findings
-        .iter()
-        .map(|f| json!({"name": f.invariant.name, "kind": f.invariant.kind.name(), "ok": f.is_ok()}))
-        .collect();
-    let failovers: Vec<_> = explain::failovers(&w.trace, &w.names, &w.plan)
-        .iter()
-        .map(|f| {
-            let mut metrics = serde_json::Map::new();
-            for (name, t) in f.times.moments() {
-                let ms = t.map(|t| (f.since(t) as f64 / 100.0).round() / 10.0);
-                metrics.insert(name.to_string(), json!(ms));
-            }
-            metrics.insert("announced_delay".to_string(), json!(f.times.announced_delay_ms));
-            json!({
-                "kind": "cluster",
-                "victim": w.names.host_name(f.victim),
-                "winner": f.winner.map(|h| w.names.host_name(h)),
-                "injected_at_ms": w.since_formed(f.injected_at) as f64 / 1000.0,
-                "metrics": metrics,
-            })
+    let expectation =
+        |v: &Verdict| json!({"at_ms": v.at.0 as f64 / 1000.0, "text": v.text, "ok": v.ok, "seen": v.seen});
+    let check =
+        |f: &Finding| json!({"name": f.invariant.name, "kind": f.invariant.kind.name(), "ok": f.is_ok()});
+    let failover = |f: &Failover| {
+        let mut metrics = serde_json::Map::new();
+        for (name, t) in f.times.moments() {
+            let ms = t.map(|t| (f.since(t) as f64 / 100.0).round() / 10.0);
+            metrics.insert(name.to_string(), json!(ms));
+        }
+        metrics.insert("announced_delay".to_string(), json!(f.times.announced_delay_ms));
+        json!({
+            "kind": "cluster",
+            "victim": w.names.host_name(f.victim),
+            "winner": f.winner.map(|h| w.names.host_name(h)),
+            "injected_at_ms": w.since_formed(f.injected_at) as f64 / 1000.0,
+            "metrics": metrics,
         })
-        .collect();
+    };
     json!({
         "scenario": scenario.name,
         "seed": seed,
@@ -307,9 +286,9 @@ fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> serde_json::Val
         "end_ms": w.since_formed(w.now()) as f64 / 1000.0,
         "events": w.dispatched(),
         "ok": outcome.ok(),
-        "failovers": failovers,
+        "failovers": explain::failovers(&w.trace, &w.names, &w.plan).iter().map(failover).collect::<Value>(),
         "writes": writes_json(w, outcome),
-        "expectations": expectations,
-        "checks": checks,
+        "expectations": outcome.verdicts.iter().map(expectation).collect::<Value>(),
+        "checks": outcome.findings.iter().map(check).collect::<Value>(),
     })
 }

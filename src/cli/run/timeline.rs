@@ -16,12 +16,8 @@ const MOST_LINES: usize = 5_000;
 
 pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
     // Events before the formation are only in the output of --trace and --log.
-    let shown: Vec<&Event> = w
-        .trace
-        .events
-        .iter()
-        .filter(|e| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline)
-        .collect();
+    let is_shown = |e: &&Event| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline;
+    let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
     let moves = moves(&shown);
     if shown.iter().filter(|e| move_of(&moves, e).is_none()).count() > MOST_LINES {
         return write_in_short(out, w, &shown);
@@ -60,11 +56,8 @@ fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Res
     for (e, more, last) in groups {
         let (mark, host) = (Topic::of(&e.fact).mark(), w.names.host_name(e.host));
         let text = headline(&e.fact, &w.names);
-        let more = if more > 0 {
-            format!("   and {more} more like this until {}s", seconds(w, last))
-        } else {
-            String::new()
-        };
+        let more =
+            if more > 0 { &format!("   and {more} more like this until {}s", seconds(w, last)) } else { "" };
         writeln!(out, "{:>10}s {mark} {host:<6} {text}{more}", seconds(w, e.at))?;
     }
     Ok(())
@@ -86,10 +79,8 @@ impl Move {
             |node| w.names.owner(node).map_or_else(|| "a node".into(), |h| w.names.host_name(h).to_string());
         let slots = self.seen.values().map(|seen| seen.0).max().unwrap_or(0);
         let (from, to) = (name(self.pair.0), name(self.pair.1));
-        format!(
-            "move {slots} slots from {from} to {to} in their slot tables, one by one until {}s",
-            seconds(w, self.last)
-        )
+        let last = seconds(w, self.last);
+        format!("move {slots} slots from {from} to {to} in their slot tables, one by one until {last}s")
     }
 }
 

@@ -2,12 +2,9 @@
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::{process::ExitCode, sync::Arc};
+use std::process::ExitCode;
 
-use indicatif::ProgressBar;
-
-use super::{Format, finish, output, progress, stop_on_ctrl_c};
+use super::{Format, Job, finish, output};
 use crate::production::what_if::grow::{add_host, grow};
 use crate::production::what_if::loss::{Kind, Unit};
 use crate::production::what_if::survey::{Case, Observer, Survey, relapse};
@@ -78,10 +75,9 @@ pub fn run(args: &WhatIfArgs) -> ExitCode {
 fn read(path: &Path) -> Result<String, String> {
     let mut bytes = Vec::new();
     let limit = crate::text::MAX_TEXT_BYTES as u64 + 1;
-    let read = if path == Path::new("-") {
-        io::stdin().take(limit).read_to_end(&mut bytes)
-    } else {
-        std::fs::File::open(path).and_then(|f| f.take(limit).read_to_end(&mut bytes))
+    let read = match path == Path::new("-") {
+        true => io::stdin().take(limit).read_to_end(&mut bytes),
+        false => std::fs::File::open(path).and_then(|f| f.take(limit).read_to_end(&mut bytes)),
     };
     let text = read.map_err(|e| e.to_string()).and_then(|_| crate::files::decode(bytes));
     text.map(|t| t.text).map_err(|e| format!("{}: {e}", path.display()))
@@ -107,22 +103,20 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     } else {
         layout.notes.splice(0..0, differences);
     }
-    let run = Run::new();
+    let run = Job::new(0, "simulated losses");
     let mut survey = Survey::new(&layout, !args.single, &run);
     survey.simulate(args.node_timeout, args.trials, &run)?;
     let advice = advice(args, &survey, &run)?;
     run.bar.finish_and_clear();
     let stopped = !run.goes_on();
-    let tried = |c: &Case| {
-        let class = c.toll.class;
-        Tried { title: title(&survey, c), class, outages: survey.outages(c) }
-    };
+    let tried =
+        |c: &Case| Tried { title: title(survey.lost(c)), class: c.toll.class, outages: survey.outages(c) };
     let broken = args.gate.iter().filter_map(|g| g.violated(survey.singles.iter().map(tried)));
     let broken: Vec<String> = broken.collect();
     let report = Report { args, survey: &survey, present, advice, stopped };
     match args.format {
         Format::Text => output::print(|out| report.text(out))?,
-        Format::Json => output::json_by(|out| report.json(out))?,
+        Format::Json => output::json(&report.json())?,
     }
     Ok(exit_code(&broken, stopped))
 }
@@ -133,21 +127,9 @@ fn exit_code(broken: &[String], stopped: bool) -> ExitCode {
     ExitCode::from(if stopped { 130 } else { u8::from(!broken.is_empty()) })
 }
 
-/// The progress of the simulations. Ctrl-C stops them.
-struct Run {
-    bar: ProgressBar,
-    stop: Arc<AtomicBool>,
-}
-
-impl Run {
-    fn new() -> Run {
-        Run { bar: progress(0, "simulated losses"), stop: stop_on_ctrl_c() }
-    }
-}
-
-impl Observer for Run {
+impl Observer for Job {
     fn goes_on(&self) -> bool {
-        !self.stop.load(Ordering::Relaxed)
+        !self.is_stopped()
     }
     fn expects(&self, more: u64) {
         self.bar.inc_length(more);
@@ -158,7 +140,7 @@ impl Observer for Run {
 }
 
 /// Finds commands that remove single points of failure, and simulates the losses that are then no longer fatal.
-fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Run) -> Result<Advice, String> {
+fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
     let fatal = |l: &Layout| {
         let shards = Shards::of(l);
         l.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
@@ -192,8 +174,8 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Run) -> Result<Advice, S
     })
 }
 
-fn title(survey: &Survey<'_>, c: &Case) -> String {
-    survey.lost(c).map(named).collect::<Vec<_>>().join(" + ")
+fn title<'a>(units: impl Iterator<Item = &'a Unit>) -> String {
+    units.map(named).collect::<Vec<_>>().join(" + ")
 }
 
 fn named(u: &Unit) -> String {

@@ -53,8 +53,42 @@ pub(super) fn print_version(out: &mut impl Write, version: Version) -> io::Resul
     version.substitute_note().map_or(Ok(()), |note| writeln!(out, "note: {note}"))
 }
 
-pub(super) const CLASSES: [(Class, &str); 3] =
+const CLASSES: [(Class, &str); 3] =
     [(Class::Fatal, "FATAL"), (Class::Degraded, "outage"), (Class::Survivable, "ok")];
+
+/// Prints the number of single and of double losses in each class, and then each class. `lines` describes the first losses
+/// of a class.
+pub(super) fn print_losses<C>(
+    out: &mut impl Write,
+    all: [&[C]; 2],
+    class_of: fn(&C) -> Class,
+    lines: impl Fn(&[C], Class) -> Vec<String>,
+) -> io::Result<()> {
+    for (name, cases) in ["single", "double"].into_iter().zip(all).filter(|(_, cases)| !cases.is_empty()) {
+        let count = |class| cases.iter().filter(|c| class_of(c) == class).count();
+        let ([fatal, failover, none], n) = (CLASSES.map(|(class, _)| count(class)), cases.len());
+        writeln!(out, "\n{n} {name} losses: {fatal} fatal, {failover} with an outage, {none} without")?;
+        for (class, word) in CLASSES {
+            let shown = lines(cases, class);
+            shown.iter().try_for_each(|line| writeln!(out, "  {word:<6} {line}"))?;
+            if let more @ 1.. = count(class) - shown.len() {
+                writeln!(out, "  {word:<6} ... {more} more")?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns the end of a line about a loss with these sorted outages. Empty if nothing was simulated.
+pub(super) fn out_for(outages: &[f64]) -> String {
+    let both = quantile(outages, 0.5).zip(quantile(outages, 0.99));
+    both.map_or(String::new(), |(median, p99)| format!("; out for {} (p99 {})", shown(median), shown(p99)))
+}
+
+pub(super) fn outage_json(outages: &[f64]) -> Value {
+    let q = |at| quantile(outages, at).filter(|ms| *ms != f64::MAX);
+    json!({"median": q(0.5), "p90": q(0.9), "p99": q(0.99), "max": q(1.0)})
+}
 
 impl Report<'_> {
     /// Returns up to `most` cases of a severity class, with the worst first. They are sorted by the number of permanently
@@ -99,76 +133,43 @@ impl Report<'_> {
             writeln!(out, "note: each simulation has only the affected shards and the voting masters")?;
         }
         if !self.args.single && l.members.len() > MOST_NODES {
-            writeln!(
-                out,
-                "note: double losses are only tried in clusters of up to {} nodes",
-                HumanCount(MOST_NODES as u64)
-            )?;
+            let most = HumanCount(MOST_NODES as u64);
+            writeln!(out, "note: double losses are only tried in clusters of up to {most} nodes")?;
         }
         if self.stopped {
             let (tried, all) = self.survey.tried(self.args.trials);
             writeln!(out, "stopped: {} of {} losses tried", HumanCount(tried), HumanCount(all))?;
         }
-        for (name, cases) in [("single", &self.survey.singles), ("double", &self.survey.doubles)] {
-            if cases.is_empty() {
-                continue;
-            }
-            let count = |class| cases.iter().filter(|c| c.toll.class == class).count();
-            let ([fatal, failover, none], n) = (CLASSES.map(|(class, _)| count(class)), cases.len());
-            writeln!(out, "\n{n} {name} losses: {fatal} fatal, {failover} with an outage, {none} without")?;
-            for (class, word) in CLASSES {
-                let shown = self.ranked(cases, class, self.args.show);
-                shown.iter().try_for_each(|c| self.line(out, word, c))?;
-                let more = count(class) - shown.len();
-                if more > 0 {
-                    writeln!(out, "  {word:<6} ... {more} more")?;
-                }
-            }
-        }
+        let lines = |cases: &[Case], class| {
+            self.ranked(cases, class, self.args.show).iter().map(|c| self.line(c)).collect()
+        };
+        print_losses(out, [&self.survey.singles, &self.survey.doubles], |c| c.toll.class, lines)?;
         self.advice(out)
     }
 
-    fn line(&self, out: &mut impl Write, word: &str, c: &Case) -> io::Result<()> {
-        let v = self.survey.verdict(c);
-        let title = title(self.survey, c);
-        write!(out, "  {word:<6} {title:<34} {:>5} slots  {}", v.slots, v.why)?;
-        let outages = self.survey.outages(c);
-        if !outages.is_empty() {
-            let at = |q| quantile(outages, q).map_or_else(String::new, shown);
-            write!(out, "; out for {} (p99 {})", at(0.5), at(0.99))?;
-        }
-        match (v.class, v.staggered) {
-            (Class::Fatal, Some(Class::Fatal)) => write!(out, "; also if lost one after the other")?,
-            (Class::Fatal, Some(_)) => write!(out, "; not if the cluster recovers in between")?,
-            (_, Some(Class::Fatal)) => write!(out, "; fatal if lost one after the other")?,
-            _ => {}
-        }
-        writeln!(out)
+    fn line(&self, c: &Case) -> String {
+        let (v, title) = (self.survey.verdict(c), title(self.survey.lost(c)));
+        let staggered = match (v.class, v.staggered) {
+            (Class::Fatal, Some(Class::Fatal)) => "; also if lost one after the other",
+            (Class::Fatal, Some(_)) => "; not if the cluster recovers in between",
+            (_, Some(Class::Fatal)) => "; fatal if lost one after the other",
+            _ => "",
+        };
+        format!("{title:<34} {:>5} slots  {}{}{staggered}", v.slots, v.why, out_for(self.survey.outages(c)))
     }
 
     fn advice(&self, out: &mut impl Write) -> io::Result<()> {
-        let Advice {
-            commands,
-            needs_host,
-            down,
-            now,
-            fatal: (before, after),
-            proof: (cases, served),
-            relapse,
-        } = &self.advice;
-        if *now == 0 && *before == 0 {
+        let Advice { commands, needs_host, down, now, relapse, .. } = &self.advice;
+        let ((before, after), (cases, served)) = (self.advice.fatal, self.advice.proof);
+        if *now == 0 && before == 0 {
             let no = if self.present.lines.is_empty() { "No" } else { "After that, no" };
             return writeln!(out, "\n{no} single loss is fatal.");
         }
         writeln!(out)?;
         if !down.is_empty() {
-            let or = if self.present.heals {
-                ", or wait until a replica has taken over and try again"
-            } else {
-                ""
-            };
-            writeln!(out, "First bring back {}{or}.", listed(down))?;
-            if *before == 0 {
+            let or = self.present.heals.then_some(", or wait until a replica has taken over and try again");
+            writeln!(out, "First bring back {}{}.", listed(down), or.unwrap_or(""))?;
+            if before == 0 {
                 return writeln!(out, "After that, no single loss is fatal.");
             }
             write!(out, "Then: ")?;
@@ -179,14 +180,12 @@ impl Report<'_> {
                 "Of two hosts, one always has the majority of the masters. The cluster needs a third host."
             )?;
         }
-        if commands.is_empty() && self.stopped {
-            return writeln!(out, "Stopped before finding commands that help.");
-        }
         if commands.is_empty() {
-            return writeln!(
-                out,
-                "Moving roles or replicas does not help. The cluster needs more hosts or replicas."
-            );
+            let why = match self.stopped {
+                true => "Stopped before finding commands that help.",
+                false => "Moving roles or replicas does not help. The cluster needs more hosts or replicas.",
+            };
+            return writeln!(out, "{why}");
         }
         match self.survey.layout.voters().count() {
             1 => writeln!(
@@ -196,11 +195,8 @@ impl Report<'_> {
             2 => writeln!(out, "The cluster needs a third master with slots. One of two is not a majority.")?,
             _ => {}
         }
-        let they = match commands.len() {
-            1 => "1 command reduces".into(),
-            n => format!("{n} commands reduce"),
-        };
-        writeln!(out, "{they} the fatal single losses from {before} to {after}:")?;
+        let reduce = if commands.len() == 1 { "command reduces" } else { "commands reduce" };
+        writeln!(out, "{} {reduce} the fatal single losses from {before} to {after}:", commands.len())?;
         commands.iter().try_for_each(|line| writeln!(out, "  {line}"))?;
         if self.stopped {
             return Ok(());
@@ -222,18 +218,11 @@ impl Report<'_> {
         )
     }
 
-    pub fn json(&self, out: &mut impl Write) -> io::Result<()> {
-        let advice = &self.advice;
+    pub fn json(&self) -> impl Serialize {
+        let (advice, layout) = (&self.advice, self.survey.layout);
         let (tried, all) = self.survey.tried(self.args.trials);
-        let page = Page {
-            already_failing: self
-                .survey
-                .layout
-                .members
-                .iter()
-                .filter(|m| m.failing)
-                .map(|m| &*m.addr)
-                .collect(),
+        Page {
+            already_failing: layout.members.iter().filter(|m| m.failing).map(|m| &*m.addr).collect(),
             commands: &advice.commands,
             double: Cases(self, &self.survey.doubles),
             extract: self.survey.takes_extracts().then_some(true),
@@ -245,14 +234,10 @@ impl Report<'_> {
             single: Cases(self, &self.survey.singles),
             stopped: self.stopped.then(|| json!({"losses_tried": tried, "losses": all})),
             trials: self.args.trials,
-        };
-        serde_json::to_writer_pretty(out as &mut dyn Write, &page)?;
-        writeln!(out)
+        }
     }
 
     fn case(&self, c: &Case) -> Value {
-        let outages = self.survey.outages(c);
-        let q = |at| quantile(outages, at).filter(|ms| *ms != f64::MAX);
         let v = self.survey.verdict(c);
         json!({
             "lost": self.survey.lost(c).map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
@@ -265,7 +250,7 @@ impl Report<'_> {
             "votes_needed": v.needed,
             "masters_without_replica": v.bare,
             "one_after_the_other": v.staggered,
-            "outage_ms": {"median": q(0.5), "p90": q(0.9), "p99": q(0.99), "max": q(1.0)},
+            "outage_ms": outage_json(self.survey.outages(c)),
         })
     }
 }

@@ -1,21 +1,24 @@
 //! `slotscope what-if` for a master with replicas and sentinels.
 
 use std::io::{self, Write};
-use std::{collections::BTreeSet, process::ExitCode};
+use std::process::ExitCode;
 
 use indicatif::HumanCount;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::super::{Format, output};
-use super::report::{CLASSES, print_version, rules};
-use super::{MOST_MOVES, Run, WhatIfArgs, exit_code, gate::Tried, named, shown};
+use super::super::{Format, Job, output};
+use super::report::{out_for, outage_json, print_losses, print_version, rules};
+use super::{MOST_MOVES, WhatIfArgs, exit_code, gate::Tried, title};
 use crate::lab::parallel::par_map;
-use crate::lab::stats::{quantile, sorted};
+use crate::lab::stats::sorted;
 use crate::production::what_if::Class;
 use crate::production::what_if::loss::{Unit, are_two};
 use crate::production::what_if::rearrange::{after_failovers, commands, fatal, prove, prove_next, repair};
 use crate::production::what_if::sentinels::{Judged, Part, Watch};
 use crate::production::what_if::survey::Observer as _;
+
+/// The name and the text of the file of `--hosts`.
+type HostMap = Option<(String, String)>;
 
 /// A failure to examine: the loss of one node, host, rack or zone, or of two at the same time.
 struct Case {
@@ -23,18 +26,6 @@ struct Case {
     judged: Judged,
     /// Simulated outages in ms, sorted. Empty for double losses, and if there is no failover.
     outages: Vec<f64>,
-}
-
-impl Case {
-    fn title(&self) -> String {
-        self.units.iter().map(named).collect::<Vec<_>>().join(" + ")
-    }
-    fn tried(&self) -> Tried<'_> {
-        Tried { title: self.title(), class: self.judged.class, outages: &self.outages }
-    }
-    fn lost(&self) -> BTreeSet<usize> {
-        self.units.iter().flat_map(|u| u.nodes.iter().copied()).collect()
-    }
 }
 
 /// Suggested changes that remove single points of failure, and how well the changes work in simulations.
@@ -54,12 +45,7 @@ struct Advice {
     next_proof: (usize, usize),
 }
 
-pub(super) fn run(
-    args: &WhatIfArgs,
-    name: &str,
-    text: &str,
-    map: Option<(String, String)>,
-) -> Result<ExitCode, String> {
+pub(super) fn run(args: &WhatIfArgs, name: &str, text: &str, map: HostMap) -> Result<ExitCode, String> {
     let mut watch = Watch::read(name, text).map_err(|e| e.join("\n"))?;
     if let Some((path, text)) = map {
         watch.place(&path, &text).map_err(|e| e.join("\n"))?;
@@ -75,7 +61,7 @@ pub(super) fn run(
         doubles.extend(others.map(|b| case(vec![a.clone(), b.clone()])));
     }
     // Cases in which two nodes, hosts, racks or zones are lost together are judged by rules and not simulated.
-    let run = Run::new();
+    let run = Job::new(0, "simulated losses");
     let failovers = singles.iter().filter(|c| c.judged.class == Class::Degraded).count();
     run.expects(failovers as u64 * args.trials);
     let outages = par_map(singles.len(), |i| {
@@ -83,9 +69,8 @@ pub(super) fn run(
         if c.judged.class != Class::Degraded {
             return Vec::new();
         }
-        let lost = c.lost();
         let one = |seed: u64| {
-            let outage = watch.outage(&lost, seed + 1).unwrap_or(f64::MAX);
+            let outage = watch.outage(&c.units[0].nodes, seed + 1).unwrap_or(f64::MAX);
             run.one_more();
             outage
         };
@@ -99,12 +84,18 @@ pub(super) fn run(
         let (tried, all) = (singles.iter().filter(is_tried).count(), singles.len());
         ((tried + doubles.len()) as u64, (all + doubles.len()) as u64)
     });
-    let broken =
-        args.gate.iter().filter_map(|g| g.violated(singles.iter().map(Case::tried))).collect::<Vec<_>>();
+    let tried = || {
+        singles.iter().map(|c| Tried {
+            title: title(c.units.iter()),
+            class: c.judged.class,
+            outages: &c.outages,
+        })
+    };
+    let broken: Vec<String> = args.gate.iter().filter_map(|g| g.violated(tried())).collect();
     let report = Report { args, watch: &watch, singles, doubles, advice, stopped };
     match args.format {
         Format::Text => output::print(|out| report.text(out))?,
-        Format::Json => output::json_by(|out| report.json(out))?,
+        Format::Json => output::json(&report.json())?,
     }
     Ok(exit_code(&broken, stopped.is_some()))
 }
@@ -153,28 +144,12 @@ impl Report<'_> {
         if let Some((tried, all)) = self.stopped {
             writeln!(out, "stopped: {} of {} losses tried", HumanCount(tried), HumanCount(all))?;
         }
-        for (name, cases) in [("single", &self.singles), ("double", &self.doubles)] {
-            if cases.is_empty() {
-                continue;
-            }
-            let count = |class| cases.iter().filter(|c| c.judged.class == class).count();
-            let ([fatal, failover, none], n) = (CLASSES.map(|(class, _)| count(class)), cases.len());
-            writeln!(out, "\n{n} {name} losses: {fatal} fatal, {failover} with an outage, {none} without")?;
-            for (class, word) in CLASSES {
-                let all: Vec<&Case> = cases.iter().filter(|c| c.judged.class == class).collect();
-                for c in all.iter().take(args.show) {
-                    write!(out, "  {word:<6} {:<40} {}", c.title(), c.judged.why)?;
-                    if !c.outages.is_empty() {
-                        let at = |q| quantile(&c.outages, q).map_or_else(String::new, shown);
-                        write!(out, "; out for {} (p99 {})", at(0.5), at(0.99))?;
-                    }
-                    writeln!(out)?;
-                }
-                if all.len() > args.show {
-                    writeln!(out, "  {word:<6} ... {} more", all.len() - args.show)?;
-                }
-            }
-        }
+        let line =
+            |c: &Case| format!("{:<40} {}{}", title(c.units.iter()), c.judged.why, out_for(&c.outages));
+        let lines = |cases: &[Case], class| {
+            cases.iter().filter(|c| c.judged.class == class).take(args.show).map(line).collect()
+        };
+        print_losses(out, [&self.singles, &self.doubles], |c| c.judged.class, lines)?;
         self.advice(out)
     }
 
@@ -220,16 +195,15 @@ impl Report<'_> {
         }
     }
 
-    fn json(&self, out: &mut impl Write) -> io::Result<()> {
+    fn json(&self) -> Value {
         let Report { watch: w, advice, .. } = self;
         let case = |c: &Case| {
-            let q = |at| quantile(&c.outages, at).filter(|ms| *ms != f64::MAX);
             json!({
                 "lost": c.units.iter().map(|u| json!({"kind": u.kind, "name": u.name})).collect::<Vec<_>>(),
                 "class": c.judged.class,
                 "why": c.judged.why,
                 "master_lost": c.judged.master,
-                "outage_ms": {"median": q(0.5), "p90": q(0.9), "p99": q(0.99), "max": q(1.0)},
+                "outage_ms": outage_json(&c.outages),
             })
         };
         let mut all = json!({
@@ -248,7 +222,6 @@ impl Report<'_> {
         if let Some((tried, losses)) = self.stopped {
             all["stopped"] = json!({"losses_tried": tried, "losses": losses});
         }
-        serde_json::to_writer_pretty(out as &mut dyn Write, &all)?;
-        writeln!(out)
+        all
     }
 }

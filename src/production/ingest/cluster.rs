@@ -83,19 +83,13 @@ struct Reader<'a> {
     out: Vec<Outage>,
 }
 
-/// Returns the outages in the logs, which end at `end`. `node_timeout` is in ms.
-pub(super) fn outages(
-    trace: &Trace,
-    names: &Registry,
-    signs: &Signs,
-    node_timeout: u64,
-    end: u64,
-) -> Vec<Outage> {
+/// Returns the outages in the logs, which end at `end`. `timeout` is `cluster-node-timeout` in ms.
+pub(super) fn outages(trace: &Trace, names: &Registry, signs: &Signs, timeout: u64, end: u64) -> Vec<Outage> {
     let mut reader = Reader {
         trace,
         names,
         signs,
-        node_timeout: node_timeout * 1000,
+        node_timeout: timeout * 1000,
         nodes: BTreeMap::new(),
         hosts: BTreeMap::new(),
         states: BTreeMap::new(),
@@ -110,13 +104,9 @@ pub(super) fn outages(
     for (i, e) in trace.events.iter().enumerate() {
         reader.hear(FactId::new(i), e);
     }
-    let still: Vec<NodeId> = reader.nodes.keys().copied().collect();
-    for node in still {
-        let is_replica = names.owner(node).is_some_and(|h| signs.is_replica(h));
-        if !is_replica {
-            reader.not_replaced(node, end, End::Unknown);
-        }
-    }
+    let may_be_master = |node: &NodeId| !names.owner(*node).is_some_and(|h| signs.is_replica(h));
+    let still: Vec<NodeId> = reader.nodes.keys().copied().filter(may_be_master).collect();
+    still.into_iter().for_each(|node| reader.not_replaced(node, end, End::Unknown));
     reader.unfinished(end);
     reader.down(end);
     reader.out
@@ -236,18 +226,15 @@ impl Reader<'_> {
 
     fn state(&mut self, host: HostId, now: u64, ok: bool) {
         self.states.insert(host, ok);
-        let was_minority = self.is_minority;
-        if ok {
-            self.is_minority = false;
-            self.failing.remove(&host);
-        } else {
-            self.failing.entry(host).or_insert(now);
-        }
         if !ok {
+            self.failing.entry(host).or_insert(now);
             let is_new =
                 |w: &&mut Watched| w.failed.is_some_and(|(at, _)| now.saturating_sub(at) < 2 * SECOND);
-            self.nodes.iter_mut().map(|(_, w)| w).filter(is_new).for_each(|w| w.is_missed = true);
-        } else if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.out.get_mut(i)) {
+            return self.nodes.values_mut().filter(is_new).for_each(|w| w.is_missed = true);
+        }
+        let was_minority = std::mem::take(&mut self.is_minority);
+        self.failing.remove(&host);
+        if let Some(outage) = self.waiting.remove(&host).and_then(|i| self.out.get_mut(i)) {
             outage.ended = Some(now);
             let what = format!("{} serves the slots", self.names.host_name(host));
             outage.phase("first write", Some(now), what);
@@ -318,16 +305,15 @@ impl Reader<'_> {
 
     fn promoted(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
         let winner = self.names.host_name(host).to_string();
-        let mut out = Outage::of(from.map_or_else(|| UNKNOWN.into(), |node| self.name(node)));
         let watched = from.and_then(|node| self.nodes.remove(&node)).unwrap_or_default();
         let began = from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
         let said = std::mem::take(self.hosts.entry(host).or_default());
-        if let Some(asked) = said.asked {
-            out.began = Some((asked, Sign::Command));
+        let began = said.asked.map(|asked| (asked, Sign::Command)).or(began);
+        let mut out = Outage::of(from.map_or_else(|| UNKNOWN.into(), |node| self.name(node)), began);
+        if said.asked.is_some() {
             let what = format!("until {winner} has all of its master's data and asks for votes");
             out.phase("hand-over", said.elections.last().copied(), what);
         } else {
-            out.began = began;
             if let Some(failed) = watched.failed {
                 self.detection(&mut out, &watched.suspected, failed);
             }
@@ -373,39 +359,30 @@ impl Reader<'_> {
         let Some(failed) = watched.failed.filter(|_| watched.is_missed || elected.is_some()) else { return };
         let name = self.name(node);
         let first = self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
-        let mut out = Outage::of(name.clone());
-        out.began = self.began(node, failed.0, first);
+        let mut out = Outage::of(name.clone(), self.began(node, failed.0, first));
         self.detection(&mut out, &watched.suspected, failed);
+        out.ended = (end != End::Unknown).then_some(now);
+        let served = "until others know that all slots are served";
         if let Some((at, winner)) = elected {
             let winner = self.name(winner);
             out.phase("election", Some(at), format!("until the last vote for {winner}"));
-            if end != End::Unknown {
-                out.phase("first write", Some(now), "until others know that all slots are served");
-                out.ended = Some(now);
-            }
-            out.remarks
-                .push(format!("{winner} left no log: what is known of its election is what others say"));
-            out.winner = Some(winner);
-            self.out.push(out);
-            self.granted = None;
-            return;
+            out.phase("first write", out.ended, served);
+            let remark = format!("{winner} left no log: what is known of its election is what others say");
+            (out.winner, out.remarks, self.granted) = (Some(winner), vec![remark], None);
+            return self.out.push(out);
         }
         let what = match end {
-            End::Back => format!("until {name} is back"),
-            End::Replaced => "until others know that all slots are served".into(),
-            End::Unknown => "until the logs end".into(),
+            End::Back => &format!("until {name} is back"),
+            End::Replaced => served,
+            End::Unknown => "until the logs end",
         };
         out.phase("no master", Some(now), what);
-        out.ended = (end != End::Unknown).then_some(now);
         if end == End::Replaced && first.is_none() {
             out.winner = Some("a node whose log is missing".into());
-            self.out.push(out);
-            return;
+            return self.out.push(out);
         }
-        if first.is_none() {
-            out.remarks
-                .push("no replica tried to take over: there was none that ran, or its log is missing".into());
-        }
+        let nobody = "no replica tried to take over: there was none that ran, or its log is missing";
+        out.remarks.extend(first.is_none().then(|| nobody.into()));
         let tried = self.hosts.iter_mut().filter(|(_, said)| said.victim == Some(node));
         let tried: Vec<(HostId, Said)> = tried.map(|(&host, said)| (host, std::mem::take(said))).collect();
         self.explain(&mut out, &tried, end != End::Unknown);
@@ -417,10 +394,9 @@ impl Reader<'_> {
     fn unfinished(&mut self, end: u64) {
         let asks = |_: &HostId, said: &mut Said| !said.elections.is_empty() && said.asked.is_none();
         let tried: Vec<(HostId, Said)> = self.hosts.extract_if(.., asks).collect();
-        let Some(first) = tried.iter().filter_map(|(_, said)| said.elections.first().copied()).min() else {
-            return;
-        };
-        let mut out = Outage::of(UNKNOWN.into());
+        let firsts = tried.iter().filter_map(|(_, said)| said.elections.first());
+        let Some(&first) = firsts.min() else { return };
+        let mut out = Outage::of(UNKNOWN.into(), None);
         out.phase("until votes", Some(first), "until a replica asks for votes");
         out.phase("no master", Some(end), "until the logs end");
         self.explain(&mut out, &tried, false);
@@ -433,33 +409,24 @@ impl Reader<'_> {
         /// If a node reports cluster_state:fail within this many node timeouts after its restart, the restart is the probable cause.
         const SOON: u64 = 5;
         let is_open = self.out.iter().any(|o| o.winner.is_none() && o.ended.is_none());
-        let Some(since) =
-            self.failing.values().copied().min().filter(|since| !is_open && since + SECOND <= end)
-        else {
-            return;
-        };
-        let mut out = Outage::of(UNKNOWN.into());
+        let since = self.failing.values().copied().min();
+        let Some(since) = since.filter(|since| !is_open && since + SECOND <= end) else { return };
+        let mut out = Outage::of(UNKNOWN.into(), Some((since, Sign::Command)));
         out.title = Some("The cluster is down".into());
-        out.began = Some((since, Sign::Command));
         out.phase("down", Some(end), "until the logs end");
         let names = |hosts: &[HostId]| {
             hosts.iter().map(|&host| self.names.host_name(host)).collect::<Vec<&str>>().join(", ")
         };
         let failing: Vec<HostId> = self.failing.keys().copied().collect();
-        out.remarks.push(match failing.len() {
-            1 => format!("{} says cluster_state:fail", names(&failing)),
-            _ => format!("{} say cluster_state:fail", names(&failing)),
-        });
+        let say = if failing.len() == 1 { "says" } else { "say" };
+        out.remarks.push(format!("{} {say} cluster_state:fail", names(&failing)));
         let is_master = |host: &HostId| self.states.contains_key(host) && !self.signs.is_replica(*host);
         let masters: Vec<HostId> = self.hosts.keys().copied().filter(is_master).collect();
         let gone: Vec<HostId> =
             masters.iter().copied().filter(|host| !self.failing.contains_key(host)).collect();
         let soon = SOON * self.node_timeout.max(SECOND);
-        let is_restarted = |host: &&HostId| {
-            self.restarted
-                .get(host)
-                .is_some_and(|at| *at <= self.failing[host] && self.failing[host] - at < soon)
-        };
+        let running_for = |host: &HostId| self.failing[host].checked_sub(*self.restarted.get(host)?);
+        let is_restarted = |host: &&HostId| running_for(host).is_some_and(|time| time < soon);
         let rules = Rules::of(Version::default()).cluster;
         let lost = |state: MasterState| LostMaster {
             name: names(&gone),
@@ -492,15 +459,13 @@ impl Reader<'_> {
         if is_over {
             return;
         }
+        // A single refusal doesn't count. Since Valkey 8.0.5 and 8.1.2, the refused replica then learns the newer epoch, so
+        // its next attempt succeeds.
+        let is_stuck = |(count, why): &(u32, _)| *count > 1 && matches!(why, DenyReason::SlotEpoch { .. });
         let replica = |(host, said): &(HostId, Said)| Replica {
             name: self.names.host_name(*host).into(),
             data_too_old: said.hindered == Some(CantFailover::DataAge),
-            // A single refusal doesn't count. Since Valkey 8.0.5 and 8.1.2, the refused replica then learns the newer
-            // epoch, so its next attempt succeeds.
-            epoch_too_old: said
-                .denied
-                .values()
-                .any(|(count, why)| *count > 1 && matches!(why, DenyReason::SlotEpoch { .. })),
+            epoch_too_old: said.denied.values().any(is_stuck),
             ..Replica::default()
         };
         let rules = Rules::of(Version::default()).cluster;
@@ -514,19 +479,15 @@ impl Reader<'_> {
             replicas: tried.iter().map(replica).collect(),
             rules: &rules,
         };
-        match lost.advice() {
-            Some(advice) => {
-                out.remarks.extend(lost.obstacles().iter().filter_map(|o| match o {
-                    Obstacle::NoReplica { .. } => None,
-                    Obstacle::TooFewVotes { .. } => {
-                        Some("too few masters are running to elect a replica".into())
-                    }
-                    obstacle => Some(obstacle.cause()),
-                }));
-                out.remarks.push(advice);
-            }
-            None => out.remarks.extend(tried.iter().filter_map(|(_, said)| self.next_attempt(said))),
-        }
+        let Some(advice) = lost.advice() else {
+            return out.remarks.extend(tried.iter().filter_map(|(_, said)| self.next_attempt(said)));
+        };
+        out.remarks.extend(lost.obstacles().iter().filter_map(|o| match o {
+            Obstacle::NoReplica { .. } => None,
+            Obstacle::TooFewVotes { .. } => Some("too few masters are running to elect a replica".into()),
+            obstacle => Some(obstacle.cause()),
+        }));
+        out.remarks.push(advice);
     }
 
     /// Explains why a replica did not take over.
@@ -536,10 +497,8 @@ impl Reader<'_> {
             let why = said.hindered.map(|why| headline(&Fact::CantFailover { why }, self.names));
             return why.into_iter().map(|why| format!("{name} {why}")).collect();
         };
-        let times = match said.elections.len() {
-            1 => "once".to_string(),
-            n => format!("{n} times"),
-        };
+        let times =
+            if said.elections.len() == 1 { "once" } else { &format!("{} times", said.elections.len()) };
         let (votes, epoch, at) = (said.votes, said.epoch, time_of_day(last));
         let s = if votes == 1 { "" } else { "s" };
         let mut out = vec![format!(

@@ -49,12 +49,8 @@ pub(super) fn find(
         own[k] = Some(id);
     }
     let cluster = |k: usize| looks[k].is_server && !all.is_empty();
-    for k in (0..logs.len()).filter(|&k| own[k].is_none() && cluster(k)) {
-        notes.push(format!(
-            "which node wrote {} is not clear: say --node {}=ID",
-            logs[k],
-            shell_quote(logs[k])
-        ));
+    for log in (0..logs.len()).filter(|&k| own[k].is_none() && cluster(k)).map(|k| logs[k]) {
+        notes.push(format!("which node wrote {log} is not clear: say --node {}=ID", shell_quote(log)));
     }
     own
 }

@@ -64,23 +64,16 @@ impl Writers {
     /// Returns the index of the process that wrote a line. Adds the process if it is new.
     pub fn of(&mut self, from: Option<&str>, pid: u32) -> usize {
         let from = from.unwrap_or("");
-        let is_it = |name: &str| match self.by_pid {
-            false => name == from,
-            true => name
-                .strip_prefix(from)
-                .and_then(|n| n.strip_prefix('#'))
-                .is_some_and(|n| n.parse() == Ok(pid)),
-        };
+        let is_pid = |rest: &str| rest.strip_prefix('#').is_some_and(|n| n.parse() == Ok(pid));
+        let is_rest = |rest: &str| if self.by_pid { is_pid(rest) } else { rest.is_empty() };
+        let is_it = |name: &str| name.strip_prefix(from).is_some_and(is_rest);
         if self.names.get(self.last).is_some_and(|name| is_it(name)) {
             return self.last;
         }
-        self.last = match self.names.iter().position(|name| is_it(name)) {
-            Some(at) => at,
-            None => {
-                self.names.push(if self.by_pid { format!("{from}#{pid}") } else { from.into() });
-                self.names.len() - 1
-            }
-        };
+        self.last = self.names.iter().position(|name| is_it(name)).unwrap_or_else(|| {
+            self.names.push(if self.by_pid { format!("{from}#{pid}") } else { from.into() });
+            self.names.len() - 1
+        });
         self.last
     }
 }
@@ -90,31 +83,26 @@ impl Looked {
     /// because crash reports contain them.
     pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> Looked {
         let mut looked = Looked::default();
-        let mut is_mixed = false;
-        let mut read = looked.read(log, &mut is_mixed);
-        if is_mixed && read.is_ok() {
+        let mut read = looked.read(log);
+        if read == Ok(true) {
             looked = Looked::default();
             looked.writers.by_pid = true;
-            read = looked.read(log, &mut is_mixed);
+            read = looked.read(log);
         }
-        match read {
-            Err(e) => wrong.push(e),
-            Ok(()) if looked.looks.is_empty() => {
-                let (number, text) =
-                    looked.first_unread.as_ref().map_or((1, ""), |(number, text)| (*number, text.as_str()));
-                let what = missing(text).unwrap_or_else(|| "no line of a redis log".into());
-                wrong.push(format!(
-                    "{}:{number}: {what}; wanted for example: 1234:M 23 Nov 2026 09:48:33.119 * Ready",
-                    log.name()
-                ));
-            }
-            Ok(()) => {}
+        if let Err(e) = read {
+            wrong.push(e);
+        } else if looked.looks.is_empty() {
+            let (number, text) = looked.first_unread.clone().unwrap_or((1, String::new()));
+            let what = missing(&text).unwrap_or_else(|| "no line of a redis log".into());
+            let example = "1234:M 23 Nov 2026 09:48:33.119 * Ready";
+            wrong.push(format!("{}:{number}: {what}; wanted for example: {example}", log.name()));
         }
         looked
     }
 
-    fn read(&mut self, log: &impl Source, is_mixed: &mut bool) -> Result<(), String> {
-        let mut unwrapper = Unwrapper::default();
+    /// Reads a log. Returns whether several processes write to it alternately.
+    fn read(&mut self, log: &impl Source) -> Result<bool, String> {
+        let (mut unwrapper, mut is_mixed) = (Unwrapper::default(), false);
         log.read(&mut |number, text| {
             let unwrapped = unwrapper.line(text);
             let Some(line) = line(unwrapped.text) else {
@@ -137,9 +125,10 @@ impl Looked {
             // Up to Redis 2.8, lines start with `[` and do not show whether a child process wrote them. So several process
             // ids do not mean that several servers share the log.
             let is_marked = !unwrapped.text.starts_with('[');
-            *is_mixed |= self.looks[writer].take(&line) && is_marked;
+            is_mixed |= self.looks[writer].take(&line) && is_marked;
             Ok(())
-        })
+        })?;
+        Ok(is_mixed)
     }
 
     fn pass_over(&mut self, number: u64, text: &str) {
@@ -271,15 +260,13 @@ fn said<'a>(l: &Line<'a>) -> Option<&'a str> {
         "Sentinel ID is ",
         "Sentinel runid is ",
     ];
-    HEADS
-        .iter()
-        .filter(|head| head.as_bytes().first() == l.text.as_bytes().first())
-        .find_map(|head| l.text.strip_prefix(head))
+    let may_begin = |head: &&str| head.as_bytes().first() == l.text.as_bytes().first();
+    HEADS.into_iter().filter(may_begin).find_map(|head| l.text.strip_prefix(head))
 }
 
 /// Returns the ids and names of other nodes in a line. Only the first ids count, because later ones may belong to a shard or to the writer.
 fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
-    const OF_OTHERS: [(&str, usize); 19] = [
+    const OF_OTHERS: [(&str, usize); 21] = [
         ("Pinging node ", 1),
         ("Connecting with Node ", 1),
         ("Connection with Node ", 1),
@@ -298,17 +285,14 @@ fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
         ("Successfully completed handshake with ", 1),
         ("Ignore stale message from ", 1),
         ("Handshake with node ", 1),
+        ("Node configuration", 0),
+        ("Node hard reset", 0),
         ("Node ", 1),
     ];
     // Compare the first letter before the whole text, which is faster.
     let may_begin = |head: &str| head.as_bytes().first() == text.as_bytes().first();
     let of_others = OF_OTHERS.iter().find(|(head, _)| may_begin(head) && text.starts_with(head));
     let most = match of_others {
-        Some(("Node ", _))
-            if text.starts_with("Node configuration") || text.starts_with("Node hard reset") =>
-        {
-            0
-        }
         Some(("Node ", _)) if text.contains(" reported node ") => 2,
         Some((_, most)) => *most,
         None => 0,

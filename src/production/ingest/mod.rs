@@ -290,13 +290,11 @@ fn faults(
         let id = ids().find(|(id, name)| is_it(id, name)).and_then(|(id, _)| NodeName::from_hex(id));
         let node = id.map(|id| names.node(id));
         let is_address = f.node.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        let host = match (names.find_host(&f.node), node.and_then(|n| names.owner(n))) {
-            (Some(host), _) | (None, Some(host)) => host,
+        let host = match names.find_host(&f.node).or(node.and_then(|n| names.owner(n))) {
+            Some(host) => host,
             _ if node.is_some() || is_address => {
                 let host = names.add_host(&f.node, Ipv4Addr::LOCALHOST);
-                if let Some(node) = node {
-                    names.set_owner(node, host);
-                }
+                node.into_iter().for_each(|node| names.set_owner(node, host));
                 host
             }
             _ => {

@@ -58,8 +58,8 @@ pub struct Stretch {
 }
 
 impl Outage {
-    pub(super) fn of(master: String) -> Outage {
-        Outage { master, ..Outage::default() }
+    pub(super) fn of(master: String, began: Option<(u64, Sign)>) -> Outage {
+        Outage { master, began, ..Outage::default() }
     }
 
     /// Adds a phase that begins where the previous one ended, and ends at `to`. If `to` is unknown or too early, adds
@@ -67,8 +67,7 @@ impl Outage {
     pub(super) fn phase(&mut self, name: &'static str, to: Option<u64>, what: impl Into<String>) {
         let Some(to) = to else { return };
         let from = self.phases.last().map(|p| p.to).or(self.began.map(|(at, _)| at));
-        let is_ordered = from.is_none_or(|from| from <= to);
-        if is_ordered {
+        if from.is_none_or(|from| from <= to) {
             self.phases.push(Stretch { name, from, to, what: what.into() });
         }
     }
@@ -113,8 +112,7 @@ impl Signs {
             life.ends.push((life.last, pause));
             if life.ends.len() > MOST {
                 life.shortest = life.shortest.max(PAUSE) * 2;
-                let shortest = life.shortest;
-                life.ends.retain(|(_, pause)| *pause > shortest);
+                life.ends.retain(|(_, pause)| *pause > life.shortest);
             }
         }
         life.last = clock;

@@ -139,10 +139,8 @@ impl Heard {
             .filter_map(|(w, name)| Some((w.id.as_deref()?, name.as_str())))
             .collect();
         let line = |l: Told| {
-            let text = ids.iter().fold(l.text.into_string(), |t, (id, name)| match t.contains(id) {
-                true => t.replace(id, name),
-                false => t,
-            });
+            let named = ids.iter().filter(|(id, _)| l.text.contains(id));
+            let text = named.fold(l.text.to_string(), |text, (id, name)| text.replace(id, name));
             let ms = (l.clock as f64 - zero as f64) / 1000.0;
             Line { ms, node: names[l.by as usize].clone(), level: l.level, text }
         };

@@ -114,11 +114,14 @@ pub fn is_read(text: &str) -> bool {
     text.starts_with(['+', '-']) || of_data()
 }
 
+/// Returns the name of the metric for the time from metric `a` to metric `b`.
+fn between(a: &str, b: &str) -> String {
+    format!("d_{}_to_{}", a.replace("leader_", ""), b.replace("leader_", ""))
+}
+
 /// Returns whether a trial may lack this metric, because the event that it measures does not always occur.
 pub fn may_be_missing(metric: &str) -> bool {
-    let between = BETWEEN
-        .iter()
-        .any(|(a, b)| metric == format!("d_{}_to_{}", a.replace("leader_", ""), b.replace("leader_", "")));
+    let between = BETWEEN.iter().any(|(a, b)| metric == between(a, b));
     let of = |prefix: &str| metric.strip_prefix(prefix);
     let leader =
         of("leader_").is_some_and(|m| m == "sdown" || m == "odown" || LEADER.iter().any(|l| l.1 == m));
@@ -133,52 +136,42 @@ pub fn may_be_missing(metric: &str) -> bool {
                 .contains(&m)
     });
     let others = ["try_first", "replica_master_mode", "replica_resync_last", "first_write_new_master"];
-    between
-        || leader
-        || back
-        || spread
-        || others.contains(&metric)
-        || metric == "d_switch_first_to_first_write"
+    let other = others.contains(&metric) || metric == "d_switch_first_to_first_write";
+    between || leader || back || spread || other
 }
 
 /// Calculates the metrics. `old` is the address of the first master, such as `127.0.2.1 24000`, and `old_name` its name.
 pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Extract {
     let mut m = Metrics::new();
-    let mut put = |name: String, v: f64| {
-        m.insert(name, Some(v));
-    };
     let (first, attempts) = sentinels_first(events, old);
     for (key, tag) in FIRSTS {
-        let times: Vec<f64> = first.iter().filter(|((_, t), _)| t == tag).map(|(_, &ms)| ms).collect();
-        if let (Some(min), Some(max)) = (least(&times), most(&times)) {
-            put(format!("{key}_first"), min);
-            put(format!("{key}_last"), max);
-        }
+        put_range(&mut m, key, first.iter().filter(|((_, t), _)| t == tag).map(|(_, &ms)| ms));
     }
     let again = attempts.iter().filter(|a| a.of_new_master).count();
-    put("n_try_failover".into(), (attempts.len() - again) as f64);
-    put("n_try_failover_of_new_master".into(), again as f64);
-    if let Some(a) = attempts.first() {
-        put("try_first".into(), a.began);
-    }
+    put(&mut m, "n_try_failover", (attempts.len() - again) as f64);
+    put(&mut m, "n_try_failover_of_new_master", again as f64);
+    put(&mut m, "try_first", attempts.first().map(|a| a.began));
     let win = attempts.iter().find(|a| a.steps.contains_key("switch-master"));
     if let Some(win) = win {
         leader(&mut m, win, &first);
     }
     let promoted = replicas(&mut m, events, old_name, win.map(|w| w.began));
-    if ["restart", "cont", "heal"].iter().any(|k| marks.contains_key(*k))
-        || m.contains_key("convert_to_slave_first")
-    {
-        old_master(&mut m, events, old_name, old, marks);
+    let back = ["restart", "cont", "heal"].iter().find_map(|k| marks.get(*k)).copied();
+    if back.is_some() || m.contains_key("convert_to_slave_first") {
+        old_master(&mut m, events, old_name, old, back.unwrap_or(0.0));
     }
     Extract { metrics: m, promoted, attempts }
 }
 
-fn least(times: &[f64]) -> Option<f64> {
-    times.iter().copied().min_by(f64::total_cmp)
+/// Adds a metric if it has a value.
+fn put(m: &mut Metrics, name: &str, value: impl Into<Option<f64>>) {
+    m.extend(value.into().map(|value| (name.to_string(), Some(value))));
 }
-fn most(times: &[f64]) -> Option<f64> {
-    times.iter().copied().max_by(f64::total_cmp)
+
+/// Adds the earliest and the latest time as `NAME_first` and `NAME_last`.
+fn put_range(m: &mut Metrics, name: &str, times: impl Iterator<Item = f64> + Clone) {
+    put(m, &format!("{name}_first"), times.clone().min_by(f64::total_cmp));
+    put(m, &format!("{name}_last"), times.max_by(f64::total_cmp));
 }
 
 /// Returns when each sentinel first logged each event, and all failover attempts. Times are in ms. SDOWN and ODOWN events
@@ -200,12 +193,8 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
         }
         if tag == "+try-failover" {
             current.insert(e.node.clone(), attempts.len());
-            attempts.push(Attempt {
-                by: e.node.clone(),
-                began: e.ms,
-                of_new_master: !e.text.contains(old),
-                ..Attempt::default()
-            });
+            let of_new_master = !e.text.contains(old);
+            attempts.push(Attempt { by: e.node.clone(), began: e.ms, of_new_master, ..Attempt::default() });
             continue;
         }
         let Some(&i) = current.get(&e.node) else { continue };
@@ -228,34 +217,19 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
 /// Adds the times at which the winning sentinel reached each step of its failover, and the durations between these steps.
 fn leader(m: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64>) {
     let at = |tag: &str| first.get(&(win.by.clone(), tag.to_string())).copied();
-    let mut put = |name: String, v: Option<f64>| {
-        if let Some(v) = v {
-            m.insert(name, Some(v));
-        }
-    };
-    put("leader_sdown".into(), at("+sdown"));
-    put("leader_odown".into(), at("+odown"));
+    put(m, "leader_sdown", at("+sdown"));
+    put(m, "leader_odown", at("+odown"));
     for (step, short) in LEADER {
         let v = if step == "try" { Some(win.began) } else { win.steps.get(step).copied() };
-        put(format!("leader_{short}"), v);
+        put(m, &format!("leader_{short}"), v);
     }
     for (a, b) in BETWEEN {
-        if let (Some(Some(from)), Some(Some(to))) = (m.get(a), m.get(b)) {
-            let (from, to) = (*from, *to);
-            let name = format!("d_{}_to_{}", a.replace("leader_", ""), b.replace("leader_", ""));
-            m.insert(name, Some(round1(to - from)));
+        if let (Some(&Some(from)), Some(&Some(to))) = (m.get(a), m.get(b)) {
+            put(m, &between(a, b), round1(to - from));
         }
     }
-    let switched = win.steps["switch-master"];
-    let others: Vec<f64> = first
-        .iter()
-        .filter(|((node, tag), _)| *node != win.by && tag == "+switch-master")
-        .map(|(_, &ms)| ms)
-        .collect();
-    if let (Some(min), Some(max)) = (least(&others), most(&others)) {
-        m.insert("d_leader_switch_to_others_first".into(), Some(round1(min - switched)));
-        m.insert("d_leader_switch_to_others_last".into(), Some(round1(max - switched)));
-    }
+    let others = first.iter().filter(|((node, tag), _)| *node != win.by && tag == "+switch-master");
+    put_range(m, "d_leader_switch_to_others", others.map(|(_, ms)| round1(ms - win.steps["switch-master"])));
 }
 
 /// Adds the metrics of the replicas, and returns the promoted one.
@@ -266,11 +240,9 @@ fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) 
         if let Some(step) = e.tag().strip_prefix("+slave-reconf-") {
             reconf.entry(step).or_default().push(e.ms);
         }
-        if !e.by_sentinel() && e.text.contains(PROMOTED) {
-            let later = |(at, _): (f64, &str)| won_from.is_some_and(|w| at < w && w <= e.ms);
-            if mode.is_none_or(later) {
-                mode = Some((e.ms, &e.node));
-            }
+        let later = |(at, _): (f64, &str)| won_from.is_some_and(|w| at < w && w <= e.ms);
+        if !e.by_sentinel() && e.text.contains(PROMOTED) && mode.is_none_or(later) {
+            mode = Some((e.ms, &e.node));
         }
     }
     for (step, times) in reconf {
@@ -286,26 +258,20 @@ fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) 
             synced.entry(&e.node).or_insert(e.ms);
         }
     }
-    let last = most(&synced.values().copied().collect::<Vec<f64>>());
-    if last.is_some() {
-        m.insert("replica_resync_last".into(), last);
-    }
+    put(m, "replica_resync_last", synced.into_values().max_by(f64::total_cmp));
     Some(promoted.to_string())
 }
 
-/// Adds the metrics of the old master after its return.
-fn old_master(m: &mut Metrics, events: &[Line], name: &str, addr: &str, marks: &Marks) {
-    let since = ["restart", "cont", "heal"].iter().find_map(|k| marks.get(*k)).copied().unwrap_or(0.0);
+/// Adds the metrics of the old master, which returned at `since`.
+fn old_master(m: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
     let replica = addr.replace(' ', ":");
     let (convert, cleared) =
         (format!("+convert-to-slave slave {replica} "), format!("-sdown slave {replica} "));
     let mut back: BTreeMap<&str, f64> = BTreeMap::new();
     for e in events.iter().filter(|e| e.ms >= since) {
         if e.node == name {
-            for (key, text) in RETURN {
-                if e.text.contains(text) {
-                    back.entry(key).or_insert(e.ms);
-                }
+            for (key, _) in RETURN.into_iter().filter(|(_, text)| e.text.contains(text)) {
+                back.entry(key).or_insert(e.ms);
             }
         } else if e.by_sentinel() && e.text.starts_with(&convert) {
             back.entry("convert_to_slave").or_insert(e.ms);

@@ -142,9 +142,7 @@ impl LogFile {
             return Err(wrong);
         }
         for log in logs.iter_mut().filter(|log| log.parts.len() > 1) {
-            let mut timed: Vec<(u64, Part)> = log.parts.drain(..).map(|p| (p.first_clock(), p)).collect();
-            timed.sort_by_key(|(clock, _)| *clock);
-            log.parts.extend(timed.into_iter().map(|(_, part)| part));
+            log.parts.sort_by_cached_key(Part::first_clock);
         }
         let names: Vec<String> = logs.iter().map(|log| log.name.clone()).collect();
         for log in &mut logs {
@@ -181,22 +179,16 @@ impl Part {
         let shown = self.path.display();
         let open = || match &self.kept {
             None => File::open(&self.path),
-            Some(kept) => {
-                let mut file = kept.try_clone()?;
-                file.rewind()?;
-                Ok(file)
-            }
+            Some(kept) => kept.try_clone().and_then(|mut file| file.rewind().map(|()| file)),
         };
         let file = open().map_err(|e| format!("{shown}: {e}"))?;
         let mut input = BufReader::with_capacity(64 << 10, file.take(self.len));
-        let packed = |with: &str, unpack: &str| {
-            Err(format!("{shown}: packed with {with}: unpack it first ({unpack} -d)"))
-        };
+        let packed = |with: &str| Err(format!("{shown}: packed with {with}: unpack it first ({with} -d)"));
         let text: Box<dyn Read> = match input.fill_buf().map_err(|e| format!("{shown}: {e}"))? {
             [0x1f, 0x8b, ..] => Box::new(Gunzip::new(input)),
-            [0x28, 0xb5, 0x2f, 0xfd, ..] => return packed("zstd", "zstd"),
-            [0xfd, b'7', b'z', b'X', b'Z', ..] => return packed("xz", "xz"),
-            [b'B', b'Z', b'h', b'1'..=b'9', ..] => return packed("bzip2", "bzip2"),
+            [0x28, 0xb5, 0x2f, 0xfd, ..] => return packed("zstd"),
+            [0xfd, b'7', b'z', b'X', b'Z', ..] => return packed("xz"),
+            [b'B', b'Z', b'h', b'1'..=b'9', ..] => return packed("bzip2"),
             _ => Box::new(input),
         };
         read_lines(text, hear).map_err(|e| format!("{shown}: {e}"))
@@ -229,11 +221,9 @@ fn read_lines(input: impl Read, hear: &mut Hearer<'_>) -> Result<(), String> {
     let mut input = BufReader::with_capacity(64 << 10, input);
     let start = input.fill_buf().map_err(|e| e.to_string())?;
     let encoding = match start {
-        [0xff, 0xfe, ..] => UTF_16LE,
-        [0xfe, 0xff, ..] => UTF_16BE,
-        // The first character of a log is always ASCII.
-        [1..0x80, 0, ..] => UTF_16LE,
-        [0, 1..0x80, ..] => UTF_16BE,
+        // Without a byte order mark, the first character tells, because it is always ASCII.
+        [0xff, 0xfe, ..] | [1..0x80, 0, ..] => UTF_16LE,
+        [0xfe, 0xff, ..] | [0, 1..0x80, ..] => UTF_16BE,
         _ => return split(input, hear),
     };
     split(BufReader::new(Utf16::new(input, encoding, false)), hear)

@@ -116,9 +116,7 @@ pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Outage> 
     for e in &trace.events {
         match &e.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => reader.faults.push((e.clock, e.host)),
-            Fact::MasterLinkLost => {
-                reader.lost.entry(e.host).or_insert(e.clock);
-            }
+            Fact::MasterLinkLost => _ = reader.lost.entry(e.host).or_insert(e.clock),
             Fact::SyncDone | Fact::PartialResync { .. } | Fact::Started { .. } | Fact::Exited { .. } => {
                 reader.lost.remove(&e.host);
             }
@@ -191,21 +189,15 @@ impl Reader<'_> {
 
     /// Returns the id of the sentinel that wrote this log, or the name of the log if the id is unknown.
     fn id(&self, host: HostId) -> Arc<str> {
-        node_of(host, self.names).map_or_else(
-            || self.names.host_name(host).into(),
-            |node| self.names.node_name(node).to_string().into(),
-        )
+        let id = node_of(host, self.names).map(|node| self.names.node_name(node).to_string());
+        id.as_deref().unwrap_or(self.names.host_name(host)).into()
     }
 
     fn event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
         if let Detail::Vote { leader, epoch } = &e.detail {
             let open = self.groups.iter_mut().flat_map(|(_, g)| &mut g.attempts).find(|a| a.by == host);
-            let is_own = open.is_some_and(|a| {
-                let is_first = a.vote.is_none();
-                a.vote.get_or_insert_with(|| (leader.clone(), *epoch));
-                is_first
-            });
-            let voter = if is_own { leader.clone() } else { self.id(host) };
+            let own = open.filter(|a| a.vote.is_none()).map(|a| a.vote.insert((leader.clone(), *epoch)));
+            let voter = if own.is_some() { leader.clone() } else { self.id(host) };
             self.votes.entry((leader.clone(), *epoch)).or_default().insert(voter);
         }
         match e.event {
@@ -232,42 +224,26 @@ impl Reader<'_> {
         if let Some(follow) = follow {
             group.orders.insert(address(&about.at), Order { at: now, by: host, follow });
         }
-        let step = match e.event {
-            Kind::Sentinel => {
-                view.others.insert(about.name.clone());
-                return;
-            }
-            Kind::Sdown if is_master => {
-                view.down = Some(now);
-                group.master = called(about);
-                return;
-            }
-            Kind::SdownCleared if is_master => {
-                (view.down, view.agreed) = (None, None);
-                return;
-            }
-            Kind::Odown => {
-                view.agreed = Some(now);
-                return;
-            }
-            Kind::OdownCleared => {
-                view.agreed = None;
-                return;
-            }
+        match e.event {
+            Kind::Sentinel => _ = view.others.insert(about.name.clone()),
+            Kind::Sdown if is_master => (view.down, group.master) = (Some(now), called(about)),
+            Kind::SdownCleared if is_master => (view.down, view.agreed) = (None, None),
+            Kind::Odown => view.agreed = Some(now),
+            Kind::OdownCleared => view.agreed = None,
             Kind::TryFailover => {
                 let agreed = view.agreed;
                 let down = group.views.values().filter_map(|v| v.down).min();
                 let attempt = Attempt::unknown(host, called(about), down, now);
                 group.attempts.push(Attempt { agreed, asked: group.asked.take(), ..attempt });
-                return;
             }
             Kind::AbortNotElected
             | Kind::AbortNoGoodSlave
             | Kind::AbortSlaveTimeout
-            | Kind::AbortMasterTimeout => {
-                return self.given_up(host, now, &about.group, e);
-            }
+            | Kind::AbortMasterTimeout => return self.given_up(host, now, &about.group, e),
             Kind::Switch => return self.switched(host, now, about, &e.detail),
+            _ => {}
+        }
+        let step = match e.event {
             Kind::Elected => "votes",
             Kind::Selected => "choice",
             Kind::WaitPromotion => "order",
@@ -306,12 +282,10 @@ impl Reader<'_> {
 
     /// Creates the outage of a failover attempt, with the phases that the sentinel has logged.
     fn outage(&self, name: &str, group: &Group, attempt: &Attempt) -> Outage {
-        let mut out = Outage::of(attempt.master.clone());
+        let began = attempt.asked.map(|at| (at, Sign::Command)).or_else(|| self.began(name, group, attempt));
+        let mut out = Outage::of(attempt.master.clone(), began);
         out.leader = Some(self.names.host_name(attempt.by).into());
-        if let Some(asked) = attempt.asked {
-            out.began = Some((asked, Sign::Command));
-        } else {
-            out.began = self.began(name, group, attempt);
+        if attempt.asked.is_none() {
             out.phase("silence", attempt.down, what("silence"));
             out.phase("agreement", attempt.agreed, what("agreement"));
         }
@@ -346,17 +320,11 @@ impl Reader<'_> {
         let by = self.names.host_name(host);
         // Several sentinels may attempt a failover at the same time and all fail. Report this as one outage.
         let other = self.failed.iter().rfind(|f| f.group == *name && f.given_up >= attempt.began);
-        let at = match other.map(|f| f.at) {
-            Some(at) => {
-                self.out[at].remarks.push(format!("{by}: {why}"));
-                at
-            }
-            None => {
-                out.remarks.push(why);
-                self.out.push(out);
-                self.out.len() - 1
-            }
-        };
+        let at = other.map_or(self.out.len(), |f| f.at);
+        match self.out.get_mut(at) {
+            Some(other) => other.remarks.push(format!("{by}: {why}")),
+            None => self.out.push(Outage { remarks: vec![why], ..out }),
+        }
         self.failed.push(Failed { group: name.clone(), by: host, at, given_up: now });
     }
 
@@ -371,36 +339,31 @@ impl Reader<'_> {
         let name = &about.group;
         let Some(group) = self.groups.get_mut(name) else { return };
         let own = group.attempts.iter().position(|a| a.by == host);
-        let has_led = own.is_some_and(|i| group.attempts[i].steps.iter().any(|(step, _)| *step == "votes"));
-        let mut attempt = own.map(|i| group.attempts.remove(i));
-        if !has_led {
-            let is_known = group.attempts.iter().any(|a| a.steps.iter().any(|(step, _)| *step == "votes"))
-                || group.over > 0 && now.saturating_sub(group.over) < LATE;
-            if is_known {
-                return;
-            }
-            // The log of the sentinel that led the failover is missing.
-            let down = group.views.values().filter_map(|v| v.down).min();
-            attempt = Some(Attempt::unknown(host, called(about), down, now));
+        let is_elected = |a: &Attempt| a.steps.iter().any(|(step, _)| *step == "votes");
+        let led = own.map(|i| group.attempts.remove(i)).filter(is_elected);
+        let has_led = led.is_some();
+        let is_recent = group.over > 0 && now.saturating_sub(group.over) < LATE;
+        if !has_led && (is_recent || group.attempts.iter().any(is_elected)) {
+            return;
         }
-        let Some(attempt) = attempt else { return };
+        // The log of the sentinel that led the failover may be missing.
+        let down = group.views.values().filter_map(|v| v.down).min();
+        let attempt = led.unwrap_or_else(|| Attempt::unknown(host, called(about), down, now));
         let group = &self.groups[name];
         let mut out = if has_led {
             self.outage(name, group, &attempt)
         } else {
-            let mut out = Outage::of(attempt.master.clone());
-            out.began = self.began(name, group, &attempt);
+            let mut out = Outage::of(attempt.master.clone(), self.began(name, group, &attempt));
             out.phase("silence", attempt.down, what("silence"));
             out.phase("failover", Some(now), "by a sentinel whose log is missing");
             out
         };
         out.phase("re-pointing", Some(now), what("re-pointing"));
-        if let [.., before, last] = &out.phases[..]
+        if let [.., before, last] = &mut out.phases[..]
             && before.name == last.name
         {
-            let to = last.to;
+            before.to = last.to;
             out.phases.pop();
-            out.phases.last_mut().expect("there were two").to = to;
         }
         // The new master is the server whose log says that it became a master during this attempt.
         let is_it = |(at, _): &&(u64, HostId)| (attempt.began..=now).contains(at);
@@ -438,9 +401,8 @@ impl Reader<'_> {
             let is_tried = !group.attempts.is_empty() || self.failed.iter().any(|f| f.group == *name);
             open.extend(self.nobody_is_master(name, group));
             let Some((down, agreed)) = down.filter(|_| !is_tried) else { continue };
-            let mut out = Outage::of(group.master.clone());
             let attempt = Attempt::unknown(HostId::new(0), group.master.clone(), Some(down), self.last);
-            out.began = self.began(name, group, &attempt);
+            let mut out = Outage::of(group.master.clone(), self.began(name, group, &attempt));
             out.phase("silence", Some(down), what("silence"));
             out.phase("no master", Some(self.last), "until the logs end");
             let count = group.views.values().filter(|v| v.down.is_some()).count();
@@ -471,14 +433,11 @@ impl Reader<'_> {
         let followed = |order: &Order| group.orders.contains_key(order.follow.as_deref()?).then_some(());
         let last = group.orders.values().max_by_key(|order| order.at)?;
         group.orders.values().try_for_each(followed)?;
-        let mut out = Outage::of(name.into());
+        let mut out = Outage::of(name.into(), Some((last.at, Sign::Command)));
         out.title = Some(format!("{name} has no master"));
-        out.began = Some((last.at, Sign::Command));
         out.phase("no master", Some(self.last), "until the logs end");
-        let pairs =
-            group.orders.iter().filter_map(|(at, order)| Some((at, order.follow.as_ref()?, order.by)));
-        for (at, master, by) in pairs.clone() {
-            let by = self.names.host_name(by);
+        for (at, order) in &group.orders {
+            let (master, by) = (order.follow.as_ref()?, self.names.host_name(order.by));
             out.remarks.push(format!("{at} follows {master}, which {by} considers the master"));
         }
         // The last REPLICAOF demoted the right master, because the sentinel that sent it had missed the promotion. So
@@ -506,8 +465,8 @@ impl Reader<'_> {
         if self.groups.values().any(|group| group.over > at) {
             return None;
         }
-        let mut out = Outage::of(group.map_or_else(|| UNKNOWN.into(), |(_, group)| group.master.clone()));
-        out.began = Some((at, Sign::Link));
+        let master = group.map_or_else(|| UNKNOWN.into(), |(_, group)| group.master.clone());
+        let mut out = Outage::of(master, Some((at, Sign::Link)));
         out.phase("no master", Some(self.last), "until the logs end");
         let replica = self.names.host_name(host);
         out.remarks.push(match group {
@@ -525,15 +484,10 @@ impl Reader<'_> {
 
     /// Explains why sentinels do nothing: they are in TILT, or cannot resolve a name.
     fn idle_sentinels(&self) -> Vec<String> {
-        let mut out = Vec::new();
-        if !self.tilts.is_empty() {
-            let names: Vec<&str> = self.tilts.keys().map(|&host| self.names.host_name(host)).collect();
-            out.push(in_tilt(&names));
-        }
-        out.extend(self.unresolved.iter().map(|name| slow_lookups(name, None)));
-        if !self.unresolved.is_empty() {
-            out.push(format!("to prevent this, {KEEP_NAMES}"));
-        }
-        out
+        let names: Vec<&str> = self.tilts.keys().map(|&host| self.names.host_name(host)).collect();
+        let tilt = (!names.is_empty()).then(|| in_tilt(&names));
+        let lookups = self.unresolved.iter().map(|name| slow_lookups(name, None));
+        let advice = self.unresolved.first().map(|_| format!("to prevent this, {KEEP_NAMES}"));
+        tilt.into_iter().chain(lookups).chain(advice).collect()
     }
 }

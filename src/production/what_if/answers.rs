@@ -1,7 +1,7 @@
 //! Converts the replies of a sentinel to a deployment with one master, its replicas and its sentinels. Also adds notes about
 //! unusual data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::places::is_loopback;
 use super::records::{Record, records};
@@ -183,9 +183,8 @@ impl Watch {
         let ms = |key: &str| get(r, key).parse::<i64>().ok();
         let down = is_down(r);
         if is_unconnected(r) {
-            self.notes.push(format!(
-                "{addr} has no connection yet, or has just lost it: ask again in some seconds"
-            ));
+            let advice = "ask again in some seconds";
+            self.notes.push(format!("{addr} has no connection yet, or has just lost it: {advice}"));
         }
         let greets =
             part == Part::Sentinel && down && ms("last-hello-message").is_some_and(|age| age < self.fresh());
@@ -227,18 +226,12 @@ impl Watch {
     /// Adds the sentinel that sent the reply, because a sentinel does not list itself. If its host is unknown, all hosts
     /// without another sentinel are possible, or all hosts if each has one.
     fn add_asked(&mut self, ip: Option<String>) {
-        let mut hosts: Vec<(String, bool)> = Vec::new();
-        for p in &self.processes {
-            let watched = p.part == Part::Sentinel;
-            match hosts.iter_mut().find(|(host, _)| *host == p.host) {
-                Some((_, has)) => *has |= watched,
-                None => hosts.push((p.host.clone(), watched)),
-            }
-        }
-        let is_full = hosts.iter().all(|(_, has)| *has);
-        let is_known = ip.is_some();
-        let hosts = hosts.into_iter().filter(|_| !is_known);
-        let maybe: Vec<String> = hosts.filter(|(_, has)| is_full || !has).map(|(host, _)| host).collect();
+        let has_sentinel =
+            |host: &str| self.processes.iter().any(|p| p.host == host && p.part == Part::Sentinel);
+        let is_full = self.processes.iter().all(|p| has_sentinel(&p.host));
+        let mut seen = BTreeSet::new();
+        let hosts = self.processes.iter().map(|p| &p.host).filter(|host| ip.is_none() && seen.insert(*host));
+        let maybe = hosts.filter(|host| is_full || !has_sentinel(host)).cloned().collect();
         let host = ip.unwrap_or_else(|| ASKED.into());
         self.processes.push(Process { addr: ASKED.into(), host, maybe, ..Process::default() });
     }

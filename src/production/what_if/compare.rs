@@ -34,15 +34,14 @@ pub(super) fn most_credible(views: &[NodesText]) -> usize {
 /// other nodes. Empty if all tables agree.
 pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
     let Some(best) = views.get(believed) else { return Vec::new() };
-    let name = |view: &NodesText| view.myself().map(address).unwrap_or_default();
     let mut found = Vec::new();
     for view in views.iter().filter(|view| *view != best) {
         let age = time(best).saturating_sub(time(view));
-        found.extend(Difference::of(view, best).map(|d| match age {
+        found.extend(difference(view, best).map(|text| match age {
             APART.. => {
                 format!("{} was asked {} s earlier: ask all nodes at the same time", name(view), age / 1000)
             }
-            _ => d.text(&name(view), &name(best)),
+            _ => text,
         }));
     }
     if found.is_empty() {
@@ -58,58 +57,43 @@ pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
     found
 }
 
-/// How the table of one node differs from the most credible table.
-struct Difference {
-    /// Nodes that only this node cannot reach, and nodes that only the node with the most credible table cannot reach.
-    unreached: [Vec<String>; 2],
-    /// Number of slots whose owner differs, the first such slot, and its owner in this table and in the most credible one.
-    slots: Option<(usize, usize, [String; 2])>,
-    /// Nodes that are missing from this node's table.
-    unknown: Vec<String>,
+/// Returns the address of the node that printed a table.
+fn name(view: &NodesText) -> String {
+    view.myself().map(address).unwrap_or_default()
 }
 
-impl Difference {
-    fn of(view: &NodesText, best: &NodesText) -> Option<Difference> {
-        let failing = |v: &NodesText| -> BTreeSet<NodeName> {
-            v.nodes.iter().filter(|n| is_failing(n)).map(|n| n.name).collect()
-        };
-        let (here, there) = (failing(view), failing(best));
-        let known: BTreeSet<NodeName> = view.nodes.iter().map(|n| n.name).collect();
-        let names = |test: &dyn Fn(&&NodeLine) -> bool| best.nodes.iter().filter(test).map(address).collect();
-        let unreached = [
-            names(&|n| here.contains(&n.name) && !there.contains(&n.name)),
-            names(&|n| there.contains(&n.name) && !here.contains(&n.name) && known.contains(&n.name)),
-        ];
-        let (old, new) = (owners(view), owners(best));
-        let mut moved = (0..old.len()).filter(|&slot| old[slot].map(|n| n.name) != new[slot].map(|n| n.name));
-        let owner = |n: Option<&NodeLine>| n.map_or("nobody".into(), address);
-        let slots =
-            moved.next().map(|first| (1 + moved.count(), first, [owner(old[first]), owner(new[first])]));
-        let unknown: Vec<String> = names(&|n| !known.contains(&n.name) && !is_failing(n));
-        let same = unreached.iter().all(Vec::is_empty) && slots.is_none() && unknown.is_empty();
-        (!same).then_some(Difference { unreached, slots, unknown })
+/// Describes how the table of one node differs from the most credible table. `None` if they agree.
+fn difference(view: &NodesText, best: &NodesText) -> Option<String> {
+    let failing = |v: &NodesText| -> BTreeSet<NodeName> {
+        v.nodes.iter().filter(|n| is_failing(n)).map(|n| n.name).collect()
+    };
+    let (here, there) = (failing(view), failing(best));
+    let known: BTreeSet<NodeName> = view.nodes.iter().map(|n| n.name).collect();
+    let names = |test: &dyn Fn(&&NodeLine) -> bool| {
+        let names: Vec<String> = best.nodes.iter().filter(test).map(address).collect();
+        (!names.is_empty()).then(|| listed(&names))
+    };
+    let (this, believed, mut parts) = (name(view), name(best), Vec::new());
+    for (one, lost, other, also) in [(&this, &here, &believed, &there), (&believed, &there, &this, &here)] {
+        let only =
+            |n: &&NodeLine| lost.contains(&n.name) && !also.contains(&n.name) && known.contains(&n.name);
+        if let Some(names) = names(&only) {
+            parts
+                .push(format!("{one} cannot reach {names}, but {other} can: check the network between them"));
+        }
     }
-
-    fn text(&self, name: &str, best: &str) -> String {
-        let mut parts = Vec::new();
-        for (names, one, other) in [(&self.unreached[0], name, best), (&self.unreached[1], best, name)] {
-            if !names.is_empty() {
-                let names = listed(names);
-                parts.push(format!(
-                    "{one} cannot reach {names}, but {other} can: check the network between them"
-                ));
-            }
-        }
-        if let Some((count, first, [old, new])) = &self.slots {
-            parts.push(format!(
-                "for {name}, {count} slots from {first} on still belong to {old}, not {new}: writes to {old} will be lost"
-            ));
-        }
-        if !self.unknown.is_empty() {
-            parts.push(format!("{name} does not know {}: CLUSTER MEET", listed(&self.unknown)));
-        }
-        parts.join("; ")
+    let (old, new) = (owners(view), owners(best));
+    let mut moved = (0..old.len()).filter(|&slot| old[slot].map(|n| n.name) != new[slot].map(|n| n.name));
+    if let Some(first) = moved.next() {
+        let [old, new] = [old[first], new[first]].map(|n| n.map_or("nobody".into(), address));
+        let count = 1 + moved.count();
+        parts.push(format!(
+            "for {this}, {count} slots from {first} on still belong to {old}, not {new}: writes to {old} will be lost"
+));
     }
+    let unknown = names(&|n| !known.contains(&n.name) && !is_failing(n));
+    parts.extend(unknown.map(|names| format!("{this} does not know {names}: CLUSTER MEET")));
+    (!parts.is_empty()).then(|| parts.join("; "))
 }
 
 /// Returns the owner of each slot.

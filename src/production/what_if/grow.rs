@@ -111,13 +111,8 @@ fn quiet_host(l: &Layout, master: usize) -> String {
 }
 
 fn newcomer(l: &mut Layout, number: usize, master: Option<usize>, host: String) -> usize {
-    l.members.push(Member {
-        id: format!("{number:z>40}"),
-        addr: format!("new node {number}"),
-        master,
-        host,
-        ..Member::default()
-    });
+    let (id, addr) = (format!("{number:z>40}"), format!("new node {number}"));
+    l.members.push(Member { id, addr, master, host, ..Member::default() });
     l.members.len() - 1
 }
 

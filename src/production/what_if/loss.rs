@@ -110,9 +110,7 @@ pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
                 _ => Some(p.host),
             };
             let maybe = p.maybe.iter().map(String::as_str).filter(|_| kind == Kind::Host);
-            name.into_iter().chain(maybe).for_each(|name| {
-                found.entry(name).or_default().insert(k);
-            });
+            name.into_iter().chain(maybe).for_each(|name| _ = found.entry(name).or_default().insert(k));
         }
         // Skip hosts with a single node, because losing such a host is the same as losing its node.
         found.retain(|_, nodes| kind != Kind::Host || nodes.len() > 1);
@@ -168,17 +166,14 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) ->
     let mut orphaned = lost.iter().filter(|&&m| shards.votes(m) && shards.heir(m, gone).is_none());
     let Some(&first) = orphaned.next() else { return String::new() };
     let name = |k: usize| layout.members[k].addr.as_str();
-    let replicas = shards.replicas(first);
+    let (master, replicas) = (name(first), shards.replicas(first));
+    let names = replicas.iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ");
     let why = match replicas {
-        [] => format!("no replica: {} has none", name(first)),
+        [] => format!("no replica: {master} has none"),
         _ if replicas.iter().any(|&r| !gone(r) && !layout.members[r].failing) => {
-            format!("no replica may take over for {}: cluster-replica-no-failover", name(first))
+            format!("no replica may take over for {master}: cluster-replica-no-failover")
         }
-        _ => format!(
-            "master and every replica lost: {} and {}",
-            name(first),
-            replicas.iter().map(|&r| name(r)).collect::<Vec<_>>().join(", ")
-        ),
+        _ => format!("master and every replica lost: {master} and {names}"),
     };
     match orphaned.count() {
         0 => why,

@@ -105,16 +105,13 @@ pub(super) fn greedy<P: Puzzle>(puzzle: &mut P, most: usize, wanted: &dyn Fn() -
         let mut best: Option<(Saved, Vec<P::Move>)> = None;
         puzzle.candidates(&mut |moves, then| {
             let saved = (now.0 as i64 - then.0 as i64, now.1 as i64 - then.1 as i64);
-            if saved <= (0, 0) {
-                return wanted();
-            }
             let n = moves.len() as i64;
             // Compare the savings per command: `saved / n > b / m` is the same as `saved * m > b * n`.
             let better = best.as_ref().is_none_or(|(b, with)| {
                 let m = with.len() as i64;
                 (saved.0 * m, saved.1 * m) > (b.0 * n, b.1 * n)
             });
-            if better {
+            if saved > (0, 0) && better {
                 best = Some((saved, moves.to_vec()));
             }
             wanted()
@@ -213,28 +210,21 @@ impl Exposure {
                 self.count(master, false);
                 self.shards.promote(m.node);
                 self.count(m.node, true);
-                Some(Undo::Move(Move { node: master, deed: Deed::Failover }))
+                Some(Undo::Failover(master))
             }
             (Deed::Failover, None) => None,
             (Deed::Replicate(other), _) => {
-                let back = master.map_or(Undo::Idle(m.node), |master| {
-                    Undo::Move(Move { node: m.node, deed: Deed::Replicate(master) })
-                });
                 self.hand_over(m.node, Some(other));
-                Some(back)
+                Some(Undo::Follow(m.node, master))
             }
         }
     }
 
     /// Changes the master of a node.
     fn hand_over(&mut self, node: usize, to: Option<usize>) {
-        let from = self.shards.master(node);
-        let both = [from, to];
+        let both = [self.shards.master(node), to];
         both.iter().flatten().for_each(|&m| self.count(m, false));
-        match to {
-            Some(to) => self.shards.follow(node, to),
-            None => self.shards.leave(node),
-        }
+        self.shards.follow(node, to);
         both.iter().flatten().for_each(|&m| self.count(m, true));
     }
 
@@ -243,17 +233,10 @@ impl Exposure {
         let undo: SmallVec<[Option<Undo>; 2]> = moves.iter().map(|m| self.carry_out(m)).collect();
         let cost = self.cost();
         undo.into_iter().rev().flatten().for_each(|undo| match undo {
-            Undo::Move(m) => {
-                self.carry_out(&m);
-            }
-            Undo::Idle(node) => self.hand_over(node, None),
+            Undo::Failover(node) => _ = self.carry_out(&Move { node, deed: Deed::Failover }),
+            Undo::Follow(node, master) => self.hand_over(node, master),
         });
         cost
-    }
-
-    /// Returns whether two nodes share a host, rack or zone.
-    fn together(&self, a: usize, b: usize) -> bool {
-        self.of_node[a].iter().any(|unit| self.of_node[b].contains(unit))
     }
 
     /// Returns whether the loss of the node, its host, its rack or its zone is fatal. If not, moving the node to another
@@ -265,9 +248,10 @@ impl Exposure {
 
 /// How to undo a move.
 enum Undo {
-    Move(Move),
-    /// Makes this node a master without slots again.
-    Idle(usize),
+    /// Promotes the old master again.
+    Failover(usize),
+    /// Gives a node its old master. With `None`, it becomes a master without slots again.
+    Follow(usize, Option<usize>),
 }
 
 impl Puzzle for Exposure {
@@ -289,37 +273,21 @@ impl Puzzle for Exposure {
         let threatened: Vec<bool> = (0..self.shards.len()).map(|k| self.is_threatened(k)).collect();
         let mut ask = |e: &mut Exposure, moves: &[Move]| each(moves, e.after(moves));
         let to = |node, m| Move { node, deed: Deed::Replicate(m) };
-        let down = self.down.clone();
-        for &(r, _) in replicas.iter().filter(|(_, m)| threatened[*m] && !down[*m]) {
-            if !ask(self, &[Move { node: r, deed: Deed::Failover }]) {
-                return;
-            }
-        }
-        for &r in &idle {
-            for &m in masters.iter().filter(|&&m| threatened[m]) {
-                if !ask(self, &[to(r, m)]) {
-                    return;
-                }
-            }
-        }
-        for &(r, old) in &replicas {
-            for &m in masters.iter().filter(|&&m| m != old && (threatened[m] || threatened[old])) {
-                if !self.together(r, m) && !ask(self, &[to(r, m)]) {
-                    return;
-                }
-            }
-        }
-        for &(a, ma) in &replicas {
-            if !self.together(a, ma) {
-                continue;
-            }
-            for &(b, mb) in replicas.iter().filter(|&&(_, mb)| ma != mb && (threatened[ma] || threatened[mb]))
-            {
-                if !self.together(a, mb) && !self.together(b, ma) && !ask(self, &[to(a, mb), to(b, ma)]) {
-                    return;
-                }
-            }
-        }
+        let (down, of_node) = (self.down.clone(), self.of_node.clone());
+        // Whether two nodes share a host, rack or zone.
+        let together = |a: usize, b: usize| of_node[a].iter().any(|unit| of_node[b].contains(unit));
+        let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);
+        let mut promotable = replicas.iter().filter(|(_, m)| threatened[*m] && !down[*m]);
+        let _ = promotable.all(|&(node, _)| ask(self, &[Move { node, deed: Deed::Failover }]))
+            && idle.iter().all(|&r| masters.iter().all(|&m| !threatened[m] || ask(self, &[to(r, m)])))
+            && replicas.iter().all(|&(r, old)| {
+                masters.iter().filter(|&&m| helps(m, old) && !together(r, m)).all(|&m| ask(self, &[to(r, m)]))
+            })
+            && replicas.iter().filter(|&&(a, ma)| together(a, ma)).all(|&(a, ma)| {
+                let fits =
+                    |&&(b, mb): &&(usize, usize)| helps(ma, mb) && !together(a, mb) && !together(b, ma);
+                replicas.iter().filter(fits).all(|&(b, mb)| ask(self, &[to(a, mb), to(b, ma)]))
+            });
     }
 
     fn apply(&mut self, m: &Move) {

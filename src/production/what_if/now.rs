@@ -42,7 +42,7 @@ pub(crate) fn present(layout: &Layout, table: &NodesText, node_timeout_ms: u64) 
 impl Now<'_> {
     fn present(&self) -> Present {
         let l = self.layout;
-        let down: Vec<usize> = (0..l.members.len()).filter(|&k| l.members[k].failing).collect();
+        let down = l.failing();
         if down.is_empty() {
             return Present { lines: self.disconnected().into_iter().collect(), heals: true };
         }
@@ -66,24 +66,16 @@ impl Now<'_> {
         if let (None, Some(replica)) = (cure, candidate) {
             let usual = self.usual_outage_s();
             why = format!("{} takes over, usually within {usual} s of the loss", replica.addr);
-            if self.silence(k).is_some_and(|s| s > usual) {
-                if self.has(k, NodeFlags::FAIL) {
-                    cure = Some(Cure::Force);
-                    why = format!(
-                        "{} should have taken over within {usual} s: its log says why it has not",
-                        replica.addr
-                    );
-                    advice = Some(format!(
-                        "start {} again, or run CLUSTER FAILOVER FORCE on {}",
-                        lost.name, replica.addr
-                    ));
-                } else {
-                    why = "marked `fail?` only: the other masters have not agreed, so no replica takes over yet".into();
-                    advice = Some(format!(
-                        "run `{} cluster nodes` to see whether others can reach it",
-                        replica.ask()
-                    ));
-                }
+            let (is_late, addr) = (self.silence(k).is_some_and(|s| s > usual), &replica.addr);
+            if is_late && self.has(k, NodeFlags::FAIL) {
+                cure = Some(Cure::Force);
+                why = format!("{addr} should have taken over within {usual} s: its log says why it has not");
+                advice = Some(format!("start {} again, or run CLUSTER FAILOVER FORCE on {addr}", lost.name));
+            } else if is_late {
+                why = "marked `fail?` only: the other masters have not agreed, so no replica takes over yet"
+                    .into();
+                let ask = replica.ask();
+                advice = Some(format!("run `{ask} cluster nodes` to see whether others can reach it"));
             }
         }
         let heals = advice.is_none();

@@ -91,10 +91,8 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
             match &found[k] {
                 Some((true, ..)) if !exact => {}
                 Some((was_exact, first, other)) if *was_exact == exact && *other != place => {
-                    wrong.push(format!(
-                        "{at}: {} is on `{host}` here, and on `{}` in line {first}",
-                        keys[k].addr, other.host
-                    ));
+                    let (addr, other) = (&keys[k].addr, &other.host);
+                    wrong.push(format!("{at}: {addr} is on `{host}` here, and on `{other}` in line {first}"));
                 }
                 _ => found[k] = Some((exact, line, place.clone())),
             }

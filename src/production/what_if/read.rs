@@ -106,12 +106,8 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let mut addrs: BTreeMap<String, NodeName> = BTreeMap::new();
     for (i, n) in nodes.iter().enumerate() {
         if let Some(first) = index.insert(n.name, i) {
-            wrong.push(format!(
-                "{file}: node {} is there twice, as node {} and {}",
-                n.name,
-                first + 1,
-                i + 1
-            ));
+            let (name, first, second) = (n.name, first + 1, i + 1);
+            wrong.push(format!("{file}: node {name} is there twice, as node {first} and {second}"));
         } else if let Some(other) = addrs.insert(address(n), n.name) {
             wrong.push(format!("{file}: {} is the address of {other} and of {}", address(n), n.name));
         }

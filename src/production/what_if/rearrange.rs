@@ -48,13 +48,16 @@ pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
     let changes = greedy(&mut after, most, &|| true);
     // A lower quorum may no longer be necessary after adding sentinels.
     let lean: Vec<Change> = changes.iter().filter(|c| !matches!(c, Change::Quorum(_))).cloned().collect();
-    let mut leaner = watch.clone();
-    lean.iter().for_each(|c| c.apply(&mut leaner));
-    if lean.len() < changes.len() && leaner.cost() <= after.cost() {
-        (lean, leaner)
-    } else {
-        (changes, after)
-    }
+    let leaner = changed(watch, &lean);
+    let is_enough = lean.len() < changes.len() && leaner.cost() <= after.cost();
+    if is_enough { (lean, leaner) } else { (changes, after) }
+}
+
+/// Returns the deployment after these changes.
+fn changed(w: &Watch, changes: &[Change]) -> Watch {
+    let mut w = w.clone();
+    changes.iter().for_each(|c| c.apply(&mut w));
+    w
 }
 
 impl Puzzle for Watch {
@@ -70,11 +73,7 @@ impl Puzzle for Watch {
     }
 
     fn candidates(&mut self, each: Each<'_, Change>) {
-        candidates(self).into_iter().all(|changes| {
-            let mut next = self.clone();
-            changes.iter().for_each(|c| c.apply(&mut next));
-            each(&changes, next.cost())
-        });
+        candidates(self).into_iter().all(|changes| each(&changes, changed(self, &changes).cost()));
     }
     fn apply(&mut self, m: &Change) {
         Change::apply(m, self);
@@ -90,12 +89,7 @@ pub(crate) fn fatal(w: &Watch) -> usize {
 
 /// For each replica that can be promoted, returns the deployment after a failover to it. The old master is then a replica.
 pub(crate) fn after_failovers(w: &Watch) -> Vec<Watch> {
-    let next = |i: usize| {
-        let mut w = w.clone();
-        Change::Failover(i).apply(&mut w);
-        w
-    };
-    (0..w.processes.len()).filter(|&i| w.is_heir(i)).map(next).collect()
+    (0..w.processes.len()).filter(|&i| w.is_heir(i)).map(|i| changed(w, &[Change::Failover(i)])).collect()
 }
 
 /// Returns all single changes, the easiest first. If none of them is sufficient, also returns combinations of two.
@@ -142,12 +136,7 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     for part in [Part::Sentinel, Part::Replica] {
         out.extend(places.iter().map(|at| vec![Change::Add(part, at.clone())]));
     }
-    let is_enough = |changes: &Vec<Change>| {
-        let mut next = w.clone();
-        changes.iter().for_each(|c| c.apply(&mut next));
-        next.cost().0 == 0
-    };
-    if out.iter().any(is_enough) {
+    if out.iter().any(|changes| changed(w, changes).cost().0 == 0) {
         return out;
     }
     let alone: Vec<Change> = out.iter().flatten().filter(|c| **c != Change::Forget).cloned().collect();
@@ -191,19 +180,15 @@ impl Change {
             }
             Change::Go(i, at) => {
                 let p = &mut w.processes[*i];
-                p.addr = newcomer(p.part, &at.host);
+                let what = if p.part == Part::Sentinel { "sentinel" } else { "replica" };
+                p.addr = format!("new {what} on {}", at.host);
                 (p.host, p.rack, p.zone) = (at.host.clone(), at.rack.clone(), at.zone.clone());
                 (p.maybe, p.stale) = (Vec::new(), false);
             }
-            Change::Add(part, at) => w.processes.push(Process {
-                part: *part,
-                addr: newcomer(*part, &at.host),
-                priority: USUAL_PRIORITY,
-                host: at.host.clone(),
-                rack: at.rack.clone(),
-                zone: at.zone.clone(),
-                ..Process::default()
-            }),
+            Change::Add(part, at) => {
+                w.processes.push(Process { part: *part, priority: USUAL_PRIORITY, ..Process::default() });
+                Change::Go(w.processes.len() - 1, at.clone()).apply(w);
+            }
         }
     }
 
@@ -266,12 +251,6 @@ impl Process {
     fn is_dead_sentinel(&self) -> bool {
         self.part == Part::Sentinel && self.down && !self.greets
     }
-}
-
-/// Returns the name of a new process.
-fn newcomer(part: Part, host: &str) -> String {
-    let what = if part == Part::Sentinel { "sentinel" } else { "replica" };
-    format!("new {what} on {host}")
 }
 
 /// Returns the command lines of all changes in order.

@@ -157,12 +157,8 @@ impl Records {
         loop {
             let from = text.len() - text[values.byte_offset()..].trim_start().len();
             let line = 1 + text[..from].matches('\n').count();
-            match values.next() {
-                None => return Ok(()),
-                Some(value) => {
-                    self.value(line, &value.map_err(|e| format!("{}: not JSON: {e}", e.line()))?)?
-                }
-            }
+            let Some(value) = values.next() else { return Ok(()) };
+            self.value(line, &value.map_err(|e| format!("{}: not JSON: {e}", e.line()))?)?;
         }
     }
 

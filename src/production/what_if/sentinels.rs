@@ -156,9 +156,8 @@ impl Watch {
     /// Says which processes are down, whether a failover will follow, and what to do next. Empty if none is down.
     pub(crate) fn present(&self) -> Vec<String> {
         let down: Vec<&Process> = self.processes.iter().filter(|p| p.down).collect();
-        let Some(master) = self.of(Part::Master).next().filter(|_| !down.is_empty()) else {
-            return Vec::new();
-        };
+        let master = self.of(Part::Master).next();
+        let Some(master) = master.filter(|_| !down.is_empty()) else { return Vec::new() };
         let names: Vec<&str> = down.iter().map(|p| p.addr.as_str()).collect();
         let mut lines = vec![format!("already down, and treated as lost: {}", names.join(", "))];
         let now = self.judge(&self.down());
@@ -175,19 +174,17 @@ impl Watch {
         let (class, why, next) = match now.class {
             Class::Fatal if !has_heir => ("FATAL ", now.why, start),
             Class::Fatal => {
-                let or = match sentinels.as_slice() {
-                    [] => String::new(),
-                    sentinels => format!(", or the sentinels {}", listed(sentinels)),
+                let or = if sentinels.is_empty() {
+                    ""
+                } else {
+                    &format!(", or the sentinels {}", listed(&sentinels))
                 };
                 ("FATAL ", now.why, format!("{start}{or}. SENTINEL FAILOVER needs no votes"))
             }
             _ if is_late && !self.is_agreed => {
                 let why = "only the sentinel that was asked says so, and no failover follows until the quorum agrees";
-                (
-                    "FATAL ",
-                    why.into(),
-                    "run `sentinel master` on another sentinel, and check the network between them".into(),
-                )
+                let next = "run `sentinel master` on another sentinel, and check the network between them";
+                ("FATAL ", why.into(), next.into())
             }
             _ if is_late => {
                 let why = "a failover should have followed: the logs of the sentinels say why it has not";
@@ -236,11 +233,9 @@ impl Watch {
     pub fn judge(&self, lost: &BTreeSet<usize>) -> Judged {
         let lives = |i: usize| !lost.contains(&i) && !self.processes[i].down;
         let all = self.of(Part::Sentinel).count();
-        let count = |test: &dyn Fn(&Process) -> bool| {
-            (0..self.processes.len()).filter(|&i| lives(i) && test(&self.processes[i])).count()
-        };
-        let votes = count(&|p| p.part == Part::Sentinel);
-        let heirs = (0..self.processes.len()).filter(|&i| lives(i) && self.is_heir(i)).count();
+        let living = || (0..self.processes.len()).filter(|&i| lives(i));
+        let votes = living().filter(|&i| self.processes[i].part == Part::Sentinel).count();
+        let heirs = living().filter(|&i| self.is_heir(i)).count();
         let needed = votes_needed(all, self.quorum);
         let master = (0..self.processes.len()).any(|i| self.processes[i].part == Part::Master && !lives(i));
         let authorised = votes >= needed && votes >= self.quorum;

@@ -173,7 +173,7 @@ impl Shards {
             if let Some(rich) = richest.filter(|&k| alive(&s, k) >= 2) {
                 let spare = s.replicas[rich].iter().copied().filter(|&r| !gone(r));
                 let mover = spare.min_by_key(|&r| s.nodes[r].rank);
-                mover.into_iter().for_each(|r| s.follow(r, m));
+                mover.into_iter().for_each(|r| s.follow(r, Some(m)));
             }
         }
         s.count();
@@ -183,13 +183,9 @@ impl Shards {
     /// Swaps the roles of a replica and its master.
     pub fn promote(&mut self, replica: usize) {
         let Some(master) = self.nodes[replica].master else { return };
-        for k in std::mem::take(&mut self.replicas[master]) {
-            self.nodes[k].master = None;
-            if k != replica {
-                self.follow(k, replica);
-            }
+        for k in std::mem::take(&mut self.replicas[master]).into_iter().chain([master]) {
+            self.follow(k, (k != replica).then_some(replica));
         }
-        self.follow(master, replica);
         let (old, new) = (self.nodes[master], self.nodes[replica]);
         (self.nodes[replica].slots, self.nodes[replica].estate) = (old.slots, old.estate);
         (self.nodes[master].slots, self.nodes[master].estate) = (new.slots, new.estate);
@@ -200,20 +196,14 @@ impl Shards {
         self.nodes[k].master.is_none() && self.nodes[k].slots == 0 && self.replicas[k].is_empty()
     }
 
-    /// Turns a replica into a master without slots.
-    pub fn leave(&mut self, node: usize) {
-        if let Some(before) = self.nodes[node].master.take() {
+    /// Makes a node a replica of this master. With `None`, it becomes a master without slots.
+    pub fn follow(&mut self, node: usize, master: Option<usize>) {
+        if let Some(before) = std::mem::replace(&mut self.nodes[node].master, master) {
             self.replicas[before].retain(|&r| r != node);
         }
-    }
-
-    /// Makes a node a replica of this master.
-    pub fn follow(&mut self, node: usize, master: usize) {
-        if let Some(before) = self.nodes[node].master.replace(master) {
-            self.replicas[before].retain(|&r| r != node);
+        if let Some(replicas) = master.map(|m| &mut self.replicas[m]) {
+            replicas.insert(replicas.partition_point(|&r| r < node), node);
         }
-        let at = self.replicas[master].partition_point(|&r| r < node);
-        self.replicas[master].insert(at, node);
     }
 }
 

@@ -87,17 +87,8 @@ impl<'a> Survey<'a> {
     /// has at most [`MOST_NODES`] nodes. If the observer stops the job, some pairs are missing.
     pub fn new(layout: &'a Layout, with_doubles: bool, watch: &impl Observer) -> Survey<'a> {
         let (units, shards, already) = (layout.units(), Shards::of(layout), layout.failing());
-        let mut s = Survey {
-            layout,
-            units,
-            shards,
-            already,
-            unplaced: layout.unplaced().collect(),
-            singles: Vec::new(),
-            doubles: Vec::new(),
-            kinds: Vec::new(),
-            untried: 0,
-        };
+        let (unplaced, singles, doubles, kinds) = (layout.unplaced().collect(), vec![], vec![], vec![]);
+        let mut s = Survey { layout, units, shards, already, unplaced, singles, doubles, kinds, untried: 0 };
         let lost_now = (0..s.units.len() as u32).filter(|&a| !s.is_gone(a as usize));
         s.singles = lost_now.map(|a| s.judged(a, None, None)).collect();
         // For a small cluster, don't ask `watch` whether to continue, because the survey takes only milliseconds.
@@ -194,15 +185,10 @@ impl<'a> Survey<'a> {
     ///
     /// # Errors
     /// See [`Base::new`].
-    pub fn simulate(
-        &mut self,
-        node_timeout_ms: u64,
-        trials: u64,
-        watch: &impl Observer,
-    ) -> Result<(), String> {
+    pub fn simulate(&mut self, timeout_ms: u64, trials: u64, watch: &impl Observer) -> Result<(), String> {
         watch.expects(self.simulations(trials));
         let losses: Vec<BTreeSet<usize>> = self.kinds.iter().map(|kind| kind.lost.clone()).collect();
-        let known = outages(self.layout, &self.shards, &losses, node_timeout_ms, trials, watch)?;
+        let known = outages(self.layout, &self.shards, &losses, timeout_ms, trials, watch)?;
         self.kinds.iter_mut().zip(known).for_each(|(kind, outages)| kind.outages = outages);
         Ok(())
     }

@@ -162,9 +162,8 @@ pub(super) fn outages(
     };
     if layout.members.len() <= SMALL {
         let trial = |i: usize| -> Result<(), String> {
-            let Some(base) = Base::while_wanted(layout, node_timeout_ms, i as u64 + 1, true, &wanted)? else {
-                return Ok(());
-            };
+            let base = Base::while_wanted(layout, node_timeout_ms, i as u64 + 1, true, &wanted)?;
+            let Some(base) = base else { return Ok(()) };
             losses.iter().enumerate().for_each(|(k, lost)| lose(base.clone(), k, lost));
             Ok(())
         };
@@ -193,12 +192,12 @@ pub(super) fn outages(
 
 /// Returns the number of slots of running masters whose cluster state is `ok`.
 fn covered(w: &World) -> usize {
-    let mut all = vec![false; SLOTS.into()];
-    for (_, s) in w.servers() {
-        let Some(bus) = s.bus.as_ref().filter(|b| b.state_ok && b.me().is_master()) else { continue };
-        w.names.slots(bus.me().slots).iter().for_each(|slot| all[usize::from(slot)] = true);
-    }
-    all.into_iter().filter(|c| *c).count()
+    let buses = w.servers().filter_map(|(_, s)| s.bus.as_ref());
+    let mut all = SlotSet::default();
+    buses
+        .filter(|b| b.state_ok && b.me().is_master())
+        .for_each(|b| all.insert_all(w.names.slots(b.me().slots)));
+    all.len().into()
 }
 
 #[cfg(test)]
