@@ -175,10 +175,8 @@ impl Server {
     /// deviates: with `repl.offset-from-aof`, the offsets are not stored in the manifests that `slotscope serve` writes. Writes
     /// before the first replica connects don't advance the offset.
     pub(super) fn open_aof(&mut self, cx: &mut Cx<'_>, found: Option<&AofImage>) {
-        let base = match self.db.total() {
-            (0, _) => EMPTY_BASE,
-            (_, bytes) => bytes,
-        };
+        let (keys, bytes) = self.db.total();
+        let base = if keys == 0 { EMPTY_BASE } else { bytes };
         let aof = &mut self.persist.aof;
         aof.on = true;
         aof.selected = None;
@@ -202,10 +200,8 @@ impl Server {
                 aof.mark_written(&mut self.db);
                 aof.synced = aof.written.clone();
                 aof.synced_bytes = aof.bytes;
+                cx.emit(Fact::AofCreated);
             }
-        }
-        if found.is_none() {
-            cx.emit(Fact::AofCreated);
         }
         let (start, end) = found.map_or((0, None), |image| image.offsets);
         aof.offsets = (start, None);
@@ -245,18 +241,14 @@ impl Server {
     ///
     /// redis: flushAppendOnlyFile @7.0.15
     pub(crate) fn flush_aof(&mut self, cx: &mut Cx<'_>, forced: bool) {
-        if !self.persist.aof.on {
-            return;
-        }
         let (now, policy) = (cx.now.unix(), self.conf.appendfsync);
         let child = self.persist.child.is_some();
         let aof = &mut self.persist.aof;
-        if aof.is_flushed() {
+        if !aof.on || aof.is_flushed() {
             return;
         }
         let everysec = policy == AppendFsync::EverySec;
-        let writes = aof.buffer > 0;
-        if writes {
+        if aof.buffer > 0 {
             if everysec && !forced && aof.syncing.is_some() {
                 if aof.postponed_since == 0 {
                     aof.postponed_since = now;
@@ -335,10 +327,8 @@ impl Server {
     pub(crate) fn rewrite_due(&self, now: u64) -> Option<u64> {
         let aof = &self.persist.aof;
         let percent = u64::from(self.conf.auto_aof_rewrite_percentage);
-        if !aof.on || percent == 0 || self.persist.child.is_some() {
-            return None;
-        }
-        if aof.bytes <= self.conf.auto_aof_rewrite_min_size {
+        let is_small = aof.bytes <= self.conf.auto_aof_rewrite_min_size;
+        if !aof.on || percent == 0 || self.persist.child.is_some() || is_small {
             return None;
         }
         let base = aof.base_size.max(1);
@@ -415,11 +405,7 @@ impl Server {
     pub(crate) fn switch_aof(&mut self, cx: &mut Cx<'_>) {
         let (want, on) = (self.conf.appendonly, self.persist.aof.on);
         if want && !on {
-            if self.persist.child.is_some() {
-                self.persist.aof.rewrite_scheduled = true;
-            } else {
-                self.rewrite_aof(cx);
-            }
+            self.rewrite_aof_soon(cx);
         } else if !want && on {
             self.flush_aof(cx, true);
             self.stop_aof(cx);
@@ -440,10 +426,13 @@ impl Server {
 
     /// Rewrites the file after a full synchronization has replaced the dataset. redis: restartAOFAfterSYNC @7.0.15
     pub(super) fn restart_aof(&mut self, cx: &mut Cx<'_>) {
-        if !self.conf.appendonly {
-            return;
+        if self.conf.appendonly {
+            self.stop_aof(cx);
+            self.rewrite_aof_soon(cx);
         }
-        self.stop_aof(cx);
+    }
+
+    fn rewrite_aof_soon(&mut self, cx: &mut Cx<'_>) {
         if self.persist.child.is_some() {
             self.persist.aof.rewrite_scheduled = true;
         } else {

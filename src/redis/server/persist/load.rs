@@ -55,9 +55,8 @@ impl Server {
                     let Held::Data(data) = image.written.clone() else {
                         unreachable!("the process that wrote it has ended")
                     };
-                    let time = cx.machine.load(data.total().0, image.bytes);
                     self.open_aof(cx, Some(image));
-                    self.begin_loading(cx, Some(data), image.bytes, time, From::Aof, false);
+                    self.begin_loading(cx, data, image.bytes, From::Aof);
                 }
                 // Redis ignores the RDB file if the AOF is enabled, even if there is no AOF yet.
                 None => {
@@ -86,34 +85,22 @@ impl Server {
                 self.repl.backlog = Some(Backlog::new(offset));
             }
         }
-        let (keys, bytes) = rdb.data.total();
-        let time = cx.machine.load(keys, bytes);
-        self.begin_loading(cx, Some(rdb.data.clone()), bytes, time, From::Rdb, false);
+        self.begin_loading(cx, rdb.data.clone(), rdb.data.total().1, From::Rdb);
     }
 
-    fn begin_loading(
-        &mut self,
-        cx: &mut Cx<'_>,
-        data: Option<Arc<Databases>>,
-        bytes: u64,
-        time: Dur,
-        from: From,
-        swap: bool,
-    ) {
-        let streams = data.is_none();
-        let since = cx.now.unix();
-        let mut loading = Loading { since, bytes, time, left: time, delay: 0, data, swap, from };
+    fn begin_loading(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, bytes: u64, from: From) {
+        let (since, time) = (cx.now.unix(), cx.machine.load(data.total().0, bytes));
+        let data = Some(data);
+        let mut loading = Loading { since, bytes, time, left: time, delay: 0, data, swap: false, from };
         loading.set_delay(self.conf.key_load_delay);
         let time = loading.time;
         self.persist.loading = Some(loading);
-        if streams {
-            self.loading = !swap;
-        } else if bytes <= self.conf.loading_process_events_interval_bytes {
+        if bytes <= self.conf.loading_process_events_interval_bytes {
             // Small files are loaded without processing events in between, so no client sees LOADING.
             cx.work(time);
             self.end_loading(cx);
         } else {
-            self.loading = !swap;
+            self.loading = true;
             cx.arm(Timer::Load, time.min(Dur::secs(1)));
         }
     }
@@ -123,17 +110,12 @@ impl Server {
     /// redis: rdbLoadProgressCallback, processEventsWhileBlocked @7.0.15
     /// deviates: rejects requests immediately; Redis does so only between parts of the file.
     pub(crate) fn load_step(&mut self, cx: &mut Cx<'_>) {
-        let Some(l) = &mut self.persist.loading else { return };
-        if l.data.is_none() {
-            return;
-        }
+        let Some(l) = self.persist.loading.as_mut().filter(|l| l.data.is_some()) else { return };
         l.left = l.left.saturating_sub(Dur::secs(1));
         l.set_delay(self.conf.key_load_delay);
         if l.left > Dur::ZERO {
-            let next = l.left.min(Dur::secs(1));
-            let master = l.from == From::Master;
-            cx.arm(Timer::Load, next);
-            if master && self.repl.conn.is_some() {
+            cx.arm(Timer::Load, l.left.min(Dur::secs(1)));
+            if l.from == From::Master && self.repl.conn.is_some() {
                 cx.write_now(self.repl.conn, Message::Newline);
             }
             return;
@@ -206,13 +188,16 @@ impl Server {
         }
         cx.emit(Fact::SyncLoading);
         // The old data may only be served if it has the same replication history.
-        let serves = swap && self.repl.expected.is_some_and(|h| h.replid == self.repl.replid);
-        self.begin_loading(cx, None, 0, Dur::ZERO, From::Master, serves);
+        let swap = swap && self.repl.expected.is_some_and(|h| h.replid == self.repl.replid);
+        let (since, time, from) = (cx.now.unix(), Dur::ZERO, From::Master);
+        let loading = Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
+        self.persist.loading = Some(loading);
+        self.loading = !swap;
     }
 
     /// Loads a full synchronization that has been received completely. redis: readSyncBulkPayload @7.0.15
     pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
-        let (keys, bytes) = data.total();
+        let (_, bytes) = data.total();
         if parsed {
             // The data was parsed while it arrived. Only a configured delay takes more time.
             if let Some(l) = &mut self.persist.loading {
@@ -240,8 +225,7 @@ impl Server {
             cx.persist(DiskWrite::Rdb(Some(Arc::new(file))));
         }
         cx.emit(Fact::SyncLoading);
-        let time = cx.machine.load(keys, bytes);
-        self.begin_loading(cx, Some(data), bytes, time, From::Master, false);
+        self.begin_loading(cx, data, bytes, From::Master);
     }
 
     /// Discards the data of a diskless transfer that was interrupted.
@@ -258,8 +242,7 @@ impl Server {
     fn flush_old(&mut self, cx: &mut Cx<'_>) {
         cx.emit(Fact::SyncFlushing);
         if !self.conf.replica_lazy_flush {
-            let time = cx.machine.flush(self.db.total().0);
-            cx.busy(time);
+            cx.busy(cx.machine.flush(self.db.total().0));
         }
     }
 }

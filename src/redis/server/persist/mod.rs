@@ -114,10 +114,7 @@ impl Server {
     /// is due. redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
     pub(super) fn child_step(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
-        let Some(child) = &mut self.persist.child else { return };
-        if child.ended.is_some() {
-            return;
-        }
+        let Some(child) = self.persist.child.as_mut().filter(|c| c.ended.is_none()) else { return };
         if child.job == Job::Slots {
             return self.slot_copy_step(cx);
         }
@@ -209,9 +206,7 @@ impl Server {
                 self.bgsave(cx);
             }
         }
-        if self.persist.aof.on {
-            self.flush_aof(cx, false);
-        }
+        self.flush_aof(cx, false);
     }
 
     /// Returns when [`Server::persist_cron`] has something to do next, in ms. 0 means in every run, and `u64::MAX` means
@@ -219,12 +214,8 @@ impl Server {
     pub(super) fn persist_due(&self) -> u64 {
         let Persist { child, scheduled, aof, .. } = &self.persist;
         let flushes = aof.on && !aof.is_flushed();
-        if child.is_some()
-            || *scheduled
-            || aof.rewrite_scheduled
-            || flushes
-            || self.rewrite_due(u64::MAX).is_some()
-        {
+        let is_scheduled = *scheduled || aof.rewrite_scheduled;
+        if child.is_some() || is_scheduled || flushes || self.rewrite_due(u64::MAX).is_some() {
             return 0;
         }
         let mut due = u64::MAX;
@@ -273,10 +264,8 @@ impl Server {
     /// deviates: drops all replicas of the transfer, not only the one that does not read.
     pub(super) fn transfer_stalls(&self, now: u64) -> bool {
         let timeout = u64::from(self.conf.repl_timeout);
-        self.persist
-            .child
-            .as_ref()
-            .is_some_and(|c| c.job == Job::Sockets && c.sent > 0 && now.saturating_sub(c.moved) > timeout)
+        let Some(c) = &self.persist.child else { return false };
+        c.job == Job::Sockets && c.sent > 0 && now.saturating_sub(c.moved) > timeout
     }
 
     /// Returns the replication id, offset and selected database of the current data, or `None` if no replica could continue

@@ -43,9 +43,7 @@ impl Server {
             cx.persist(DiskWrite::Rdb(Some(file.clone())));
             self.repl.file_ready(cx, &file);
         } else {
-            if !child.killed {
-                self.persist.bgsave_ok = false;
-            }
+            self.persist.bgsave_ok &= child.killed;
             self.repl.sync_failed(cx, ReplicaState::WaitBgsaveEnd);
         }
     }

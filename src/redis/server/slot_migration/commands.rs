@@ -8,7 +8,7 @@ pub use valkey::commands::{cancelslotmigrations, getslotmigrations, migrateslots
 impl SlotMigrations {
     /// Returns the flag that CLIENT LIST shows for a connection of a slot migration. valkey: catClientInfoString @9.1
     pub fn mark(&self, conn: ConnId) -> Option<char> {
-        let imports = self.jobs.iter().any(|job| job.has(conn));
+        let imports = self.jobs.iter().any(|job| job.conn == conn);
         let exports = self.task.as_ref().is_some_and(|task| task.has(conn));
         if imports { Some('i') } else { exports.then_some('g') }
     }
@@ -40,9 +40,9 @@ impl Server {
             return None;
         }
         if cx.release().valkey {
-            let any = |exports: bool| moves.jobs.iter().any(|job| job.exports() == exports && !job.is_over());
-            let what = if any(false) { "import" } else { "export" };
-            return (any(false) || any(true)).then(|| format!("Slot {what} in progress."));
+            let only_exports =
+                moves.jobs.iter().filter(|job| !job.state.is_over()).map(|job| job.exports).min()?;
+            return Some(format!("Slot {} in progress.", if only_exports { "export" } else { "import" }));
         }
         if moves.task.as_ref().is_some_and(|task| task.covers(slot)) {
             return Some(format!(

@@ -68,6 +68,15 @@ impl Server {
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, vec![copy.conn]));
     }
 
+    /// Closes a connection of a migration, unless it is [`ConnId::NONE`].
+    pub(super) fn close_migration_conn(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
+        if conn.is_some() {
+            self.stop_slot_copy(conn);
+            cx.close(conn);
+            self.forget_client(conn);
+        }
+    }
+
     /// Kills the child process if it is sending the snapshot over this connection.
     pub(super) fn stop_slot_copy(&mut self, conn: ConnId) {
         if self.slot_migrations.copy.take_if(|copy| copy.conn == conn).is_some() {

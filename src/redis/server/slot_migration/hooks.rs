@@ -48,7 +48,7 @@ impl Server {
         moves.under_way = moves.task.is_some()
             || moves.pending_todo != 0
             || !moves.trims.is_empty()
-            || moves.jobs.iter().any(|job| !job.is_over());
+            || moves.jobs.iter().any(|job| !job.state.is_over());
     }
 
     /// Handles the exit of the child process that sends the snapshot.
@@ -87,11 +87,8 @@ impl Server {
         let arriving = self.db.arriving();
         let slots = self.db.used_slots().filter(|slot| is_foreign(slot) && !arriving.contains(*slot));
         for slot in slots.collect::<Vec<u16>>() {
-            log!(
-                cx,
-                false,
-                "I have keys for slot {slot}, but the slot is assigned to another node. Deleting keys in the slot."
-            );
+            let found = format!("I have keys for slot {slot}, but the slot is assigned to another node");
+            log!(cx, false, "{found}. Deleting keys in the slot.");
             self.delete_slot_keys(slot, true);
         }
     }

@@ -11,6 +11,8 @@ struct Layout {
     ips: Vec<Ipv4Addr>,
     /// For each node, the master that it will replicate. `None` for masters.
     master: Vec<Option<usize>>,
+    /// The future replicas that have no master yet.
+    left: VecDeque<usize>,
 }
 
 /// A node: its shard, the IP address of its host, whether it is a replica, and its index.
@@ -31,7 +33,7 @@ pub(super) fn allocate(t: &mut Tool, cx: &mut Cx<'_>) -> bool {
     }
     say!(t, cx, ">>> Performing hash slots allocation on {n} nodes...");
     let ips = t.list.iter().map(|&node| t.nodes[node].addr.ip).collect();
-    let mut layout = Layout { ips, master: vec![None; n] };
+    let mut layout = Layout { ips, master: vec![None; n], left: VecDeque::new() };
     let order = if t.options.masters_first { (0..n).collect() } else { layout.interleave() };
     for (i, &m) in order[..masters].iter().enumerate() {
         let (first, last) = master_range(i as u32, masters as u32);
@@ -41,14 +43,14 @@ pub(super) fn allocate(t: &mut Tool, cx: &mut Cx<'_>) -> bool {
         node.dirty = true;
         say!(t, cx, "Master[{i}] -> Slots {first} - {last}");
     }
-    let mut left: VecDeque<usize> = order[masters..].iter().copied().collect();
-    if !left.is_empty() {
-        left.rotate_left(1);
+    layout.left = order[masters..].iter().copied().collect();
+    if !layout.left.is_empty() {
+        layout.left.rotate_left(1);
     }
-    layout.follow(t, cx, &order[..masters], &mut left, r);
-    if !left.is_empty() {
+    layout.follow(t, cx, &order[..masters], r);
+    if !layout.left.is_empty() {
         t.println(cx, "Adding extra replicas...");
-        layout.follow(t, cx, &order[..masters], &mut left, 1);
+        layout.follow(t, cx, &order[..masters], 1);
     }
     layout.spread(t, cx, &order[..masters]);
     for (i, master) in layout.master.iter().enumerate() {
@@ -82,21 +84,13 @@ impl Layout {
     }
 
     /// Gives each master `count` of the remaining nodes as replicas, preferably from other hosts.
-    fn follow(
-        &mut self,
-        t: &mut Tool,
-        cx: &mut Cx<'_>,
-        masters: &[usize],
-        left: &mut VecDeque<usize>,
-        count: usize,
-    ) {
+    fn follow(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize], count: usize) {
         for &m in masters {
             for _ in 0..count {
-                let elsewhere = left.iter().position(|&i| self.ips[i] != self.ips[m]);
-                let Some(i) = left.remove(elsewhere.unwrap_or(0)) else { break };
+                let elsewhere = self.left.iter().position(|&i| self.ips[i] != self.ips[m]);
+                let Some(i) = self.left.remove(elsewhere.unwrap_or(0)) else { break };
                 self.master[i] = Some(m);
-                let (a, b) = (t.addr(t.list[i]), t.addr(t.list[m]));
-                say!(t, cx, "Adding replica {a} to {b}");
+                say!(t, cx, "Adding replica {} to {}", t.addr(t.list[i]), t.addr(t.list[m]));
             }
         }
     }

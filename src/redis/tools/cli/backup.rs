@@ -56,8 +56,7 @@ impl Backup {
         let part = match event {
             Event::Bulk(part) => part,
             Event::Reply(value) => {
-                let error = value.as_str().unwrap_or_default();
-                say!(t, cx, "SYNC with master failed: -{error}");
+                say!(t, cx, "SYNC with master failed: -{}", value.as_str().unwrap_or_default());
                 return Flow::Exit(1);
             }
             _ => {
@@ -66,17 +65,11 @@ impl Backup {
                 return Flow::Exit(1);
             }
         };
-        let name = {
-            let n = &t.nodes[node];
-            in_dir(
-                &self.dir,
-                &format!("redis-node-{}-{}-{}.rdb", address::shown(n.addr.ip), n.addr.port, n.id),
-            )
-        };
-        if !self.begun {
-            self.begun = true;
-            let bytes = part.total.unwrap_or(0);
-            say!(t, cx, "SYNC sent to master, writing {bytes} bytes to '{name}'");
+        let Node { addr, id, .. } = &t.nodes[node];
+        let name = format!("redis-node-{}-{}-{id}.rdb", address::shown(addr.ip), addr.port);
+        let name = in_dir(&self.dir, &name);
+        if !std::mem::replace(&mut self.begun, true) {
+            say!(t, cx, "SYNC sent to master, writing {} bytes to '{name}'", part.total.unwrap_or(0));
         }
         let Some(file) = &part.file else { return Flow::Listen(node) };
         t.println(cx, "Transfer finished with success.");
@@ -92,11 +85,8 @@ impl Backup {
         say!(t, cx, "Saving cluster configuration to: {path}");
         cx.persist(DiskWrite::File(path, File::Text(Arc::from(text))));
         if self.errors > 0 {
-            t.println(
-                cx,
-                "*** Cluster seems to have some problems, please be aware of it if you're going to restore this \
-                 backup.",
-            );
+            let advice = "please be aware of it if you're going to restore this backup";
+            say!(t, cx, "*** Cluster seems to have some problems, {advice}.");
         }
         say!(t, cx, "[OK] Backup created into: {}", self.dir);
         Flow::Done

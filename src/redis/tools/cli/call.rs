@@ -1,7 +1,6 @@
 //! `call` and `set-timeout`: send a command to every node.
 
 use super::{Cx, Event, Flow, Tool, Value};
-use crate::redis::request::request;
 
 /// redis: redis-cli.c clusterManagerCommandCall @7.0.15
 #[derive(Clone, Debug)]
@@ -37,13 +36,7 @@ impl Call {
                 self.asked += 1;
             }
         }
-        match self.nodes.get(self.asked) {
-            Some(&node) => {
-                let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
-                Flow::Ask(node, request(&words))
-            }
-            None => Flow::Done,
-        }
+        self.nodes.get(self.asked).map_or(Flow::Done, |&node| Flow::ask_words(node, &self.words))
     }
 }
 
@@ -85,15 +78,12 @@ impl SetTimeout {
             }
             At::Set(i) | At::Rewrite(i) => {
                 let addr = t.addr(t.list[i]);
-                match error {
-                    None => {
-                        say!(t, cx, "*** New timeout set for {addr}");
-                        self.ok += 1;
-                    }
-                    Some(error) => {
-                        say!(t, cx, "ERR setting node-timeout for {addr}: {error}");
-                        self.errors += 1;
-                    }
+                if let Some(error) = error {
+                    say!(t, cx, "ERR setting node-timeout for {addr}: {error}");
+                    self.errors += 1;
+                } else {
+                    say!(t, cx, "*** New timeout set for {addr}");
+                    self.ok += 1;
                 }
                 self.next(t, cx, i + 1)
             }
@@ -101,15 +91,11 @@ impl SetTimeout {
     }
 
     fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        match t.list.get(i) {
-            Some(&node) => {
-                self.at = At::Set(i);
-                Flow::ask(node, format!("CONFIG SET cluster-node-timeout {}", self.ms))
-            }
-            None => {
-                say!(t, cx, ">>> New node timeout set. {} OK, {} ERR.", self.ok, self.errors);
-                Flow::Done
-            }
-        }
+        let Some(&node) = t.list.get(i) else {
+            say!(t, cx, ">>> New node timeout set. {} OK, {} ERR.", self.ok, self.errors);
+            return Flow::Done;
+        };
+        self.at = At::Set(i);
+        Flow::ask(node, format!("CONFIG SET cluster-node-timeout {}", self.ms))
     }
 }

@@ -33,15 +33,13 @@ impl ShowInfo {
                 self.at += 1;
             }
         }
-        match self.masters.get(self.at) {
-            Some(&node) => Flow::ask(node, "DBSIZE"),
-            None => {
-                say!(t, cx, "[OK] {} keys in {} masters.", self.keys, self.masters.len());
-                let average = Single::from_int(self.keys).div(Single::from_int(16_384));
-                say!(t, cx, "{average} keys per slot on average.");
-                Flow::Done
-            }
+        if let Some(&node) = self.masters.get(self.at) {
+            return Flow::ask(node, "DBSIZE");
         }
+        say!(t, cx, "[OK] {} keys in {} masters.", self.keys, self.masters.len());
+        let average = Single::from_int(self.keys).div(Single::from_int(16_384));
+        say!(t, cx, "{average} keys per slot on average.");
+        Flow::Done
     }
 }
 
@@ -94,8 +92,7 @@ impl Check {
         match self.at {
             At::Begin if failed => Flow::Fail,
             At::Begin => {
-                let addr = t.addr(t.list[0]);
-                say!(t, cx, ">>> Performing Cluster Check (using node {addr})");
+                say!(t, cx, ">>> Performing Cluster Check (using node {})", t.addr(t.list[0]));
                 if !self.quiet {
                     t.show_nodes(cx);
                 }
@@ -122,15 +119,12 @@ impl Check {
                 }
             }
             At::Coverage => {
-                if t.ok && !failed {
-                    self.result = true;
-                }
+                self.result |= t.ok && !failed;
                 self.owners(t, cx)
             }
             At::Owners => {
                 let node = t.masters()[self.asked];
-                let keys = t.checked(cx, node, event).and_then(|v| v.as_int()).unwrap_or(-1);
-                if keys > 0 {
+                if t.checked(cx, node, event).and_then(|v| v.as_int()).is_some_and(|keys| keys > 0) {
                     self.owners.push(node);
                 }
                 self.asked += 1;
@@ -204,14 +198,7 @@ impl Check {
             return self.result(t);
         }
         t.println(cx, ">>> Check for multiple slot owners...");
-        self.slot = 0;
-        self.begin_slot();
         self.next_owner(t, cx)
-    }
-
-    fn begin_slot(&mut self) {
-        self.asked = 0;
-        self.owners.clear();
     }
 
     /// Continues the search for slots with several owners. A master that has keys in a slot counts as an owner.
@@ -221,15 +208,14 @@ impl Check {
         loop {
             while let Some(&node) = masters.get(self.asked) {
                 if !t.nodes[node].slots.contains(self.slot) {
-                    return Flow::ask(node, format!("CLUSTER COUNTKEYSINSLOT {}", self.slot));
+                    return Flow::count_keys(node, self.slot);
                 }
                 self.owners.push(node);
                 self.asked += 1;
             }
             if self.owners.len() > 1 {
                 self.result = false;
-                let text = format!("[WARNING] Slot {} has {} owners:", self.slot, self.owners.len());
-                t.println(cx, text);
+                say!(t, cx, "[WARNING] Slot {} has {} owners:", self.slot, self.owners.len());
                 for &node in &self.owners {
                     say!(t, cx, "    {addr}", addr = t.addr(node));
                 }
@@ -248,7 +234,8 @@ impl Check {
     /// Moves on to the next slot. Returns false after the last one.
     fn next_slot(&mut self) -> bool {
         self.slot += 1;
-        self.begin_slot();
+        self.asked = 0;
+        self.owners.clear();
         self.slot < SLOTS
     }
 

@@ -31,8 +31,7 @@ impl Create {
                     return Flow::Fail;
                 }
                 t.show_nodes(cx);
-                let yes = t.options.yes;
-                if !t.confirm(cx, "Can I set the above configuration?", yes) {
+                if !t.options.yes && !t.confirm(cx, "Can I set the above configuration?") {
                     return Flow::Done;
                 }
                 self.assign(t, cx, 0)
@@ -52,11 +51,10 @@ impl Create {
             }
             At::Epoch(i) => self.epoch(t, cx, i + 1),
             At::Meet(i) => {
-                let node = t.list[i];
                 if matches!(event, Event::Lost) {
                     t.println(cx, "Failed to send CLUSTER MEET command.");
                 }
-                t.checked(cx, node, event).map_or(Flow::Fail, |_| self.meet(t, i + 1))
+                t.checked(cx, t.list[i], event).map_or(Flow::Fail, |_| self.meet(t, i + 1))
             }
             At::Joined => self.replicate(t, cx, 0),
             // redis-cli ignores the reply.
@@ -78,49 +76,34 @@ impl Create {
     }
 
     fn epoch(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        match t.list.get(i) {
-            Some(&node) => {
-                self.at = At::Epoch(i);
-                Flow::ask(node, format!("cluster set-config-epoch {}", i + 1))
-            }
-            None => {
-                t.println(cx, ">>> Sending CLUSTER MEET messages to join the cluster");
-                self.meet(t, 1)
-            }
-        }
+        let Some(&node) = t.list.get(i) else {
+            t.println(cx, ">>> Sending CLUSTER MEET messages to join the cluster");
+            return self.meet(t, 1);
+        };
+        self.at = At::Epoch(i);
+        Flow::ask(node, format!("cluster set-config-epoch {}", i + 1))
     }
 
     fn meet(&mut self, t: &mut Tool, i: usize) -> Flow {
-        match t.list.get(i) {
-            Some(&node) => {
-                self.at = At::Meet(i);
-                Flow::ask(node, format!("cluster meet {}", meeting_point(t, t.list[0])))
-            }
-            None => {
-                self.at = At::Joined;
-                Flow::Again(vec![Join::default().into()])
-            }
-        }
+        let Some(&node) = t.list.get(i) else {
+            self.at = At::Joined;
+            return Flow::Again(vec![Join::default().into()]);
+        };
+        self.at = At::Meet(i);
+        Flow::ask(node, format!("cluster meet {}", meeting_point(t, t.list[0])))
     }
 
     fn replicate(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        match t.list.iter().enumerate().skip(i).find(|(_, n)| t.nodes[**n].dirty) {
-            Some((i, &node)) => {
-                self.at = At::Replicate(i);
-                let master = t.nodes[node].replicate.clone().unwrap_or_default();
-                Flow::ask(node, format!("CLUSTER REPLICATE {master}"))
-            }
-            None => {
-                // Loading the cluster opens new connections to all nodes but the first.
-                let first = t.list[0];
-                for node in t.list.clone() {
-                    if node != first {
-                        t.disconnect(cx, node);
-                    }
-                }
-                Flow::Then(vec![Load::from(first).into(), Check::new(false).into()])
-            }
+        if let Some((i, &node)) = t.list.iter().enumerate().skip(i).find(|(_, n)| t.nodes[**n].dirty) {
+            self.at = At::Replicate(i);
+            let master = t.nodes[node].replicate.clone().unwrap_or_default();
+            return Flow::ask(node, format!("CLUSTER REPLICATE {master}"));
         }
+        // Loading the cluster opens new connections to all nodes but the first.
+        for i in 1..t.list.len() {
+            t.disconnect(cx, t.list[i]);
+        }
+        Flow::Then(vec![Load::from(t.list[0]).into(), Check::new(false).into()])
     }
 }
 

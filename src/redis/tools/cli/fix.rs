@@ -33,7 +33,6 @@ enum At {
     /// Asking whether the importing nodes have keys.
     Importing,
     MigratingKeys,
-    End,
 }
 
 /// Prints an error and returns true if masters are unreachable, unless `--cluster-fix-with-unreachable-masters` is set.
@@ -76,13 +75,10 @@ impl FixOpen {
                     At::Importing => self.importing[self.asked],
                     _ => self.masters[self.asked],
                 };
-                let keys = t.checked(cx, node, event).and_then(|v| v.as_int());
-                let keys = match (keys, self.at) {
-                    (Some(keys), _) => keys,
-                    (None, At::Importing) => -1,
-                    (None, _) => return Flow::Fail,
-                };
-                self.counted(t, cx, node, keys)
+                match t.checked(cx, node, event).and_then(|v| v.as_int()) {
+                    None if self.at != At::Importing => Flow::Fail,
+                    keys => self.counted(t, cx, node, keys.unwrap_or(0)),
+                }
             }
             At::Choose => self.choose(t, cx),
             At::Chosen => {
@@ -93,20 +89,12 @@ impl FixOpen {
                 self.make_single(t, cx)
             }
             At::Single => self.cases(t, cx),
-            At::MigratingKeys => {
-                let node = self.migrating[0];
-                match t.checked(cx, node, event) {
-                    Some(keys) if keys.as_array().is_some_and(|k| k.is_empty()) => self.close(t, cx),
-                    Some(_) => self.give_up(t, cx),
-                    None => Flow::Fail,
-                }
-            }
-            At::End => Flow::Done,
+            At::MigratingKeys => match t.checked(cx, self.migrating[0], event) {
+                Some(keys) if keys.as_array().is_some_and(|k| k.is_empty()) => self.close(t, cx),
+                Some(_) => self.give_up(t, cx),
+                None => Flow::Fail,
+            },
         }
-    }
-
-    fn count(&self, node: usize) -> Flow {
-        Flow::ask(node, format!("CLUSTER COUNTKEYSINSLOT {}", self.slot))
     }
 
     fn counted(&mut self, t: &mut Tool, cx: &mut Cx<'_>, node: usize, keys: i64) -> Flow {
@@ -145,7 +133,7 @@ impl FixOpen {
     fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             if !t.nodes[node].slots.contains(self.slot) {
-                return self.count(node);
+                return Flow::count_keys(node, self.slot);
             }
             self.owners.push(node);
             self.asked += 1;
@@ -167,7 +155,7 @@ impl FixOpen {
             } else if has(&t.nodes[node].importing) {
                 self.note(t, 1, node);
             } else if self.owner != Some(node) {
-                return self.count(node);
+                return Flow::count_keys(node, self.slot);
             }
             self.asked += 1;
         }
@@ -194,15 +182,12 @@ impl FixOpen {
     fn choose(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         self.owner = t.found;
         let Some(owner) = self.owner else {
-            t.println(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
-            return Flow::Fail;
+            return t.fail(cx, "[ERR] Can't select a slot owner. Impossible to fix.");
         };
         say!(t, cx, "*** Configuring {addr} as the slot owner", addr = t.addr(owner));
         self.at = At::Chosen;
-        Flow::Again(vec![
-            SetSlot::stable(owner, self.slot).into(),
-            SetOwner::new(owner, self.slot, false).into(),
-        ])
+        let slot = self.slot;
+        Flow::Again(vec![SetSlot::stable(owner, slot).into(), SetOwner::new(owner, slot, false).into()])
     }
 
     /// Leaves only one owner of the slot. The other owners give up the slot and mark it as importing.
@@ -230,8 +215,7 @@ impl FixOpen {
         match (self.migrating.len(), self.importing.len()) {
             (1, 1) => {
                 let (from, to) = (self.migrating[0], self.importing[0]);
-                let text = format!("{} to {}", t.addr(from), t.addr(to));
-                say!(t, cx, ">>> Case 1: Moving slot {slot} from {text}");
+                say!(t, cx, ">>> Case 1: Moving slot {slot} from {} to {}", t.addr(from), t.addr(to));
                 let how = MoveOptions { verbose: true, update: true, ..MoveOptions::default() };
                 Flow::Then(vec![MoveSlot::new(from, to, slot, how).into()])
             }
@@ -253,43 +237,33 @@ impl FixOpen {
     /// Case 2: no node is migrating the slot. Moves all its keys to the owner.
     fn gather_at_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let (slot, owner) = (self.slot, self.owner.unwrap_or_default());
-        let addr = t.addr(owner);
-        say!(t, cx, ">>> Case 2: Moving all the {slot} slot keys to its owner {addr}");
-        let how = MoveOptions { verbose: true, cold: true, ..MoveOptions::default() };
+        say!(t, cx, ">>> Case 2: Moving all the {slot} slot keys to its owner {}", t.addr(owner));
         let mut steps: Vec<Step> = Vec::new();
         for &node in self.importing.iter().filter(|&&n| n != owner) {
-            steps.push(MoveSlot::new(node, owner, slot, how).into());
+            steps.push(MoveSlot::keys_only(node, owner, slot).into());
             steps.push(SetSlot::stable(node, slot).announced().into());
         }
         let others = self.masters.iter().filter(|&&n| n != owner);
         steps.extend(others.map(|&node| Step::from(SetSlot::new(node, slot, "NODE", owner))));
-        self.at = At::End;
-        Flow::Again(steps)
+        Flow::Then(steps)
     }
 
     /// Case 3: one node migrates the slot, and several import it but have no keys in it. Moves the slot to the migrating
     /// node's target if this is one of the importing nodes. Otherwise, closes the slot on all these nodes.
     fn next_importing(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if let Some(&node) = self.importing.get(self.asked) {
-            return self.count(node);
+            return Flow::count_keys(node, self.slot);
         }
         let (slot, from) = (self.slot, self.migrating[0]);
         let mut steps: Vec<Step> = Vec::new();
-        match self.target {
-            Some(to) => {
-                let text = format!("{} to {}", t.addr(from), t.addr(to));
-                say!(
-                    t,
-                    cx,
-                    ">>> Case 3: Moving slot {slot} from {text} and closing it on all the other importing nodes."
-                );
-                let how = MoveOptions { verbose: true, ..MoveOptions::default() };
-                steps.push(MoveSlot::new(from, to, slot, how).into());
-            }
-            None => {
-                say!(t, cx, ">>> Case 3: Closing slot {slot} on both migrating and importing nodes.");
-                steps.push(SetSlot::stable(from, slot).into());
-            }
+        if let Some(to) = self.target {
+            let moving = format!("Moving slot {slot} from {} to {}", t.addr(from), t.addr(to));
+            say!(t, cx, ">>> Case 3: {moving} and closing it on all the other importing nodes.");
+            let how = MoveOptions { verbose: true, ..MoveOptions::default() };
+            steps.push(MoveSlot::new(from, to, slot, how).into());
+        } else {
+            say!(t, cx, ">>> Case 3: Closing slot {slot} on both migrating and importing nodes.");
+            steps.push(SetSlot::stable(from, slot).into());
         }
         let others = self.importing.iter().filter(|&&n| Some(n) != self.target);
         steps.extend(others.map(|&n| Step::from(SetSlot::stable(n, slot))));
@@ -306,12 +280,8 @@ impl FixOpen {
     fn give_up(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let owner = t.addr(self.owner.unwrap_or_default());
         let [migrating, importing] = &self.states;
-        say!(
-            t,
-            cx,
-            "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress). Slot is set as migrating in \
-                 {migrating}, as importing in {importing}, owner is {owner}"
-        );
-        Flow::Fail
+        let sorry = "[ERR] Sorry, redis-cli can't fix this slot yet (work in progress).";
+        let states = format!("as migrating in {migrating}, as importing in {importing}");
+        t.fail(cx, format!("{sorry} Slot is set {states}, owner is {owner}"))
     }
 }

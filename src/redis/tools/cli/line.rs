@@ -87,9 +87,7 @@ impl Line {
             match word.as_str() {
                 "--cluster" => {
                     name = Some(value()?);
-                    while let Some(arg) = rest.next_if(plain) {
-                        args.push(arg.clone());
-                    }
+                    args.extend(std::iter::from_fn(|| rest.next_if(plain)).cloned());
                 }
                 "--cluster-replicas" => o.replicas = number(word, &value()?)?,
                 "--cluster-master-id" => o.master_id = Some(value()?),
@@ -128,9 +126,8 @@ impl Line {
         let name =
             name.ok_or("only `redis-cli --cluster ...` is supported; send other commands to a node")?;
         if name == "reshard" && (o.slots == 0 || o.from.is_none() || o.to.is_none()) {
-            return Err(
-                "redis-cli would prompt for input here. Pass --cluster-from, --cluster-to and --cluster-slots".into(),
-            );
+            let needed = "--cluster-from, --cluster-to and --cluster-slots";
+            return Err(format!("redis-cli would prompt for input here. Pass {needed}"));
         }
         Ok(Line { operation: operation(&name, &args)?, options: o })
     }
@@ -149,13 +146,9 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
         return Err("[ERR] Wrong number of arguments for specified --cluster sub command".into());
     }
     let first = || host(&args[..1]);
+    let node = |a: &String| address(a).ok_or_else(|| format!("Invalid address format: {a}"));
     Ok(match name {
-        "create" => Operation::Create {
-            nodes: args
-                .iter()
-                .map(|a| address(a).ok_or_else(|| format!("Invalid address format: {a}")))
-                .collect::<Result<_, _>>()?,
-        },
+        "create" => Operation::Create { nodes: args.iter().map(node).collect::<Result<_, _>>()? },
         "check" => Operation::Check { at: host(args)? },
         "info" => Operation::Info { at: host(args)? },
         "fix" => Operation::Fix { at: host(args)? },

@@ -48,10 +48,7 @@ impl Load {
 
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
-            (At::Connect, Event::Refused(error)) => {
-                refused(t, cx, self.start, error);
-                Flow::Fail
-            }
+            (At::Connect, Event::Refused(error)) => t.fail(cx, no_connection(t.addr(self.start), error)),
             (At::Connect, Event::Go) if t.nodes[self.start].conn.is_none() => Flow::Connect(self.start),
             (At::Connect, _) => {
                 self.at = At::Info;
@@ -67,16 +64,12 @@ impl Load {
             (At::Nodes, event) => {
                 let Some(reply) = t.checked(cx, self.start, event) else { return Flow::Fail };
                 let Ok(nodes) = parse_nodes(text_of(&reply)) else {
-                    t.println(cx, "Error: invalid CLUSTER NODES reply");
-                    return Flow::Fail;
+                    return t.fail(cx, "Error: invalid CLUSTER NODES reply");
                 };
                 t.list = vec![self.start];
                 for line in &nodes.nodes {
-                    if line.flags.has(NodeFlags::MYSELF) {
-                        t.nodes[self.start].learn(line);
-                        continue;
-                    }
                     match Node::address_in(line) {
+                        _ if line.flags.has(NodeFlags::MYSELF) => t.nodes[self.start].learn(line),
                         Some(addr) => {
                             let friend = t.add(addr);
                             t.nodes[friend].learn(line);
@@ -89,7 +82,7 @@ impl Load {
                 self.friend(t, cx, 0)
             }
             (At::Friend(i), Event::Refused(error)) => {
-                refused(t, cx, self.friends[i], error);
+                t.println(cx, no_connection(t.addr(self.friends[i]), error));
                 self.lost_friend(t, cx, i)
             }
             (At::Friend(i), _) => {
@@ -99,8 +92,7 @@ impl Load {
             (At::FriendNodes(i), event) => {
                 let friend = self.friends[i];
                 if !learn_itself(t, friend, &event) {
-                    let addr = t.addr(friend);
-                    say!(t, cx, "[ERR] Unable to load info for node {addr}");
+                    say!(t, cx, "[ERR] Unable to load info for node {}", t.addr(friend));
                     return self.lost_friend(t, cx, i);
                 }
                 // Nodes that the first node considers failed are left out, even if they reply.
@@ -114,35 +106,23 @@ impl Load {
     }
 
     fn friend(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        match self.friends.get(i) {
-            Some(&friend) => {
-                self.at = At::Friend(i);
-                Flow::Connect(friend)
-            }
-            None => {
-                t.count_replicas(cx);
-                Flow::Done
-            }
-        }
+        let Some(&friend) = self.friends.get(i) else {
+            t.count_replicas(cx);
+            return Flow::Done;
+        };
+        self.at = At::Friend(i);
+        Flow::Connect(friend)
     }
 
     fn lost_friend(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
         let friend = self.friends[i];
-        if !t.nodes[friend].slave {
-            t.unreachable_masters += 1;
-        }
+        t.unreachable_masters += u32::from(!t.nodes[friend].slave);
         t.disconnect(cx, friend);
         self.friend(t, cx, i + 1)
     }
 }
 
-/// redis: redis-cli.c clusterManagerNodeConnect @7.0.15
-fn refused(t: &mut Tool, cx: &mut Cx<'_>, node: usize, error: &str) {
-    let text = no_connection(t.addr(node), error);
-    t.println(cx, text);
-}
-
-/// Returns the message of redis-cli for a connection that failed.
+/// Returns the message of redis-cli for a connection that failed. redis: redis-cli.c clusterManagerNodeConnect @7.0.15
 pub fn no_connection(addr: Addr, error: &str) -> String {
     format!("Could not connect to Redis at {addr}: {error}")
 }
@@ -196,9 +176,8 @@ impl Inspect {
             Event::Go if t.nodes[node].conn.is_none() => return Flow::Connect(node),
             Event::Go | Event::Connected => return Flow::ask(node, "INFO"),
             Event::Refused(error) => {
-                refused(t, cx, node, error);
                 t.error = Some(error.to_string());
-                return Flow::Fail;
+                return t.fail(cx, no_connection(t.addr(node), error));
             }
             _ => {}
         }
@@ -217,16 +196,11 @@ impl Inspect {
             }
             1 => Flow::Fail,
             _ => {
-                let addr = t.addr(node);
-                let error = match &event {
-                    Event::Reply(Value::Error(error)) => error.as_str(),
-                    _ => {
-                        "is not empty. Either the node already knows other nodes (check with CLUSTER NODES) or \
-                         contains some key in database 0."
-                    }
-                };
-                say!(t, cx, "[ERR] Node {addr} {error}");
-                Flow::Fail
+                let not_empty = "is not empty. Either the node already knows other nodes (check with CLUSTER NODES) or \
+                    contains some key in database 0.";
+                let error =
+                    if let Event::Reply(Value::Error(error)) = &event { error.as_str() } else { not_empty };
+                t.fail(cx, format!("[ERR] Node {} {error}", t.addr(node)))
             }
         }
     }
@@ -316,9 +290,8 @@ impl Join {
                 self.look()
             }
             JoinAt::Links(i) => {
-                let node = t.list[i];
-                if let Some(value) = t.checked(cx, node, event) {
-                    self.note_links(t, node, text_of(&value));
+                if let Some(value) = t.checked(cx, t.list[i], event) {
+                    self.note_links(t, t.list[i], text_of(&value));
                 }
                 if let Some(&next) = t.list.get(i + 1) {
                     self.at = JoinAt::Links(i + 1);
@@ -365,11 +338,8 @@ impl Join {
             for a in from {
                 say!(t, cx, "   {a}");
             }
-            t.println(
-                cx,
-                "Cluster bus ports must be reachable by every node.\nRemember that cluster bus ports are different \
-                 from standard instance ports.",
-            );
+            t.println(cx, "Cluster bus ports must be reachable by every node.");
+            t.println(cx, "Remember that cluster bus ports are different from standard instance ports.");
         }
     }
 }

@@ -84,12 +84,8 @@ impl AddNode {
                     Flow::Ask(self.node, words.into())
                 }
                 Event::Reply(Value::Array(_)) => {
-                    t.println(
-                        cx,
-                        ">>> New node already contains functions and can not be added to the cluster. Use FUNCTION \
-                         FLUSH and try again.",
-                    );
-                    Flow::Fail
+                    let why = "New node already contains functions and can not be added to the cluster";
+                    t.fail(cx, format!(">>> {why}. Use FUNCTION FLUSH and try again."))
                 }
                 event => self.functions_failed(t, cx, "Failed on CLUSTER LIST", event),
             },
@@ -121,19 +117,12 @@ impl AddNode {
         if !t.options.slave {
             return true;
         }
-        match t.options.master_id.clone() {
-            Some(id) => {
-                self.master = t.by_id(&id);
-                if self.master.is_none() {
-                    say!(t, cx, "[ERR] No such master ID {id}");
-                }
-            }
-            None => {
-                self.master = t.least_replicas();
-                if let Some(master) = self.master {
-                    say!(t, cx, "Automatically selected master {addr}", addr = t.addr(master));
-                }
-            }
+        let wanted = t.options.master_id.clone();
+        self.master = wanted.as_ref().map_or_else(|| t.least_replicas(), |id| t.by_id(id));
+        match (wanted, self.master) {
+            (Some(id), None) => say!(t, cx, "[ERR] No such master ID {id}"),
+            (None, Some(master)) => say!(t, cx, "Automatically selected master {}", t.addr(master)),
+            _ => {}
         }
         self.master.is_some()
     }
@@ -143,13 +132,11 @@ impl AddNode {
             Event::Reply(Value::Error(error)) => error,
             _ => "NULL reply".into(),
         };
-        say!(t, cx, ">>> {what} (error = '{error}')");
-        Flow::Fail
+        t.fail(cx, format!(">>> {what} (error = '{error}')"))
     }
 
     fn meet(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
-        let new = self.new;
-        say!(t, cx, ">>> Send CLUSTER MEET to node {new} to make it join the cluster.");
+        say!(t, cx, ">>> Send CLUSTER MEET to node {} to make it join the cluster.", self.new);
         self.at = AddAt::Meet;
         Flow::ask(self.node, format!("CLUSTER MEET {}", meeting_point(t, self.known)))
     }
@@ -186,14 +173,12 @@ impl DelNode {
         match self.at {
             DelAt::Begin => {
                 let Some(node) = t.by_id(&self.id) else {
-                    say!(t, cx, "[ERR] No such node ID {}", self.id);
-                    return Flow::Fail;
+                    return t.fail(cx, format!("[ERR] No such node ID {}", self.id));
                 };
                 self.node = node;
                 if t.nodes[node].slots_count != 0 {
-                    let addr = t.addr(node);
-                    say!(t, cx, "[ERR] Node {addr} is not empty! Reshard data away and try again.");
-                    return Flow::Fail;
+                    let why = "is not empty! Reshard data away and try again.";
+                    return t.fail(cx, format!("[ERR] Node {} {why}", t.addr(node)));
                 }
                 t.println(cx, ">>> Sending CLUSTER FORGET messages to the cluster...");
                 self.next(t, cx, 0)
@@ -216,16 +201,10 @@ impl DelNode {
             return self.next(t, cx, i + 1);
         }
         let follows = t.nodes[node].replicate.as_ref().is_some_and(|m| m.eq_ignore_ascii_case(&self.id));
-        match t.least_replicas().filter(|_| follows) {
-            Some(master) => {
-                let (a, b) = (t.addr(node), t.addr(master));
-                say!(t, cx, ">>> {a} as replica of {b}");
-                self.at = DelAt::Replicate(i);
-                let id = t.nodes[master].id.clone();
-                Flow::ask(node, format!("CLUSTER REPLICATE {id}"))
-            }
-            None => self.forget(t, i),
-        }
+        let Some(master) = t.least_replicas().filter(|_| follows) else { return self.forget(t, i) };
+        say!(t, cx, ">>> {} as replica of {}", t.addr(node), t.addr(master));
+        self.at = DelAt::Replicate(i);
+        Flow::ask(node, format!("CLUSTER REPLICATE {}", t.nodes[master].id))
     }
 
     fn forget(&mut self, t: &Tool, i: usize) -> Flow {

@@ -140,16 +140,14 @@ impl Admin {
                     self.go(cx, step, Event::Connected);
                 }
             }
-            Input::ConnectFailed { conn, error, .. } => {
-                if let Some((step, Wait::Connection(node, _))) = self.take_if(|w| waits_for(w, conn)) {
-                    if self.patient {
-                        self.waiting = Some((step, Wait::Retry(node)));
-                        cx.arm(TICK, RETRY);
-                    } else {
-                        self.go(cx, step, Event::Refused(error));
-                    }
+            Input::ConnectFailed { conn, error, .. } => match self.take_if(|w| waits_for(w, conn)) {
+                Some((step, Wait::Connection(node, _))) if self.patient => {
+                    self.waiting = Some((step, Wait::Retry(node)));
+                    cx.arm(TICK, RETRY);
                 }
-            }
+                Some((step, _)) => self.go(cx, step, Event::Refused(error)),
+                None => {}
+            },
             Input::Closed { conn, .. } => self.closed(cx, conn),
             Input::Message { message, conn, .. } => {
                 let event = match message {
@@ -157,9 +155,8 @@ impl Admin {
                     Message::Bulk(part) => Event::Bulk(part),
                     _ => return,
                 };
-                let asked = |w: Wait, t: &Tool| matches!(w, Wait::Reply(n) if t.nodes[n].conn == Some(conn));
-                let fits = self.waiting.as_ref().is_some_and(|(_, w)| asked(*w, &self.tool));
-                if let Some((step, _)) = self.waiting.take_if(|_| fits) {
+                let asked = |w: Wait| matches!(w, Wait::Reply(n) if self.tool.nodes[n].conn == Some(conn));
+                if let Some((step, _)) = self.waiting.take_if(|(_, wait)| asked(*wait)) {
                     self.go(cx, step, event);
                 }
             }
@@ -191,56 +188,38 @@ impl Admin {
 
     /// Runs steps until one has to wait.
     fn go(&mut self, cx: &mut Cx<'_>, mut step: Step, mut event: Event) {
-        loop {
-            match step.run(&mut self.tool, cx, event) {
-                Flow::Ask(node, words) => match self.tool.nodes[node].conn {
-                    Some(conn) => {
-                        cx.busy(cx.machine.tool_request);
-                        cx.send(conn, Message::Request(words));
-                        self.waiting = Some((step, Wait::Reply(node)));
-                        return;
-                    }
-                    None => {
+        let wait = loop {
+            let flow = step.run(&mut self.tool, cx, event);
+            let failed = matches!(flow, Flow::Fail);
+            match flow {
+                Flow::Ask(node, words) => {
+                    let Some(conn) = self.tool.nodes[node].conn else {
                         event = Event::Lost;
                         continue;
-                    }
-                },
-                Flow::Listen(node) => {
-                    self.waiting = Some((step, Wait::Reply(node)));
-                    return;
+                    };
+                    cx.busy(cx.machine.tool_request);
+                    cx.send(conn, Message::Request(words));
+                    break Wait::Reply(node);
                 }
+                Flow::Listen(node) => break Wait::Reply(node),
                 Flow::Connect(node) => return self.connect(cx, step, node),
                 Flow::Sleep(time) => {
                     cx.arm(TICK, time);
-                    self.waiting = Some((step, Wait::Time));
-                    return;
+                    break Wait::Time;
                 }
                 Flow::Again(steps) => {
                     self.script.push(step);
                     self.script.extend(steps.into_iter().rev());
-                    event = Event::Go;
                 }
-                Flow::Then(steps) => {
-                    self.script.extend(steps.into_iter().rev());
-                    event = Event::Go;
-                }
-                Flow::Done => event = Event::Go,
-                Flow::Fail => {
-                    while self.script.last().is_some_and(|s| !s.handles_failure()) {
-                        self.script.pop();
-                    }
-                    event = Event::Failed;
-                }
+                Flow::Then(steps) => self.script.extend(steps.into_iter().rev()),
+                Flow::Done => {}
+                Flow::Fail => while self.script.pop_if(|s| !s.handles_failure()).is_some() {},
                 Flow::Exit(code) => return self.end(cx, code),
             }
-            match self.script.pop() {
-                Some(next) => step = next,
-                None => {
-                    let code = u8::from(matches!(event, Event::Failed));
-                    return self.end(cx, code);
-                }
-            }
-        }
+            let Some(next) = self.script.pop() else { return self.end(cx, u8::from(failed)) };
+            (step, event) = (next, if failed { Event::Failed } else { Event::Go });
+        };
+        self.waiting = Some((step, wait));
     }
 
     fn end(&mut self, cx: &mut Cx<'_>, code: u8) {

@@ -8,7 +8,7 @@ use crate::redis::request::{Command, request};
 /// Sends `CLUSTER SETSLOT slot state id` to one node.
 ///
 /// redis: redis-cli.c clusterManagerSetSlot, clusterManagerClearSlotStatus @7.0.15
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct SetSlot {
     node: usize,
     slot: u16,
@@ -23,8 +23,9 @@ pub(super) struct SetSlot {
     on_error: OnError,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum OnError {
+    #[default]
     Fail,
     /// Ignores the error that the node is a replica, because the source may have become one.
     FailUnlessReplica,
@@ -33,18 +34,10 @@ enum OnError {
 
 impl SetSlot {
     pub fn new(node: usize, slot: u16, state: &'static str, target: usize) -> SetSlot {
-        SetSlot {
-            node,
-            slot,
-            state,
-            target: Some(target),
-            print_errors: true,
-            announced: false,
-            on_error: OnError::Fail,
-        }
+        SetSlot { state, target: Some(target), ..SetSlot::stable(node, slot) }
     }
     pub fn stable(node: usize, slot: u16) -> SetSlot {
-        SetSlot { target: None, ..SetSlot::new(node, slot, "STABLE", 0) }
+        SetSlot { node, slot, state: "STABLE", print_errors: true, ..SetSlot::default() }
     }
     pub fn announced(self) -> SetSlot {
         SetSlot { announced: true, ..self }
@@ -54,8 +47,7 @@ impl SetSlot {
         let error = match event {
             Event::Go => {
                 if self.announced {
-                    let addr = t.addr(self.node);
-                    say!(t, cx, ">>> Setting {} as STABLE in {addr}", self.slot);
+                    say!(t, cx, ">>> Setting {} as STABLE in {}", self.slot, t.addr(self.node));
                 }
                 let id = self.target.map_or(String::new(), |n| format!(" {}", t.nodes[n].id));
                 return Flow::ask(self.node, format!("CLUSTER SETSLOT {} {}{id}", self.slot, self.state));
@@ -64,22 +56,19 @@ impl SetSlot {
             Event::Reply(_) => return Flow::Done,
             _ => None,
         };
-        match (&error, self.print_errors) {
-            (Some(error), true) => t.print_error(cx, self.node, error),
-            (_, true) => {}
-            (error, false) => {
-                t.error = Some(error.clone().unwrap_or_else(|| "CLUSTER SETSLOT failed to run".into()));
-            }
+        if !self.print_errors {
+            t.error = Some(error.clone().unwrap_or_else(|| "CLUSTER SETSLOT failed to run".into()));
+        } else if let Some(error) = &error {
+            t.print_error(cx, self.node, error);
         }
         let replica = "ERR Please use SETSLOT only with masters.";
         match self.on_error {
-            OnError::Fail => Flow::Fail,
             OnError::GoOn => Flow::Done,
             OnError::FailUnlessReplica if error.is_some_and(|e| e.starts_with(replica)) => {
                 t.error = None;
                 Flow::Done
             }
-            OnError::FailUnlessReplica => Flow::Fail,
+            OnError::Fail | OnError::FailUnlessReplica => Flow::Fail,
         }
     }
 }
@@ -139,11 +128,7 @@ impl DelSlot {
                 return Flow::ask(self.node, format!("CLUSTER DELSLOTS {}", self.slot));
             }
             Event::Go if t.found.is_none() && t.ok => return Flow::Done,
-            Event::Go => {
-                if let Some(error) = self.error.take() {
-                    t.print_error(cx, self.node, &error);
-                }
-            }
+            Event::Go => t.print_error(cx, self.node, &self.error.take().unwrap_or_default()),
             Event::Reply(Value::Error(error)) => {
                 self.error = Some(error);
                 return Flow::Again(vec![OwnerOf { node: self.node, slot: self.slot }.into()]);
@@ -191,16 +176,10 @@ impl SetOwner {
             return Flow::ask(self.node, &self.commands[self.asked]);
         }
         // Only ADDSLOTS, the second command of the transaction, must succeed.
-        match reply.as_ref().and_then(Value::as_array) {
-            Some(results) => match results.get(1) {
-                Some(Value::Error(error)) => {
-                    t.print_error(cx, self.node, error);
-                    Flow::Fail
-                }
-                _ => Flow::Done,
-            },
-            None => Flow::Fail,
-        }
+        let Some(results) = reply.as_ref().and_then(Value::as_array) else { return Flow::Fail };
+        let Some(Value::Error(error)) = results.get(1) else { return Flow::Done };
+        t.print_error(cx, self.node, error);
+        Flow::Fail
     }
 }
 
@@ -237,10 +216,7 @@ impl MostKeys {
                 self.asked += 1;
             }
         }
-        match self.among.get(self.asked) {
-            Some(&node) => Flow::ask(node, format!("CLUSTER COUNTKEYSINSLOT {}", self.slot)),
-            None => Flow::Done,
-        }
+        self.among.get(self.asked).map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
     }
 }
 
@@ -272,6 +248,12 @@ impl MoveSlot {
         MoveSlot { source, target, slot, how, moved: false }
     }
 
+    /// Moves the keys, but leaves the owner and the state of the slot unchanged.
+    pub fn keys_only(source: usize, target: usize, slot: u16) -> MoveSlot {
+        let how = MoveOptions { verbose: true, cold: true, ..MoveOptions::default() };
+        MoveSlot::new(source, target, slot, how)
+    }
+
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, _: Event) -> Flow {
         let (source, target, slot, how) = (self.source, self.target, self.slot, self.how);
         if self.moved {
@@ -292,7 +274,7 @@ impl MoveSlot {
             print_errors: !how.keep_error,
             ..SetSlot::new(node, slot, state, other)
         };
-        let keys = MigrateKeys::new(source, target, slot, how);
+        let keys = MigrateKeys { source, target, slot, how, databases: 1, ..MigrateKeys::default() };
         if how.cold {
             return Flow::Again(vec![keys.into()]);
         }
@@ -352,10 +334,6 @@ enum At {
 }
 
 impl MigrateKeys {
-    fn new(source: usize, target: usize, slot: u16, how: MoveOptions) -> MigrateKeys {
-        MigrateKeys { source, target, slot, how, databases: 1, ..MigrateKeys::default() }
-    }
-
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
             (At::Begin, _) if cx.rules.texts.cluster_databases => {
@@ -368,36 +346,32 @@ impl MigrateKeys {
                 self.databases = value.unwrap_or(1);
                 self.ask_keys(t)
             }
-            (At::Databases, _) => self.fail(t, cx),
-            (At::Selected, Event::Reply(Value::Error(error))) => self.refused(t, cx, error),
+            (At::Selected | At::Again, Event::Reply(Value::Error(error))) => self.refused(t, cx, error),
             (At::Selected, _) => self.ask_keys(t),
             (At::End { moved }, _) => self.end(t, cx, moved),
-            (At::Keys, event) => match event {
-                Event::Reply(Value::Error(error)) => {
-                    if self.how.keep_error {
-                        t.print_error(cx, self.source, &error);
-                        t.error = Some(error);
-                    }
-                    self.fail(t, cx)
+            (At::Keys, Event::Reply(Value::Error(error))) => {
+                if self.how.keep_error {
+                    t.print_error(cx, self.source, &error);
+                    t.error = Some(error);
                 }
-                Event::Reply(reply) => {
-                    let keys = reply.as_array().unwrap_or_default().iter();
-                    self.keys = keys.filter_map(|k| k.as_bytes().map(Bytes::from)).collect();
-                    if self.keys.is_empty() {
-                        return self.next_database(t, cx);
-                    }
-                    self.at = At::Migrate;
-                    self.migrate(t, false)
+                self.fail(t, cx)
+            }
+            (At::Keys, Event::Reply(reply)) => {
+                let keys = reply.as_array().unwrap_or_default().iter();
+                self.keys = keys.filter_map(|k| k.as_bytes().map(Bytes::from)).collect();
+                if self.keys.is_empty() {
+                    return self.next_database(t, cx);
                 }
-                _ => self.fail(t, cx),
-            },
+                self.at = At::Migrate;
+                self.migrate(t, false)
+            }
+
             (At::Migrate, Event::Reply(Value::Error(error))) => {
                 let busy = error.contains("BUSYKEY");
                 self.refusal = error;
                 if !busy {
                     self.at = At::Owner;
-                    let step = OwnerOf { node: self.source, slot: self.slot };
-                    return Flow::Again(vec![step.into()]);
+                    return Flow::Again(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
                 }
                 t.println(cx, "\n*** Target key exists");
                 if t.options.replace {
@@ -405,7 +379,7 @@ impl MigrateKeys {
                 }
                 t.println(cx, "*** Checking key values on both nodes...");
                 self.at = At::SourceDigests;
-                Flow::Ask(self.source, self.digest_command())
+                Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
             }
             // redis-cli ignores a missing reply and continues. The next request fails for the same reason.
             (At::Migrate, Event::Lost) => self.ask_keys(t),
@@ -415,8 +389,7 @@ impl MigrateKeys {
                 if !t.fixing {
                     return self.again(t, false);
                 }
-                let addr = t.addr(self.target);
-                say!(t, cx, "*** Slot was not served, setting owner to node {addr}.");
+                say!(t, cx, "*** Slot was not served, setting owner to node {}.", t.addr(self.target));
                 let step = SetSlot::new(self.source, self.slot, "node", self.target);
                 Flow::Again(vec![SetSlot { on_error: OnError::GoOn, ..step }.into()])
             }
@@ -429,7 +402,7 @@ impl MigrateKeys {
                 Some(reply) => {
                     self.digests = reply.as_array().unwrap_or_default().to_vec();
                     self.at = At::TargetDigests;
-                    Flow::Ask(self.target, self.digest_command())
+                    Flow::Ask(self.target, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
                 }
                 None => self.unchecked(t, cx),
             },
@@ -437,9 +410,8 @@ impl MigrateKeys {
                 Some(reply) => self.compare(t, cx, reply.as_array().unwrap_or_default()),
                 None => self.unchecked(t, cx),
             },
-            (At::Again, Event::Reply(Value::Error(error))) => self.refused(t, cx, error),
             (At::Again, Event::Reply(_)) => self.sent(t, cx),
-            (At::Again, _) => self.fail(t, cx),
+            (At::Databases | At::Keys | At::Again, _) => self.fail(t, cx),
         }
     }
 
@@ -460,23 +432,13 @@ impl MigrateKeys {
 
     fn migrate(&self, t: &Tool, replace: bool) -> Flow {
         let to = t.addr(self.target);
-        let mut words: Vec<Bytes> = vec![
-            Bytes::from(b"MIGRATE"),
-            Bytes::from(address::shown(to.ip)),
-            Bytes::from(to.port.to_string()),
-            Bytes::EMPTY,
-            Bytes::from(self.db.to_string()),
-            Bytes::from(t.options.timeout.to_string()),
-        ];
-        if replace {
-            words.push(Bytes::from(b"REPLACE"));
-        }
-        if let Some(password) = &t.options.password {
-            words.extend([Bytes::from(b"AUTH"), Bytes::from(password.as_bytes())]);
-        }
-        words.push(Bytes::from(b"KEYS"));
-        words.extend(self.keys.iter().cloned());
-        Flow::Ask(self.source, words.into())
+        let (ip, port) = (address::shown(to.ip), to.port.to_string());
+        let (db, timeout) = (self.db.to_string(), t.options.timeout.to_string());
+        let mut words = vec!["MIGRATE", &ip, &port, "", &db, &timeout];
+        words.extend(replace.then_some("REPLACE"));
+        words.extend(t.options.password.iter().flat_map(|password| ["AUTH", password.as_str()]));
+        words.push("KEYS");
+        Flow::Ask(self.source, self.with_keys(&words))
     }
 
     fn sent(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
@@ -496,10 +458,9 @@ impl MigrateKeys {
         self.again(t, true)
     }
 
-    fn digest_command(&self) -> Command {
-        let mut words = request(&["DEBUG", "DIGEST-VALUE"]).to_vec();
-        words.extend(self.keys.iter().cloned());
-        words.into()
+    /// Returns a command that ends with the keys of the current batch.
+    fn with_keys(&self, words: &[&str]) -> Command {
+        request(words).iter().chain(&self.keys).cloned().collect()
     }
 
     fn compare(&mut self, t: &mut Tool, cx: &mut Cx<'_>, theirs: &[Value]) -> Flow {
@@ -515,22 +476,16 @@ impl MigrateKeys {
         if differing.is_empty() {
             return self.replace(t, cx);
         }
-        let (from, to) = (t.addr(self.source), t.addr(self.target));
-        say!(
-            t,
-            cx,
-            "*** Found {} key(s) in both source node and target node having different values.\n    Source node: \
-                 {from}\n    Target node: {to}\n    Keys(s):",
-            differing.len()
-        );
+        let n = differing.len();
+        say!(t, cx, "*** Found {n} key(s) in both source node and target node having different values.");
+        say!(t, cx, "    Source node: {}", t.addr(self.source));
+        say!(t, cx, "    Target node: {}", t.addr(self.target));
+        t.println(cx, "    Keys(s):");
         for key in differing {
             say!(t, cx, "    - {key}");
         }
-        t.println(
-            cx,
-            "Please fix the above key(s) manually and try again or relaunch the command \nwith --cluster-replace \
-             option to force key overriding.",
-        );
+        t.println(cx, "Please fix the above key(s) manually and try again or relaunch the command ");
+        t.println(cx, "with --cluster-replace option to force key overriding.");
         self.fail(t, cx)
     }
 

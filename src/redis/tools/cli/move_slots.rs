@@ -3,7 +3,6 @@
 //! The tool starts it with a command to the source in Valkey, or to the target in Redis, and polls until it is done.
 
 use super::{Cx, Dur, Event, Flow, Tool, Value};
-use crate::redis::request::request;
 use crate::slot::SlotSet;
 
 /// Interval between status requests.
@@ -43,14 +42,14 @@ impl MoveSlots {
                 let mut words = vec!["CLUSTER".into(), "MIGRATESLOTS".into(), "SLOTSRANGE".into()];
                 words.extend(self.bounds());
                 words.extend(["NODE".into(), t.nodes[self.target].id.clone()]);
-                ask(self.source, &words)
+                Flow::ask_words(self.source, &words)
             }
             (At::Told, Event::Reply(Value::Error(error)))
                 if self.task.is_none() && error.contains("subcommand") =>
             {
                 self.task = Some(String::new());
                 let words = ["CLUSTER", "MIGRATION", "IMPORT"].map(String::from);
-                ask(self.target, &[&words[..], &self.bounds()].concat())
+                Flow::ask_words(self.target, &[&words[..], &self.bounds()].concat())
             }
             (At::Told, Event::Reply(value)) if !value.is_error() => {
                 if let Some(task) = &mut self.task {
@@ -99,11 +98,6 @@ impl MoveSlots {
         let ranges = self.slots.ranges().into_iter();
         ranges.flat_map(|range| [range.start().to_string(), range.end().to_string()]).collect()
     }
-}
-
-fn ask(node: usize, words: &[String]) -> Flow {
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    Flow::Ask(node, request(&words))
 }
 
 /// Returns a field of a map, which RESP2 sends as an array.

@@ -85,19 +85,13 @@ impl Node {
     /// Describes the node in a few lines, without a final newline. redis: redis-cli.c clusterManagerNodeInfo @7.0.15
     pub fn describe(&self, indent: usize) -> String {
         let space = " ".repeat(indent);
-        let mut text = if self.dirty && self.replicate.is_some() {
-            format!("{space}S: {} {}", self.id, self.addr)
-        } else {
-            let role = if self.slave { 'S' } else { 'M' };
-            format!(
-                "{space}{role}: {} {}\n{space}   slots:{} ({} slots) {}",
-                self.id,
-                self.addr,
-                ranges(&self.slots),
-                self.slots_count,
-                self.flag_text()
-            )
-        };
+        let is_planned_replica = self.dirty && self.replicate.is_some();
+        let role = if is_planned_replica || self.slave { 'S' } else { 'M' };
+        let mut text = format!("{space}{role}: {} {}", self.id, self.addr);
+        if !is_planned_replica {
+            let (slots, flags) = (ranges(&self.slots), self.flag_text());
+            text += &format!("\n{space}   slots:{slots} ({} slots) {flags}", self.slots_count);
+        }
         if let Some(master) = &self.replicate {
             text += &format!("\n{space}   replicates {master}");
         } else if self.replicas > 0 {
@@ -108,9 +102,7 @@ impl Node {
 
     /// redis: redis-cli.c clusterManagerNodeFlagString @7.0.15
     pub fn flag_text(&self) -> String {
-        let all = self.flags.to_string();
-        let shown: Vec<&str> = all.split(',').filter(|f| *f != "myself").collect();
-        shown.join(",")
+        self.flags.to_string().split(',').filter(|f| *f != "myself").collect::<Vec<_>>().join(",")
     }
 }
 
@@ -129,15 +121,13 @@ pub(super) fn ranges(slots: &SlotSet) -> String {
 ///
 /// redis: redis-cli.c clusterManagerGetConfigSignature @7.0.15
 pub(super) fn signature(nodes: &str) -> Option<String> {
-    let mut parts: Vec<String> = nodes
-        .lines()
-        .filter_map(|l| {
-            let f: Vec<&str> = l.split(' ').collect();
-            let mut slots: Vec<&str> = f.get(8..)?.iter().copied().filter(|s| !s.starts_with('[')).collect();
-            slots.sort();
-            (!slots.is_empty()).then(|| format!("{}:{}", f[0], slots.join(",")))
-        })
-        .collect();
+    let owned = |l: &str| {
+        let f: Vec<&str> = l.split(' ').collect();
+        let mut slots: Vec<&str> = f.get(8..)?.iter().copied().filter(|s| !s.starts_with('[')).collect();
+        slots.sort();
+        (!slots.is_empty()).then(|| format!("{}:{}", f[0], slots.join(",")))
+    };
+    let mut parts: Vec<String> = nodes.lines().filter_map(owned).collect();
     parts.sort();
     (!parts.is_empty()).then(|| parts.join("|"))
 }

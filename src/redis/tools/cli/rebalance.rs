@@ -43,16 +43,11 @@ impl Rebalance {
             }
             At::Checked => {
                 if !t.errors.is_empty() {
-                    t.println(cx, "*** Please fix your cluster problems before rebalancing");
-                    return Flow::Fail;
+                    return t.fail(cx, "*** Please fix your cluster problems before rebalancing");
                 }
                 if !self.balance(t) {
-                    let threshold = t.options.threshold;
-                    say!(
-                        t,
-                        cx,
-                        "*** No rebalancing needed! All nodes are within the {threshold}% threshold."
-                    );
+                    let most = t.options.threshold;
+                    say!(t, cx, "*** No rebalancing needed! All nodes are within the {most}% threshold.");
                     return Flow::Done;
                 }
                 let (n, weight) = (self.nodes.len(), self.total_weight);
@@ -69,25 +64,18 @@ impl Rebalance {
 
     fn weigh(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> bool {
         for (id, weight) in t.options.weights.clone() {
-            match t.by_prefix(&id) {
-                Some(n) => t.nodes[n].weight = weight,
-                None => {
-                    say!(t, cx, "*** No such master node {id}");
-                    return false;
-                }
-            }
+            let Some(n) = t.by_prefix(&id) else {
+                say!(t, cx, "*** No such master node {id}");
+                return false;
+            };
+            t.nodes[n].weight = weight;
         }
-        for n in t.list.clone() {
-            let node = &mut t.nodes[n];
-            if !node.is_master() {
-                continue;
+        for &n in &t.list {
+            let node = &t.nodes[n];
+            if node.is_master() && (t.options.use_empty_masters || node.slots_count > 0) {
+                self.total_weight = self.total_weight.add(node.weight);
+                self.nodes.push(n);
             }
-            if !t.options.use_empty_masters && node.slots_count == 0 {
-                node.weight = Single::default();
-                continue;
-            }
-            self.total_weight = self.total_weight.add(node.weight);
-            self.nodes.push(n);
         }
         true
     }
@@ -130,8 +118,7 @@ impl Rebalance {
                 self.settle(t, 0);
                 continue;
             }
-            let (a, b) = (t.addr(from), t.addr(to));
-            say!(t, cx, "Moving {slots} slots from {a} to {b}");
+            say!(t, cx, "Moving {slots} slots from {} to {}", t.addr(from), t.addr(to));
             self.table = table(t, &[from], slots).into_iter().map(|(_, slot)| slot).collect();
             if self.table.len() != slots as usize {
                 t.print(cx, "*** Assertion failed: Reshard table != number of slots");

@@ -1,6 +1,6 @@
 //! The parts of `redis-cli --cluster fix` for slots without an owner and for slots with several owners.
 
-use super::move_slot::{DelSlot, MostKeys, MoveOptions, MoveSlot, SetOwner, SetSlot};
+use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool, fix::refuses_unreachable, node::ranges};
 
 /// Assigns each uncovered slot to a node that has keys in it, or to a random one. [`Tool::ok`] says whether any slot was
@@ -80,10 +80,7 @@ impl FixCoverage {
                 t.nodes[self.chosen].slots.insert(slot);
                 self.fixed += 1;
                 self.at = At::Group(g);
-                if g < 2 {
-                    return self.next(t, cx, g);
-                }
-                self.gather(slot, &holders)
+                if g < 2 { self.next(t, cx, g) } else { self.gather(slot, &holders) }
             }
             At::MostKeys => {
                 let Some(target) = t.found else { return Flow::Fail };
@@ -121,7 +118,7 @@ impl FixCoverage {
         t.println(cx, TITLES[g]);
         t.println(cx, ranges(&slots));
         // redis-cli ignores --cluster-yes here.
-        if !t.confirm(cx, QUESTIONS[g], false) {
+        if !t.confirm(cx, QUESTIONS[g]) {
             self.groups[g].clear();
         }
         self.next(t, cx, g)
@@ -144,9 +141,8 @@ impl FixCoverage {
                 return Flow::Again(vec![MostKeys::new(t, holders, slot).into()]);
             }
         };
-        let addr = t.addr(node);
         t.routine();
-        say!(t, cx, ">>> Covering slot {slot} with {addr}");
+        say!(t, cx, ">>> Covering slot {slot} with {}", t.addr(node));
         self.cover(g, node)
     }
 
@@ -159,14 +155,13 @@ impl FixCoverage {
     /// Moves the keys of the slot from all other nodes to the new owner.
     fn gather(&self, slot: u16, holders: &[usize]) -> Flow {
         let target = self.chosen;
-        let how = MoveOptions { verbose: true, cold: true, ..MoveOptions::default() };
         let mut steps: Vec<Step> = Vec::new();
         for &node in holders.iter().filter(|&&n| n != target) {
             steps.push(SetSlot::new(node, slot, "NODE", target).into());
             // The keys still have to leave this node, which no longer owns the slot. In importing state, it accepts MIGRATE
             // instead of redirecting it.
             steps.push(SetSlot::new(node, slot, "IMPORTING", target).into());
-            steps.push(MoveSlot::new(node, target, slot, how).into());
+            steps.push(MoveSlot::keys_only(node, target, slot).into());
             steps.push(SetSlot::stable(node, slot).into());
         }
         Flow::Again(steps)
@@ -231,8 +226,7 @@ impl FixOwners {
                     SetSlot::new(node, slot, "node", self.owner).into(),
                 ];
                 if keys > 0 {
-                    let how = MoveOptions { verbose: true, cold: true, ..MoveOptions::default() };
-                    steps.push(MoveSlot::new(node, self.owner, slot, how).into());
+                    steps.push(MoveSlot::keys_only(node, self.owner, slot).into());
                 }
                 self.at = OwnersAt::Moved(i);
                 Flow::Again(steps)
@@ -241,12 +235,7 @@ impl FixOwners {
     }
 
     fn count(&mut self, i: usize) -> Flow {
-        match self.others.get(i) {
-            Some(&node) => {
-                self.at = OwnersAt::Count(i);
-                Flow::ask(node, format!("CLUSTER COUNTKEYSINSLOT {}", self.slot))
-            }
-            None => Flow::Done,
-        }
+        self.at = OwnersAt::Count(i);
+        self.others.get(i).map_or(Flow::Done, |&node| Flow::count_keys(node, self.slot))
     }
 }

@@ -24,8 +24,7 @@ impl Reshard {
         }
         if self.moved.is_none() {
             if !t.errors.is_empty() {
-                t.println(cx, "*** Please fix your cluster problems before resharding");
-                return Flow::Fail;
+                return t.fail(cx, "*** Please fix your cluster problems before resharding");
             }
             if !self.plan(t, cx) {
                 return Flow::Fail;
@@ -74,18 +73,15 @@ impl Reshard {
         say!(t, cx, "\nReady to move {} slots.", o.slots);
         t.println(cx, "  Source nodes:");
         for &n in &sources {
-            let text = t.nodes[n].describe(4);
-            t.println(cx, text);
+            t.println(cx, t.nodes[n].describe(4));
         }
         t.println(cx, "  Destination node:");
-        let text = t.nodes[target].describe(4);
-        t.println(cx, text);
+        t.println(cx, t.nodes[target].describe(4));
         self.table = table(t, &sources, o.slots);
         t.println(cx, "  Resharding plan:");
         for &(n, slot) in &self.table {
-            let text = format!("    Moving slot {slot} from {}", t.nodes[n].id);
             t.routine();
-            t.println(cx, text);
+            say!(t, cx, "    Moving slot {slot} from {}", t.nodes[n].id);
         }
         if o.yes {
             return true;

@@ -47,8 +47,17 @@ pub(super) enum Flow {
 impl Flow {
     /// Sends a command whose arguments contain no spaces.
     pub fn ask(node: usize, words: impl AsRef<str>) -> Flow {
-        let words: Vec<&str> = words.as_ref().split(' ').collect();
-        Flow::Ask(node, request(&words))
+        Flow::Ask(node, request(&words.as_ref().split(' ').collect::<Vec<_>>()))
+    }
+
+    /// Sends a command whose arguments may contain spaces.
+    pub fn ask_words(node: usize, words: &[String]) -> Flow {
+        Flow::Ask(node, request(&words.iter().map(String::as_str).collect::<Vec<_>>()))
+    }
+
+    /// Asks for the number of keys in a slot.
+    pub fn count_keys(node: usize, slot: u16) -> Flow {
+        Flow::ask(node, format!("CLUSTER COUNTKEYSINSLOT {slot}"))
     }
 }
 

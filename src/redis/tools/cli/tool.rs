@@ -4,7 +4,9 @@ use std::{collections::VecDeque, sync::Arc};
 
 use super::line::{Operation, Options};
 use super::node::Node;
-use super::{Addr, Cx, Event, Step, Value, backup, call, check, create, load, members, rebalance, reshard};
+use super::{
+    Addr, Cx, Event, Flow, Step, Value, backup, call, check, create, load, members, rebalance, reshard,
+};
 use crate::trace::{Fact, Level};
 
 /// redis: redis-cli.c cluster_manager @7.0.15
@@ -143,6 +145,12 @@ impl Tool {
         self.print(cx, line);
         self.print(cx, "\n");
     }
+    /// Prints why a step fails.
+    pub fn fail(&mut self, cx: &mut Cx<'_>, why: impl AsRef<str>) -> Flow {
+        self.println(cx, why);
+        Flow::Fail
+    }
+
     /// Marks the current line as one of many similar ones, which the trace records at a lower level.
     pub fn routine(&mut self) {
         self.routine = true;
@@ -154,12 +162,10 @@ impl Tool {
         }
     }
 
-    /// Asks for confirmation. Returns whether the next line of the input begins with `yes`. If `yes_is_given`, returns true
-    /// without asking. redis: redis-cli.c confirmWithYes @7.0.15
-    pub fn confirm(&mut self, cx: &mut Cx<'_>, question: &str, yes_is_given: bool) -> bool {
-        if yes_is_given {
-            return true;
-        }
+    /// Asks for confirmation. Returns whether the next line of the input begins with `yes`.
+    ///
+    /// redis: redis-cli.c confirmWithYes @7.0.15
+    pub fn confirm(&mut self, cx: &mut Cx<'_>, question: &str) -> bool {
         self.print(cx, format!("{question} (type 'yes' to accept): "));
         self.answers.pop_front().is_some_and(|a| a.starts_with("yes"))
     }
@@ -168,8 +174,7 @@ impl Tool {
 
     /// redis: redis-cli.c CLUSTER_MANAGER_PRINT_REPLY_ERROR @7.0.15
     pub fn print_error(&mut self, cx: &mut Cx<'_>, node: usize, error: &str) {
-        let addr = self.addr(node);
-        say!(self, cx, "Node {addr} replied with error:\n{error}");
+        say!(self, cx, "Node {} replied with error:\n{error}", self.addr(node));
     }
 
     /// Returns the reply, or `None` if there is none or if it is an error. Prints the error.
@@ -195,8 +200,7 @@ impl Tool {
     /// redis: redis-cli.c clusterManagerShowNodes @7.0.15
     pub fn show_nodes(&mut self, cx: &mut Cx<'_>) {
         for n in self.list.clone() {
-            let text = self.nodes[n].describe(0);
-            self.println(cx, text);
+            self.println(cx, self.nodes[n].describe(0));
         }
     }
 
@@ -204,13 +208,10 @@ impl Tool {
     pub fn count_replicas(&mut self, cx: &mut Cx<'_>) {
         for n in self.list.clone() {
             let Some(id) = self.nodes[n].replicate.clone() else { continue };
+            let addr = self.addr(n);
             match self.by_id(&id) {
                 Some(master) => self.nodes[master].replicas += 1,
-                None => {
-                    let addr = self.addr(n);
-                    let text = format!("*** WARNING: {addr} claims to be slave of unknown node ID {id}.");
-                    self.println(cx, text);
-                }
+                None => say!(self, cx, "*** WARNING: {addr} claims to be slave of unknown node ID {id}."),
             }
         }
     }

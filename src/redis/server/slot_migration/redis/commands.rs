@@ -214,18 +214,15 @@ fn sync(s: &mut Server, cx: &mut Cx<'_>, conn: ConnId, dest: NodeId, id: &Bytes,
         return refuse(format!("Destination node {} is not a master", cx.names.node_name(dest)));
     }
     let id: Arc<str> = String::from_utf8_lossy(id).into();
-    let task = match s.slot_migrations.task.take() {
+    let task = match &s.slot_migrations.task {
         Some(task) if task.state != State::Failed => {
-            s.slot_migrations.task = Some(task);
             return refuse("Another ASM task is already in progress");
         }
         Some(task) if task.id == id && !task.imports => Some(task.retry()),
-        Some(task) => {
-            s.slot_migrations.task = Some(task);
+        _ => {
             s.cancel_task(cx, "new migration requested");
             None
         }
-        None => None,
     };
     let now = ms(cx);
     let new = || Task { started: now, ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now) };

@@ -52,11 +52,7 @@ impl Server {
             return self
                 .fail_task(cx, &format!("{channel} channel - Failed to sync with the source node: {error}"));
         }
-        if is_main {
-            task.state = State::AuthReply;
-        } else {
-            task.keys_state = State::AuthReply;
-        }
+        *(if is_main { &mut task.state } else { &mut task.keys_state }) = State::AuthReply;
         cx.send(conn, Message::Request(request(&["AUTH", INTERNAL, &secret(cx)])));
     }
 
@@ -190,8 +186,7 @@ impl Server {
         cx.close(task.main);
         (task.main, task.state) = (ConnId::NONE, State::Takeover);
         let (id, ranges, from) = (task.id.clone(), task.ranges.clone(), task.source);
-        let slots = ranges.text.clone();
-        log!(cx, false, "Import task {id} is ready to takeover slots: {slots}");
+        log!(cx, false, "Import task {id} is ready to takeover slots: {}", ranges.text);
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text.clone(), from });
         self.take_over_slots(cx, &ranges.slots);
         self.set_task_hidden(false);

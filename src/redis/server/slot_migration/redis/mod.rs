@@ -190,11 +190,7 @@ impl Server {
         task.state = State::Failed;
         task.waiting = PendingWrites::default();
         let conns = [&mut task.main, &mut task.keys].map(|conn| std::mem::replace(conn, ConnId::NONE));
-        for conn in conns.into_iter().filter(|conn| conn.is_some()) {
-            self.stop_slot_copy(conn);
-            cx.close(conn);
-            self.forget_client(conn);
-        }
+        conns.into_iter().for_each(|conn| self.close_migration_conn(cx, conn));
         log!(cx, false, "{kind} task {id} failed for slots: {slots}");
         cx.emit(Fact::SlotMoveFailed { slots, why: error });
         self.replicate_task(cx);
@@ -226,8 +222,7 @@ impl Server {
         let paused = ms(cx) - task.paused;
         let keys: u64 = ranges.slots.iter().map(|slot| self.db.total_in_slot(slot)).sum();
         let (kind, did) = if imports { ("Import", "imported") } else { ("Migrate", "migrated") };
-        let slots = ranges.text.clone();
-        log!(cx, false, "{kind} task {id} completed for slots: {slots} ({did} {keys} keys)");
+        log!(cx, false, "{kind} task {id} completed for slots: {} ({did} {keys} keys)", ranges.text);
         self.replicate_task(cx);
         self.archive_task(cx, State::Completed);
         if !imports {
@@ -303,12 +298,10 @@ impl Server {
             return;
         }
         for ranges in std::mem::take(&mut self.slot_migrations.trims) {
-            if !self.is_master() {
-                continue;
+            if self.is_master() {
+                let keys = self.delete_foreign_keys(&ranges.slots);
+                log!(cx, false, "Background trim started for slots: {} to trim {keys} keys.", ranges.text);
             }
-            let keys = self.delete_foreign_keys(&ranges.slots);
-            let slots = ranges.text.clone();
-            log!(cx, false, "Background trim started for slots: {slots} to trim {keys} keys.");
         }
     }
 
@@ -350,13 +343,10 @@ impl Server {
     /// Schedules the deletion of keys that a promotion or restart left behind: keys whose import had not finished, and keys
     /// that had been exported. redis: asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
-        if let Some(ranges) = self.slot_migrations.leaving.take() {
-            self.slot_migrations.trims.push(ranges);
-        }
+        self.slot_migrations.trims.extend(self.slot_migrations.leaving.take());
         for (_, slots) in std::mem::take(&mut self.db.arrivals) {
             let ranges = Ranges::of(&slots);
-            let text = ranges.text.clone();
-            log!(cx, true, "Import task from old master failed: slots={text}");
+            log!(cx, true, "Import task from old master failed: slots={}", ranges.text);
             self.slot_migrations.trims.push(ranges);
         }
     }

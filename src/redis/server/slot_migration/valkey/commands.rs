@@ -97,12 +97,8 @@ pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
     let by = described(s, cx, caller);
     // The last migration of the request starts first, but the list keeps the order of the request.
     for job in new.into_iter().rev() {
-        let about = job.about.clone();
-        log!(
-            cx,
-            false,
-            "Slot migration initiated through CLUSTER MIGRATESLOTS command: {about} (user request from '{by}')"
-        );
+        let what = "Slot migration initiated through CLUSTER MIGRATESLOTS command";
+        log!(cx, false, "{what}: {} (user request from '{by}')", job.about);
         s.slot_migrations.jobs.insert(0, job);
         s.slot_migrations.under_way = true;
         s.start_export(cx, 0);
@@ -210,8 +206,7 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
 /// valkey: clusterCommandSyncSlotsFinish @9.1
 fn finish(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let after = |word: &[u8]| {
-        let pairs = args[3..].chunks_exact(2);
-        pairs.into_iter().find(|pair| pair[0].eq_ignore_ascii_case(word)).map(|pair| pair[1].clone())
+        args[3..].chunks_exact(2).find(|pair| pair[0].eq_ignore_ascii_case(word)).map(|pair| pair[1].clone())
     };
     let (Some(state), Some(name)) = (after(b"state"), after(b"name")) else { return refuse(SYNTAX) };
     let job = s.slot_migrations.jobs.iter().position(|job| *Hex(&job.name).to_string().as_bytes() == *name);

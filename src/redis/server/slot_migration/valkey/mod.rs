@@ -64,7 +64,7 @@ impl State {
 pub(super) struct Job {
     name: ReplId,
     /// Whether this node is the source.
-    exports: bool,
+    pub(super) exports: bool,
     ranges: Ranges,
     source: NodeId,
     target: NodeId,
@@ -76,11 +76,11 @@ pub(super) struct Job {
     changed: u64,
     acked: u64,
     heard: u64,
-    state: State,
+    pub(super) state: State,
     /// The state that the job gets when its cleanup has finished.
     then: State,
     message: Option<Arc<str>>,
-    conn: ConnId,
+    pub(super) conn: ConnId,
     /// The job pauses writes until this time, in ms. 0 if it does not pause them.
     paused_until: u64,
     paused_since: u64,
@@ -100,11 +100,8 @@ impl Job {
         let (what, role, other) =
             if exports { ("export", "target_node", target) } else { ("import", "source_node", source) };
         let other = if other.is_some() { cx.names.node_name(other).to_string() } else { "unknown".into() };
-        let about = format!(
-            "{{name: {}, operation: {what}, {role}_id: {other}, slots: {}}}",
-            Hex(&name),
-            ranges.text
-        );
+        let (hex, slots) = (Hex(&name), &ranges.text);
+        let about = format!("{{name: {hex}, operation: {what}, {role}_id: {other}, slots: {slots}}}");
         let now = cx.now.unix();
         Job {
             name,
@@ -214,16 +211,16 @@ impl Server {
         }
     }
 
+    fn fail_job(&mut self, cx: &mut Cx<'_>, i: usize, why: &str) {
+        self.finish_job(cx, i, State::Failed, Some(why));
+    }
+
     /// Closes the connection of a job. valkey: resetSlotMigrationJob @9.1
     fn disconnect_job(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &mut self.slot_migrations.jobs[i];
         job.waiting = PendingWrites::default();
         let conn = std::mem::replace(&mut job.conn, ConnId::NONE);
-        if conn.is_some() {
-            self.stop_slot_copy(conn);
-            cx.close(conn);
-            self.forget_client(conn);
-        }
+        self.close_migration_conn(cx, conn);
     }
 
     /// Handles the loss of a job's connection. valkey: clusterHandleSlotMigrationClientClose @9.1
@@ -240,11 +237,9 @@ impl Server {
         log!(cx, false, "Slot migration {about} connection lost");
         // If the failover was granted, keep writes paused, because the target may have claimed the slots already.
         if state != State::ExportGranted {
-            let (end, node) = if exports { ("target", "target") } else { ("source", "source") };
-            let why = format!(
-                "Connection lost to {end}. Check CLUSTER GETSLOTMIGRATIONS on the {node} node for more information."
-            );
-            self.finish_job(cx, i, State::Failed, Some(&why));
+            let end = if exports { "target" } else { "source" };
+            let help = format!("Check CLUSTER GETSLOTMIGRATIONS on the {end} node for more information");
+            self.fail_job(cx, i, &format!("Connection lost to {end}. {help}."));
         }
     }
 
@@ -281,18 +276,6 @@ impl Server {
     fn reject_message(&mut self, cx: &mut Cx<'_>, i: usize, word: &str, why: &str) {
         let about = self.slot_migrations.jobs[i].about.clone();
         log!(cx, true, "Received CLUSTER SYNCSLOTS {word} for slot migration {about}, {why}");
-        self.finish_job(cx, i, State::Failed, Some("Unexpected state machine transition"));
-    }
-}
-
-impl Job {
-    pub(super) fn is_over(&self) -> bool {
-        self.state.is_over()
-    }
-    pub(super) fn exports(&self) -> bool {
-        self.exports
-    }
-    pub(super) fn has(&self, conn: ConnId) -> bool {
-        self.conn == conn
+        self.fail_job(cx, i, "Unexpected state machine transition");
     }
 }

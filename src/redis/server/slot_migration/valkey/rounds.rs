@@ -15,7 +15,7 @@ impl Server {
             if awaits && self.unixtime.saturating_sub(last) > timeout {
                 let about = job.about.clone();
                 log!(cx, true, "Timing out slot migration {about} after not receiving ack for too long");
-                self.finish_job(cx, i, State::Failed, Some("Timed out after too long with no interaction"));
+                self.fail_job(cx, i, "Timed out after too long with no interaction");
                 continue;
             }
             self.advance_job(cx, i);
@@ -79,7 +79,7 @@ impl Server {
     pub(crate) fn cancel_jobs(&mut self, cx: &mut Cx<'_>) {
         for i in 0..self.slot_migrations.jobs.len() {
             if self.slot_migrations.jobs[i].state.is_under_way() {
-                self.finish_job(cx, i, State::Failed, Some("Data was flushed"));
+                self.fail_job(cx, i, "Data was flushed");
             }
         }
     }
@@ -88,12 +88,11 @@ impl Server {
 impl Job {
     /// valkey: canSlotMigrationJobSendAck @9.1
     fn sends_acks(&self) -> bool {
-        use State::{ImportGranted, Paused, ReceiveSnapshot, Streaming, WaitingToPause, WaitingToSnapshot};
-        let speaks = matches!(
-            self.state,
-            ReceiveSnapshot | ImportGranted | WaitingToSnapshot | Streaming | WaitingToPause | Paused
-        );
-        let awaits = matches!(self.state, State::WaitingForPaused | State::FailoverRequested);
-        (speaks || awaits) && self.conn.is_some()
+        use State::{FailoverRequested, ImportGranted, ReceiveSnapshot, WaitingForPaused};
+        use State::{Paused, Streaming, WaitingToPause, WaitingToSnapshot};
+        let imports =
+            matches!(self.state, ReceiveSnapshot | WaitingForPaused | FailoverRequested | ImportGranted);
+        let exports = matches!(self.state, WaitingToSnapshot | Streaming | WaitingToPause | Paused);
+        (imports || exports) && self.conn.is_some()
     }
 }

@@ -18,8 +18,7 @@ impl Server {
         let Job { about, ranges, target, .. } = self.slot_migrations.jobs[i].clone();
         cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: target });
         let Some((conn, addr)) = connect(self, cx, target) else {
-            let why = "Unable to connect to target node: target node not found";
-            return self.finish_job(cx, i, State::Failed, Some(why));
+            return self.fail_job(cx, i, "Unable to connect to target node: target node not found");
         };
         let at = crate::base::address::shown(addr.ip);
         log!(cx, false, "Connecting slot migration {about} (ip: {at}, port {})", addr.port);
@@ -31,17 +30,12 @@ impl Server {
         let Some(i) = self.slot_migrations.jobs.iter().position(|job| job.conn == conn) else { return };
         if let Some(error) = error {
             self.slot_migrations.jobs[i].conn = ConnId::NONE;
-            let why = format!("Unable to connect to target node: {error}");
-            return self.finish_job(cx, i, State::Failed, Some(&why));
+            return self.fail_job(cx, i, &format!("Unable to connect to target node: {error}"));
         }
         let auth = master_auth(&self.conf);
         let job = &mut self.slot_migrations.jobs[i];
-        let about = job.about.clone();
-        log!(cx, false, "Slot migration {about} connection established.");
-        let Some(words) = auth else {
-            job.set(cx, State::SendEstablish);
-            return job.establish(cx);
-        };
+        log!(cx, false, "Slot migration {} connection established.", job.about);
+        let Some(words) = auth else { return job.establish(cx) };
         job.set(cx, State::SendAuth);
         cx.send(conn, Message::Request(words.iter().map(|&word| Bytes::from(word)).collect()));
         job.set(cx, State::ReadAuth);
@@ -55,22 +49,18 @@ impl Server {
         let job = &mut self.slot_migrations.jobs[i];
         match (job.state, refusal) {
             (State::ReadAuth, None) => {
-                let about = job.about.clone();
-                log!(cx, false, "Successfully authenticated slot migration {about}");
-                job.set(cx, State::SendEstablish);
+                log!(cx, false, "Successfully authenticated slot migration {}", job.about);
                 job.establish(cx);
             }
             (State::ReadAuth, Some(error)) => {
-                let why = format!("Failed to AUTH to target node: -{error}");
-                self.finish_job(cx, i, State::Failed, Some(&why));
+                self.fail_job(cx, i, &format!("Failed to AUTH to target node: -{error}"));
             }
             (State::ReadEstablish, None) => {
                 job.set(cx, State::WaitingToSnapshot);
                 job.send(cx, "ACK");
             }
             (State::ReadEstablish, Some(error)) => {
-                let why = format!("Received error during handshake to target: -{error}\r\n");
-                self.finish_job(cx, i, State::Failed, Some(&why));
+                self.fail_job(cx, i, &format!("Received error during handshake to target: -{error}\r\n"));
             }
             _ => {}
         }
@@ -97,7 +87,7 @@ impl Server {
             State::WaitingToPause => self.try_to_pause(cx, i),
             State::Paused if job.paused_until < now => {
                 log!(cx, true, "Slot migration {about} timed out during slot failover.");
-                self.finish_job(cx, i, State::Failed, Some("Timed out before streaming completed"));
+                self.fail_job(cx, i, "Timed out before streaming completed");
             }
             State::ExportGranted if job.paused_until < now => {
                 log!(
@@ -108,7 +98,7 @@ impl Server {
                 );
                 let why =
                     "Unpaused before migration completed (migration may have succeeded with lost writes)";
-                self.finish_job(cx, i, State::Failed, Some(why));
+                self.fail_job(cx, i, why);
             }
             _ => {}
         }
@@ -129,7 +119,7 @@ impl Server {
         } else {
             let about = self.slot_migrations.jobs[i].about.clone();
             log!(cx, true, "Child process failed to snapshot slot migration {about}");
-            self.finish_job(cx, i, State::Failed, Some("Failed to perform snapshot"));
+            self.fail_job(cx, i, "Failed to perform snapshot");
         }
     }
 
@@ -148,15 +138,11 @@ impl Server {
                 }
             }
             (b"REQUEST-PAUSE", _) => {
-                self.reject_message(
-                    cx,
-                    i,
-                    "REQUEST-PAUSE",
-                    "but the client was not streaming incremental updates.",
-                );
+                let why = "but the client was not streaming incremental updates.";
+                self.reject_message(cx, i, "REQUEST-PAUSE", why);
             }
             (b"REQUEST-FAILOVER", State::Paused) if job.paused_until < now => {
-                self.finish_job(cx, i, State::Failed, Some("Unpaused before failover completed"));
+                self.fail_job(cx, i, "Unpaused before failover completed");
             }
             (b"REQUEST-FAILOVER", State::Paused) => {
                 job.paused_until = job.paused_until.max(now + GRANT_TIMEOUT);
@@ -168,7 +154,7 @@ impl Server {
             (b"REQUEST-FAILOVER", _) => {
                 self.reject_message(cx, i, "REQUEST-FAILOVER", "but the client was not in the paused state.");
             }
-            _ => self.finish_job(cx, i, State::Failed, Some("Unknown SYNCSLOTS subcommand used")),
+            _ => self.fail_job(cx, i, "Unknown SYNCSLOTS subcommand used"),
         }
     }
 
@@ -182,12 +168,8 @@ impl Server {
         if self.slot_migrations.holds_pause || most >= 0 && left > most as u64 {
             return;
         }
-        let about = job.about.clone();
-        log!(
-            cx,
-            false,
-            "Pausing writes (remaining_repl_size is {left}) to allow slot migration {about} to finalize failover."
-        );
+        let why = format!("to allow slot migration {} to finalize failover", job.about);
+        log!(cx, false, "Pausing writes (remaining_repl_size is {left}) {why}.");
         (job.paused_since, job.paused_until) = (now, now + PAUSE_MULT * u64::from(timeout));
         let (to, until) = (job.target, job.paused_until);
         job.send(cx, "PAUSED");
@@ -215,7 +197,7 @@ impl Server {
             self.finish_job(cx, i, State::Success, None);
         } else if owner != self.bus.as_ref().map(|bus| bus.me().id) {
             log!(cx, true, "Slot migration {about} contains slots that are no longer all owned by myself");
-            self.finish_job(cx, i, State::Failed, Some("Slots are no longer owned by myself"));
+            self.fail_job(cx, i, "Slots are no longer owned by myself");
         }
     }
 
@@ -223,8 +205,7 @@ impl Server {
     pub(crate) fn delete_exported_by_job(&mut self, slot: u16) -> bool {
         let gave = |job: &Job| job.exports && job.state.is_under_way() && job.ranges.slots.contains(slot);
         let Some(i) = self.slot_migrations.jobs.iter().position(gave) else { return false };
-        let keys = self.delete_slot_keys(slot, true);
-        self.slot_migrations.jobs[i].deleted += keys;
+        self.slot_migrations.jobs[i].deleted += self.delete_slot_keys(slot, true);
         true
     }
 
@@ -245,6 +226,7 @@ impl Server {
 impl Job {
     /// valkey: generateSyncSlotsEstablishCommand @9.1
     fn establish(&mut self, cx: &mut Cx<'_>) {
+        self.set(cx, State::SendEstablish);
         let (source, name) =
             (cx.names.node_name(self.source).to_string(), crate::base::Hex(&self.name).to_string());
         let words = ["CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", &source, "NAME", &name, "SLOTSRANGE"];
@@ -256,8 +238,7 @@ impl Job {
     /// valkey: slotExportBeginStreaming @9.1
     fn start_streaming(&mut self, cx: &mut Cx<'_>) {
         self.set(cx, State::Streaming);
-        let about = &self.about;
-        log!(cx, false, "Slot migration {about} snapshot finished, starting streaming.");
+        log!(cx, false, "Slot migration {} snapshot finished, starting streaming.", self.about);
         cx.emit(Fact::SlotMoveStreams { to: self.target });
     }
 }

@@ -8,8 +8,7 @@ use crate::redis::ReplId;
 impl Server {
     /// Adds an import. Its keys are hidden until the slots are claimed. valkey: createSlotImportJob @9.1
     pub(super) fn add_import(&mut self, cx: &mut Cx<'_>, job: Job) {
-        let about = job.about.clone();
-        log!(cx, false, "New slot import job created: {about}.");
+        log!(cx, false, "New slot import job created: {}.", job.about);
         self.db.arrivals.push((job.name, job.ranges.slots.clone()));
         self.slot_migrations.jobs.insert(0, job);
         self.slot_migrations.under_way = true;
@@ -20,14 +19,10 @@ impl Server {
     /// valkey: clusterCommandSyncSlotsSnapshotEof, clusterCommandSyncSlotsPaused, clusterCommandSyncSlotsFailoverGranted @9.1
     pub(super) fn source_requested(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
         let job = &mut self.slot_migrations.jobs[i];
-        let about = job.about.clone();
         match (word, job.state) {
             (b"SNAPSHOT-EOF", State::ReceiveSnapshot) => {
-                log!(
-                    cx,
-                    false,
-                    "Slot migration {about} successfully received slot snapshot. Beginning incremental stream..."
-                );
+                let what = "successfully received slot snapshot. Beginning incremental stream...";
+                log!(cx, false, "Slot migration {} {what}", job.about);
                 job.send(cx, "REQUEST-PAUSE");
                 job.set(cx, State::WaitingForPaused);
             }
@@ -41,7 +36,7 @@ impl Server {
                 let word = String::from_utf8_lossy(word).into_owned();
                 self.reject_message(cx, i, &word, "but it is not its turn. Failing migration.");
             }
-            _ => self.finish_job(cx, i, State::Failed, Some("Unknown SYNCSLOTS subcommand used")),
+            _ => self.fail_job(cx, i, "Unknown SYNCSLOTS subcommand used"),
         }
     }
 
@@ -51,11 +46,8 @@ impl Server {
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text, from: source });
         self.take_over_slots(cx, &ranges.slots);
         self.slot_migrations.pending_todo |= self.bus.as_mut().map_or(0, |bus| std::mem::take(&mut bus.todo));
-        log!(
-            cx,
-            false,
-            "Slot migration {about} completed successfully. This node is now the owner of the slots"
-        );
+        let result = "This node is now the owner of the slots";
+        log!(cx, false, "Slot migration {about} completed successfully. {result}");
         self.finish_job(cx, i, State::Success, None);
     }
 
@@ -101,7 +93,7 @@ impl Server {
         } else {
             "Slots are no longer owned by source node"
         };
-        self.finish_job(cx, i, State::Failed, Some(why));
+        self.fail_job(cx, i, why);
     }
 
     // ---- replicas and failover ------------------------------------------------------------------
@@ -112,9 +104,7 @@ impl Server {
         let state = if job.state == State::Success { "SUCCESS" } else { "FAILED" };
         let name = Hex(&job.name).to_string();
         let mut words = vec!["CLUSTER", "SYNCSLOTS", "FINISH", "STATE", state, "NAME", &name];
-        if let Some(message) = &job.message {
-            words.extend(["MESSAGE", message]);
-        }
+        words.extend(job.message.iter().flat_map(|message| ["MESSAGE", &**message]));
         self.repl.feed_without_db(request(&words));
     }
 
@@ -125,7 +115,7 @@ impl Server {
         for i in 0..self.slot_migrations.jobs.len() {
             let job = &self.slot_migrations.jobs[i];
             if !job.exports && job.state.is_under_way() {
-                self.finish_job(cx, i, State::Failed, Some(why));
+                self.fail_job(cx, i, why);
             }
         }
     }
