@@ -32,12 +32,8 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     for (i, c) in text.char_indices() {
         match c {
             '\r' if text[i + 1..].starts_with('\n') => {}
-            c if acts(c) && c.is_ascii() => {
-                let _ = write!(out, "\\x{:02x}", u32::from(c));
-            }
-            c if acts(c) => {
-                let _ = write!(out, "\\u{{{:x}}}", u32::from(c));
-            }
+            c if acts(c) && c.is_ascii() => _ = write!(out, "\\x{:02x}", u32::from(c)),
+            c if acts(c) => out.extend(c.escape_unicode()),
             c => out.push(c),
         }
     }

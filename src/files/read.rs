@@ -49,11 +49,8 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
         return Err(format!("not a text file: byte {at} is 0x{:02x}", bytes[at]));
     }
     match String::from_utf8(bytes) {
-        Ok(mut text) => {
-            if text.starts_with('\u{feff}') {
-                text.drain(..'\u{feff}'.len_utf8());
-            }
-            Ok(Text { text, encoding: None })
+        Ok(text) => {
+            Ok(Text { text: text.strip_prefix('\u{feff}').map(String::from).unwrap_or(text), encoding: None })
         }
         Err(e) => {
             let at = e.utf8_error().valid_up_to();

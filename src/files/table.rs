@@ -134,10 +134,8 @@ impl<R: BufRead> Rows<R> {
                 return Ok(true);
             }
             if self.ends.len() == MAX_CELLS {
-                return Err(wrong(
-                    line,
-                    format!("more than {MAX_CELLS} cells: a table has a line for each row"),
-                ));
+                let what = format!("more than {MAX_CELLS} cells: a table has a line for each row");
+                return Err(wrong(line, what));
             }
         }
     }
@@ -261,17 +259,13 @@ impl Shape {
         let headers = separators.iter().filter_map(|&separator| header(start, separator, wanted));
         let named = |shape: &Shape| shape.header.iter().flat_map(|h| &h.columns).flatten().count();
         // Choose the header with the most wanted names. If several have the same number, the first one wins.
-        if let Some(found) =
-            headers.reduce(|best, other| if named(&other) > named(&best) { other } else { best })
-        {
+        if let Some(found) = headers.min_by_key(|shape| std::cmp::Reverse(named(shape))) {
             return found;
         }
         let above = u64::from(told.is_some());
         let plain = |separator| Shape { separator, padded: false, above, fits: false, header: None };
-        let mut shapes = separators.iter().map(|&separator| plain(separator));
-        let fitting =
-            shapes.find(|shape| shape.all_fit(start, &fits)).map(|shape| Shape { fits: true, ..shape });
-        fitting.unwrap_or(plain(separators[0]))
+        let fitting = separators.iter().copied().map(plain).find(|shape| shape.all_fit(start, &fits));
+        fitting.map_or(plain(separators[0]), |shape| Shape { fits: true, ..shape })
     }
 
     /// Returns a reader for the rows below the header.

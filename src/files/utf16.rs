@@ -36,10 +36,8 @@ impl<R: Read> Utf16<R> {
         } else if let (DecoderResult::Malformed(..), _) =
             self.decoder.decode_to_string_without_replacement(&bytes, &mut text, self.ended)
         {
-            return Err(io::Error::new(
-                io::ErrorKind::InvalidData,
-                "starts like UTF-16, but the rest is not valid",
-            ));
+            let why = "starts like UTF-16, but the rest is not valid";
+            return Err(io::Error::new(io::ErrorKind::InvalidData, why));
         }
         self.text = Cursor::new(text);
         Ok(())

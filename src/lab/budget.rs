@@ -42,20 +42,14 @@ impl std::str::FromStr for Pauses {
         let help = "write, for example, \"100 p50=50ms p90=500ms p99=3s max=20s\" for 100 pauses per master and \
                     week, with these quantiles of their length";
         let mut words = text.split_whitespace();
-        let per_week: f64 = words
-            .next()
-            .and_then(|w| w.parse().ok())
-            .filter(|n: &f64| *n > 0.0 && n.is_finite())
-            .ok_or_else(|| format!("`{text}` does not start with the number of pauses; {help}"))?;
+        let wrong = |text: &str, why: &str| format!("`{text}` {why}; {help}");
+        let per_week = words.next().and_then(|w| w.parse::<f64>().ok()).filter(|n| *n > 0.0 && n.is_finite());
+        let per_week = per_week.ok_or_else(|| wrong(text, "does not start with the number of pauses"))?;
         let mut q = [None; 5];
         for word in words {
-            let names = ["min", "p50", "p90", "p99", "max"];
-            let (name, value) =
-                word.split_once('=').ok_or_else(|| format!("`{word}` is not a quantile; {help}"))?;
-            let k = names
-                .iter()
-                .position(|n| *n == name)
-                .ok_or_else(|| format!("`{name}` is not a known quantile; {help}"))?;
+            let (name, value) = word.split_once('=').ok_or_else(|| wrong(word, "is not a quantile"))?;
+            let k = ["min", "p50", "p90", "p99", "max"].iter().position(|n| *n == name);
+            let k = k.ok_or_else(|| wrong(name, "is not a known quantile"))?;
             q[k] = Some(Dur::parse(value)?);
         }
         let [min, p50, p90, p99, max] = q;
@@ -132,11 +126,9 @@ impl Detector {
     /// If the scenario is invalid, or has neither a cluster that exists from the start nor sentinels.
     pub fn of(source: &Source) -> Result<Detector, String> {
         let s = scenario::parse(&source.name, &source.text, &source.dir).map_err(|d| d.to_string())?;
+        let needed = "a cluster that exists from the start, or a master with sentinels";
         match masters(&s.plan).len() {
-            0 => Err(format!(
-                "{}: this needs a cluster that exists from the start, or a master with sentinels",
-                source.shown
-            )),
+            0 => Err(format!("{}: this needs {needed}", source.shown)),
             _ if s.plan.formation == Formation::Sentinel => Ok(Detector::Sentinels),
             _ => Ok(Detector::Cluster),
         }
@@ -170,10 +162,8 @@ pub fn budget(
     for &timeout in timeouts {
         let setting = Setting { key: key.clone(), value: timeout.to_string() };
         let s = vary(&source.name, &source.text, &source.dir, &[setting])?;
-        match cost(detector, &s, timeout, pauses, trials, tick) {
-            Some(cost) => out.push(cost),
-            None => break,
-        }
+        let Some(cost) = cost(detector, &s, timeout, pauses, trials, tick) else { break };
+        out.push(cost);
     }
     Ok(out)
 }
@@ -229,11 +219,10 @@ fn cost(
     let mut s = s.clone();
     s.script.end += Dur::ms(8 * timeout) + Dur::secs(10);
     s.script.expectations.clear();
-    let formed = Formed::default();
+    let (formed, beyond) = (Formed::default(), pauses.beyond(Dur::ms(timeout / 2)));
     let run = |k: usize| {
         let seed = trials.first_seed.wrapping_add(k as u64);
         let took = lengths(detector, &formed.run(&s, seed, Level::Notice));
-        let beyond = pauses.beyond(Dur::ms(timeout / 2));
         let failed_over = (beyond > 0).then(|| paused(&s, timeout, pauses, beyond, seed));
         tick().then_some((took, failed_over))
     };
@@ -252,7 +241,7 @@ fn cost(
     }
     let tried: Vec<bool> = all.iter().filter_map(|(_, failed_over)| *failed_over).collect();
     let failovers = tried.iter().filter(|t| **t).count();
-    let share = pauses.beyond(Dur::ms(timeout / 2)) as f64 / (1u64 << 32) as f64;
+    let share = beyond as f64 / (1u64 << 32) as f64;
     let chance = failovers as f64 / tried.len().max(1) as f64;
     Some(Cost {
         timeout,
@@ -290,10 +279,8 @@ fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) ->
     let length = pauses.length.at(u);
     let at = Dur::secs(2) + Dur::us(rng.below64(1_000_000));
     let mut plan = (*s.plan).clone();
-    let node = {
-        let all = masters(&plan);
-        all[rng.below(all.len() as u32) as usize].to_string()
-    };
+    let all = masters(&s.plan);
+    let node = all[rng.below(all.len() as u32) as usize].to_string();
     plan.steps = vec![
         Step { at, action: Action::Pause { node: node.clone() } },
         Step { at: at + length, action: Action::Resume { node } },
@@ -310,10 +297,8 @@ fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) ->
 /// Returns the timeout with the shortest outage at p99, among those with at most `limit` unnecessary failovers per week.
 pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
     let fits = costs.iter().filter(|p| p.false_per_week <= limit && !p.outage.is_empty());
-    fits.min_by(|a, b| {
-        let outage = |p: &Cost| p.outage_at(0.99).unwrap_or(f64::MAX);
-        outage(a).total_cmp(&outage(b))
-    })
+    let outage = |p: &Cost| p.outage_at(0.99).unwrap_or(f64::MAX);
+    fits.min_by(|a, b| outage(a).total_cmp(&outage(b)))
 }
 
 #[cfg(test)]

@@ -107,19 +107,15 @@ impl Grid {
     pub fn new(identity: Identity) -> Result<Grid, String> {
         let sweeps = &identity.sweeps;
         let fixed = |key: &str| identity.settings.iter().any(|s| s.starts_with(&format!("{key}=")));
-        if let Some(s) = sweeps
-            .iter()
-            .enumerate()
-            .find(|(i, s)| sweeps[..*i].iter().any(|t| t.key == s.key) || fixed(&s.key))
-        {
-            return Err(format!("{} is set twice", s.1.key));
+        let is_repeated = |i: usize| sweeps[..i].iter().any(|s| s.key == sweeps[i].key);
+        if let Some(i) = (0..sweeps.len()).find(|&i| is_repeated(i) || fixed(&sweeps[i].key)) {
+            return Err(format!("{} is set twice", sweeps[i].key));
         }
         let size = sweeps.iter().try_fold(1usize, |n, s| n.checked_mul(s.values.len()));
         let size = size.filter(|&n| n <= MAX_POINTS).ok_or_else(|| {
             format!("the sweeps have more than {MAX_POINTS} combinations; use fewer values")
         })?;
-        let point = |i: usize| {
-            let mut rest = i;
+        let point = |mut rest: usize| {
             let mut at = vec![0; sweeps.len()];
             for (k, s) in sweeps.iter().enumerate().rev() {
                 at[k] = rest % s.values.len();

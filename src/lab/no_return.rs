@@ -88,8 +88,7 @@ impl FromStr for Ending {
         if let Some(name) = text.strip_prefix("breaks ") {
             let known = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).map(|i| i.name);
             let found = known.clone().find(|known| *known == name.trim());
-            let near = || crate::params::nearest(name.trim(), known.clone());
-            let help = || near().map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
+            let help = || suggestion(name.trim(), known.clone());
             let unknown = || format!("there is no check `{}` that a run can break{}", name.trim(), help());
             return Ok(Ending::Breaks { invariant: found.ok_or_else(unknown)? });
         }
@@ -102,6 +101,11 @@ impl FromStr for Ending {
         let value = value.parse().ok().filter(|v: &f64| v.is_finite()).ok_or_else(bad)?;
         Ok(Ending::Metric { name: name.trim().to_string(), operator, value })
     }
+}
+
+/// Returns the end of an error message that suggests the nearest known name, if there is one.
+fn suggestion<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {
+    crate::params::nearest(name, known).map_or_else(String::new, |n| format!("; did you mean `{n}`?"))
 }
 
 impl fmt::Display for Ending {
@@ -122,11 +126,8 @@ impl Ending {
     fn of(&self, outcome: &Outcome) -> Result<(bool, String), String> {
         let metric = |name: &str| {
             let all = measure(outcome);
-            all.get(name).copied().ok_or_else(|| {
-                let near = crate::params::nearest(name, all.keys().map(String::as_str));
-                let help = near.map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
-                format!("the run has no metric `{name}`{help}")
-            })
+            let help = || suggestion(name, all.keys().map(String::as_str));
+            all.get(name).copied().ok_or_else(|| format!("the run has no metric `{name}`{}", help()))
         };
         Ok(match self {
             Ending::Metric { name, operator, value } => match metric(name)? {
@@ -261,11 +262,9 @@ pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Op
         return Err("the deployment is never formed with this seed".to_string());
     }
     let end = script.over();
-    let whole = {
-        let mut run = formed.clone();
-        run.advance(script, end);
-        run.finish(script)
-    };
+    let mut whole = formed.clone();
+    whole.advance(script, end);
+    let whole = whole.finish(script);
     let (so, seen) = q.ending.of(&whole)?;
     if !so {
         return not_so(q, &seen, go).map_or(Ok(None), Err);
@@ -330,17 +329,12 @@ fn not_so(q: &Question<'_>, seen: &str, go: &(dyn Fn(u64) -> bool + Sync)) -> Op
     let is_so = |seed: u64| go(0) && q.ending.is_of(&q.scenario.run(seed, Level::Headline));
     let others = par_filter_map(TRIED, |i| Some(i as u64 + 1).filter(|seed| is_so(*seed)));
     let shown: Vec<String> = others.iter().take(8).map(u64::to_string).collect();
+    let more = if others.len() > 8 { ", ..." } else { "" };
     let help = match others.len() {
         0 => format!("neither does any seed from 1 to {TRIED}"),
-        n => format!(
-            "{n} of the seeds 1 to {TRIED} do: {}{}",
-            shown.join(", "),
-            if n > 8 { ", ..." } else { "" }
-        ),
+        n => format!("{n} of the seeds 1 to {TRIED} do: {}{more}", shown.join(", ")),
     };
-    let message =
-        || format!("with seed {}, the run does not end with `{}` ({seen}); {help}", q.seed, q.ending);
-    go(0).then(message)
+    go(0).then(|| format!("with seed {}, the run does not end with `{}` ({seen}); {help}", q.seed, q.ending))
 }
 
 /// Returns the headline events since the deployment was formed, sorted by time.
@@ -395,15 +389,11 @@ impl Search<'_> {
         let runs: Vec<Run> = times.iter().map(|&t| self.run_at(t)).collect();
         // Simulate the first future of every time, then the second one of every time, and so on. So if the search is stopped, it
         // has results for all times.
-        let future = |i: usize| {
+        let ended = par_map_while(times.len() * self.q.futures as usize, |i| {
             let mut run = runs[i % times.len()].clone();
             run.world.branch((i / times.len()) as u64 + 1);
             run.advance(script, self.end);
-            self.q.ending.is_of(&run.finish(script))
-        };
-        let count = times.len() * self.q.futures as usize;
-        let ended = par_map_while(count, |i| {
-            let so = future(i);
+            let so = self.q.ending.is_of(&run.finish(script));
             (self.go)(1).then_some(so)
         });
         let whole = ended.len() / times.len();

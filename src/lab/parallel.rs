@@ -34,18 +34,14 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
     count: usize,
     f: impl Fn(usize) -> Result<T, E> + Sync,
 ) -> Result<Vec<T>, E> {
-    let (results, errors) = (Results::default(), Results::default());
-    par_while(usize::MAX, count, &|i| match f(i) {
-        Ok(value) => {
-            push(&results, i, value);
-            true
-        }
-        Err(e) => {
-            push(&errors, i, e);
-            false
-        }
+    let results = Results::default();
+    par_while(usize::MAX, count, &|i| {
+        let result = f(i);
+        let goes_on = result.is_ok();
+        push(&results, i, result);
+        goes_on
     });
-    in_order(errors).into_iter().next().map_or(Ok(in_order(results)), Err)
+    in_order(results).into_iter().collect()
 }
 
 /// Maps `0..count` in parallel. After a `None`, no further calls start. Returns the results before the first missing one.

@@ -119,20 +119,17 @@ impl Provenance {
 
 /// Returns the settings of a configuration file, one per line.
 fn lines(text: &str) -> Vec<String> {
-    match parse_conf("", text).or_else(|_| parse_sentinel_conf("", text)) {
-        Ok(read) => read.settings.iter().map(line).collect(),
-        // A scenario with an invalid file doesn't run, so there are no trials.
-        Err(_) => Vec::new(),
-    }
+    let read = parse_conf("", text).or_else(|_| parse_sentinel_conf("", text));
+    // A scenario with an invalid file doesn't run, so there are no trials.
+    read.map_or(Vec::new(), |read| read.settings.iter().map(line).collect())
 }
 
 /// Formats a setting. A password is replaced by a 16-bit hash, which is enough to notice a change but too short to
 /// recover the password.
 fn line(s: &Setting) -> String {
-    let sentinels = s.name == "sentinel"
-        && s.words.first().is_some_and(|word| {
-            ["auth-pass", "sentinel-pass"].iter().any(|secret| word.eq_ignore_ascii_case(secret))
-        });
+    let is_secret =
+        |word: &String| ["auth-pass", "sentinel-pass"].iter().any(|s| word.eq_ignore_ascii_case(s));
+    let sentinels = s.name == "sentinel" && s.words.first().is_some_and(is_secret);
     if sentinels || s.name == "user" || s.directive.is_some_and(Directive::is_sensitive) {
         let mark = hash_name(&s.words.join("\0")) >> 48;
         let shown = if sentinels { format!("{} {}", s.name, s.words[0]) } else { s.name.clone() };
@@ -165,9 +162,7 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         let mine: Vec<&str> = x.iter().map(|line| line.trim()).filter(is_mine).collect();
         let rest = mine.len().saturating_sub(3);
         let mut shown: Vec<String> = mine.iter().take(3).map(|line| format!("`{}`", short(line))).collect();
-        if rest > 0 {
-            shown.push(format!("{rest} more"));
-        }
+        shown.extend((rest > 0).then(|| format!("{rest} more")));
         shown.join(", ")
     };
     let (mine, others) = (only(x, y), only(y, x));
@@ -181,10 +176,7 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
 
 fn short(line: &str) -> String {
     const WIDE: usize = 100;
-    match line.char_indices().nth(WIDE) {
-        Some((end, _)) => format!("{}...", &line[..end]),
-        None => line.to_string(),
-    }
+    line.char_indices().nth(WIDE).map_or(line.to_string(), |(end, _)| format!("{}...", &line[..end]))
 }
 
 /// Returns a note for reports which says that the trials share this number of formed clusters. `None` if each trial forms

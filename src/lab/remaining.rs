@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::experiment::{Grid, Shard};
 use super::report::rows::TrialRow;
-use super::stats::{Bootstrap, Interval, quantile, sorted};
+use super::stats::{Bootstrap, Difference};
 
 /// Number of trials before the precision of a point is first checked. It doubles after each check. Fixed numbers make
 /// the result independent of the number of threads.
@@ -43,13 +43,8 @@ impl<'a> Remaining<'a> {
     pub fn new(grid: &'a Grid, shard: Shard) -> Result<Remaining<'a>, String> {
         let precision = grid.identity.precision.as_ref();
         let precision = precision.map(|(metric, text)| Ok::<_, String>((metric.as_str(), share(text)?)));
-        let first = FIRST_CHECK.min(grid.identity.trials);
-        Ok(Remaining {
-            grid,
-            shard,
-            precision: precision.transpose()?,
-            checks: vec![Some(first); grid.points.len()],
-        })
+        let checks = vec![Some(FIRST_CHECK.min(grid.identity.trials)); grid.points.len()];
+        Ok(Remaining { grid, shard, precision: precision.transpose()?, checks })
     }
 
     /// Returns the next trials to run, given all finished ones. Empty if the experiment is finished.
@@ -132,11 +127,10 @@ pub fn is_precise(values: &[f64], share: f64, bootstrap: Bootstrap) -> bool {
     if values.len() < 10 {
         return false;
     }
-    let Some(Interval { low, high }) = bootstrap.quantile_interval("precision", values, 0.5, 0.95) else {
+    let Some(Difference { median, interval }) = Difference::of("precision", values, bootstrap) else {
         return false;
     };
-    let median = quantile(&sorted(values), 0.5).unwrap_or_default();
-    (median - low).max(high - median) <= share * median.abs()
+    (median - interval.low).max(interval.high - median) <= share * median.abs()
 }
 
 #[cfg(test)]

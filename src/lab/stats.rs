@@ -78,12 +78,8 @@ pub fn ks_two_sample(a: &[f64], b: &[f64]) -> Option<Ks> {
     let (mut i, mut j, mut far) = (0, 0, 0);
     while i < m || j < n {
         let x = if j == n || (i < m && a[i] <= b[j]) { a[i] } else { b[j] };
-        while i < m && a[i] <= x {
-            i += 1;
-        }
-        while j < n && b[j] <= x {
-            j += 1;
-        }
+        i += a[i..].iter().take_while(|&&v| v <= x).count();
+        j += b[j..].iter().take_while(|&&v| v <= x).count();
         group_ends[i + j] = true;
         far = far.max((i as u64 * n as u64).abs_diff(j as u64 * m as u64));
     }
@@ -186,8 +182,7 @@ impl Bootstrap {
     ///
     /// With fewer than 11 values on a side, the interval is too narrow. Use [`Bootstrap::pooled_band`] instead.
     pub fn median_difference(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
-        let (a, b) = (sorted(a), sorted(b));
-        self.differences(name, (&a, a.len()), (&b, b.len()), level)
+        self.differences(name, [(&sorted(a), a.len()), (&sorted(b), b.len())], level)
     }
 
     /// Returns the band that contains `median(a) - median(b)` with probability `level` if both sides are drawn from the
@@ -198,7 +193,7 @@ impl Bootstrap {
     /// a difference is unusual between samples of these sizes.
     pub fn pooled_band(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
         let pooled = sorted(&[a, b].concat());
-        self.differences(name, (&pooled, a.len()), (&pooled, b.len()), level)
+        self.differences(name, [(&pooled, a.len()), (&pooled, b.len())], level)
     }
 
     /// Returns the interval that contains the quantile `q` with confidence `level`, by the percentile bootstrap. `None` if
@@ -213,19 +208,13 @@ impl Bootstrap {
         Some(percentile_interval(found, level))
     }
 
-    fn differences(
-        &self,
-        name: &str,
-        (a, m): (&[f64], usize),
-        (b, n): (&[f64], usize),
-        level: f64,
-    ) -> Option<Interval> {
+    /// Each of the `sides` has the values to draw from, and the number of draws.
+    fn differences(&self, name: &str, sides: [(&Vec<f64>, usize); 2], level: f64) -> Option<Interval> {
+        let [(a, m), (b, n)] = sides;
         let (in_a, in_b) = (position(m, 0.5)?, position(n, 0.5)?);
         let mut draw = Resampler::new(self.seed, name);
-        let found = (0..self.resamples.max(1))
-            .map(|_| draw.quantile(a, m, in_a) - draw.quantile(b, n, in_b))
-            .collect();
-        Some(percentile_interval(found, level))
+        let difference = |_| draw.quantile(a, m, in_a) - draw.quantile(b, n, in_b);
+        Some(percentile_interval((0..self.resamples.max(1)).map(difference).collect(), level))
     }
 }
 

@@ -82,15 +82,13 @@ impl Store {
         resume: bool,
     ) -> Result<Opened, String> {
         fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
-        let found = read_or_create_provenance(dir, provenance)?;
-        let differ = found.differences(provenance, "then", "now");
+        // If two processes do this at the same time, both read the provenance that was saved first.
+        files::write_new(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
+        let differ = Provenance::read(&dir.join(PROVENANCE))?.differences(provenance, "then", "now");
         if !differ.is_empty() {
+            let (dir, differ) = (dir.display(), differ.join("\n  "));
             let help = "Use a new folder for --out.";
-            return Err(format!(
-                "{} belongs to another experiment:\n  {}\n{help}",
-                dir.display(),
-                differ.join("\n  ")
-            ));
+            return Err(format!("{dir} belongs to another experiment:\n  {differ}\n{help}"));
         }
         let path = dir.join(format!("trials-{}-of-{}.jsonl", shard.index, shard.of));
         let fail = |e: io::Error| format!("{}: {e}", path.display());
@@ -109,13 +107,9 @@ impl Store {
         }
         // If a simulated trial was saved twice, both results must be equal. Trials on real servers are not reproducible.
         let rows = deduplicate(rows, provenance.model.is_some())?;
-        let part = Part { file, whole: whole as u64, broken: None };
-        Ok(Opened {
-            store: Store { _lock: lock, path, part: Mutex::new(part) },
-            rows,
-            notes: damaged.into_iter().collect(),
-            mixed: None,
-        })
+        let part = Mutex::new(Part { file, whole: whole as u64, broken: None });
+        let store = Store { _lock: lock, path, part };
+        Ok(Opened { store, rows, notes: damaged.into_iter().collect(), mixed: None })
     }
 
     /// Like [`Store::open`], for simulated trials. If the folder's trials come from an older model, or its provenance is
@@ -139,11 +133,8 @@ impl Store {
         let rows = &opened.rows;
         let ends: Vec<&TrialRow> =
             rows.first().into_iter().chain(rows.last().filter(|_| rows.len() > 1)).collect();
-        let changed: Vec<String> = ends
-            .iter()
-            .filter(|r| !e.reproduces(r))
-            .map(|r| format!("trial {} of `{}`", r.trial, r.variant))
-            .collect();
+        let changed = ends.iter().filter(|r| !e.reproduces(r));
+        let changed: Vec<String> = changed.map(|r| format!("trial {} of `{}`", r.trial, r.variant)).collect();
         if is_complete && !changed.is_empty() {
             return Err(format!(
                 "{} was simulated by an older version. Run again, {} gave a different result. Use a new folder for --out.",
@@ -186,20 +177,16 @@ impl Store {
         if let Some(why) = &part.broken {
             return Err(why.clone());
         }
-        match part.file.write_all(&line) {
-            Ok(()) => {
-                part.whole += line.len() as u64;
-                Ok(())
+        if let Err(e) = part.file.write_all(&line) {
+            let why = format!("{}: {e}", self.path.display());
+            // Remove the incomplete line. Otherwise, the next row would be appended to it if the disk has space again.
+            if part.file.set_len(part.whole).is_err() {
+                part.broken = Some(why.clone());
             }
-            Err(e) => {
-                let why = format!("{}: {e}", self.path.display());
-                // Remove the incomplete line. Otherwise, the next row would be appended to it if the disk has space again.
-                if part.file.set_len(part.whole).is_err() {
-                    part.broken = Some(why.clone());
-                }
-                Err(why)
-            }
+            return Err(why);
         }
+        part.whole += line.len() as u64;
+        Ok(())
     }
 }
 
@@ -242,9 +229,8 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
             }
         }
         // Compare later folders with the first one and, if its provenance is incomplete, also with the first complete one.
-        if provenances.is_empty()
-            || provenance.is_complete() && provenances.iter().all(|(_, b)| !b.is_complete())
-        {
+        let has_complete = provenances.iter().any(|(_, other)| other.is_complete());
+        if provenances.is_empty() || provenance.is_complete() && !has_complete {
             provenances.push((dir, provenance.clone()));
         }
         older += usize::from(!provenance.is_complete());
@@ -269,14 +255,6 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
 }
 
 // ---- helpers ----
-
-/// Returns the provenance of the folder. If it has none, saves `provenance` first. If two processes do this at the same
-/// time, both return the provenance that was saved first.
-fn read_or_create_provenance(dir: &Path, provenance: &Provenance) -> Result<Provenance, String> {
-    let path = dir.join(PROVENANCE);
-    files::write_new(&path, text(provenance)?.as_bytes())?;
-    Provenance::read(&path)
-}
 
 fn text(provenance: &Provenance) -> Result<String, String> {
     pretty(provenance).map_err(|e| e.to_string())

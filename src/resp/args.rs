@@ -66,19 +66,10 @@ pub fn split_words(line: &[u8]) -> Result<Vec<Word>, Unbalanced> {
         }
         let start = i;
         let Some(_) = at(i) else { return Ok(words) };
-        let mut bytes = Vec::new();
-        loop {
-            match at(i) {
-                None | Some(b' ' | b'\n' | b'\r' | b'\t') => break,
-                Some(quote @ (b'"' | b'\'')) => {
-                    i = quoted(line, i, quote, &mut bytes)?;
-                    break;
-                }
-                Some(byte) => {
-                    bytes.push(byte);
-                    i += 1;
-                }
-            }
+        i += line[i..].iter().take_while(|b| !b" \n\r\t\"'".contains(b)).count();
+        let mut bytes = line[start..i].to_vec();
+        if let Some(quote @ (b'"' | b'\'')) = at(i) {
+            i = quoted(line, i, quote, &mut bytes)?;
         }
         words.push(Word { bytes, start, len: i - start });
     }
@@ -92,10 +83,7 @@ pub fn quote(bytes: &[u8]) -> String {
     out.push('"');
     for &byte in bytes {
         match byte {
-            b'\\' | b'"' => {
-                out.push('\\');
-                out.push(byte as char);
-            }
+            b'\\' | b'"' => out.extend(['\\', byte as char]),
             b'\n' => out.push_str("\\n"),
             b'\r' => out.push_str("\\r"),
             b'\t' => out.push_str("\\t"),
@@ -147,15 +135,8 @@ pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
             Some(&byte) => (fold(byte) == fold(text[t])).then_some(p + 1),
         };
         match (step, star) {
-            (Some(next), _) => {
-                p = next;
-                t += 1;
-            }
-            (None, Some((resume, taken))) => {
-                star = Some((resume, taken + 1));
-                p = resume;
-                t = taken + 1;
-            }
+            (Some(next), _) => (p, t) = (next, t + 1),
+            (None, Some((resume, taken))) => (star, p, t) = (Some((resume, taken + 1)), resume, taken + 1),
             (None, None) => return false,
         }
     }
@@ -179,21 +160,13 @@ fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<us
                 _ => Ok(i + 1),
             };
         }
-        match (quote, byte, next) {
-            (b'"', b'\\', Some(_)) => {
-                let (byte, len) = escaped(&line[i + 1..]);
-                bytes.push(byte);
-                i += 1 + len;
-            }
-            (b'\'', b'\\', Some(b'\'')) => {
-                bytes.push(b'\'');
-                i += 2;
-            }
-            _ => {
-                bytes.push(byte);
-                i += 1;
-            }
-        }
+        let (byte, more) = match (quote, byte, next) {
+            (b'"', b'\\', Some(_)) => escaped(&line[i + 1..]),
+            (b'\'', b'\\', Some(b'\'')) => (b'\'', 1),
+            _ => (byte, 0),
+        };
+        bytes.push(byte);
+        i += 1 + more;
     }
 }
 
@@ -201,9 +174,7 @@ fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<us
 pub(crate) fn escaped(after: &[u8]) -> (u8, usize) {
     let hex = |i: usize| after.get(i).and_then(|&b| (b as char).to_digit(16));
     match after.first() {
-        Some(b'x') if hex(1).is_some() && hex(2).is_some() => {
-            ((hex(1).unwrap_or(0) * 16 + hex(2).unwrap_or(0)) as u8, 3)
-        }
+        Some(b'x') => hex(1).zip(hex(2)).map_or((b'x', 1), |(high, low)| ((high * 16 + low) as u8, 3)),
         Some(b'n') => (b'\n', 1),
         Some(b'r') => (b'\r', 1),
         Some(b't') => (b'\t', 1),

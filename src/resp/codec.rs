@@ -74,17 +74,12 @@ impl RequestReader {
     /// Returns the next complete request, if any. An empty line or array gives an empty list, which Redis ignores, except as a
     /// sign of life from a replica.
     pub fn next_request(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
-        if self.failed {
-            return Ok(None);
-        }
-        let result = if self.words_left > 0 {
-            self.bulks()
-        } else {
-            match self.buffer.rest().first() {
-                None => Ok(None),
-                Some(b'*') => self.array(),
-                Some(_) => self.inline(),
-            }
+        let result = match self.buffer.rest().first() {
+            _ if self.failed => return Ok(None),
+            _ if self.words_left > 0 => self.bulks(),
+            None => Ok(None),
+            Some(b'*') => self.array(),
+            Some(_) => self.inline(),
         };
         self.failed = result.is_err();
         result
@@ -194,20 +189,17 @@ impl ReplyReader {
 
     /// Returns the next complete reply, if any. After an error the reader must not be used again.
     pub fn next_reply(&mut self) -> Result<Option<Value>, ProtocolError> {
-        loop {
-            let Some(mut value) = self.leaf()? else { return Ok(None) };
+        while let Some(value) = self.leaf()? {
+            let mut complete = Some(value);
             // Close all lists that this value completes.
-            loop {
+            while let Some(value) = complete {
                 let Some(list) = self.open.last_mut() else { return Ok(Some(value)) };
                 list.items.push(value);
                 list.left -= 1;
-                if list.left > 0 {
-                    break;
-                }
-                let Some(list) = self.open.pop() else { break };
-                value = close(list);
+                complete = self.open.pop_if(|list| list.left == 0).map(close);
             }
         }
+        Ok(None)
     }
 
     /// Reads the next simple value or empty list, and opens all lists that begin before it. Returns `None` if more bytes are
@@ -366,11 +358,7 @@ fn close(list: OpenList) -> Value {
         b'>' => Value::Push(list.items),
         b'%' => {
             let mut items = list.items.into_iter();
-            let mut pairs = Vec::with_capacity(items.len() / 2);
-            while let (Some(key), Some(value)) = (items.next(), items.next()) {
-                pairs.push((key, value));
-            }
-            Value::Map(pairs)
+            Value::Map(std::iter::from_fn(|| items.next().zip(items.next())).collect())
         }
         _ => Value::Array(list.items),
     }

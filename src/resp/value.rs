@@ -244,43 +244,32 @@ impl Value {
             let lead = if i == 0 { "" } else { prefix };
             out.push_str(&format!("{lead}{:width$}{mark} ", i + 1));
         };
-        match self {
-            Value::Map(pairs) => {
-                for (i, (key, value)) in pairs.iter().enumerate() {
-                    index(out, i);
-                    key.write_tty(out, &inner);
-                    out.pop();
-                    out.push_str(" => ");
-                    if value.is_multiline() {
-                        out.push('\n');
-                        out.push_str(&inner);
-                    }
-                    value.write_tty(out, &inner);
+        if let Value::Map(pairs) = self {
+            for (i, (key, value)) in pairs.iter().enumerate() {
+                index(out, i);
+                key.write_tty(out, &inner);
+                out.pop();
+                out.push_str(" => ");
+                if value.is_multiline() {
+                    out.push('\n');
+                    out.push_str(&inner);
                 }
+                value.write_tty(out, &inner);
             }
-            _ => {
-                for (i, item) in self.as_array().unwrap_or_default().iter().enumerate() {
-                    index(out, i);
-                    item.write_tty(out, &inner);
-                }
-            }
+        }
+        for (i, item) in self.as_array().unwrap_or_default().iter().enumerate() {
+            index(out, i);
+            item.write_tty(out, &inner);
         }
     }
 
     /// redis: redis-cli.c cliIsMultilineValueTTY @7.0.15
     fn is_multiline(&self) -> bool {
         match self {
-            Value::Array(items) | Value::Set(items) | Value::Push(items) => match &items[..] {
-                [] => false,
-                [one] => one.is_multiline(),
-                _ => true,
-            },
-            Value::Map(pairs) => match &pairs[..] {
-                [] => false,
-                [(_, value)] => value.is_multiline(),
-                _ => true,
-            },
-            _ => false,
+            Value::Map(pairs) => pairs.len() > 1 || pairs.iter().any(|(_, value)| value.is_multiline()),
+            _ => {
+                self.as_array().is_some_and(|items| items.len() > 1 || items.iter().any(Value::is_multiline))
+            }
         }
     }
 }

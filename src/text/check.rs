@@ -6,8 +6,7 @@ use super::{Line, MAX_TEXT_ERRORS, TextError, lines};
 /// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar subcommand, which has lines
 /// that begin with `M: ` or `S: `.
 pub fn is_check(text: impl AsRef<[u8]>) -> bool {
-    let text = String::from_utf8_lossy(text.as_ref()).into_owned();
-    text.lines().any(|l| head(&plain(l)).is_some())
+    String::from_utf8_lossy(text.as_ref()).lines().any(|l| head(&plain(l)).is_some())
 }
 
 /// Parses the list of nodes in the output of `redis-cli --cluster check`. Epochs and times are 0, because they are not printed.
@@ -18,9 +17,8 @@ pub fn is_check(text: impl AsRef<[u8]>) -> bool {
 /// # Errors
 /// Returns up to [`MAX_TEXT_ERRORS`] errors with their positions.
 pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
-    let text = text.as_ref();
     // Positions refer to the visible text, so colours are removed first.
-    let seen: Vec<u8> = plain(&String::from_utf8_lossy(text)).into_bytes();
+    let seen: Vec<u8> = plain(&String::from_utf8_lossy(text.as_ref())).into_bytes();
     let all = lines(&seen).map_err(|e| vec![e])?;
     let mut found = NodesText { nodes: Vec::new(), vars: None };
     let mut errors = Vec::new();
@@ -39,11 +37,9 @@ pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
                 _ => Ok(()),
             },
         };
-        if let Err(e) = read {
-            errors.push(e);
-            if errors.len() == MAX_TEXT_ERRORS {
-                break;
-            }
+        errors.extend(read.err());
+        if errors.len() == MAX_TEXT_ERRORS {
+            break;
         }
     }
     if errors.is_empty() { Ok(found) } else { Err(errors) }

@@ -147,24 +147,16 @@ fn leaf(line: &Line<'_>, text: &str) -> Result<Value, TextError> {
         "(empty hash)" => Value::Map(Vec::new()),
         "(empty set)" => Value::Set(Vec::new()),
         "(empty push)" => Value::Push(Vec::new()),
-        _ => {
-            if let Some(number) = after("(integer) ") {
-                Value::Int(number.parse().map_err(|_| line.error_at(number, "not an integer"))?)
-            } else if let Some(error) = after("(error) ") {
-                Value::Error(error.into())
-            } else if let Some(double) = after("(double) ") {
-                Value::Double(double.into())
-            } else if text.starts_with('"') {
-                match split_words(text.as_bytes()) {
-                    Ok(words) if words.len() == 1 && words[0].len == text.len() => {
-                        Value::Bulk(words.into_iter().next().map(|word| word.bytes).unwrap_or_default())
-                    }
-                    _ => return Err(line.error_at(text, "not a string in quotes")),
-                }
-            } else {
-                Value::status(text.to_string())
-            }
+        _ if let Some(number) = after("(integer) ") => {
+            Value::Int(number.parse().map_err(|_| line.error_at(number, "not an integer"))?)
         }
+        _ if let Some(error) = after("(error) ") => Value::Error(error.into()),
+        _ if let Some(double) = after("(double) ") => Value::Double(double.into()),
+        _ if text.starts_with('"') => match split_words(text.as_bytes()).as_deref() {
+            Ok([word]) if word.len == text.len() => Value::bulk(&word.bytes),
+            _ => return Err(line.error_at(text, "not a string in quotes")),
+        },
+        _ => Value::status(text.to_string()),
     })
 }
 

@@ -38,10 +38,7 @@ pub struct ClusterInfo {
 /// redis: server.c genRedisInfoString @7.0.15
 pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError> {
     let mut sections: Vec<InfoSection> = Vec::new();
-    for line in lines(text.as_ref())? {
-        if line.text.is_empty() {
-            continue;
-        }
+    for line in lines(text.as_ref())?.into_iter().filter(|line| !line.text.is_empty()) {
         if let Some(title) = line.text.strip_prefix("# ") {
             sections.push(InfoSection { title: title.into(), fields: Vec::new() });
             continue;
@@ -52,11 +49,10 @@ pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError>
         if name.is_empty() || name.contains(' ') {
             return Err(line.error_at(name, "not the name of a field"));
         }
-        if sections.is_empty() {
-            sections.push(InfoSection::default());
-        }
-        if let Some(section) = sections.last_mut() {
-            section.fields.push((name.into(), value.into()));
+        let field = (name.into(), value.into());
+        match sections.last_mut() {
+            Some(section) => section.fields.push(field),
+            None => sections.push(InfoSection { title: String::new(), fields: vec![field] }),
         }
     }
     Ok(sections)

@@ -87,15 +87,9 @@ pub struct NodesText {
 pub fn parse_nodes(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
     let lines = lines(text.as_ref()).map_err(|error| vec![error])?;
     let mut found = NodesText::default();
-    let mut errors = Vec::new();
-    for line in lines.iter().filter(|line| !line.text.trim().is_empty()) {
-        if let Err(error) = read_line(line, &mut found) {
-            errors.push(error);
-            if errors.len() == MAX_TEXT_ERRORS {
-                break;
-            }
-        }
-    }
+    let lines = lines.iter().filter(|line| !line.text.trim().is_empty());
+    let errors = lines.filter_map(|line| read_line(line, &mut found).err());
+    let errors: Vec<TextError> = errors.take(MAX_TEXT_ERRORS).collect();
     if errors.is_empty() { Ok(found) } else { Err(errors) }
 }
 
@@ -186,11 +180,7 @@ impl fmt::Display for NodeLine {
             write!(f, ",{}", self.hostname)?;
         }
         self.aux.iter().try_for_each(|aux| write!(f, ",{aux}"))?;
-        write!(f, " {} ", self.flags)?;
-        match self.master {
-            Some(master) => write!(f, "{master}")?,
-            None => f.write_str("-")?,
-        }
+        write!(f, " {} {}", self.flags, self.master.as_ref().map_or("-", NodeName::as_str))?;
         let state = if self.connected { "connected" } else { "disconnected" };
         write!(f, " {} {} {} {state}", self.ping_sent, self.pong_received, self.epoch)?;
         for &(first, last) in &self.slots {
@@ -211,12 +201,8 @@ impl fmt::Display for NodeLine {
 impl fmt::Display for NodesText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.nodes.iter().try_for_each(|node| writeln!(f, "{node}"))?;
-        match self.vars {
-            Some(vars) => {
-                writeln!(f, "vars currentEpoch {} lastVoteEpoch {}", vars.current_epoch, vars.last_vote_epoch)
-            }
-            None => Ok(()),
-        }
+        let Some(vars) = self.vars else { return Ok(()) };
+        writeln!(f, "vars currentEpoch {} lastVoteEpoch {}", vars.current_epoch, vars.last_vote_epoch)
     }
 }
 
@@ -287,9 +273,9 @@ fn read_node(line: &Line<'_>, words: &[&str]) -> Result<NodeLine, TextError> {
     for &word in &words[8..] {
         if word.starts_with('[') {
             node.open.push(open_slot(line, word)?);
-            continue;
+        } else {
+            node.slots.push(slots(line, word)?);
         }
-        node.slots.push(slots(line, word)?);
     }
     Ok(node)
 }
@@ -316,17 +302,12 @@ fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextE
 
 pub(super) fn flags(line: &Line<'_>, word: &str) -> Result<NodeFlags, TextError> {
     let mut flags = NodeFlags::NONE;
-    for part in word.split(',') {
-        if part.eq_ignore_ascii_case("noflags") {
-            continue;
-        }
-        match NodeFlags::NAMES.iter().position(|name| name.eq_ignore_ascii_case(part)) {
-            Some(bit) => flags = flags.with(NodeFlags(1 << bit)),
-            None => {
-                let message = format!("not a flag: {} or noflags", NodeFlags::NAMES.join(", "));
-                return Err(line.error_at(if part.is_empty() { word } else { part }, message));
-            }
-        }
+    for part in word.split(',').filter(|part| !part.eq_ignore_ascii_case("noflags")) {
+        let Some(bit) = NodeFlags::NAMES.iter().position(|name| name.eq_ignore_ascii_case(part)) else {
+            let message = format!("not a flag: {} or noflags", NodeFlags::NAMES.join(", "));
+            return Err(line.error_at(if part.is_empty() { word } else { part }, message));
+        };
+        flags = flags.with(NodeFlags(1 << bit));
     }
     Ok(flags)
 }

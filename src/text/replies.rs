@@ -173,20 +173,18 @@ struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     fn new(value: &'a Value, at: &str) -> Read<Self> {
-        match value.as_pairs() {
-            Some(pairs) => Ok(Fields { at: at.into(), pairs }),
-            None => wrong(at, "neither a map nor a flat list of pairs"),
-        }
+        let Some(pairs) = value.as_pairs() else {
+            return wrong(at, "neither a map nor a flat list of pairs");
+        };
+        Ok(Fields { at: at.into(), pairs })
     }
     fn take(&mut self, name: &str) -> Option<&'a Value> {
         let place = self.pairs.iter().position(|(key, _)| key.as_str() == Some(name))?;
         Some(self.pairs.remove(place).1)
     }
     fn need(&mut self, name: &str) -> Read<(&'a Value, String)> {
-        match self.take(name) {
-            Some(value) => Ok((value, join(&self.at, name))),
-            None => wrong(&self.at, format!("no field '{name}'")),
-        }
+        let Some(value) = self.take(name) else { return wrong(&self.at, format!("no field '{name}'")) };
+        Ok((value, join(&self.at, name)))
     }
     fn read<T>(&mut self, name: &str, read: impl FnOnce(&'a Value, &str) -> Read<T>) -> Read<T> {
         let (value, at) = self.need(name)?;
@@ -207,10 +205,8 @@ fn array<'a>(value: &'a Value, at: &str) -> Read<&'a [Value]> {
 }
 
 fn slot(value: &Value, at: &str) -> Read<u16> {
-    match int(value, at)? {
-        slot if slot < SLOTS => Ok(slot),
-        slot => wrong(at, format!("not a slot: {slot}")),
-    }
+    let slot: u16 = int(value, at)?;
+    if slot < SLOTS { Ok(slot) } else { wrong(at, format!("not a slot: {slot}")) }
 }
 
 fn int<T: TryFrom<i64>>(value: &Value, at: &str) -> Read<T> {

@@ -67,10 +67,9 @@ fn civil(days: u64) -> (u64, u64, u64) {
 pub fn ctime(secs: u64) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     let day = DAYS[(secs / 86_400 % 7) as usize];
-    let date = Date(secs * 1_000_000).to_string();
-    let (date_part, time) = (&date[..11], &date[12..20]);
-    let (d, month, year) = (&date_part[..2], &date_part[3..6], &date_part[7..]);
-    format!("{day} {month} {:>2} {time} {year}", d.trim_start_matches('0'))
+    let ((year, month, d), s) = (civil(secs / 86_400), secs % 86_400);
+    let month = MONTHS[month as usize - 1];
+    format!("{day} {month} {d:>2} {:02}:{:02}:{:02} {year}", s / 3600, s / 60 % 60, s % 60)
 }
 
 /// The start-up log lines that a process has printed so far.
@@ -209,14 +208,11 @@ impl Logger {
                 put(role, Notice, format!("Loading RDB produced by version {version}"));
                 put(role, Notice, format!("Done loading RDB, keys loaded: {keys}, keys expired: 0."));
             }
-            Fact::ReplicaSynced { addr } if p.sockets => put(
-                role,
-                Notice,
-                format!(
-                    "Streamed RDB transfer with replica {addr} succeeded (socket). Waiting for REPLCONF ACK \
-                     from slave to enable streaming"
-                ),
-            ),
+            Fact::ReplicaSynced { addr } if p.sockets => {
+                let next = "Waiting for REPLCONF ACK from slave to enable streaming";
+                let text = format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");
+                put(role, Notice, text);
+            }
             _ => {}
         }
         put(role, level, text);
@@ -231,11 +227,8 @@ impl Logger {
             }
             Fact::SyncLoading => put(role, Notice, format!("Loading RDB produced by version {version}")),
             Fact::PacketReceived { from, kind, .. } if *kind <= 2 => {
-                put(
-                    role,
-                    Debug,
-                    format!("{} packet received: {}", packet_kind(*kind), names.node_hex(*from)),
-                );
+                let text = format!("{} packet received: {}", packet_kind(*kind), names.node_hex(*from));
+                put(role, Debug, text);
             }
             _ => {}
         }

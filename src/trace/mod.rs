@@ -133,12 +133,7 @@ impl Trace {
 
     /// Returns the event and its chain of causes, latest first.
     pub fn chain(&self, id: FactId) -> Vec<FactId> {
-        let mut out = Vec::new();
-        let mut at = id;
-        while let Some(e) = self.get(at) {
-            out.push(at);
-            at = e.cause;
-        }
-        out
+        let cause = |at: &FactId| Some(self.get(*at)?.cause);
+        std::iter::successors(Some(id), cause).take_while(|at| self.get(*at).is_some()).collect()
     }
 }

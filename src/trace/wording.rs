@@ -197,10 +197,10 @@ impl<N: Names> Writer<'_, N> {
                     "Setting myself to primary in shard {shard} after failover; my old primary is {id} ({name})"
                 ))
             }
-            Fact::CantFailover { why: CantFailover::WaitingVotes } if self.release.has("Redis 7.2") => votes
-                .map(|(got, needed)| {
-                    format!("Needed quorum: {needed}. Number of votes received so far: {got}")
-                }),
+            Fact::CantFailover { why: CantFailover::WaitingVotes } if self.release.has("Redis 7.2") => {
+                let (got, needed) = votes?;
+                Some(format!("Needed quorum: {needed}. Number of votes received so far: {got}"))
+            }
             _ => None,
         }
     }

@@ -8,10 +8,7 @@ pub fn chi_square(counts: &[u64]) -> Option<(f64, f64)> {
         return None;
     }
     let expected = total / counts.len() as f64;
-    let mut statistic = 0.0;
-    for &count in counts {
-        statistic += (count as f64 - expected).powi(2) / expected;
-    }
+    let statistic: f64 = counts.iter().map(|&count| (count as f64 - expected).powi(2) / expected).sum();
     Some((statistic, upper_gamma((counts.len() - 1) as f64 / 2.0, statistic / 2.0)))
 }
 
@@ -58,6 +55,7 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
         return (1.0 - front * sum).clamp(0.0, 1.0);
     }
     let tiny = f64::MIN_POSITIVE / f64::EPSILON;
+    let not_zero = |v: f64| if v.abs() < tiny { tiny } else { v };
     let mut b = x + 1.0 - a;
     let mut c = 1.0 / tiny;
     let mut d = 1.0 / b;
@@ -65,15 +63,8 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
     for i in 1..100_000 {
         let an = -f64::from(i) * (f64::from(i) - a);
         b += 2.0;
-        d = an * d + b;
-        if d.abs() < tiny {
-            d = tiny;
-        }
-        c = b + an / c;
-        if c.abs() < tiny {
-            c = tiny;
-        }
-        d = 1.0 / d;
+        d = 1.0 / not_zero(an * d + b);
+        c = not_zero(b + an / c);
         let step = d * c;
         h *= step;
         if (step - 1.0).abs() < 1e-15 {

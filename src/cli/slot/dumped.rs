@@ -48,9 +48,9 @@ pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
     }
     counted.notes.push("read as an RDB file; bytes are the sizes of keys and values in it".into());
     if databases > 1 {
-        counted.notes.push(format!(
-            "counted the keys of {databases} databases together; a cluster only has database 0"
-        ));
+        let note =
+            format!("counted the keys of {databases} databases together; a cluster only has database 0");
+        counted.notes.push(note);
     }
     Ok(counted)
 }

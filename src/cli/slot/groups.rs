@@ -39,7 +39,7 @@ impl<'a, R: Read> Groups<'a, R> {
     /// Calls `report` for each group whose keys are in different slots. Stops at the first error.
     fn each_crossing<E>(
         &self,
-        stopped: impl Fn(&str) -> E,
+        stopped: impl Fn(String) -> E,
         mut report: impl FnMut(GroupRow) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut line = Vec::new();
@@ -48,9 +48,8 @@ impl<'a, R: Read> Groups<'a, R> {
                 Ok(true) => {}
                 Ok(false) => break,
                 Err(what) => {
-                    let error = stopped(&what);
-                    *self.failed.borrow_mut() = Some(what);
-                    return Err(error);
+                    *self.failed.borrow_mut() = Some(what.clone());
+                    return Err(stopped(what));
                 }
             }
             let keys = || line.split(u8::is_ascii_whitespace).filter(|k| !k.is_empty());
@@ -86,21 +85,18 @@ impl<'a, R: Read> Groups<'a, R> {
 
     /// Prints each group whose keys are in several slots, then the totals. `name` is the name of the file.
     pub fn text(&self, name: &str, out: &mut impl Write) -> io::Result<()> {
-        self.each_crossing(
-            |what| io::Error::other(what.to_string()),
-            |group| {
-                let one = group.masters.len() == 1;
-                let on = if one { "on one master, but still rejected" } else { "on several masters" };
-                writeln!(out, "{name}:{}: CROSSSLOT: {} slots, {on}", group.line, group.slots.len())?;
-                group.keys.iter().try_for_each(|k| {
-                    writeln!(out, "    {:>5}  '{}' hashes '{}' ({})", k.slot, k.key, k.hashed, k.rule)
-                })?;
-                match &group.with_braces[..] {
-                    [] => Ok(()),
-                    keys => writeln!(out, "    in one slot: {}", keys.join(" ")),
-                }
-            },
-        )?;
+        self.each_crossing(io::Error::other, |group| {
+            let one = group.masters.len() == 1;
+            let on = if one { "on one master, but still rejected" } else { "on several masters" };
+            writeln!(out, "{name}:{}: CROSSSLOT: {} slots, {on}", group.line, group.slots.len())?;
+            group.keys.iter().try_for_each(|k| {
+                writeln!(out, "    {:>5}  '{}' hashes '{}' ({})", k.slot, k.key, k.hashed, k.rule)
+            })?;
+            match &group.with_braces[..] {
+                [] => Ok(()),
+                keys => writeln!(out, "    in one slot: {}", keys.join(" ")),
+            }
+        })?;
         writeln!(out, "{} groups, {} of them cross slots", self.seen.get(), self.crossing.get())
     }
 }
@@ -111,7 +107,7 @@ impl<R: Read> Serialize for Groups<'_, R> {
         impl<R: Read> Serialize for Crossing<'_, '_, R> {
             fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
                 let mut all = to.serialize_seq(None)?;
-                self.0.each_crossing(|what| S::Error::custom(what), |group| all.serialize_element(&group))?;
+                self.0.each_crossing(S::Error::custom, |group| all.serialize_element(&group))?;
                 all.end()
             }
         }

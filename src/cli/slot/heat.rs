@@ -25,26 +25,17 @@ pub fn text(tally: &Tally, measure: Measure) -> String {
         }
         out.push_str("|\n");
     }
-    out.push_str("        each cell is 16 slots, relative to the mean: ");
-    for (i, c) in SHADES.iter().enumerate() {
-        let upto = (i + 1) as f64 * 0.2;
-        let _ = match i {
-            0 => write!(out, "' ' 0"),
-            9 => write!(out, "  {c} above"),
-            _ if i % 2 == 1 => write!(out, "  {c} to {upto:.1}"),
-            _ => Ok(()),
-        };
+    out.push_str("        each cell is 16 slots, relative to the mean: ' ' 0");
+    for i in [1, 3, 5, 7] {
+        let _ = write!(out, "  {} to {:.1}", SHADES[i], (i + 1) as f64 * 0.2);
     }
-    out.push('\n');
+    let _ = writeln!(out, "  {} above", SHADES[9]);
     out
 }
 
 /// Returns the index in [`SHADES`]: 0 for no load, about 5 for the mean.
 fn shade(here: f64, mean: f64) -> usize {
-    if here <= 0.0 {
-        return 0;
-    }
-    ((here / mean / 0.2) as usize).clamp(1, 9)
+    if here <= 0.0 { 0 } else { ((here / mean / 0.2) as usize).clamp(1, 9) }
 }
 
 /// Five colours of the viridis scale. It works for colour-blind readers and in greyscale prints.
@@ -55,11 +46,8 @@ fn colour(x: f64) -> RGBColor {
     let i = (x as usize).min(3);
     let part = x - i as f64;
     let mix = |a: u8, b: u8| (f64::from(a) + (f64::from(b) - f64::from(a)) * part).round() as u8;
-    RGBColor(
-        mix(SCALE[i].0, SCALE[i + 1].0),
-        mix(SCALE[i].1, SCALE[i + 1].1),
-        mix(SCALE[i].2, SCALE[i + 1].2),
-    )
+    let (from, to) = (SCALE[i], SCALE[i + 1]);
+    RGBColor(mix(from.0, to.0), mix(from.1, to.1), mix(from.2, to.2))
 }
 
 /// Returns an SVG with all 16,384 slots, 128 per line.
@@ -68,10 +56,7 @@ pub fn svg(tally: &Tally, measure: Measure) -> String {
     const PER_LINE: i32 = 128;
     let loads: Vec<u64> = tally.slots().iter().map(|l| l.by(measure)).collect();
     let max = loads.iter().copied().max().unwrap_or(0);
-    let what = match measure {
-        Measure::Keys => "keys",
-        Measure::Bytes => "bytes",
-    };
+    let what = super::report::unit(measure);
     let (left, top) = (60, 40);
     let size = ((left + PER_LINE * SIDE + 20) as u32, (top + PER_LINE * SIDE + 40) as u32);
     charts::svg(size, |page| {

@@ -90,11 +90,6 @@ struct Source<R> {
 }
 
 impl<R: Read> Source<R> {
-    fn new(input: R, end: End) -> Source<R> {
-        let (long, long_as_is) = Default::default();
-        Source { input, end, carry: Vec::new(), offset: 0, ended: false, long, long_as_is }
-    }
-
     /// Fills `block` with whole keys. Returns their length in bytes, or 0 at the end.
     fn fill(&mut self, block: &mut Vec<u8>) -> Result<usize, InputError> {
         block.resize(BLOCK_BYTES, 0);
@@ -180,17 +175,15 @@ pub fn count_delimited(
     end: End,
     threads: NonZeroUsize,
 ) -> Result<Counted, InputError> {
-    let source = Mutex::new(Source::new(input, end));
+    let (carry, long, long_as_is) = Default::default();
+    let source = Mutex::new(Source { input, end, carry, offset: 0, ended: false, long, long_as_is });
     let work = || -> Result<[Counted; 2], InputError> {
         let mut counter = Counter { end, ..Counter::default() };
         // Whether all lines end with CR LF is only known at the end, so count the keys with and without the CR.
         let mut as_is = (end == End::CrLf).then(Counter::default);
         let mut block = Vec::new();
         loop {
-            let used = {
-                let mut source = source.lock().unwrap_or_else(|e| e.into_inner());
-                source.fill(&mut block)?
-            };
+            let used = source.lock().unwrap_or_else(|e| e.into_inner()).fill(&mut block)?;
             if used == 0 {
                 return Ok([counter.counted, as_is.unwrap_or_default().counted]);
             }

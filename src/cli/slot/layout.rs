@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::files::{decode, read_text};
 use crate::slot::{SlotSet, even_split};
-use crate::text::{MAX_TEXT_BYTES, NodeFlags, paste::nodes};
+use crate::text::{MAX_TEXT_BYTES, NodeFlags, NodeLine, paste::nodes};
 
 /// The masters that own slots, and the owner of each slot.
 pub struct Layout {
@@ -37,10 +37,8 @@ impl Layout {
 
     /// Splits the slots like `redis-cli --cluster create`.
     pub fn even(masters: u16) -> Layout {
-        let named = even_split(masters).into_iter().enumerate();
-        Layout::new(
-            named.map(|(i, slots)| Master { name: format!("master {}", i + 1), id: None, slots }).collect(),
-        )
+        let master = |(i, slots)| Master { name: format!("master {i}"), id: None, slots };
+        Layout::new((1_usize..).zip(even_split(masters)).map(master).collect())
     }
 
     /// Reads the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. Also returns a note if
@@ -57,17 +55,16 @@ impl Layout {
         let text = text.map_err(|e| format!("{name}: {e}"))?.text;
         let (nodes, note) = nodes(&name, &text).map_err(|wrong| wrong.join("\n"))?;
         let owners = nodes.nodes.iter().filter(|n| n.flags.has(NodeFlags::MASTER) && !n.slots.is_empty());
-        let masters: Vec<Master> = owners
-            .map(|n| {
-                let mut slots = SlotSet::EMPTY;
-                n.slots.iter().for_each(|&(a, b)| slots.insert_range(a..=b.min(16383)));
-                let port = n.client_port().0;
-                let host = if n.ip.is_empty() { &n.hostname } else { &n.ip };
-                let name =
-                    if host.is_empty() { n.name.as_str()[..8].to_owned() } else { format!("{host}:{port}") };
-                Master { name, id: Some(n.name.as_str().to_owned()), slots }
-            })
-            .collect();
+        let master = |n: &NodeLine| {
+            let mut slots = SlotSet::EMPTY;
+            n.slots.iter().for_each(|&(a, b)| slots.insert_range(a..=b.min(16383)));
+            let port = n.client_port().0;
+            let host = if n.ip.is_empty() { &n.hostname } else { &n.ip };
+            let name =
+                if host.is_empty() { n.name.as_str()[..8].to_owned() } else { format!("{host}:{port}") };
+            Master { name, id: Some(n.name.as_str().to_owned()), slots }
+        };
+        let masters: Vec<Master> = owners.map(master).collect();
         if masters.is_empty() {
             return Err(format!("{}: no master owns a slot", path.display()));
         }

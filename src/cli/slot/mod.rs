@@ -124,13 +124,7 @@ const BAD_USE: u8 = 2;
 
 /// Runs the command. The exit code is 1 if a group of keys crosses slots, and 2 for an invalid option or file.
 pub fn run(args: &SlotArgs) -> ExitCode {
-    match answer(args) {
-        Ok(code) => ExitCode::from(code),
-        Err(message) => {
-            complain!("error: {message}");
-            ExitCode::from(BAD_USE)
-        }
-    }
+    ExitCode::from(answer(args).inspect_err(|message| complain!("error: {message}")).unwrap_or(BAD_USE))
 }
 
 fn answer(args: &SlotArgs) -> Result<u8, String> {
@@ -328,10 +322,7 @@ fn with_progress<T: Send>(done: &AtomicU64, len: Option<u64>, work: impl FnOnce(
     if !io::stderr().is_terminal() {
         return work();
     }
-    let bar = match len {
-        Some(len) => indicatif::ProgressBar::new(len),
-        None => indicatif::ProgressBar::new_spinner(),
-    };
+    let bar = len.map_or_else(indicatif::ProgressBar::new_spinner, indicatif::ProgressBar::new);
     let style = "{spinner} {bar:40} {bytes} {bytes_per_sec} {eta}";
     if let Ok(style) = indicatif::ProgressStyle::with_template(style) {
         bar.set_style(style);

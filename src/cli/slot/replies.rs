@@ -36,10 +36,8 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
             }
         } else if is_list && number > 0 {
             if open.len() == MAX_DEPTH {
-                return Err(InputError::Syntax {
-                    at: reader.at,
-                    what: "the reply is nested too deeply".into(),
-                });
+                let what = "the reply is nested too deeply".into();
+                return Err(InputError::Syntax { at: reader.at, what });
             }
             let pairs = matches!(kind, b'%' | b'|');
             let left = if pairs { (number as u64).saturating_mul(2) } else { number as u64 };
@@ -51,14 +49,10 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
             first.iter().for_each(|first| counted.add_key(first));
         }
     }
-    match open.last().map(|list| list.left) {
-        None => Ok(counted),
-        Some(left) => {
-            let s = if left == 1 { "" } else { "s" };
-            let what = format!("the reply is cut off: {left} more element{s} should follow");
-            Err(InputError::Syntax { at: reader.at, what })
-        }
-    }
+    let Some(&List { left, .. }) = open.last() else { return Ok(counted) };
+    let s = if left == 1 { "" } else { "s" };
+    let what = format!("the reply is cut off: {left} more element{s} should follow");
+    Err(InputError::Syntax { at: reader.at, what })
 }
 
 /// An array that is being read.
@@ -92,26 +86,22 @@ impl<R: Read> Resp<R> {
         let Some(text) = line.strip_suffix(b"\r\n") else {
             return Err(wrong("expected a line of RESP, which ends with CR LF".into()));
         };
-        match text {
+        Err(wrong(match text {
             [kind @ (b'*' | b'$' | b'~' | b'>' | b'%' | b'|' | b'='), number @ ..] => {
-                let number = std::str::from_utf8(number).ok().and_then(|n| n.parse().ok());
-                let Some(number) = number else {
-                    return Err(wrong(format!(
-                        "expected a number after the first character of '{}'",
-                        text.escape_ascii()
-                    )));
-                };
-                Ok(Some((*kind, number)))
+                match std::str::from_utf8(number).ok().and_then(|n| n.parse().ok()) {
+                    Some(number) => return Ok(Some((*kind, number))),
+                    None => {
+                        format!("expected a number after the first character of '{}'", text.escape_ascii())
+                    }
+                }
             }
-            [b'-' | b'!', error @ ..] => {
-                Err(wrong(format!("the reply is an error: {}", error.escape_ascii())))
+            [kind @ (b'+' | b':' | b'_' | b',' | b'#' | b'('), ..] => return Ok(Some((*kind, 0))),
+            [b'-' | b'!', error @ ..] => format!("the reply is an error: {}", error.escape_ascii()),
+            _ => {
+                let start = text[..text.len().min(40)].escape_ascii();
+                format!("'{start}' is not RESP: lines start with one of * $ + : -")
             }
-            [kind @ (b'+' | b':' | b'_' | b',' | b'#' | b'('), ..] => Ok(Some((*kind, 0))),
-            _ => Err(wrong(format!(
-                "'{}' is not RESP: lines start with one of * $ + : -",
-                text[..text.len().min(40)].escape_ascii()
-            ))),
-        }
+        }))
     }
 
     fn bulk(&mut self, len: i64, key: &mut Vec<u8>) -> Result<(), InputError> {
@@ -125,10 +115,8 @@ impl<R: Read> Resp<R> {
         let ended = got == len && self.input.read_exact(&mut end).is_ok() && end == *b"\r\n";
         self.at += got as u64 + 2;
         if !ended {
-            return Err(InputError::Syntax {
-                at,
-                what: format!("the string of {len} bytes is cut off, or not followed by CR LF"),
-            });
+            let what = format!("the string of {len} bytes is cut off, or not followed by CR LF");
+            return Err(InputError::Syntax { at, what });
         }
         Ok(())
     }

@@ -171,6 +171,10 @@ pub struct PlanRow {
     pub load: u64,
 }
 
+pub fn unit(measure: Measure) -> &'static str {
+    if matches!(measure, Measure::Keys) { "keys" } else { "bytes" }
+}
+
 pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
     let tally = &counted.tally;
     let total = tally.total();
@@ -226,10 +230,7 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
         keys: total.keys,
         bytes: total.bytes,
         empty_lines_skipped: counted.empty_lines,
-        measure: match measure {
-            Measure::Keys => "keys",
-            Measure::Bytes => "bytes",
-        },
+        measure: unit(measure),
         slots: SlotsReport {
             used: keys.iter().filter(|&&k| k > 0).count(),
             mean_keys,
@@ -252,13 +253,8 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
 
 /// Returns how the load would be spread, and how much of it would move, with two fewer to three more masters than now.
 fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
-    let now = sets.len() as i64;
-    let mut all = Vec::new();
-    for masters in [now - 2, now - 1, now, now + 1, now + 2, now + 3] {
-        let Ok(n) = u16::try_from(masters) else { continue };
-        if !(1..=16384).contains(&n) {
-            continue;
-        }
+    let (now, mut all) = (sets.len() as u16, Vec::new());
+    for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
         let (after, moved_slots) = resize(sets, usize::from(n));
         let loads: Vec<u64> = after.iter().map(|s| counted.tally.of(s).by(measure)).collect();
         let moved = moved_slots.iter().map(|s| counted.tally.slot(s).by(measure)).sum();
@@ -313,21 +309,21 @@ fn rows(plan: &MovePlan, layout: &Layout) -> Plan {
             None => pairs.push(((m.from, m.to), [m.slot].into_iter().collect(), m.load)),
         }
     }
+    let name = |i: usize| layout.masters[i].name.clone();
+    let row = |((from, to), slots, load): (_, SlotSet, u64)| PlanRow {
+        from: name(from),
+        to: name(to),
+        count: slots.len(),
+        slots: slots.to_string(),
+        load,
+    };
+    let moves = pairs.into_iter().map(row).collect();
     Plan {
         reached: plan.reached,
         slots: plan.moves.len(),
         moved: plan.moved(),
         at_least: plan.at_least,
-        moves: pairs
-            .into_iter()
-            .map(|((from, to), slots, load)| PlanRow {
-                from: layout.masters[from].name.clone(),
-                to: layout.masters[to].name.clone(),
-                count: slots.len(),
-                slots: slots.to_string(),
-                load,
-            })
-            .collect(),
+        moves,
     }
 }
 
@@ -346,15 +342,11 @@ fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
         let m = &layout.masters[i];
         m.id.clone().unwrap_or_else(|| format!("<id of {}>", m.name))
     };
-    out.into_iter()
-        .map(|(from, to, count)| {
-            format!(
-                "redis-cli --cluster reshard {address} --cluster-from {} --cluster-to {} --cluster-slots {count} --cluster-yes",
-                id(from),
-                id(to)
-            )
-        })
-        .collect()
+    let command = |(from, to, count)| {
+        let nodes = format!("--cluster-from {} --cluster-to {}", id(from), id(to));
+        format!("redis-cli --cluster reshard {address} {nodes} --cluster-slots {count} --cluster-yes")
+    };
+    out.into_iter().map(command).collect()
 }
 
 impl fmt::Display for Report {
@@ -383,10 +375,10 @@ impl fmt::Display for Report {
         }
         writeln!(t, "\n{} per slot:\n{}", if self.measure == "keys" { "Keys" } else { "Bytes" }, self.heat)?;
 
+        let unit = self.measure;
         writeln!(
             t,
-            "{:<22} {:>6} {:>14} {:>16}  {} relative to its slots",
-            "Master", "slots", "keys", "bytes", self.measure
+            "Master                  slots           keys            bytes  {unit} relative to its slots"
         )?;
         for m in &self.masters {
             let (k, b) = (grouped(m.keys), grouped(m.bytes));
@@ -426,23 +418,16 @@ impl fmt::Display for Report {
         let line = |t: &mut fmt::Formatter<'_>, name: &str, p: &Plan| {
             let end = if p.reached { "" } else { "; not enough, because single slots hold too much" };
             let (moved, least) = (grouped(p.moved), grouped(p.at_least));
-            writeln!(
-                t,
-                "  {name}: {} slots, {moved} {} (at least {least} in any plan){end}",
-                p.slots, self.measure
-            )
+            writeln!(t, "  {name}: {} slots, {moved} {unit} (at least {least} in any plan){end}", p.slots)
         };
         line(t, "cheapest, any slots", &b.plan)?;
         for m in &b.plan.moves {
             let slots = if m.slots.len() > 60 { format!("{}...", &m.slots[..57]) } else { m.slots.clone() };
-            let (load, unit) = (grouped(m.load), self.measure);
+            let load = grouped(m.load);
             writeln!(t, "    {} -> {}: {} slots, {load} {unit}: {slots}", m.from, m.to, m.count)?;
         }
         line(t, "with redis-cli, which moves the lowest slots of a master", &b.redis_cli)?;
-        for c in b.commands.iter().filter(|_| b.redis_cli.reached) {
-            writeln!(t, "    {c}")?;
-        }
-        Ok(())
+        b.commands.iter().filter(|_| b.redis_cli.reached).try_for_each(|c| writeln!(t, "    {c}"))
     }
 }
 
@@ -453,8 +438,7 @@ impl Report {
         let (slot, load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;
         let share = *load as f64 / loads.iter().sum::<u64>() as f64;
         let most = (1.0 + self.balance.threshold_percent / 100.0) / self.masters.len() as f64;
-        let tag = self.tags.top.iter().find(|tag| tag.slot == slot);
-        let cure = match tag {
+        let cure = match self.tags.top.iter().find(|tag| tag.slot == slot) {
             Some(tag) => format!("Use several hash tags instead of {{{}}}", tag.tag),
             None => "Split its keys".into(),
         };

@@ -3,7 +3,7 @@
 use std::io::{BufReader, Read};
 
 use super::input::{Counted, InputError};
-use crate::files::table::{Row, SAMPLE_BYTES, Shape, TableError, whole_number};
+use crate::files::table::{Row, Shape, TableError, whole_number};
 use crate::slot::Load;
 
 /// Known column names: key, count and bytes, then columns by which the tables of RDB tools are recognised.
@@ -31,9 +31,8 @@ pub fn list_shape(start: &[u8]) -> Shape {
 
 /// Counts the keys in a CSV table with the columns key, count and bytes. A missing count means 1, and missing bytes mean the
 /// length of the key times the count.
-pub fn count_csv(mut input: impl Read) -> Result<Counted, InputError> {
-    let mut start = Vec::new();
-    input.by_ref().take(SAMPLE_BYTES as u64).read_to_end(&mut start)?;
+pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
+    let (start, input) = super::source::sampled(input)?;
     let shape = list_shape(&start);
     let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();

@@ -63,8 +63,7 @@ impl<'a> List<'a> {
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
         let (start, rest) = sampled(text)?;
-        let whole = start.len() < SAMPLE_BYTES;
-        let notes = vec![format!("read as {}", encoding.name())];
+        let (whole, notes) = (start.len() < SAMPLE_BYTES, vec![format!("read as {}", encoding.name())]);
         Ok(List { start, rest: Box::new(rest), whole, marked: false, notes })
     }
 
@@ -128,7 +127,8 @@ impl<'a> List<'a> {
 /// The byte-order mark in UTF-8.
 const MARK: &[u8] = "\u{feff}".as_bytes();
 
-fn sampled<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
+/// Reads the first [`SAMPLE_BYTES`] bytes, and returns them with the rest of the input.
+pub fn sampled<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
     let mut start = Vec::new();
     input.by_ref().take(SAMPLE_BYTES as u64).read_to_end(&mut start)?;
     Ok((start, input))
@@ -143,13 +143,7 @@ fn utf_16(start: &[u8]) -> Option<&'static Encoding> {
         _ => return None,
     };
     let (units, rest) = start.as_chunks::<2>();
-    let mut latin = false;
-    for unit in units.iter().map(|&u| unit(u)) {
-        let binary = unit < 0x20 && !matches!(unit, 0x09 | 0x0a | 0x0d);
-        if binary {
-            return None;
-        }
-        latin |= unit < 0x80;
-    }
-    (latin && rest.is_empty()).then_some(encoding)
+    let units = || units.iter().map(|&u| unit(u));
+    let is_binary = units().any(|unit| unit < 0x20 && !matches!(unit, 0x09 | 0x0a | 0x0d));
+    (!is_binary && units().any(|unit| unit < 0x80) && rest.is_empty()).then_some(encoding)
 }

@@ -34,16 +34,8 @@ pub fn judgement(text: &str) -> Option<String> {
     let above = fullest.keys as f64 * count / total - 1.0;
     // The standard deviation of a binomial distribution, relative to its mean.
     let chance = ((count - 1.0) / total).sqrt();
-    let is_chance = above <= 3.0 * chance;
-    let why = if is_chance {
-        ""
-    } else {
-        ". A few hash tags with many keys can cause this, and a list of keys shows them"
-    };
-    Some(format!(
-        ". {} has {:.1} % more keys than the mean, and with random keys, about {:.2} % are expected{why}",
-        fullest.address,
-        above * 100.0,
-        chance * 100.0
-    ))
+    let tags = ". A few hash tags with many keys can cause this, and a list of keys shows them";
+    let why = if above <= 3.0 * chance { "" } else { tags };
+    let found = format!("{} has {:.1} % more keys than the mean", fullest.address, above * 100.0);
+    Some(format!(". {found}, and with random keys, about {:.2} % are expected{why}", chance * 100.0))
 }

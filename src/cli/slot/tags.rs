@@ -51,17 +51,11 @@ impl Tag {
     }
 }
 
-const EMPTY: Set = Set {
-    hashes: [0; WAYS],
-    keys: [0; WAYS],
-    bytes: [0; WAYS],
-    taken_off: 0,
-    tags: [Tag { slot: 0, len: 0, bytes: [0; MAX_TAG_BYTES] }; WAYS],
-};
-
 impl Default for TopTags {
     fn default() -> TopTags {
-        TopTags { sets: vec![EMPTY; SETS], total: Load::default() }
+        let tags = [Tag::new(&[], 0); WAYS];
+        let empty = Set { hashes: [0; WAYS], keys: [0; WAYS], bytes: [0; WAYS], taken_off: 0, tags };
+        TopTags { sets: vec![empty; SETS], total: Load::default() }
     }
 }
 

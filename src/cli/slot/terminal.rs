@@ -83,10 +83,7 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
             break;
         }
         let text = line.strip_suffix(b"\n").unwrap_or(&line);
-        let item = match shown(text) {
-            _ if line.len() as u64 == MAX_LINE_BYTES => Shown::Other,
-            item => item,
-        };
+        let item = if line.len() as u64 == MAX_LINE_BYTES { Shown::Other } else { shown(text) };
         let cursor = match &item {
             Shown::Key { number, depth, .. } => *number == 2 && *depth > 1,
             Shown::Nothing { number } => *number == 2,

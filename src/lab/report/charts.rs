@@ -39,11 +39,10 @@ pub(crate) fn svg(
     draw: impl FnOnce(&DrawingArea<SVGBackend<'_>, plotters::coord::Shift>) -> Drawn,
 ) -> String {
     let mut out = String::new();
-    {
-        let page = SVGBackend::with_string(&mut out, size).into_drawing_area();
-        page.fill(&WHITE).and_then(|()| draw(&page)).expect("drawing into a string does not fail");
-        page.present().expect("drawing into a string does not fail");
-    }
+    let page = SVGBackend::with_string(&mut out, size).into_drawing_area();
+    let drawn = page.fill(&WHITE).and_then(|()| draw(&page)).and_then(|()| page.present());
+    drawn.expect("drawing into a string does not fail");
+    drop(page);
     out
 }
 
@@ -180,10 +179,8 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
             let q = |at| quantile(v, at).unwrap_or_default();
             let line = |a, b| PathElement::new(vec![a, b], colour.stroke_width(2));
             chart.draw_series([line((q(0.01), y), (q(0.25), y)), line((q(0.75), y), (q(0.99), y))])?;
-            chart.draw_series([Rectangle::new(
-                [(q(0.25), y - 0.3), (q(0.75), y + 0.3)],
-                colour.mix(0.25).filled(),
-            )])?;
+            let corners = [(q(0.25), y - 0.3), (q(0.75), y + 0.3)];
+            chart.draw_series([Rectangle::new(corners, colour.mix(0.25).filled())])?;
             chart.draw_series([line((q(0.5), y - 0.3), (q(0.5), y + 0.3))])?;
             let (_, at) = chart.backend_coord(&(low, y));
             page.draw_text(&cut(&r.short(*p), 28), &style(12, INK, HPos::Right), (202, at))?;
@@ -226,20 +223,13 @@ pub(crate) fn shares(r: &Results<'_>) -> Option<String> {
 
 /// Draws one bar per point with the median lengths of the first failover's phases.
 pub fn phases(r: &Results<'_>) -> Option<String> {
-    let mut names: Vec<&str> = Vec::new();
-    for row in &r.rows {
-        names.extend(row.metrics.keys().filter_map(|k| k.strip_prefix("phase: ")).filter(|n| *n != BESIDE));
-    }
-    names.sort();
-    names.dedup();
+    let phases = r.known().into_iter().filter_map(|metric| metric.strip_prefix("phase: "));
+    let mut names: Vec<&str> = phases.filter(|name| *name != BESIDE).collect();
     let order = |n: &&str| ORDER.iter().position(|o| o == n).unwrap_or(ORDER.len());
     names.sort_by_key(order);
+    let median = |p, n: &str| quantile(&sorted(r.values(p, &format!("phase: {n}"))), 0.5).unwrap_or(0.0);
     let bars: Vec<(usize, Vec<f64>)> = (0..r.grid.points.len())
-        .map(|p| {
-            let median =
-                |n: &&str| quantile(&sorted(r.values(p, &format!("phase: {n}"))), 0.5).unwrap_or(0.0);
-            (p, names.iter().map(median).collect::<Vec<f64>>())
-        })
+        .map(|p| (p, names.iter().map(|n| median(p, n)).collect::<Vec<f64>>()))
         .filter(|(_, b)| b.iter().sum::<f64>() > 0.0)
         .take(MOST)
         .collect();

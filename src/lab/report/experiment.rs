@@ -1,13 +1,15 @@
 //! The report of an experiment as text: one table per metric with a row for each point of the grid, and a heat map of the
 //! medians if there are two sweeps. For a grid with a single point, one table lists all metrics.
 
+use std::collections::BTreeSet;
+
 use super::columns::Table;
 use super::rows::{SummaryTable, TrialRow, summarise, summary_text};
 use super::spark::{Glyphs, spark};
 use crate::lab::experiment::{Grid, Shard, samples};
 use crate::lab::report::{name, number};
 use crate::lab::samples::{Samples, Unit};
-use crate::lab::stats::{Bootstrap, Difference, sorted};
+use crate::lab::stats::{Bootstrap, Difference, Summary, sorted};
 use crate::lab::{parallel::par_map, remaining::Progress};
 
 /// The results of an experiment.
@@ -45,7 +47,7 @@ impl<'a> Results<'a> {
         results
     }
 
-    /// Fills in [`Summary::difference`](crate::lab::stats::Summary::difference) for all points but the first.
+    /// Fills in [`Summary::difference`] for all points but the first.
     fn compare_with_first(&mut self, bootstrap: Bootstrap) {
         let first = trials(&self.rows, &self.grid.points[0].label);
         for rows in self.rows.chunk_by(|a, b| a.variant == b.variant) {
@@ -79,11 +81,13 @@ impl<'a> Results<'a> {
 
     /// Returns the names of all metrics, sorted.
     pub fn known(&self) -> Vec<&str> {
-        let mut all: Vec<&str> =
-            self.samples.variants.values().flat_map(|v| v.metrics.keys().map(String::as_str)).collect();
-        all.sort();
-        all.dedup();
-        all
+        let all = self.samples.variants.values().flat_map(|v| v.metrics.keys().map(String::as_str));
+        all.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// Returns the summary of a metric at a point, if it has values there.
+    pub(super) fn summary_of(&self, point: usize, metric: &str) -> Option<&Summary> {
+        self.summary.get(&self.grid.points[point].label)?.get(metric)
     }
 
     /// Returns a metric's values at a point, in the order of trials.
@@ -140,30 +144,20 @@ pub fn text(r: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> 
         return notes + &head + &summary_text(&r.samples, &summary, glyphs);
     }
     let trials = stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
-    let id = &r.grid.identity;
-    let mut out = format!(
-        "{notes}{}: {} points, {trials}, first seed {}\n",
-        id.scenario,
-        r.grid.points.len(),
-        id.first_seed
-    );
+    let (name, points, seed) = (&r.grid.identity.scenario, r.grid.points.len(), r.grid.identity.first_seed);
+    let mut out = format!("{notes}{name}: {points} points, {trials}, first seed {seed}\n");
     for metric in r.metrics(asked) {
         out += &format!("\n{}\n", table(r, &metric, glyphs).trim_end());
-        if let Some(map) = heat_map(r, &metric, glyphs) {
-            out += &map;
-        }
+        out.extend(heat_map(r, &metric, glyphs));
     }
-    let failed: Vec<String> = (0..r.grid.points.len())
+    let failed: String = (0..points)
         .filter(|&p| r.ok(p) < 1.0)
-        .map(|p| format!("  {} {:.1}%", r.grid.points[p].label, r.ok(p) * 100.0))
+        .map(|p| format!("  {} {:.1}%\n", r.grid.points[p].label, r.ok(p) * 100.0))
         .collect();
     if !failed.is_empty() {
-        out += &format!(
-            "\nTrials that met all expectations of the scenario (exit code 1 unless 100%):\n{}\n",
-            failed.join("\n")
-        );
+        out += "\nTrials that met all expectations of the scenario (exit code 1 unless 100%):\n";
     }
-    out
+    out + failed.as_str()
 }
 
 fn table(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> String {
@@ -176,17 +170,11 @@ fn table(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> String {
     let all = sorted(&all);
     let (low, high) = (all.first().copied().unwrap_or(0.0), all.last().copied().unwrap_or(0.0));
     let mut out = format!("{metric}, {}\n", Unit::of(metric).label());
-    out += &format!(
-        "  {:<wide$}{}  {} to {}\n",
-        name(&head, wide),
-        Table::Points.heads(),
-        number(low),
-        number(high),
-    );
+    let (head, heads) = (name(&head, wide), Table::Points.heads());
+    out += &format!("  {head:<wide$}{heads}  {} to {}\n", number(low), number(high));
     for p in 0..n {
-        let label = &r.grid.points[p].label;
         let shown = name(&r.short(p), wide);
-        let Some(s) = r.summary.get(label).and_then(|t| t.get(metric)) else {
+        let Some(s) = r.summary_of(p, metric) else {
             out += &format!("  {shown:<wide$} {:>6}\n", 0);
             continue;
         };
@@ -211,11 +199,7 @@ pub struct Medians<'a> {
 /// Returns the medians of a metric as a grid, or `None` if there are not exactly two sweeps.
 pub fn medians<'r>(r: &'r Results<'_>, metric: &str) -> Option<Medians<'r>> {
     let [down, across] = &r.grid.identity.sweeps[..] else { return None };
-    let at = |p: usize| {
-        let label = &r.grid.points[p].label;
-        r.summary.get(label).and_then(|t| t.get(metric)).map(|s| s.median)
-    };
-    let cells = (0..r.grid.points.len()).map(at).collect();
+    let cells = (0..r.grid.points.len()).map(|p| r.summary_of(p, metric).map(|s| s.median)).collect();
     Some(Medians { down: &down.values, across: &across.values, cells })
 }
 
@@ -230,21 +214,16 @@ fn heat_map(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> Option<String> {
     let [a, b] = &r.grid.identity.sweeps[..] else { return None };
     let wide = down.iter().map(|v| v.chars().count()).max().unwrap_or(0).max(4);
     let mut out = format!("  medians: {} down, {} across\n  {:<wide$}", a.key, b.key, "");
-    for v in across {
-        out += &format!(" {:>11}", name(v, 11));
-    }
+    out.extend(across.iter().map(|v| format!(" {:>11}", name(v, 11))));
     out += "\n";
     for (i, v) in down.iter().enumerate() {
         out += &format!("  {v:<wide$}");
         for cell in &cells[i * across.len()..(i + 1) * across.len()] {
-            let text = match cell {
-                Some(x) => {
-                    let share = if high > low { (x - low) / (high - low) } else { 0.0 };
-                    let shade = shades[((share * shades.len() as f64) as usize).min(shades.len() - 1)];
-                    format!("{shade}{shade} {:>8}", number(*x))
-                }
-                None => "-".into(),
-            };
+            let text = cell.map_or("-".into(), |x| {
+                let share = if high > low { (x - low) / (high - low) } else { 0.0 };
+                let shade = shades[((share * shades.len() as f64) as usize).min(shades.len() - 1)];
+                format!("{shade}{shade} {:>8}", number(x))
+            });
             out += &format!(" {text:>11}");
         }
         out += "\n";

@@ -14,16 +14,14 @@ small{color:#6b7480}";
 /// Renders the page. The bootstrap is ignored, because `r` already has all intervals.
 pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
     let id = &r.grid.identity;
-    let title = &r.grid.identity.title;
+    let title = escape(&id.title);
     let stopped = r.stopped_at();
     let trials = stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
     let mut out = format!(
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
-         <meta name=\"viewport\" content=\"width=device-width\"><title>{}</title><style>{STYLE}</style></head>\n\
-         <body><h1>{}</h1>\n<p>{trials} of <code>{}</code> at {} points, first seed {}. \
+         <meta name=\"viewport\" content=\"width=device-width\"><title>{title}</title><style>{STYLE}</style></head>\n\
+         <body><h1>{title}</h1>\n<p>{trials} of <code>{}</code> at {} points, first seed {}. \
          Intervals are from a bootstrap.",
-        escape(title),
-        escape(title),
         escape(&id.scenario),
         r.grid.points.len(),
         id.first_seed
@@ -60,8 +58,7 @@ fn table(r: &Results<'_>, metric: &str) -> String {
     let mut out =
         format!("<div class=\"wide\"><table><tr><th>{}</th>{heads}</tr>\n", escape(&keys.join(" x ")));
     for p in 0..r.grid.points.len() {
-        let summary = r.summary.get(&r.grid.points[p].label).and_then(|t| t.get(metric));
-        let cells = match summary {
+        let cells = match r.summary_of(p, metric) {
             Some(s) => Table::Html.columns().map(|c| format!("<td>{}</td>", (c.cell)(s))).collect(),
             None => "<td>0</td>".to_string(),
         };
@@ -77,19 +74,16 @@ fn all_metrics(r: &Results<'_>) -> String {
         "<h2>All metrics <small>medians, and the share of trials if it did not happen in all</small></h2>\n\
          <div class=\"wide\"><table><tr><th>metric</th>"
             .to_string();
-    for p in 0..points {
-        out += &format!("<th>{}</th>", escape(&r.short(p)));
-    }
+    out.extend((0..points).map(|p| format!("<th>{}</th>", escape(&r.short(p)))));
     out += "</tr>\n";
     for metric in r.known() {
         out += &format!("<tr><td>{}</td>", escape(metric));
         for p in 0..points {
-            let found = r.summary.get(&r.grid.points[p].label).and_then(|t| t.get(metric));
-            let cell = found.map_or_else(String::new, |s| {
-                let share =
-                    if s.n < s.trials { format!(" ({:.0}%)", s.share * 100.0) } else { String::new() };
-                number(s.median) + &share
-            });
+            let cell = match r.summary_of(p, metric) {
+                Some(s) if s.n < s.trials => format!("{} ({:.0}%)", number(s.median), s.share * 100.0),
+                Some(s) => number(s.median),
+                None => String::new(),
+            };
             out += &format!("<td>{cell}</td>");
         }
         out += "</tr>\n";

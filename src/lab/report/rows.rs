@@ -3,7 +3,7 @@
 //! The CSV has a column for each field of a [`TrialRow`]. Instead of `metrics` there is one column per metric, sorted
 //! by name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 use serde::{Deserialize, Serialize};
@@ -122,16 +122,9 @@ pub fn write_json_lines<T: Serialize>(
 /// # Errors
 /// If writing fails.
 pub fn write_csv(out: &mut impl Write, trials: &[TrialRow]) -> io::Result<()> {
-    let mut metrics: Vec<&String> = Vec::new();
-    for name in trials.iter().flat_map(|t| t.metrics.keys()) {
-        if let Err(place) = metrics.binary_search(&name) {
-            metrics.insert(place, name);
-        }
-    }
+    let metrics: BTreeSet<&String> = trials.iter().flat_map(|t| t.metrics.keys()).collect();
     write!(out, "trial,seed,variant,ok,digest")?;
-    for m in &metrics {
-        write!(out, ",{}", field(m))?;
-    }
+    metrics.iter().try_for_each(|m| write!(out, ",{}", field(m)))?;
     writeln!(out)?;
     for t in trials {
         write!(out, "{},{},{},{},{}", t.trial, t.seed, field(&t.variant), t.ok, field(&t.digest))?;

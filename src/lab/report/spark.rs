@@ -58,12 +58,8 @@ pub fn bar(share: f64, width: usize, glyphs: Glyphs) -> String {
         Glyphs::Unicode => {
             let eighths = (share * (width * 8) as f64).round() as usize;
             let mut text = "█".repeat(eighths / 8);
-            let mut used = eighths / 8;
-            if !eighths.is_multiple_of(8) {
-                text.push(EIGHTHS[eighths % 8]);
-                used += 1;
-            }
-            text + &" ".repeat(width - used)
+            text.extend(Some(EIGHTHS[eighths % 8]).filter(|part| *part != ' '));
+            format!("{text:<width$}")
         }
     }
 }

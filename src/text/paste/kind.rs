@@ -89,10 +89,8 @@ impl fmt::Display for Kind {
 /// Returns the kind of a text, or `None` if unknown. The text should have gone through [`clean`](super::clean).
 pub fn kind(text: &str) -> Option<Kind> {
     let mut votes = [0_usize; KINDS.len()];
-    for line in text.lines() {
-        if let Some(kind) = kind_of_line(line.trim()) {
-            votes[kind as usize] += 1;
-        }
+    for kind in text.lines().filter_map(|line| kind_of_line(line.trim())) {
+        votes[kind as usize] += 1;
     }
     // Most lines of a sentinel.conf may also occur in a redis.conf, and `--cluster check` begins like `--cluster info`.
     for (kind, part) in [(Kind::SentinelConf, Kind::RedisConf), (Kind::ClusterCheck, Kind::ClusterTotals)] {
@@ -202,15 +200,11 @@ fn is_logged(line: &str) -> bool {
         before.last().is_some_and(u8::is_ascii_digit)
             && matches!(after, [b'M' | b'S' | b'C' | b'X', b' ', digit, ..] if digit.is_ascii_digit())
     };
-    let old = || {
-        let pid = line
-            .strip_prefix('[')
-            .and_then(|l| l.split_once("] "))
-            .map(|(pid, rest)| (pid.parse::<u32>(), rest));
-        matches!(pid, Some((Ok(_), rest)) if rest.starts_with(|c: char| c.is_ascii_digit()))
+    let is_old = |(pid, rest): (&str, &str)| {
+        pid.parse::<u32>().is_ok() && rest.starts_with(|c: char| c.is_ascii_digit())
     };
     line.match_indices(':').any(|(at, _)| is_role(at))
-        || old()
+        || line.strip_prefix('[').and_then(|l| l.split_once("] ")).is_some_and(is_old)
         || (line.contains("pid=") && line.contains(" role="))
 }
 

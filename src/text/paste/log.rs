@@ -226,16 +226,11 @@ fn inside(line: &[u8]) -> Option<usize> {
 /// Reads a quoted CSV cell, in which quotes are doubled.
 fn cell(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some((part, after)) = rest.split_once('"') {
-        out.push_str(part);
-        match after.strip_prefix('"') {
-            Some(after) => rest = after,
-            None => return out,
-        }
-        out.push('"');
+    let mut chars = text.chars();
+    while let Some(c) = chars.next().filter(|&c| c != '"' || chars.next() == Some('"')) {
+        out.push(c);
     }
-    out + rest
+    out
 }
 
 /// Returns the process name from labels such as `{container="redis", pod="redis-0"}`.
@@ -264,11 +259,8 @@ fn before(text: &str) -> String {
     let is_name = |w: &&str| w.contains(|c: char| c.is_alphabetic()) && stamp(w).is_none();
     let word = words().map(|w| w.trim_end_matches([':', '-', '>'])).find(is_name).unwrap_or("");
     // `FILE:12:` from grep.
-    let mut parts = word.rsplitn(2, ':');
-    match (parts.next(), parts.next()) {
-        (Some(number), Some(file)) if number.bytes().all(|b| b.is_ascii_digit()) => file_name(file).into(),
-        _ => file_name(word).into(),
-    }
+    let numbered = word.rsplit_once(':').filter(|(_, number)| number.bytes().all(|b| b.is_ascii_digit()));
+    file_name(numbered.map_or(word, |(file, _)| file)).into()
 }
 
 /// Returns the file name without its folders, and without `.log` and everything after it.

@@ -56,15 +56,13 @@ impl fmt::Display for LeftOut {
         let words: String = words.chars().take(SHOWN).collect();
         let words = printable(&words);
         match self.lines[..] {
-            [line] => write!(f, "line {line} is no part of the text and left out: `{words}{cut}`"),
+            [line] => write!(f, "line {line} is no part of the text and left out")?,
             _ => {
                 let (count, line) = (self.lines.len(), self.lines.first().unwrap_or(&0));
-                write!(
-                    f,
-                    "{count} lines are no part of the text and left out, the first is line {line}: `{words}{cut}`"
-                )
+                write!(f, "{count} lines are no part of the text and left out, the first is line {line}")?;
             }
         }
+        write!(f, ": `{words}{cut}`")
     }
 }
 
@@ -99,12 +97,8 @@ pub fn clean(text: &str) -> Pasted<'_> {
     if as_it_was {
         return Pasted { text: Cow::Borrowed(text), left_out };
     }
-    let mut out = String::with_capacity(text.len());
-    for (i, line) in lines.iter().enumerate() {
-        out.push_str(if i == 0 { "" } else { "\n" });
-        out.push_str(if line.out { "" } else { &line.text });
-    }
-    Pasted { text: Cow::Owned(out), left_out }
+    let kept: Vec<&str> = lines.iter().map(|line| if line.out { "" } else { &*line.text }).collect();
+    Pasted { text: Cow::Owned(kept.join("\n")), left_out }
 }
 
 /// A line of the pasted text while it is being cleaned up.
@@ -143,12 +137,8 @@ fn shown(line: &str) -> Cow<'_, str> {
     let mut out = String::with_capacity(line.len());
     let mut rest = line;
     while let Some(c) = rest.chars().next() {
-        let escape = if c == '\x1b' {
-            Some(&rest[1..])
-        } else {
-            rest.strip_prefix("^[").filter(|r| r.starts_with('['))
-        };
-        if let Some(after) = escape {
+        let spelled = || rest.strip_prefix("^[").filter(|r| r.starts_with('['));
+        if let Some(after) = rest.strip_prefix('\x1b').or_else(spelled) {
             rest = &after[command_len(after)..];
             continue;
         }
@@ -165,9 +155,8 @@ fn shown(line: &str) -> Cow<'_, str> {
 /// Returns the length of a terminal escape sequence after its ESC: `[1;31m`, `]0;title BEL`, `(B`, `=`.
 fn command_len(text: &str) -> usize {
     let end = |from: usize, is_last: &dyn Fn(char) -> bool| {
-        text[from..]
-            .find(is_last)
-            .map_or(text.len(), |at| from + at + text[from + at..].chars().next().map_or(0, char::len_utf8))
+        let last = text[from..].char_indices().find(|(_, c)| is_last(*c));
+        last.map_or(text.len(), |(at, c)| from + at + c.len_utf8())
     };
     match text.as_bytes().first() {
         Some(b'[') => end(1, &|c| !matches!(c, ' '..='?')),

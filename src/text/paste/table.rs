@@ -117,14 +117,10 @@ fn id(line: &str) -> Option<NodeName> {
 /// or a command, even if there is no space between the text and the node id.
 pub(super) fn find_row(line: &str) -> Option<usize> {
     let offset = |word: &str| word.as_ptr() as usize - line.as_ptr() as usize;
-    for word in line.split_ascii_whitespace() {
-        if is_row(&line[offset(word)..]) {
-            let glued = word.len().saturating_sub(ID);
-            let has_id = word.get(glued..).and_then(NodeName::new).is_some();
-            return Some(offset(word) + if has_id { glued } else { 0 });
-        }
-    }
-    None
+    let word = line.split_ascii_whitespace().find(|word| is_row(&line[offset(word)..]))?;
+    let glued = word.len().saturating_sub(ID);
+    let has_id = word.get(glued..).and_then(NodeName::new).is_some();
+    Some(offset(word) + if has_id { glued } else { 0 })
 }
 
 /// Returns whether a line begins with an id, an address and flags. The id may be shortened, or follow other

@@ -2,7 +2,7 @@
 
 use super::view::{Opinion, Role, opinion, role};
 use crate::base::{Dur, Id};
-use crate::redis::bus::node::flag;
+use crate::redis::{bus::node::flag, data::keyspace::Object};
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -48,13 +48,9 @@ impl Beliefs {
     }
     /// Returns whether running nodes disagree about the failure, role or master of the node with index `about`.
     pub fn differ_about(&self, about: usize) -> bool {
-        let mut all = (0..self.rows.len()).filter_map(|i| self.get(i, about));
-        let shape = |b: Belief| (b.opinion, b.role, b.master);
-        let Some(first) = all.find(|b| !b.is_self).map(shape) else { return false };
-        (0..self.rows.len()).filter_map(|i| self.get(i, about)).any(|b| {
-            let (o, role, master) = shape(b);
-            (role, master) != (first.1, first.2) || (!b.is_self && o != first.0)
-        })
+        let all = || (0..self.rows.len()).filter_map(|i| self.get(i, about));
+        let Some(a) = all().find(|b| !b.is_self) else { return false };
+        all().any(|b| (b.role, b.master) != (a.role, a.master) || (!b.is_self && b.opinion != a.opinion))
     }
 }
 
@@ -68,18 +64,14 @@ impl World {
             let mut row = vec![None; n];
             for &r in bus.nodes.order() {
                 let seen = bus.row(r);
-                let Some(about) = self.names.owner(seen.id).filter(|h| h.index() < n) else { continue };
-                if self.node_id(about) != Some(seen.id) {
-                    continue;
-                }
+                let Some(about) = self.node_with_id(seen.id) else { continue };
                 let is_self = seen.is(flag::MYSELF);
-                let master = self.names.owner(bus.master_of(seen));
                 let pong = bus.pong_received(r);
                 row[about.index()] = Some(Belief {
                     opinion: opinion(seen),
                     role: role(seen.flags),
                     epoch: bus.shown_epoch(seen),
-                    master,
+                    master: self.names.owner(bus.master_of(seen)),
                     reports: bus.nodes.reports_of(r),
                     pong_age: (!is_self && pong > 0).then(|| Dur::ms(now_ms.saturating_sub(pong))),
                     is_self,
@@ -135,9 +127,7 @@ impl World {
     pub fn key_text(&self, host: HostId, key: &str) -> Option<String> {
         let object = self.server(host)?.db.get(key.as_bytes())?;
         Some(match object {
-            crate::redis::data::keyspace::Object::String(v) => {
-                format!("string of {} bytes", v.len())
-            }
+            Object::String(v) => format!("string of {} bytes", v.len()),
             other => other.kind().name().to_string(),
         })
     }

@@ -6,7 +6,7 @@ use super::view::{HealthLevel, Process, Role, role};
 use crate::base::{Dur, Id, Lang, Localized, address, localized};
 use crate::redis::bus::{Bus, node::flag, packet::kind};
 use crate::redis::{repl::LinkState, server::Server};
-use crate::trace::HostId;
+use crate::trace::{HostId, text::cannot_said};
 use crate::world::{World, net::ConnState};
 
 /// A line with a name and a value. The value of a heading is empty.
@@ -37,10 +37,6 @@ fn entry(name: &str, value: impl Display) -> Entry {
     Entry { name: name.to_string(), value: value.to_string(), level: None }
 }
 
-fn heading(name: &str) -> Entry {
-    entry(name, "")
-}
-
 /// Builds a list of entries with names in one language.
 struct Entries {
     lang: Lang,
@@ -49,7 +45,7 @@ struct Entries {
 
 impl Entries {
     fn heading(&mut self, name: Localized) {
-        self.all.push(heading(name.get(self.lang)));
+        self.add(name, "");
     }
     fn add(&mut self, name: Localized, value: impl Display) {
         self.all.push(entry(name.get(self.lang), value));
@@ -111,15 +107,8 @@ impl World {
 
     fn bare_link(&self, a: HostId, b: HostId) -> LinkView {
         let slow = |x, y| self.net.slow.get(&(x, y)).copied().unwrap_or(Dur::ZERO);
-        let cut = |x, y| self.net.cuts.contains_key(&(x, y));
-        LinkView {
-            a,
-            b,
-            bus: 0,
-            moving: [false; 2],
-            cut: [cut(a, b), cut(b, a)],
-            slow: slow(a, b).max(slow(b, a)),
-        }
+        let cut = [(a, b), (b, a)].map(|link| self.net.cuts.contains_key(&link));
+        LinkView { a, b, bus: 0, moving: [false; 2], cut, slow: slow(a, b).max(slow(b, a)) }
     }
 
     /// Returns all details of a node.
@@ -188,10 +177,8 @@ impl World {
             out.add(localized("loading", "正在加载"), localized("yes", "是").get(lang));
         }
         if s.sessions.paused_until > now_ms {
-            out.add(
-                localized("writes are paused for", "写入还要暂停"),
-                format!("{} ms", s.sessions.paused_until - now_ms),
-            );
+            let left = format!("{} ms", s.sessions.paused_until - now_ms);
+            out.add(localized("writes are paused for", "写入还要暂停"), left);
         }
         out.heading(localized("replication", "复制"));
         out.add(localized("offset", "偏移量"), s.repl.announced_offset());
@@ -207,9 +194,8 @@ impl World {
             let lag = (s.repl.announced_offset() - r.ack_offset).max(0);
             let who =
                 localized("replica {0}:{1}", "从节点 {0}:{1}").with(lang, &[&address::shown(r.ip), &r.port]);
-            let state =
-                localized("{0}, {1} bytes behind", "{0}，落后 {1} 字节").with(lang, &[&r.state.text(), &lag]);
-            out.field(&who, state);
+            let state = localized("{0}, {1} bytes behind", "{0}，落后 {1} 字节");
+            out.field(&who, state.with(lang, &[&r.state.text(), &lag]));
         }
         if let Some(bus) = &s.bus {
             self.inspect_bus(bus, now_ms, out);
@@ -254,26 +240,20 @@ impl World {
             let when = when.with(lang, &[&left.unsigned_abs()]);
             out.warn(localized("election", "选举"), value.with(lang, &[&when, &e.rank, &e.count, &e.epoch]));
             if let Some(why) = e.cant {
-                out.warn(
-                    localized("cannot take over", "不能接管"),
-                    crate::trace::text::cannot_said(why).get(lang),
-                );
+                out.warn(localized("cannot take over", "不能接管"), cannot_said(why).get(lang));
             }
         }
         if bus.manual.end > now_ms {
-            let left =
-                localized("expires in {0} ms", "{0} ms 之后超时").with(lang, &[&(bus.manual.end - now_ms)]);
-            out.warn(localized("manual failover", "手动故障转移"), left);
+            let (text, left) = (localized("expires in {0} ms", "{0} ms 之后超时"), bus.manual.end - now_ms);
+            out.warn(localized("manual failover", "手动故障转移"), text.with(lang, &[&left]));
         }
         let slot = localized("slot {0}", "槽 {0}");
-        for (n, id) in &bus.migrating_to {
-            let to = localized("migrating to {0}", "正在迁往 {0}").with(lang, &[&self.names.nick(*id)]);
-            out.field(&slot.with(lang, &[n]), to);
-        }
-        for (n, id) in &bus.importing_from {
-            let from =
-                localized("importing from {0}", "正在从 {0} 导入").with(lang, &[&self.names.nick(*id)]);
-            out.field(&slot.with(lang, &[n]), from);
+        let migrating = (&bus.migrating_to, localized("migrating to {0}", "正在迁往 {0}"));
+        let importing = (&bus.importing_from, localized("importing from {0}", "正在从 {0} 导入"));
+        for (slots, text) in [migrating, importing] {
+            for (n, id) in slots {
+                out.field(&slot.with(lang, &[n]), text.with(lang, &[&self.names.nick(*id)]));
+            }
         }
         out.heading(localized("packets sent, received", "报文：发出，收到"));
         for (i, name) in kind::names().enumerate() {
@@ -287,7 +267,7 @@ impl World {
     /// Returns all details of the link between two nodes, and what each believes about the other.
     pub fn inspect_link(&self, a: HostId, b: HostId) -> Vec<Entry> {
         let name = |h: HostId| self.names.host_name(h).to_string();
-        let mut out = vec![heading(&format!("{} and {}", name(a), name(b)))];
+        let mut out = vec![entry(&format!("{} and {}", name(a), name(b)), "")];
         let link = self.link_views().into_iter().find(|l| (l.a, l.b) == (a.min(b), a.max(b)));
         match link {
             None => out.push(entry("connections", "none")),

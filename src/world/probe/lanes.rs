@@ -102,9 +102,7 @@ impl FailoverPhases {
     /// Returns the first and the last known time.
     pub fn extent(&self) -> Option<(SimTime, SimTime)> {
         let times = [self.fault, self.suspected, self.failed, self.election, self.won, self.spread];
-        let mut known = times.into_iter().flatten();
-        let first = known.next()?;
-        Some((first, known.last().unwrap_or(first)))
+        times.into_iter().flatten().next().zip(times.into_iter().flatten().next_back())
     }
     fn is_over(&self) -> bool {
         self.won.is_some()
@@ -242,12 +240,9 @@ impl Lanes {
         let (last_at, last) = lane.states[later - 1];
         let mut state = last;
         f(&mut state);
-        if state == last {
-            return;
-        }
         if last_at == at {
             lane.states[later - 1].1 = state;
-        } else {
+        } else if state != last {
             lane.states.insert(later, (at, state));
         }
     }
@@ -281,13 +276,9 @@ impl Lanes {
     fn recount(&mut self, about: HostId, at: SimTime) {
         let runs = |h: HostId| self.lanes.get(h.index()).is_some_and(|_| self.now(h).process.runs());
         let held = self.opinions.range((about, HostId(0))..=(about, HostId(u32::MAX)));
-        let (mut suspected, mut failed) = (0, 0);
-        for ((_, holder), is_fail) in held {
-            if runs(*holder) {
-                if *is_fail { failed += 1 } else { suspected += 1 }
-            }
-        }
-        self.change(about, at, |s| (s.suspected_by, s.failed_by) = (suspected, failed));
+        let count = |fail: bool| held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16;
+        let counts = (count(false), count(true));
+        self.change(about, at, |s| (s.suspected_by, s.failed_by) = counts);
     }
 
     fn now(&self, host: HostId) -> LaneState {
@@ -387,9 +378,7 @@ impl Lanes {
                 }
                 let election = self.elections.get(&host).copied();
                 let f = self.failover(who(*from), |_, _| None);
-                f.winner = Some(host);
-                f.election = election;
-                f.won = Some(at);
+                (f.winner, f.election, f.won) = (Some(host), election, Some(at));
                 self.faults.remove(&who(*from));
             }
             Fact::FullResync { .. } => self.change(host, at, |s| s.syncing = true),
@@ -516,13 +505,9 @@ impl Lanes {
                 }
             }
             Fact::StateChanged { .. } => {
-                let before = self.states_differ;
-                let mut states = self.running().map(|h| self.now(h).state_ok);
-                let first = states.next();
-                let differ = states.any(|s| Some(s) != first);
-                drop(states);
-                self.states_differ = differ;
-                differ && !before
+                let reports = |ok: bool| self.running().any(|h| self.now(h).state_ok == ok);
+                let differ = reports(true) && reports(false);
+                !std::mem::replace(&mut self.states_differ, differ) && differ
             }
             // At this moment, only the promoted node knows about its promotion.
             Fact::Promoted { .. } => true,
@@ -539,11 +524,8 @@ impl Lanes {
 
     /// Extends recent failovers to `at`, the time when a node reports ok again. Does nothing if another running node does not report ok.
     fn spread(&mut self, at: SimTime) {
-        let ok = |lane: &Lane| {
-            let s = lane.states.last().expect("a lane has a first state").1;
-            s.state_ok || !s.process.runs()
-        };
-        let all = self.lanes.iter().all(ok);
+        let all =
+            (0..self.lanes.len()).map(|i| self.now(HostId::new(i))).all(|s| s.state_ok || !s.process.runs());
         for f in self.failovers.iter_mut().rev() {
             if f.won.is_some_and(|won| at.since(won) < crate::base::Dur::secs(2)) && all {
                 f.spread = Some(at);

@@ -52,9 +52,7 @@ impl Search {
 
     /// Replays at most `events` events. When the replay is complete, returns all packets in order of time.
     pub fn go_on(&mut self, events: u64) -> Option<Vec<Flight>> {
-        let step = |w: &mut World| {
-            w.step();
-        };
+        let step = |w: &mut World| _ = w.step();
         self.0.go_on(events, step).then(|| recorded(&self.0.world().trace.events, &self.0.world().names))
     }
 }
@@ -79,17 +77,10 @@ pub fn recorded(events: &[Event], names: &Registry) -> Vec<Flight> {
             }
             Fact::PacketReceived { from, kind, len } => {
                 let Some(from) = names.owner(from) else { continue };
-                let sent = open.get_mut(&(from, e.host, kind, len)).and_then(VecDeque::pop_front);
-                match sent {
-                    Some(i) => out[i].read = Some(e.at),
-                    None => out.push(Flight {
-                        from,
-                        to: Some(e.host),
-                        kind,
-                        bytes: len,
-                        sent: None,
-                        read: Some(e.at),
-                    }),
+                let (to, read) = (Some(e.host), Some(e.at));
+                match open.get_mut(&(from, e.host, kind, len)).and_then(VecDeque::pop_front) {
+                    Some(i) => out[i].read = read,
+                    None => out.push(Flight { from, to, kind, bytes: len, sent: None, read }),
                 }
             }
             _ => {}

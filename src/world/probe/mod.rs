@@ -36,10 +36,7 @@ use crate::trace::{HostId, NodeId};
 impl World {
     /// Returns the running servers, in the order of the plan.
     pub fn servers(&self) -> impl Iterator<Item = (HostId, &Server)> {
-        self.hosts
-            .enumerate()
-            .filter_map(|(id, h)| Some((id, h.server()?)))
-            .filter(|(id, _)| self.hosts[*id].is_up())
+        self.hosts.enumerate().filter(|(_, h)| h.is_up()).filter_map(|(id, h)| Some((id, h.server()?)))
     }
     pub fn server(&self, host: HostId) -> Option<&Server> {
         self.hosts.get(host)?.server().filter(|_| self.hosts[host].is_up())
@@ -62,6 +59,11 @@ impl World {
         }
         self.hosts.get(host)?.disk.nodes_conf.as_ref()?.myself().map(|(id, _)| id)
     }
+    /// Returns the node of the plan that has this id now. After a reset, others may still know a node by its old id.
+    fn node_with_id(&self, id: NodeId) -> Option<HostId> {
+        self.names.owner(id).filter(|&h| h.index() < self.plan.nodes.len() && self.node_id(h) == Some(id))
+    }
+
     pub fn client(&self, host: HostId) -> Option<&Client> {
         match &self.hosts.get(host)?.program {
             Some(Program::Client(c)) => Some(c),
@@ -155,8 +157,7 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
         let host = HostId(at as u32);
         hosts.push(host);
         let mut rng = Rng::named(w.key, &format!("{} node id", node.name));
-        let name = NodeName::random(&mut rng);
-        let id = w.names.node(name);
+        let id = w.names.node(NodeName::random(&mut rng));
         w.names.set_owner(id, host);
         let endpoint =
             w.names.endpoint(Endpoint { ip: Some(node.ip), port: node.conf.port, cport: node.cport() });

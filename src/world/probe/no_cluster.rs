@@ -3,7 +3,7 @@
 use super::view::{ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags};
 use crate::base::{Id, Lang, localized};
 use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
-use crate::redis::sentinel::state::{Instance, Role as ReportedRole};
+use crate::redis::sentinel::state::{Instance, InstanceId, Role as ReportedRole};
 use crate::redis::{Addr, repl::LinkState, sentinel::Sentinel, server::Server};
 use crate::trace::HostId;
 use crate::world::World;
@@ -38,14 +38,11 @@ impl World {
                     self.fill_true_state(h, &mut nodes[h.index()]);
                 }
                 for (_, s) in self.sentinels() {
-                    for x in instances(s) {
+                    for x in instances(s).map(|i| &s.instances[i]) {
                         let Some(at) = self.host_at(x.addr) else { continue };
                         let node = &mut nodes[at.index()];
-                        let said = opinion(x);
-                        if said != Opinion::Fine {
-                            node.doubts += 1;
-                        }
-                        node.opinion = node.opinion.max(said);
+                        node.doubts += u32::from(opinion(x) != Opinion::Fine);
+                        node.opinion = node.opinion.max(opinion(x));
                     }
                 }
                 fill_lags(&mut nodes);
@@ -96,9 +93,7 @@ impl World {
             let master = self.name_of(s.instances[g.me].addr);
             for &i in [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels) {
                 let x = &s.instances[i];
-                let Some(node) = self.host_at(x.addr).and_then(|h| nodes.get_mut(h.index())) else {
-                    continue;
-                };
+                let Some(node) = self.host_at(x.addr).map(|h| &mut nodes[h.index()]) else { continue };
                 node.opinion = opinion(x);
                 node.link = Some(!s.link(i).disconnected);
                 if g.sentinels.contains(&i) {
@@ -133,34 +128,24 @@ impl World {
 
     /// Judges the health of the deployment, which should have exactly one running master.
     fn watched_health(&self, observer: Observer, runs: bool, nodes: &[NodeView], lang: Lang) -> Health {
-        let mut issues = Vec::new();
-        let mut level = HealthLevel::Healthy;
-        let masters = nodes.iter().filter(|n| {
-            n.role == Role::Master
-                && match observer {
-                    Observer::Truth => n.process == Process::Up,
-                    Observer::Node(_) => n.opinion == Opinion::Fine,
-                }
-        });
-        match (runs, masters.count()) {
-            (false, _) => {
-                level = HealthLevel::Unhealthy;
-                let text = localized("it is not running and cannot be asked", "它没有运行，无法询问");
-                issues.push(text.get(lang).to_string());
+        use HealthLevel::{Degraded, Healthy, Unhealthy};
+        let is_up = |n: &&NodeView| match observer {
+            Observer::Truth => n.process == Process::Up,
+            Observer::Node(_) => n.opinion == Opinion::Fine,
+        };
+        let masters = nodes.iter().filter(|n| n.role == Role::Master).filter(is_up).count();
+        let (mut level, issue) = match masters {
+            _ if !runs => {
+                (Unhealthy, Some(localized("it is not running and cannot be asked", "它没有运行，无法询问")))
             }
-            (_, 0) => {
-                level = HealthLevel::Unhealthy;
-                issues.push(localized("no master is available", "没有可用的主节点").get(lang).to_string());
-            }
-            (_, 1) => {}
-            (_, n) => {
-                level = HealthLevel::Degraded;
-                issues.push(localized("{0} nodes are masters", "有 {0} 个主节点").with(lang, &[&n]));
-            }
-        }
+            0 => (Unhealthy, Some(localized("no master is available", "没有可用的主节点"))),
+            1 => (Healthy, None),
+            _ => (Degraded, Some(localized("{0} nodes are masters", "有 {0} 个主节点"))),
+        };
+        let mut issues = Vec::from_iter(issue.map(|text| text.with(lang, &[&masters])));
         let down = nodes.iter().filter(|n| matches!(n.opinion, Opinion::Suspected | Opinion::Failed)).count();
         if down > 0 {
-            level = level.max(HealthLevel::Degraded);
+            level = level.max(Degraded);
             let text = match down {
                 1 => localized("a sentinel sees 1 node as down", "有哨兵认为 1 个节点已下线"),
                 _ => localized("a sentinel sees {0} nodes as down", "有哨兵认为 {0} 个节点已下线"),
@@ -172,9 +157,10 @@ impl World {
     }
 }
 
-fn instances(s: &Sentinel) -> impl Iterator<Item = &Instance> {
+/// Returns the masters, replicas and other sentinels that a sentinel knows.
+pub(super) fn instances(s: &Sentinel) -> impl Iterator<Item = InstanceId> {
     let groups = s.order.iter().map(|&g| &s.groups[g]);
-    groups.flat_map(|g| [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels)).map(|&i| &s.instances[i])
+    groups.flat_map(|g| [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels)).copied()
 }
 
 /// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to FAIL.

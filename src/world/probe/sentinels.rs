@@ -75,15 +75,15 @@ impl World {
         let view = |host: HostId| {
             let s = self.sentinel(host);
             let now = self.hosts[host].clock.read(self.now()).ms() as i64;
+            let groups =
+                |s: &Sentinel| s.order.iter().map(|&g| self.group_view(s, &s.groups[g], now)).collect();
             SentinelView {
                 host,
                 name: self.hosts[host].name.clone(),
                 process: self.process(host),
                 current_epoch: s.map_or(0, |s| s.current_epoch),
                 tilt: s.is_some_and(|s| s.tilt),
-                groups: s.map_or(Vec::new(), |s| {
-                    s.order.iter().map(|&g| self.group_view(s, &s.groups[g], now)).collect()
-                }),
+                groups: s.map_or(Vec::new(), groups),
             }
         };
         hosts.map(view).collect()
@@ -135,11 +135,8 @@ impl World {
             waits.push(wait("down-after", now - master.silent.as_ms() as i64, me.down_after));
         }
         if g.state == State::WaitStart {
-            waits.push(wait(
-                "election",
-                g.failover_start,
-                s.periods.election_timeout.min(g.failover_timeout),
-            ));
+            let timeout = s.periods.election_timeout.min(g.failover_timeout);
+            waits.push(wait("election", g.failover_start, timeout));
         } else if g.state != State::None {
             waits.push(wait("failover-timeout", g.state_change, g.failover_timeout));
         } else if g.failover_start > 0 && now < g.failover_start + 2 * g.failover_timeout {

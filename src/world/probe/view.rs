@@ -1,5 +1,7 @@
 //! The deployment at one moment: the true state, or what one node believes.
 
+use std::collections::BTreeMap;
+
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
 use crate::redis::bus::node::{NO_ROW, Row, RowIdx, flag};
 use crate::redis::bus::{Bus, nodes_conf::flags_text};
@@ -288,35 +290,22 @@ impl World {
     fn view_of(&self, me: HostId, bus: &Bus, lang: Lang) -> ClusterView {
         let mut nodes: Vec<NodeView> = self.node_hosts().map(|h| self.blank(h)).collect();
         let now_ms = self.hosts[me].clock.read(self.now()).ms();
-        let mut index: Vec<(NodeId, usize)> = Vec::new();
+        let mut index = BTreeMap::new();
         for &r in bus.nodes.order() {
-            let row = bus.row(r);
-            let host = self.names.owner(row.id).filter(|h| h.index() < self.plan.nodes.len());
-            // After a reset, others may still know a node by its old id, which gets a row of its own.
-            let place = host.filter(|&h| self.node_id(h) == Some(row.id)).map(HostId::index);
-            let seen = self.seen(bus, r, now_ms);
-            match place {
-                Some(i) => {
-                    let old = &nodes[i];
-                    nodes[i] = NodeView {
-                        host: old.host,
-                        name: old.name.clone(),
-                        process: old.process,
-                        state_ok: old.state_ok,
-                        ..seen
-                    };
-                    index.push((row.id, i));
+            let (id, seen) = (bus.row(r).id, self.seen(bus, r, now_ms));
+            // A node's old id gets a row of its own.
+            let i = self.node_with_id(id).map_or(nodes.len(), HostId::index);
+            match nodes.get_mut(i) {
+                Some(node) => {
+                    let NodeView { host, process, state_ok, .. } = *node;
+                    *node = NodeView { host, name: node.name.clone(), process, state_ok, ..seen };
                 }
-                None => {
-                    index.push((row.id, nodes.len()));
-                    nodes.push(seen);
-                }
+                None => nodes.push(seen),
             }
+            index.insert(id, i);
         }
-        index.sort_unstable();
-        let owner_of = |id: NodeId| index.binary_search_by_key(&id, |&(n, _)| n).ok().map(|i| index[i].1);
         let slot_run = |(run, owner): (std::ops::RangeInclusive<u16>, Option<NodeId>)| {
-            let owner = owner.and_then(owner_of);
+            let owner = owner.and_then(|id| index.get(&id).copied());
             let state = match owner.map(|i| nodes[i].opinion) {
                 None => SlotState::Unassigned,
                 Some(Opinion::Failed) => SlotState::Failed,
@@ -328,14 +317,8 @@ impl World {
         let slots: Vec<SlotRun> = bus.owners.runs().map(slot_run).collect();
         let fail = localized("cluster_state is fail", "cluster_state 是 fail").get(lang).to_string();
         let health = health(&slots, bus.state_ok, bus.current_epoch, fail, lang);
-        ClusterView {
-            at: self.now(),
-            observer: Observer::Node(me),
-            observer_runs: true,
-            nodes,
-            slots,
-            health,
-        }
+        let observer = Observer::Node(me);
+        ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
     }
 
     /// Returns a row of the observer's node table.
@@ -402,18 +385,11 @@ impl World {
     fn true_node(&self, host: HostId) -> NodeView {
         let mut node = self.blank(host);
         let my_id = self.node_id(host);
-        let (mut gravest, mut doubts) = (Opinion::Fine, 0);
-        for (_, other) in self.servers().filter(|(h, _)| *h != host) {
-            let row = other.bus.as_ref().and_then(|b| Some(b.row(b.find(my_id?)?)));
-            match row {
-                Some(row) if row.failed() => (gravest, doubts) = (Opinion::Failed, doubts + 1),
-                Some(row) if row.timed_out() => {
-                    (gravest, doubts) = (gravest.max(Opinion::Suspected), doubts + 1)
-                }
-                _ => {}
-            }
-        }
-        (node.opinion, node.doubts) = (gravest, doubts);
+        let others = self.servers().filter(|(h, _)| *h != host).filter_map(|(_, s)| s.bus.as_ref());
+        let opinions = others.filter_map(|bus| Some(opinion(bus.row(bus.find(my_id?)?))));
+        let doubts: Vec<Opinion> = opinions.filter(|o| *o >= Opinion::Suspected).collect();
+        node.doubts = doubts.len() as u32;
+        node.opinion = doubts.into_iter().max().unwrap_or(Opinion::Fine);
         let Some(server) = self.server(host) else { return node };
         node.offset = server.repl.announced_offset();
         if server.repl.is_replica() {
@@ -463,8 +439,7 @@ impl World {
 pub(super) fn fill_lags(nodes: &mut [NodeView]) {
     for i in 0..nodes.len() {
         let master = nodes[i].master.as_ref().and_then(|m| nodes.iter().find(|n| n.name == *m));
-        let ahead = master.filter(|m| m.process.runs()).map(|m| (m.offset - nodes[i].offset).max(0));
-        nodes[i].lag = ahead;
+        nodes[i].lag = master.filter(|m| m.process.runs()).map(|m| (m.offset - nodes[i].offset).max(0));
     }
 }
 
@@ -507,22 +482,13 @@ fn health(slots: &[SlotRun], state_ok: bool, current_epoch: u64, not_ok: String,
     let count = |state| slots.iter().filter(|r| r.state == state).map(|r| r.last - r.first + 1).sum::<u16>();
     let (slots_pfail, slots_fail) = (count(SlotState::Suspected), count(SlotState::Failed));
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
-    let mut issues = Vec::new();
-    if !state_ok {
-        issues.push(not_ok);
-    }
-    if slots_fail > 0 {
-        let text = localized("{0} slots have no available owner", "{0} 个槽没有可用的负责节点");
-        issues.push(text.with(lang, &[&slots_fail]));
-    }
-    if slots_assigned < SLOTS {
-        let text = localized("{0} slots have no owner", "{0} 个槽没有负责节点");
-        issues.push(text.with(lang, &[&(SLOTS - slots_assigned)]));
-    }
-    if slots_pfail > 0 {
-        let text = localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线");
-        issues.push(text.with(lang, &[&slots_pfail]));
-    }
+    let counts = [
+        (slots_fail, localized("{0} slots have no available owner", "{0} 个槽没有可用的负责节点")),
+        (SLOTS - slots_assigned, localized("{0} slots have no owner", "{0} 个槽没有负责节点")),
+        (slots_pfail, localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线")),
+    ];
+    let mut issues = Vec::from_iter((!state_ok).then_some(not_ok));
+    issues.extend(counts.iter().filter(|(n, _)| *n > 0).map(|(n, text)| text.with(lang, &[n])));
     let level = if !state_ok || slots_fail > 0 {
         HealthLevel::Unhealthy
     } else if slots_assigned < SLOTS {

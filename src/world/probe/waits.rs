@@ -28,9 +28,7 @@ impl World {
                 out.extend(waits);
             }
             if let Some(s) = self.sentinel(by) {
-                let watched = s.order.iter().map(|&g| &s.groups[g]);
-                let all = watched.flat_map(|g| [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels));
-                out.extend(all.filter_map(|&x| {
+                out.extend(super::no_cluster::instances(s).filter_map(|x| {
                     let (instance, silent) = (&s.instances[x], s.silent_for(x, now as _));
                     let of = self.host_at(instance.addr).filter(|_| silent > 0 && !instance.is(S_DOWN))?;
                     Some(Wait { by, of, left: Dur::ms((instance.down_after - silent).max(0) as u64) })
