@@ -139,13 +139,10 @@ impl Accounts {
             world.step();
             book.watch(&world);
             let matters = |f: &Fact| {
+                use Fact::{Killed, Promoted, Ready, SlotsMoved, WriteAccepted};
                 matches!(
                     f,
-                    Fact::Promoted { .. }
-                        | Fact::SlotsMoved { .. }
-                        | Fact::Ready { .. }
-                        | Fact::Killed
-                        | Fact::WriteAccepted { .. }
+                    Promoted { .. } | SlotsMoved { .. } | Ready { .. } | Killed | WriteAccepted { .. }
                 )
             };
             if world.trace.events[before..].iter().any(|e| matters(&e.fact)) {

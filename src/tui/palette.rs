@@ -188,13 +188,8 @@ fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     for i in (0..m.nodes()).filter(|&i| m.nodes() <= MANY || i == m.node) {
         for (_, what, line) in ACTS.iter().filter(|(_, _, line)| line.contains("{}")) {
             let line = line.replace("{}", m.node_name(i));
-            items.push(Item::new(
-                NODE.get(lang),
-                &line,
-                what.get(lang),
-                what.en,
-                Command::Line(line.clone()),
-            ));
+            let command = Command::Line(line.clone());
+            items.push(Item::new(NODE.get(lang), &line, what.get(lang), what.en, command));
         }
     }
 }

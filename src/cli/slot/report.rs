@@ -309,22 +309,12 @@ fn rows(plan: &MovePlan, layout: &Layout) -> Plan {
             None => pairs.push(((m.from, m.to), [m.slot].into_iter().collect(), m.load)),
         }
     }
-    let name = |i: usize| layout.masters[i].name.clone();
-    let row = |((from, to), slots, load): (_, SlotSet, u64)| PlanRow {
-        from: name(from),
-        to: name(to),
-        count: slots.len(),
-        slots: slots.to_string(),
-        load,
+    let row = |((from, to), slots, load): ((usize, usize), SlotSet, u64)| {
+        let [from, to] = [from, to].map(|i| layout.masters[i].name.clone());
+        PlanRow { from, to, count: slots.len(), slots: slots.to_string(), load }
     };
-    let moves = pairs.into_iter().map(row).collect();
-    Plan {
-        reached: plan.reached,
-        slots: plan.moves.len(),
-        moved: plan.moved(),
-        at_least: plan.at_least,
-        moves,
-    }
+    let (slots, moves) = (plan.moves.len(), pairs.into_iter().map(row).collect());
+    Plan { reached: plan.reached, slots, moved: plan.moved(), at_least: plan.at_least, moves }
 }
 
 /// Returns the `redis-cli --cluster reshard` commands for the moves of a plan, in order.

@@ -115,15 +115,11 @@ impl Report<'_> {
         let l = self.survey.layout;
         let masters = l.voters().count();
         let hosts: BTreeSet<&str> = l.members.iter().map(|m| m.host.as_str()).collect();
-        let n = l.members.len();
-        writeln!(
-            out,
-            "{n} {} on {}: {masters} {} with slots; cluster-node-timeout {} ms",
-            if n == 1 { "node" } else { "nodes" },
-            if hosts.len() == 1 { "one host".into() } else { format!("{} hosts", hosts.len()) },
-            if masters == 1 { "master" } else { "masters" },
-            self.args.node_timeout
-        )?;
+        let counted = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });
+        let (nodes, masters) = (counted(l.members.len(), "node"), counted(masters, "master"));
+        let hosts = if hosts.len() == 1 { "one host".into() } else { counted(hosts.len(), "host") };
+        let timeout = self.args.node_timeout;
+        writeln!(out, "{nodes} on {hosts}: {masters} with slots; cluster-node-timeout {timeout} ms")?;
         self.present.lines.iter().try_for_each(|line| writeln!(out, "{line}"))?;
         l.remarks().iter().try_for_each(|note| writeln!(out, "note: {note}"))?;
         if self.survey.simulations(1) > 0 {

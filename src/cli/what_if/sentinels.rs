@@ -127,15 +127,9 @@ impl Report<'_> {
         let Report { args, watch: w, .. } = self;
         let count = |part| w.processes.iter().filter(|p| p.part == part).count();
         let sentinels = count(Part::Sentinel);
-        writeln!(
-            out,
-            "{}: {} replicas, {sentinels} sentinels; quorum {}, a leader needs {} votes; down-after-milliseconds {}",
-            w.name,
-            count(Part::Replica),
-            w.quorum,
-            (sentinels / 2 + 1).max(w.quorum),
-            w.down_after_ms
-        )?;
+        write!(out, "{}: {} replicas, {sentinels} sentinels; ", w.name, count(Part::Replica))?;
+        write!(out, "quorum {}, a leader needs {} votes; ", w.quorum, (sentinels / 2 + 1).max(w.quorum))?;
+        writeln!(out, "down-after-milliseconds {}", w.down_after_ms)?;
         w.present().iter().try_for_each(|line| writeln!(out, "{line}"))?;
         w.remarks().iter().try_for_each(|note| writeln!(out, "note: {note}"))?;
         if self.singles.iter().any(|c| !c.outages.is_empty()) {

@@ -263,10 +263,8 @@ impl<'a> Recorder<'a> {
     }
     /// Like `promoted`, but only considers the first `count` events of the trial.
     fn promoted_within(&self, count: usize) -> Option<HostId> {
-        self.log()
-            .take(count)
-            .find(|(t, _, f)| *t >= self.t0 - 1.0 && matches!(f, Fact::ElectionWon { .. } | Fact::TakingOver))
-            .map(|(_, h, _)| h)
+        let promotes = |f: &Fact| matches!(f, Fact::ElectionWon { .. } | Fact::TakingOver);
+        self.log().take(count).find(|(t, _, f)| *t >= self.t0 - 1.0 && promotes(f)).map(|(_, h, _)| h)
     }
     /// Returns each change of `cluster_state` that the node logged since `after`: its time in ms, and whether the new state is
     /// ok.
@@ -381,11 +379,8 @@ impl<'a> Recorder<'a> {
     /// Returns a short hash tag for one of the node's slots.
     fn tag(&self, h: HostId) -> String {
         let bus = self.w.bus(h).expect("a master runs");
-        let id = bus.me().id;
-        (0u32..)
-            .map(|i| format!("t{i}"))
-            .find(|t| bus.owners.get(key_slot(t.as_bytes())) == Some(id))
-            .expect("every range of slots has tags")
+        let is_owned = |tag: &String| bus.owners.get(key_slot(tag.as_bytes())) == Some(bus.me().id);
+        (0u32..).map(|i| format!("t{i}")).find(is_owned).expect("every range of slots has tags")
     }
 
     fn settle(&mut self, writer: bool) {
@@ -490,14 +485,11 @@ impl<'a> Recorder<'a> {
         self.put_range("fail_*", &fl, t0);
         let new = self.promoted();
         let won = self.first(t0, is_win).or_else(|| self.first(t0, |_, f| *f == Fact::TakingOver));
-        let scheduled = self
-            .log()
-            .filter(|(t, h, _)| *t >= t0 - 1.0 && Some(*h) == new && won.is_some_and(|w| w >= *t))
-            .filter_map(|(t, _, f)| match f {
-                Fact::ElectionScheduled { delay_ms, rank, .. } => Some((t, *delay_ms, *rank)),
-                _ => None,
-            })
-            .next_back();
+        let counts = |t: f64, h: HostId| t >= t0 - 1.0 && Some(h) == new && won.is_some_and(|won| won >= t);
+        let scheduled = self.log().rev().find_map(|(t, h, f)| match *f {
+            Fact::ElectionScheduled { delay_ms, rank, .. } if counts(t, h) => Some((t, delay_ms, rank)),
+            _ => None,
+        });
         if let Some((t, delay, rank)) = scheduled {
             self.put_rel("scheduled", Some(t), t0);
             self.put("announced_delay", Some(delay as f64));
@@ -578,13 +570,11 @@ impl<'a> Recorder<'a> {
     /// Stores how many acknowledged writes the new master lacks, if there is a new master.
     fn put_lost_writes(&mut self) {
         let Some(new) = self.promoted() else { return };
-        let have = match self.w.server(new).and_then(|s| s.db.get(self.wkey.as_bytes())) {
-            Some(Object::Set(set)) => set.clone(),
-            _ => Default::default(),
-        };
+        let value = self.w.server(new).and_then(|s| s.db.get(self.wkey.as_bytes()));
+        let has = |member: &[u8]| matches!(value, Some(Object::Set(set)) if set.contains(member));
         let client = self.writer.and_then(|h| self.w.client(h));
         let acked = client.into_iter().flat_map(|c| c.acked());
-        let lost = acked.filter(|i| !have.contains(i.to_string().as_bytes())).count();
+        let lost = acked.filter(|i| !has(i.to_string().as_bytes())).count();
         self.put("writes_lost", lost as f64);
     }
 

@@ -97,11 +97,8 @@ impl Recorder<'_> {
         let owned = (0..crate::slot::SLOTS).filter(|&s| bus.owners.get(s) == Some(mine));
         let slots: Vec<u16> = owned.take(load.slots as usize).collect();
         let mut tags: BTreeMap<u16, String> = BTreeMap::new();
-        for i in 0.. {
-            if tags.len() == slots.len() {
-                break;
-            }
-            let tag = format!("t{i}");
+        let mut candidates = (0u32..).map(|i| format!("t{i}"));
+        while let Some(tag) = candidates.next().filter(|_| tags.len() < slots.len()) {
             let slot = key_slot(tag.as_bytes());
             if slots.binary_search(&slot).is_ok() {
                 tags.entry(slot).or_insert(tag);
@@ -192,11 +189,8 @@ impl Recorder<'_> {
             ("clusterdown", after.clusterdown - before.clusterdown),
             ("other", after.other - before.other),
         ];
-        let ok = (after.ok - before.ok) as f64;
-        self.put(
-            if self.o.load.chaser { format!("{name}_ok_writes") } else { "writes_ok_during".into() },
-            ok,
-        );
+        let metric = if self.o.load.chaser { format!("{name}_ok_writes") } else { "writes_ok_during".into() };
+        self.put(metric, (after.ok - before.ok) as f64);
         for (what, n) in counts {
             if self.o.load.chaser {
                 self.put(format!("{name}_{what}_seen"), Some(n as f64));

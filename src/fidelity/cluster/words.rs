@@ -3,7 +3,7 @@
 
 use serde::Deserialize;
 
-use crate::fidelity::recording::{Recording, Trial};
+use crate::fidelity::recording::Recording;
 
 /// The kinds of log lines that the recorder didn't recognise.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,22 +37,15 @@ impl Unread {
         if r.release.is_none_or(|r| !r.valkey && r.number < [7, 2, 0]) {
             return Unread::default();
         }
-        let values = |name: &'static str| {
-            let of = move |t: &'_ Trial| {
-                t.metrics.iter().filter(|(m, _)| m.contains(name)).map(|(_, v)| *v).collect::<Vec<_>>()
-            };
-            r.trials.iter().flat_map(of)
-        };
-        let happened = |name| values(name).any(|v| v.is_some());
-        let rejoined = r
-            .trials
-            .iter()
-            .filter_map(|t| serde_json::from_str::<Detail>(t.detail.as_ref()?.get()).ok()?.rejoin);
+        let metrics = r.trials.iter().flat_map(|t| &t.metrics);
+        let mut ready = metrics.filter(|(name, _)| name.contains("ready_after_")).peekable();
+        let details = r.trials.iter().filter_map(|t| t.detail.as_ref());
+        let rejoined = details.filter_map(|detail| serde_json::from_str::<Detail>(detail.get()).ok()?.rejoin);
         let mut resumed = rejoined.filter(|r| r.resync.as_deref() == Some("partial")).peekable();
         let is_known = |name| r.trials.iter().any(|t| t.metrics.get(name).is_some_and(Option::is_some));
         Unread {
             suspicions: is_known("fail_first") && !is_known("pfail_first"),
-            ready: values("ready_after_").next().is_some() && !happened("ready_after_"),
+            ready: ready.peek().is_some() && ready.all(|(_, ms)| ms.is_none()),
             resumed: resumed.peek().is_some() && resumed.all(|r| r.in_sync_log.is_none()),
         }
     }

@@ -126,17 +126,11 @@ fn write_row(t: &mut String, row: &Row, glyphs: Glyphs) {
         let end = |x: Option<f64>| if values { optional(x, number) } else { String::new() };
         format!("{who:<5}{:>5}{:>9}{middle:>9}{:>9}", s.n, end(s.p10), end(s.p90))
     };
-    let first = format!(
-        "{} {:<33}{}{:>7}{:>8}{:>7}{:>9}  {}",
-        mark(row.verdict, glyphs),
-        label(row),
-        line("sim", &row.simulated),
-        optional(row.ks_distance, |d| format!("{d:.3}")),
-        optional(row.p, p_value),
-        optional(row.p_holm, p_value),
-        optional(row.median_difference, number),
-        interval,
-    );
+    let head = format!("{} {:<33}{}", mark(row.verdict, glyphs), label(row), line("sim", &row.simulated));
+    let (ks, delta) =
+        (optional(row.ks_distance, |d| format!("{d:.3}")), optional(row.median_difference, number));
+    let (p, holm) = (optional(row.p, p_value), optional(row.p_holm, p_value));
+    let first = format!("{head}{ks:>7}{p:>8}{holm:>7}{delta:>9}  {interval}");
     let _ = writeln!(t, "{}", first.trim_end());
     let mut second = format!("  {:<33}{}", "", line("real", &row.recorded));
     let notes =

@@ -20,15 +20,13 @@ const REPEATS: u32 = 3;
 
 /// Returns the log lines of all nodes since `t0` (ms of the wall clock), sorted by time.
 pub fn events(w: &World, t0: f64) -> Vec<Line> {
-    let ids: BTreeMap<String, String> = w
-        .node_hosts()
-        .filter_map(|h| {
-            // The id of a stopped sentinel is on its disk.
-            let saved = w.hosts[h].disk.sentinel_conf.as_ref().and_then(|c| c.myid.clone());
-            let id = w.sentinel(h).map(|s| s.myid.to_string()).or(saved)?;
-            Some((id, w.hosts[h].name.clone()))
-        })
-        .collect();
+    let id_and_name = |h: HostId| {
+        // The id of a stopped sentinel is on its disk.
+        let saved = w.hosts[h].disk.sentinel_conf.as_ref().and_then(|c| c.myid.clone());
+        let id = w.sentinel(h).map(|s| s.myid.to_string()).or(saved)?;
+        Some((id, w.hosts[h].name.clone()))
+    };
+    let ids: BTreeMap<String, String> = w.node_hosts().filter_map(id_and_name).collect();
     let mut by_host: BTreeMap<HostId, Vec<LogLine>> = BTreeMap::new();
     for (event, line) in log::all(&w.trace.events, &w.names) {
         by_host.entry(event.host).or_default().push(line);

@@ -570,16 +570,9 @@ impl<'a> Recorder<'a> {
             self.put("d_tilt_length", round1(to - from));
         }
         let Some(&killed) = self.marks.get("master_killed") else { return };
-        const AFTER: [&str; 7] = [
-            "sdown_first",
-            "odown_first",
-            "leader_try",
-            "leader_elected",
-            "leader_switch",
-            "switch_last",
-            "first_write_new_master",
-        ];
-        for name in AFTER {
+        let leader = ["leader_try", "leader_elected", "leader_switch"];
+        let others = ["sdown_first", "odown_first", "switch_last", "first_write_new_master"];
+        for name in leader.into_iter().chain(others) {
             if let Some(at) = get(&self.m, name) {
                 self.put(format!("d_kill_to_{name}"), round1(at - killed));
             }
