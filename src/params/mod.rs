@@ -35,10 +35,8 @@ pub use field::{
 };
 pub use include::{BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, ascii_comments, follow_includes};
 pub use kind::{Form, Kind, Number, Source, TextRule, Unit};
+pub(crate) use later::*;
 pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
-pub(crate) use later::{
-    DRAIN_TIMEOUT, MOST_LAG, MOST_WRITES_LEFT, MOVES_REMEMBERED, PAUSE_TIMEOUT, RDB_CHANNEL, TASKS_REMEMBERED,
-};
 pub use nearest::nearest;
 pub use reference::reference_markdown;
 pub use rewrite::rewrite;
