@@ -3,8 +3,6 @@
 //! Redis reads global settings first, then the masters, then the settings of masters. So a setting of a master may precede
 //! the master's `monitor` line.
 
-use std::fmt::Write;
-
 use super::Place;
 use crate::resp::{quote, quote_if_needed};
 
@@ -278,26 +276,18 @@ impl SentinelConf {
                 self.current_epoch = current_epoch.max(m.config_epoch);
             }
             "leader-epoch" => m.leader_epoch = strtoull(&words[2]),
-            "known-slave" | "known-replica" => {
-                let replica = (value(), port);
-                if m.replicas.contains(&replica) {
-                    return Err((None, DUPLICATE_REPLICA));
-                }
-                m.replicas.push(replica);
+            "known-slave" | "known-replica" if m.replicas.contains(&(value(), port)) => {
+                return Err((None, DUPLICATE_REPLICA));
             }
-            "known-sentinel" => {
-                if m.sentinels.iter().any(|s| s.2 == words[4]) {
-                    return Err((Some(4), DUPLICATE_SENTINEL));
-                }
-                m.sentinels.push((value(), port, words[4].clone()));
+            "known-slave" | "known-replica" => m.replicas.push((value(), port)),
+            "known-sentinel" if m.sentinels.iter().any(|s| s.2 == words[4]) => {
+                return Err((Some(4), DUPLICATE_SENTINEL));
             }
-            "rename-command" => {
-                if m.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) {
-                    let message = "Same command renamed multiple times with rename-command.";
-                    return Err((Some(2), message));
-                }
-                m.renamed.push((value(), words[3].clone()));
+            "known-sentinel" => m.sentinels.push((value(), port, words[4].clone())),
+            "rename-command" if m.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) => {
+                return Err((Some(2), "Same command renamed multiple times with rename-command."));
             }
+            "rename-command" => m.renamed.push((value(), words[3].clone())),
             "master-reboot-down-after-period" | "primary-reboot-down-after-period" => {
                 m.reboot_down_after_ms = atoi(&words[2]);
                 if m.reboot_down_after_ms < 0 {
@@ -313,75 +303,41 @@ impl SentinelConf {
     ///
     /// redis: sentinel.c rewriteConfigSentinelOption @7.0.15
     pub fn to_text(&self) -> String {
-        let mut out = String::new();
-        let mut put = |line: std::fmt::Arguments<'_>| {
-            let _ = writeln!(out, "sentinel {line}");
-        };
-        if let Some(id) = &self.myid {
-            put(format_args!("myid {id}"));
-        }
-        if !self.deny_scripts_reconfig {
-            put(format_args!("deny-scripts-reconfig no"));
-        }
-        if self.resolve_hostnames {
-            put(format_args!("resolve-hostnames yes"));
-        }
-        if self.announce_hostnames {
-            put(format_args!("announce-hostnames yes"));
-        }
+        let mut lines = Vec::new();
+        lines.extend(self.myid.as_ref().map(|id| format!("myid {id}")));
+        lines.extend((!self.deny_scripts_reconfig).then(|| "deny-scripts-reconfig no".into()));
+        lines.extend(self.resolve_hostnames.then(|| "resolve-hostnames yes".into()));
+        lines.extend(self.announce_hostnames.then(|| "announce-hostnames yes".into()));
+        let text =
+            |key: &str, value: &Option<String>| Some(format!("{key} {}", quote_if_needed(value.as_ref()?)));
+        let number =
+            |key: &str, value: i64, default: i64| (value != default).then(|| format!("{key} {value}"));
         for m in &self.masters {
             let name = &m.name;
-            put(format_args!("monitor {name} {} {} {}", m.host, m.port, m.quorum));
-            let numbers = [
-                ("down-after-milliseconds", m.down_after_ms, DEFAULT_DOWN_AFTER_MS),
-                ("failover-timeout", m.failover_timeout_ms, DEFAULT_FAILOVER_TIMEOUT_MS),
-                ("parallel-syncs", m.parallel_syncs, DEFAULT_PARALLEL_SYNCS),
-            ];
-            for (what, value, default) in numbers {
-                if value != default {
-                    put(format_args!("{what} {name} {value}"));
-                }
-            }
-            let texts = [
-                ("notification-script", &m.notification_script),
-                ("client-reconfig-script", &m.client_reconfig_script),
-                ("auth-pass", &m.auth_pass),
-                ("auth-user", &m.auth_user),
-            ];
-            for (what, value) in texts {
-                if let Some(value) = value {
-                    put(format_args!("{what} {name} {}", quote_if_needed(value)));
-                }
-            }
-            if m.reboot_down_after_ms != 0 {
-                put(format_args!("master-reboot-down-after-period {name} {}", m.reboot_down_after_ms));
-            }
-            put(format_args!("config-epoch {name} {}", m.config_epoch));
-            put(format_args!("leader-epoch {name} {}", m.leader_epoch));
-            for (host, port) in &m.replicas {
-                put(format_args!("known-replica {name} {host} {port}"));
-            }
-            for (host, port, id) in &m.sentinels {
-                put(format_args!("known-sentinel {name} {host} {port} {id}"));
-            }
-            for (old, new) in &m.renamed {
-                put(format_args!("rename-command {name} {old} {new}"));
-            }
+            let of = |key: &str| format!("{key} {name}");
+            lines.push(format!("monitor {name} {} {} {}", m.host, m.port, m.quorum));
+            lines.extend(number(&of("down-after-milliseconds"), m.down_after_ms, DEFAULT_DOWN_AFTER_MS));
+            lines.extend(number(&of("failover-timeout"), m.failover_timeout_ms, DEFAULT_FAILOVER_TIMEOUT_MS));
+            lines.extend(number(&of("parallel-syncs"), m.parallel_syncs, DEFAULT_PARALLEL_SYNCS));
+            lines.extend(text(&of("notification-script"), &m.notification_script));
+            lines.extend(text(&of("client-reconfig-script"), &m.client_reconfig_script));
+            lines.extend(text(&of("auth-pass"), &m.auth_pass));
+            lines.extend(text(&of("auth-user"), &m.auth_user));
+            lines.extend(number(&of("master-reboot-down-after-period"), m.reboot_down_after_ms, 0));
+            lines.push(format!("config-epoch {name} {}", m.config_epoch));
+            lines.push(format!("leader-epoch {name} {}", m.leader_epoch));
+            lines.extend(m.replicas.iter().map(|(host, port)| format!("known-replica {name} {host} {port}")));
+            lines.extend(
+                m.sentinels.iter().map(|(at, port, id)| format!("known-sentinel {name} {at} {port} {id}")),
+            );
+            lines.extend(m.renamed.iter().map(|(old, new)| format!("rename-command {name} {old} {new}")));
         }
-        put(format_args!("current-epoch {}", self.current_epoch));
-        if let Some(ip) = &self.announce_ip {
-            put(format_args!("announce-ip {}", quote(ip.as_bytes())));
-        }
-        if self.announce_port != 0 {
-            put(format_args!("announce-port {}", self.announce_port));
-        }
-        if let Some(user) = &self.sentinel_user {
-            put(format_args!("sentinel-user {}", quote_if_needed(user)));
-        }
-        if let Some(pass) = &self.sentinel_pass {
-            put(format_args!("sentinel-pass {}", quote_if_needed(pass)));
-        }
-        out
+        lines.push(format!("current-epoch {}", self.current_epoch));
+        lines.extend(self.announce_ip.as_ref().map(|ip| format!("announce-ip {}", quote(ip.as_bytes()))));
+        lines.extend(number("announce-port", self.announce_port, 0));
+        lines.extend(text("sentinel-user", &self.sentinel_user));
+        lines.extend(text("sentinel-pass", &self.sentinel_pass));
+        lines.iter().flat_map(|line| ["sentinel ", line, "\n"]).collect()
     }
 }
 
@@ -389,7 +345,7 @@ fn positive(word: &str) -> Result<i64, Wrong> {
     Some(atoi(word)).filter(|&ms| ms > 0).ok_or((Some(2), NOT_POSITIVE))
 }
 
-fn yes_no(word: &str) -> Option<bool> {
+pub(crate) fn yes_no(word: &str) -> Option<bool> {
     match word.to_ascii_lowercase().as_str() {
         "yes" => Some(true),
         "no" => Some(false),
@@ -400,13 +356,8 @@ fn yes_no(word: &str) -> Option<bool> {
 /// Parses a number like C's `atoi`: leading spaces, a sign, and digits. The rest is ignored.
 pub fn atoi(word: &str) -> i64 {
     let word = word.trim_start();
-    let (negative, digits) = match word.as_bytes().first() {
-        Some(b'-') => (true, &word[1..]),
-        Some(b'+') => (false, &word[1..]),
-        _ => (false, word),
-    };
-    let value = leading(digits).min(i32::MAX as u64) as i64;
-    if negative { -value } else { value }
+    let value = leading(word.strip_prefix(['-', '+']).unwrap_or(word)).min(i32::MAX as u64) as i64;
+    if word.starts_with('-') { -value } else { value }
 }
 
 /// Parses a number like C's `strtoull`, but without a sign.

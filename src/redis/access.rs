@@ -40,11 +40,8 @@ impl Access {
     /// Reads the settings for access control from the lines of a configuration file.
     pub fn of(lines: &[Setting]) -> Access {
         let has = |names: &[&str]| lines.iter().any(|line| names.contains(&line.name.as_str()));
-        Access {
-            protected: has(&["protected-mode"]),
-            has_more_users: has(&["user", "aclfile"]),
-            users: Users::default(),
-        }
+        let (protected, has_more_users) = (has(&["protected-mode"]), has(&["user", "aclfile"]));
+        Access { protected, has_more_users, users: Users::default() }
     }
 
     /// Returns whether protected mode rejects a client with the address `from` on a server with the address `at`.
@@ -109,10 +106,9 @@ pub fn is_loopback_only(conf: &Config) -> bool {
 ///
 /// redis: replication.c syncWithMaster @7.0.15
 pub fn master_auth(conf: &Config) -> Option<Vec<&[u8]>> {
-    let words = match (conf.masteruser.as_bytes(), conf.masterauth.as_bytes()) {
-        (_, b"") => return None,
-        (b"", password) => vec![&b"AUTH"[..], password],
-        (user, password) => vec![&b"AUTH"[..], user, password],
-    };
-    Some(words)
+    match (conf.masteruser.as_bytes(), conf.masterauth.as_bytes()) {
+        (_, b"") => None,
+        (b"", password) => Some(vec![b"AUTH", password]),
+        (user, password) => Some(vec![b"AUTH", user, password]),
+    }
 }

@@ -87,23 +87,16 @@ impl Catalog {
     pub fn list(&self, options: &[Bytes], release: Release) -> Reply {
         let options: Vec<Vec<u8>> = options.iter().map(|w| w.to_ascii_lowercase()).collect();
         let words: Vec<&[u8]> = options.iter().map(Vec::as_slice).collect();
-        let (module, category, pattern) = match words[..] {
-            [] => (false, None, None),
-            [b"filterby", b"module", _] => (true, None, None),
-            [b"filterby", b"aclcat", category] => (false, Some(category), None),
-            [b"filterby", b"pattern", pattern] => (false, None, Some(pattern)),
+        let wanted: &dyn Fn(&&Entry) -> bool = match words[..] {
+            [] => &|_| true,
+            [b"filterby", b"module", _] => &|_| false,
+            [b"filterby", b"aclcat", name] => &move |e| e.categories().any(|own| own.as_bytes() == name),
+            [b"filterby", b"pattern", pattern] => &move |e| glob_match(pattern, e.name.as_bytes(), true),
             _ => return refuse("syntax error"),
         };
-        let wanted = |e: &Entry| {
-            !module
-                && category.is_none_or(|c| e.categories().any(|own| own.as_bytes() == c))
-                && pattern.is_none_or(|p| glob_match(p, e.name.as_bytes(), true))
-        };
-        let (all, mut names) = (self.entries(release), Vec::new());
-        for entry in &all {
-            names.extend(std::iter::once(entry).chain(&entry.subs).filter(|e| wanted(e)).map(|e| &*e.name));
-        }
-        Some(Value::bulks(names))
+        let all = self.entries(release);
+        let with_subs = all.iter().flat_map(|entry| std::iter::once(entry).chain(&entry.subs));
+        Some(Value::bulks(with_subs.filter(wanted).map(|e| &e.name)))
     }
 
     /// COMMAND GETKEYS command..., COMMAND GETKEYSANDFLAGS command...
@@ -266,33 +259,25 @@ fn key_flags(letters: &str) -> Value {
 
 /// redis: addReplyCommandKeySpecs @7.0.15
 fn key_spec(spec: &KeySpec) -> Value {
-    let number = |name: &str, n: i32| (Value::bulk(name), Value::Int(n.into()));
-    let part = |name: &str, kind: &str, fields: Vec<(Value, Value)>| {
-        let fields =
-            vec![(Value::bulk("type"), Value::bulk(kind)), (Value::bulk("spec"), Value::Map(fields))];
-        (Value::bulk(name), Value::Map(fields))
-    };
+    let number = |name, n: i32| (name, Value::Int(n.into()));
+    let part = |kind, fields| Value::fields([("type", Value::bulk(kind)), ("spec", Value::fields(fields))]);
     let begin = match spec.begin {
-        Begin::Index(index) => ("index", vec![number("index", index)]),
+        Begin::Index(index) => part("index", vec![number("index", index)]),
         Begin::Keyword(word, from) => {
-            ("keyword", vec![(Value::bulk("keyword"), Value::bulk(word)), number("startfrom", from)])
+            part("keyword", vec![("keyword", Value::bulk(word)), number("startfrom", from)])
         }
-        Begin::Unknown => ("unknown", Vec::new()),
+        Begin::Unknown => part("unknown", Vec::new()),
     };
     let find = match spec.find {
-        _ if spec.begin == Begin::Unknown => ("unknown", Vec::new()),
+        _ if spec.begin == Begin::Unknown => part("unknown", Vec::new()),
         Find::Counted => {
-            ("keynum", vec![number("keynumidx", 0), number("firstkey", 1), number("keystep", 1)])
+            part("keynum", vec![number("keynumidx", 0), number("firstkey", 1), number("keystep", 1)])
         }
         Find::Range { last, step } => {
-            ("range", vec![number("lastkey", last), number("keystep", step), number("limit", 0)])
+            part("range", vec![number("lastkey", last), number("keystep", step), number("limit", 0)])
         }
     };
-    Value::Map(vec![
-        (Value::bulk("flags"), key_flags(spec.flags)),
-        part("begin_search", begin.0, begin.1),
-        part("find_keys", find.0, find.1),
-    ])
+    Value::fields([("flags", key_flags(spec.flags)), ("begin_search", begin), ("find_keys", find)])
 }
 
 /// Returns the first key, last key and step that COMMAND INFO shows. Keys that do not fit into this one range are left out.

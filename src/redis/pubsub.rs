@@ -110,16 +110,13 @@ impl PubSub {
     ///
     /// redis: pubsubUnsubscribeChannel, pubsubUnsubscribeAllChannels @7.0.15
     pub fn unsubscribe(&mut self, cx: &mut Cx<'_>, conn: ConnId, which: Table, names: &[Bytes]) {
-        let all = names.is_empty();
-        let names = match all {
-            true => self.clients.get(&conn).map_or(Vec::new(), |own| own[which as usize].clone()),
-            false => names.to_vec(),
-        };
+        let own = || self.clients.get(&conn).map_or(Vec::new(), |own| own[which as usize].clone());
+        let names = if names.is_empty() { own() } else { names.to_vec() };
         for name in &names {
             self.forget(conn, which, name);
             answer(cx, conn, which.word(false), Value::bulk(name), self.count(conn, which));
         }
-        if all && names.is_empty() {
+        if names.is_empty() {
             answer(cx, conn, which.word(false), Value::Nil, self.count(conn, which));
         }
     }
@@ -128,13 +125,10 @@ impl PubSub {
     ///
     /// redis: removeChannelsInSlot, pubsubShardUnsubscribeAllClients @7.0.15
     pub fn close_shards(&mut self, cx: &mut Cx<'_>, gone: impl Fn(&[u8]) -> bool) {
-        let shards = &self.tables[Table::Shards as usize];
-        let closed: Vec<_> =
-            shards.iter().filter(|(name, _)| gone(name)).map(|(n, c)| (n.clone(), c.clone())).collect();
-        for (name, conns) in closed {
-            for conn in conns {
-                self.unsubscribe(cx, conn, Table::Shards, std::slice::from_ref(&name));
-            }
+        let shards = self.tables[Table::Shards as usize].iter().filter(|(name, _)| gone(name));
+        let closed = shards.flat_map(|(name, conns)| conns.iter().map(|&conn| (conn, name.clone())));
+        for (conn, name) in closed.collect::<Vec<_>>() {
+            self.unsubscribe(cx, conn, Table::Shards, &[name]);
         }
     }
 
@@ -158,9 +152,7 @@ impl PubSub {
     pub fn client_gone(&mut self, conn: ConnId) {
         let Some(own) = self.clients.remove(&conn) else { return };
         for (which, names) in Table::ALL.into_iter().zip(own) {
-            for name in names {
-                self.forget(conn, which, &name);
-            }
+            names.iter().for_each(|name| self.forget(conn, which, name));
         }
     }
 

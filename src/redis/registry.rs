@@ -126,14 +126,11 @@ impl Default for Registry {
 
 impl Registry {
     pub fn node(&mut self, name: NodeName) -> NodeId {
-        if let Some(&id) = self.by_name.get(&name) {
-            return id;
-        }
-        let id = NodeId(self.nodes.len() as u32);
-        self.nodes.push(name);
-        self.owner.push(None);
-        self.by_name.insert(name, id);
-        id
+        *self.by_name.entry(name).or_insert_with(|| {
+            self.nodes.push(name);
+            self.owner.push(None);
+            NodeId(self.nodes.len() as u32 - 1)
+        })
     }
     pub fn find_node(&self, name: NodeName) -> Option<NodeId> {
         self.by_name.get(&name).copied()
@@ -146,13 +143,10 @@ impl Registry {
     }
 
     pub fn endpoint(&mut self, e: Endpoint) -> EndpointId {
-        if let Some(&id) = self.by_endpoint.get(&e) {
-            return id;
-        }
-        let id = EndpointId(self.endpoints.len() as u32);
-        self.endpoints.push(e);
-        self.by_endpoint.insert(e, id);
-        id
+        *self.by_endpoint.entry(e).or_insert_with(|| {
+            self.endpoints.push(e);
+            EndpointId(self.endpoints.len() as u32 - 1)
+        })
     }
     pub fn endpoint_of(&self, id: EndpointId) -> Endpoint {
         self.endpoints[id.0 as usize]

@@ -13,6 +13,9 @@ use crate::resp::{Value, glob_match};
 /// The user of clients that authenticate without a user name.
 pub const DEFAULT: &str = "default";
 
+const BAD_HASH: &str =
+    "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
+
 /// All users, including the default one.
 ///
 /// redis: acl.c ACLSetUser @7.0.15
@@ -105,10 +108,8 @@ impl Users {
         let required = conf.requirepass.as_bytes();
         let is_required = name == DEFAULT.as_bytes() && !required.is_empty();
         let any = user.any_password && !is_required;
-        Some(
-            user.on
-                && (any || is_required && password == required || user.passwords.contains(&hash(password))),
-        )
+        let matches = is_required && password == required || user.passwords.contains(&hash(password));
+        Some(user.on && (any || matches))
     }
 
     /// Returns why a user may not run a command. `command` is its full name, and `keys` has the positions and flags of its keys.
@@ -160,20 +161,17 @@ impl Users {
         let flags = Value::Set(flags.into_iter().flatten().map(Value::bulk).collect());
         let passwords = Value::bulks(required.iter().chain(&user.passwords));
         let selectors = Value::Array(user.selectors.iter().map(|s| Value::fields(s.describe())).collect());
-        let [commands, keys, channels] = user.permissions.describe();
-        Value::fields([
-            ("flags", flags),
-            ("passwords", passwords),
-            commands,
-            keys,
-            channels,
-            ("selectors", selectors),
-        ])
+        let own = [("flags", flags), ("passwords", passwords)].into_iter().chain(user.permissions.describe());
+        Value::fields(own.chain([("selectors", selectors)]))
     }
 
-    /// ACL DELUSER. Returns whether the user existed.
-    pub fn remove(&mut self, name: &str) -> bool {
-        Arc::make_mut(&mut self.all).remove(name).is_some()
+    /// Implements ACL DELUSER. Returns the names of the users that existed, or the error reply.
+    pub fn remove(&mut self, names: &[Bytes]) -> Result<Vec<String>, Value> {
+        let names = names.iter().map(|name| shown(name));
+        if names.clone().any(|name| name == DEFAULT) {
+            return Err(Value::error("ERR The 'default' user cannot be removed"));
+        }
+        Ok(names.filter(|name| Arc::make_mut(&mut self.all).remove(&**name).is_some()).collect())
     }
 
     /// Adds the users of an ACL file, whose lines have the form `user NAME RULE...`.
@@ -212,20 +210,12 @@ impl User {
             ("sanitize-payload" | "skip-sanitize-payload", _) => {}
             ("clearselectors", _) => self.selectors.clear(),
             (_, Some((sign @ (">" | "#" | "<" | "!"), password))) => {
+                let is_hash =
+                    password.len() == 64 && password.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
                 let hashed = match sign {
                     ">" | "<" => hash(password.as_bytes()),
-                    _ if password.len() == 64
-                        && password.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) =>
-                    {
-                        password.into()
-                    }
-                    _ => {
-                        return Err(
-                            "The password hash must be exactly 64 characters and contain only lowercase \
-                                    hexadecimal characters"
-                                .into(),
-                        );
-                    }
+                    _ if is_hash => password.into(),
+                    _ => return Err(BAD_HASH.into()),
                 };
                 if matches!(sign, ">" | "#") {
                     self.any_password = false;
@@ -291,9 +281,7 @@ impl Permissions {
             }
             (_, Some(("&", pattern))) => self.channels.push(pattern.into()),
             (_, Some((sign @ ("+" | "-"), _))) => {
-                let Some(names) = commands(&lower[1..]) else {
-                    return Err("Unknown command or category name in ACL".into());
-                };
+                let names = commands(&lower[1..]).ok_or("Unknown command or category name in ACL")?;
                 self.rules.retain(|old| old[1..] != lower[1..]);
                 self.rules.push(lower.clone());
                 if sign == "-" && self.commands == Commands::All {
@@ -312,9 +300,7 @@ impl Permissions {
 
     /// redis: acl.c ACLSelectorCheckCmd @7.0.15
     fn denial(&self, command: &str, words: &[Bytes], keys: &[(usize, &str)]) -> Option<Denial> {
-        if let Commands::Some(known) = &self.commands
-            && !known.contains(command)
-        {
+        if matches!(&self.commands, Commands::Some(known) if !known.contains(command)) {
             return Some(Denial::Command);
         }
         let may_use = |&(at, flags): &(usize, &str)| {
@@ -359,25 +345,20 @@ impl Permissions {
 impl Denial {
     /// Returns the text after `NOPERM`. redis: acl.c getAclErrorMessage @7.0.15
     pub fn text(self, user: &str, command: &str, release: Release) -> String {
+        let (new, no) = (release.has("Redis 7.2"), "has no permissions to");
         match self {
-            Denial::Command if release.has("Redis 7.2") => {
-                format!("User {user} has no permissions to run the '{command}' command")
-            }
+            Denial::Command if new => format!("User {user} {no} run the '{command}' command"),
             Denial::Command if release.has("Redis 7.0") => {
-                format!("this user has no permissions to run the '{command}' command")
+                format!("this user {no} run the '{command}' command")
             }
             Denial::Command => {
                 let command = command.split('|').next().unwrap_or_default();
-                format!("this user has no permissions to run the '{command}' command or its subcommand")
+                format!("this user {no} run the '{command}' command or its subcommand")
             }
-            Denial::Key(_) if release.has("Redis 7.2") => "No permissions to access a key".into(),
-            Denial::Key(_) => {
-                "this user has no permissions to access one of the keys used as arguments".into()
-            }
-            Denial::Channel(_) if release.has("Redis 7.2") => "No permissions to access a channel".into(),
-            Denial::Channel(_) => {
-                "this user has no permissions to access one of the channels used as arguments".into()
-            }
+            Denial::Key(_) if new => "No permissions to access a key".into(),
+            Denial::Key(_) => format!("this user {no} access one of the keys used as arguments"),
+            Denial::Channel(_) if new => "No permissions to access a channel".into(),
+            Denial::Channel(_) => format!("this user {no} access one of the channels used as arguments"),
         }
     }
 
@@ -404,13 +385,11 @@ fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
             None => all.push(rule),
         }
     }
-    match all.last().filter(|last| last.starts_with('(') && !last.ends_with(')')) {
-        Some(open) => {
-            let first = open.split(' ').next().unwrap_or_default();
-            Err(format!("Unmatched parenthesis in acl selector starting at '{first}'."))
-        }
-        None => Ok(all),
-    }
+    let Some(open) = all.last().filter(|last| last.starts_with('(') && !last.ends_with(')')) else {
+        return Ok(all);
+    };
+    let first = open.split(' ').next().unwrap_or_default();
+    Err(format!("Unmatched parenthesis in acl selector starting at '{first}'."))
 }
 
 /// Returns the full names of the commands that a rule means: a category such as `@read`, a command with all subcommands, or one
@@ -422,9 +401,8 @@ fn commands(rule: &str) -> Option<BTreeSet<String>> {
             Some(category) => category == "all" || e.categories().any(|own| own == category),
             None => e.name == rule || entry.name == rule,
         };
-        names.extend(
-            std::iter::once(&entry).chain(&entry.subs).filter(|e| is_meant(e)).map(|e| e.name.clone()),
-        );
+        let with_subs = std::iter::once(&entry).chain(&entry.subs);
+        names.extend(with_subs.filter(|e| is_meant(e)).map(|e| e.name.clone()));
     }
     let is_known =
         !names.is_empty() || is_absent(rule) || ["@geo", "@hyperloglog", "@stream"].contains(&rule);
@@ -463,7 +441,7 @@ mod tests {
         assert_eq!(set(&mut users, DEFAULT, "on"), Ok(()));
         conf.requirepass = "p".into();
         assert!(!users.is_open(&conf) && auth(&users, &conf, DEFAULT, "p") == Some(true));
-        assert!(users.remove("ann") && !users.remove("ann"));
+        assert_eq!(users.remove(&["ann".into(), "ann".into()]), Ok(vec!["ann".to_string()]));
         assert_eq!(auth(&users, &conf, "ann", "a"), None);
     }
 

@@ -126,10 +126,7 @@ impl Connection {
 
     /// Returns the next complete request for the node. Commands to the simulator are deferred, and so is everything after them.
     pub fn next_request(&mut self) -> Option<Vec<Vec<u8>>> {
-        loop {
-            if self.deferred.is_some() {
-                return None;
-            }
+        while self.deferred.is_none() {
             let words = match self.reader.next_request() {
                 Ok(None) => {
                     self.unread = false;
@@ -157,6 +154,7 @@ impl Connection {
             self.expect_reply(&words);
             return Some(words);
         }
+        None
     }
 
     /// Remembers which kind of reply the request will get, if any.
@@ -187,14 +185,13 @@ impl Connection {
     /// Queues a message from the node for the client, and records changes of the protocol version and of subscriptions.
     pub fn receive(&mut self, message: Message) {
         match message {
-            Message::Reply(value @ Value::Push(_)) => {
-                if let Value::Push(parts) = &value
-                    && let [Value::Bulk(kind), _, Value::Int(channels)] = parts.as_slice()
+            Message::Reply(ref value @ Value::Push(ref parts)) => {
+                if let [Value::Bulk(kind), _, Value::Int(channels)] = parts.as_slice()
                     && kind.ends_with(b"subscribe")
                 {
                     self.subscribed = *channels > 0;
                 }
-                self.send(&value);
+                self.send(value);
             }
             Message::Reply(value) => {
                 match (self.unanswered.pop_front(), &value) {

@@ -70,8 +70,7 @@ impl Server {
             ("time", []) => Ok(text(&seconds(self.world.now().since(self.formed)))),
             ("step", [time]) => match duration(time) {
                 Ok(time) => {
-                    let from = self.world.now();
-                    self.steps.push(Step { connection, until: from + time });
+                    self.steps.push(Step { connection, until: self.world.now() + time });
                     return None;
                 }
                 Err(wrong) => Err(wrong),
@@ -137,13 +136,7 @@ impl Server {
         }
         let line = line.join(" ");
         match console::read(&line, &self.world.plan, node, Lang::En)? {
-            Request::Do(actions) => {
-                let mut answer = Value::ok();
-                for action in actions {
-                    answer = self.act(action);
-                }
-                Ok(answer)
-            }
+            Request::Do(actions) => Ok(actions.into_iter().fold(Value::ok(), |_, action| self.act(action))),
             _ => Err(format!(
                 "`{verb}` only works in the player: save the session and open it with `slotscope play`"
             )),
@@ -213,9 +206,8 @@ fn seconds(d: Dur) -> String {
 }
 
 fn duration(word: &str) -> Result<Dur, String> {
-    let wrong = || format!("`{word}` is not a duration such as 30s, 250ms or 2m");
-    let us = parse_time(word).map_err(|_| wrong())?;
-    u64::try_from(us).map(Dur).map_err(|_| wrong())
+    let time = parse_time(word).ok().and_then(|us| u64::try_from(us).ok());
+    time.map(Dur).ok_or_else(|| format!("`{word}` is not a duration such as 30s, 250ms or 2m"))
 }
 
 fn pace(pace: Pace) -> String {

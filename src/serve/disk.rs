@@ -73,10 +73,10 @@ impl Folder {
         let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
         let names_script =
             |pair: &[Bytes]| is(&pair[0], "notification-script") || is(&pair[0], "client-reconfig-script");
-        words.first().is_some_and(|word| is(word, "sentinel"))
-            && words.windows(2).any(|pair| {
-                names_script(pair) && !can_be_executed(&self.at(&String::from_utf8_lossy(&pair[1])))
-            })
+        let lacks = |pair: &[Bytes]| {
+            names_script(pair) && !can_be_executed(&self.at(&String::from_utf8_lossy(&pair[1])))
+        };
+        words.first().is_some_and(|word| is(word, "sentinel")) && words.windows(2).any(lacks)
     }
 
     fn at(&self, name: &str) -> PathBuf {
@@ -164,11 +164,8 @@ impl Folder {
             write_soon(&dir.join(&base.file), &dump.write())?;
         }
         self.commands = None;
-        if let Some(last) = list.commands.last() {
-            let path = dir.join(&last.file);
-            let file = File::options().create(true).write(true).truncate(true).open(&path).map_err(wrong)?;
-            self.commands = Some(file);
-        }
+        self.commands =
+            list.commands.last().map(|last| File::create(dir.join(&last.file))).transpose().map_err(wrong)?;
         write_soon(&dir.join(file_name(&name)), list.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, list);
         let new = &self.manifest;

@@ -38,11 +38,8 @@ impl Listener {
     /// # Errors
     /// The address is in use or not available.
     pub fn free(at: SocketAddr, token: Token) -> io::Result<Listener> {
-        let socket = net::socket(
-            if at.is_ipv4() { net::AddressFamily::INET } else { net::AddressFamily::INET6 },
-            net::SocketType::STREAM,
-            None,
-        )?;
+        let family = if at.is_ipv4() { net::AddressFamily::INET } else { net::AddressFamily::INET6 };
+        let socket = net::socket(family, net::SocketType::STREAM, None)?;
         net::sockopt::set_socket_reuseaddr(&socket, true)?;
         net::bind(&socket, &at)?;
         Ok(Listener::closed(at, token))

@@ -113,10 +113,7 @@ impl Server {
         let before = known.slots.clone();
         for host in self.world.node_hosts() {
             let Some(bus) = self.world.bus(host) else { continue };
-            let mut open = SlotSet::EMPTY;
-            for &slot in bus.migrating_to.keys() {
-                open.insert(slot);
-            }
+            let open: SlotSet = bus.migrating_to.keys().copied().collect();
             let (_, old) = before.get(&host).unwrap_or(&(SlotSet::EMPTY, SlotSet::EMPTY));
             let new = open.without(old);
             if !new.is_empty() {

@@ -87,19 +87,12 @@ impl Server {
         plan.epoch_us = now.as_micros() as u64;
         // A real program has already taken its time to start.
         plan.host.boot = Quantiles::default();
-        let source = Source {
-            name: "programs".into(),
-            shown: "programs".into(),
-            text: String::new(),
-            dir: PathBuf::new(),
-        };
+        let name = String::from("programs");
+        let source = Source { shown: name.clone(), name, text: String::new(), dir: PathBuf::new() };
         let mut server = Server::of(plan, source, options)?;
         server.world.copy_disks();
-        let secret = format!(
-            "{:016x}{:016x}",
-            options.seed,
-            now.as_nanos() as u64 ^ u64::from(std::process::id()) << 40
-        );
+        let unique = now.as_nanos() as u64 ^ u64::from(std::process::id()) << 40;
+        let secret = format!("{:016x}{unique:016x}", options.seed);
         claim.publish(&Address { port: server.control(), word: secret.clone() })?;
         let begin = Instant::now();
         server.programs = Some(Programs {
@@ -196,9 +189,7 @@ impl Server {
 
     /// If the closed connection belonged to a program, remembers that its process has ended.
     pub(super) fn program_disconnected(&mut self, connection: u32) {
-        if let Some(programs) = &mut self.programs
-            && programs.running.contains_key(&connection)
-        {
+        if let Some(programs) = self.programs.as_mut().filter(|p| p.running.contains_key(&connection)) {
             programs.gone.push(connection);
         }
     }
@@ -251,9 +242,8 @@ impl Server {
         for program in programs.running.values().filter(|p| asked.contains(&p.host.index())) {
             let conf = self.world.server(program.host).map(|server| server.conf.clone());
             let mut refused = program.folder.refused(conf.as_ref().unwrap_or(&program.folder.conf));
-            refused.script = inputs.iter().any(
-                |(_, what)| matches!(what, ClientAction::Send(words) if program.folder.lacks_script(words)),
-            );
+            let lacks = |what: &ClientAction| matches!(what, ClientAction::Send(words) if program.folder.lacks_script(words));
+            refused.script = inputs.iter().any(|(_, what)| lacks(what));
             self.world.hosts[program.host].refused = refused;
         }
     }

@@ -44,11 +44,8 @@ impl Record {
             self.inputs = Vec::new();
             return;
         }
-        self.inputs.extend(inputs.iter().map(|(conn, what)| TimedAction {
-            at,
-            conn: *conn,
-            what: what.clone(),
-        }));
+        let timed = |(conn, what): &(u32, ClientAction)| TimedAction { at, conn: *conn, what: what.clone() };
+        self.inputs.extend(inputs.iter().map(timed));
     }
 
     fn is_full(&self) -> bool {
@@ -73,10 +70,9 @@ impl Record {
             let name = file.with_extension("session");
             let name = name.file_name().unwrap_or_default().to_string_lossy().into_owned();
             let value = toml::Value::String(name.clone()).to_string();
+            let (before, client) = (source.text.trim_end(), &self.client);
             source.text = format!(
-                "{}\n\n[[client]]\nkind = \"outside\"\nname = \"{}\"\nsession = {value}\n",
-                source.text.trim_end(),
-                self.client
+                "{before}\n\n[[client]]\nkind = \"outside\"\nname = \"{client}\"\nsession = {value}\n"
             );
             let end = source.text.len() - 1;
             let place = end - value.len()..end;

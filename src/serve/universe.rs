@@ -95,10 +95,8 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
         }
         std::thread::sleep(Duration::from_millis(5));
     }
-    Err(format!(
-        "{}: the simulated deployment does not start. `slotscope serve --programs` shows why",
-        dir.display()
-    ))
+    let why = "the simulated deployment does not start. `slotscope serve --programs` shows why";
+    Err(format!("{}: {why}", dir.display()))
 }
 
 fn private(path: &Path) -> io::Result<File> {

@@ -23,16 +23,11 @@ impl Server {
         if self.db.expires_len() == 0 || !self.has_expired(key, cx.now.ms()) {
             return false;
         }
-        if caller.master && self.db.hides(key) {
+        if caller.master && (self.db.hides(key) || self.repl.is_replica()) {
             return false;
         }
-        if self.repl.is_replica() {
-            if caller.master {
-                return false;
-            }
-            if !write || self.conf.replica_read_only {
-                return true;
-            }
+        if self.repl.is_replica() && (!write || self.conf.replica_read_only) {
+            return true;
         }
         if !self.is_paused(cx.now.ms()) {
             self.delete_expired(key);

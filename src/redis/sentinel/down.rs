@@ -86,25 +86,16 @@ impl Sentinel {
         let (me, quorum) = (group.me, group.quorum);
         let master = &self.instances[me];
         let was = master.is(flag::O_DOWN);
-        let mut count = 0;
-        let mut cause = master.because;
-        if master.is(flag::S_DOWN) {
-            count = 1;
-            for &s in &group.sentinels {
-                let s = &self.instances[s];
-                if s.is(flag::MASTER_DOWN) {
-                    count += 1;
-                    if s.peer.down_reply.is_some() {
-                        cause = s.peer.down_reply;
-                    }
-                }
-            }
-        }
+        let agreeing =
+            group.sentinels.iter().map(|&s| &self.instances[s]).filter(|s| s.is(flag::MASTER_DOWN));
+        let count = if master.is(flag::S_DOWN) { 1 + agreeing.clone().count() as u32 } else { 0 };
         let down = count > 0 && i64::from(count) >= quorum;
         if down == was {
             return;
         }
         if down {
+            let cause =
+                agreeing.map(|s| s.peer.down_reply).rfind(|reply| reply.is_some()).unwrap_or(master.because);
             self.note_opinions(cx, g, now);
             let detail = Detail::Agree { count, quorum };
             let fact = self.event_because(cx, Kind::Odown, Some(me), detail, cause);
@@ -229,10 +220,7 @@ impl Sentinel {
                 });
             }
         }
-        Value::Array(vec![
-            Value::Int(i64::from(down)),
-            Value::bulk(leader.as_deref().unwrap_or("*")),
-            Value::Int(leader_epoch as i64),
-        ])
+        let leader = Value::bulk(leader.as_deref().unwrap_or("*"));
+        Value::Array(vec![Value::Int(down.into()), leader, Value::Int(leader_epoch as i64)])
     }
 }

@@ -1,8 +1,6 @@
 //! Events: `sentinelEvent` writes to the log, publishes a message and runs the notification script.
 
-use std::sync::Arc;
-
-use super::{Cx, Detail, Dur, InstanceId, Kind, Sentinel, SentinelNote, place, state::subject};
+use super::{Addr, Cx, Detail, Dur, GroupId, InstanceId, Kind, Sentinel, SentinelNote, place};
 use crate::redis::pubsub::Table;
 use crate::trace::sentinel::{SentinelEvent, Subject};
 use crate::trace::{Fact, FactId, Level, LogLevel, thought::SentinelThought};
@@ -15,7 +13,15 @@ impl Sentinel {
     pub(super) fn subject(&self, x: InstanceId) -> Subject {
         let instance = &self.instances[x];
         let group = &self.groups[instance.group];
-        subject(instance, self.announced(x), group, self.announced(group.me))
+        let (at, master) = (place(self.announced(x)), place(self.announced(group.me)));
+        Subject {
+            kind: instance.kind,
+            name: instance.name.clone(),
+            at,
+            group: group.name.clone(),
+            master,
+            host: None,
+        }
     }
 
     /// Logs and publishes an event, which becomes the cause of further events in this turn. redis: sentinelEvent @7.0.15
@@ -26,8 +32,7 @@ impl Sentinel {
         about: Option<InstanceId>,
         detail: Detail,
     ) -> FactId {
-        let cause = cx.cause;
-        self.event_because(cx, event, about, detail, cause)
+        self.event_because(cx, event, about, detail, cx.cause)
     }
 
     /// Like [`Sentinel::event`], but with an explicit cause.
@@ -62,28 +67,16 @@ impl Sentinel {
     /// redis: sentinelScheduleScriptExecution, sentinelCallClientReconfScript @7.0.15
     /// deviates: scripts are only recorded in the trace; there is no queue, no retry and no time limit.
     pub(super) fn script(&mut self, cx: &mut Cx<'_>, call: String) {
-        let cause = cx.cause;
         let event =
             SentinelEvent { event: Kind::ScriptStarted, about: None, detail: Detail::Words(call.into()) };
-        cx.emit_because(Fact::Sentinel(Box::new(event)), cause);
-        cx.cause = cause;
+        cx.emit_because(Fact::Sentinel(Box::new(event)), cx.cause);
     }
 
     /// Runs `client-reconfig-script` when the master has changed. redis: sentinelCallClientReconfScript @7.0.15
-    pub(super) fn reconfig_script(
-        &mut self,
-        cx: &mut Cx<'_>,
-        g: super::state::GroupId,
-        leader: bool,
-        from: crate::redis::Addr,
-        to: crate::redis::Addr,
-    ) {
+    pub(super) fn reconfig_script(&mut self, cx: &mut Cx<'_>, g: GroupId, role: &str, from: Addr, to: Addr) {
         let group = &self.groups[g];
-        let Some(path) = group.client_reconfig_script.clone() else { return };
-        let role = if leader { "leader" } else { "observer" };
-        let name: Arc<str> = group.name.clone();
-        let call = format!("{path} {name} {role} start {} {}", place(from), place(to));
-        self.script(cx, call);
+        let Some(path) = &group.client_reconfig_script else { return };
+        self.script(cx, format!("{path} {} {role} start {} {}", group.name, place(from), place(to)));
     }
 
     /// Records the reason for a decision, if the trace level includes it.

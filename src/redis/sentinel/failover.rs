@@ -90,8 +90,7 @@ impl Sentinel {
     /// redis: sentinelFailoverWaitStart @7.0.15
     fn wait_start(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let epoch = self.groups[g].failover_epoch;
-        let cause = cx.cause;
-        cx.cause = self.groups[g].because;
+        let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
         let leads = self.leader(cx, g, epoch).is_some_and(|leader| *leader == *self.myid);
         cx.cause = cause;
         let me = self.groups[g].me;
@@ -99,15 +98,13 @@ impl Sentinel {
             let group = &self.groups[g];
             let timeout = self.periods.election_timeout.min(group.failover_timeout);
             if now - group.failover_start > timeout {
-                self.step_event(cx, g, Kind::AbortNotElected, me, Detail::None);
-                self.abort(g, now);
+                self.abort(cx, g, Kind::AbortNotElected, now);
             }
             return;
         }
         self.step_event(cx, g, Kind::Elected, me, Detail::None);
         if self.crash_after_election {
-            self.crash(cx);
-            return;
+            return self.crash(cx);
         }
         self.go_to(g, State::SelectSlave, now);
         self.step_event(cx, g, Kind::SelectSlave, me, Detail::None);
@@ -117,10 +114,7 @@ impl Sentinel {
     fn choose(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         self.note_choice(cx, g, now);
         let Some(r) = self.select_slave(g, now) else {
-            let me = self.groups[g].me;
-            self.step_event(cx, g, Kind::AbortNoGoodSlave, me, Detail::None);
-            self.abort(g, now);
-            return;
+            return self.abort(cx, g, Kind::AbortNoGoodSlave, now);
         };
         self.step_event(cx, g, Kind::Selected, r, Detail::None);
         self.instances[r].flags |= flag::PROMOTED;
@@ -136,11 +130,9 @@ impl Sentinel {
             return self.start_coordinated(cx, g, r, now);
         }
         if self.link(r).disconnected {
-            self.abort_if_late(cx, g, now);
-            return;
+            return self.abort_if_late(cx, g, now);
         }
-        let cause = cx.cause;
-        cx.cause = self.groups[g].because;
+        let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
         self.send_slaveof(cx, r, None);
         cx.cause = cause;
         self.step_event(cx, g, Kind::WaitPromotion, r, Detail::None);
@@ -152,16 +144,14 @@ impl Sentinel {
         let group = &self.groups[g];
         let (me, left) = (group.me, group.failover_timeout - (now - group.state_change));
         if left < MIN_COORDINATED {
-            self.step_event(cx, g, Kind::AbortMasterTimeout, me, Detail::None);
-            return self.abort(g, now);
+            return self.abort(cx, g, Kind::AbortMasterTimeout, now);
         }
         if self.link(me).disconnected {
             return;
         }
         let to = self.announced(r);
         let (host, port, ms) = (address::shown(to.ip), to.port.to_string(), left.to_string());
-        let cause = cx.cause;
-        cx.cause = self.groups[g].because;
+        let cause = std::mem::replace(&mut cx.cause, self.groups[g].because);
         self.send(cx, me, Pending::Discard, &["MULTI"]);
         self.send(cx, me, Pending::Discard, &["CLIENT", "PAUSE", &ms, "WRITE"]);
         self.send(cx, me, Pending::Discard, &["FAILOVER", "TO", &host, &port, "TIMEOUT", &ms]);
@@ -189,9 +179,7 @@ impl Sentinel {
     fn abort_if_late(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
         if now - group.state_change > group.failover_timeout {
-            let me = group.me;
-            self.step_event(cx, g, Kind::AbortSlaveTimeout, me, Detail::None);
-            self.abort(g, now);
+            self.abort(cx, g, Kind::AbortSlaveTimeout, now);
         }
     }
 
@@ -234,10 +222,7 @@ impl Sentinel {
     fn detect_end(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
         let (me, elapsed, limit) = (group.me, now - group.state_change, group.failover_timeout);
-        let Some(promoted) = group.promoted else { return };
-        if self.instances[promoted].is(flag::S_DOWN) {
-            return;
-        }
+        let Some(promoted) = group.promoted.filter(|&p| !self.instances[p].is(flag::S_DOWN)) else { return };
         let settled = flag::PROMOTED | flag::RECONF_DONE | flag::S_DOWN;
         let late = elapsed > limit;
         if late {
@@ -274,7 +259,9 @@ impl Sentinel {
     }
 
     /// Aborts the failover. `failover_start` is kept, because it delays the next attempt. redis: sentinelAbortFailover @7.0.15
-    fn abort(&mut self, g: GroupId, now: Ms) {
+    fn abort(&mut self, cx: &mut Cx<'_>, g: GroupId, why: Kind, now: Ms) {
+        let me = self.groups[g].me;
+        self.step_event(cx, g, why, me, Detail::None);
         let group = &mut self.groups[g];
         assert!(group.state <= State::WaitPromotion, "a failover cannot be aborted after the promotion");
         group.state = State::None;
@@ -282,7 +269,6 @@ impl Sentinel {
         if let Some(p) = group.promoted.take() {
             self.instances[p].flags &= !flag::PROMOTED;
         }
-        let me = self.groups[g].me;
         self.instances[me].flags &= !(flag::FAILOVER_IN_PROGRESS | flag::FORCE_FAILOVER | flag::COORDINATED);
     }
 
@@ -291,10 +277,8 @@ impl Sentinel {
     ///
     /// redis: sentinelSendSlaveOf @7.0.15
     pub(super) fn send_slaveof(&mut self, cx: &mut Cx<'_>, x: InstanceId, to: Option<Addr>) {
-        let (host, port) = match to {
-            Some(to) => (address::shown(to.ip), to.port.to_string()),
-            None => ("NO".to_string(), "ONE".to_string()),
-        };
+        let (host, port) =
+            to.map_or(("NO".into(), "ONE".into()), |to| (address::shown(to.ip), to.port.to_string()));
         self.send(cx, x, Pending::Discard, &["MULTI"]);
         if self.instances[x].failover_since.is_some() {
             // SLAVEOF is rejected during a FAILOVER.

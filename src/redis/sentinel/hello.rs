@@ -22,16 +22,12 @@ impl Sentinel {
         }
         let g = self.instances[x].group;
         let group = &self.groups[g];
-        let key = (
-            self.current_epoch,
-            self.announced(self.current_master(g)),
-            group.config_epoch,
-            self.hello_version,
-        );
+        let master = self.announced(self.current_master(g));
+        let key = (self.current_epoch, master, group.config_epoch, self.hello_version);
         let words = match &group.hello {
             Some(hello) if hello.key == key => hello.words.clone(),
             _ => {
-                let words = self.hello(x, key.1);
+                let words = self.hello(x, master);
                 self.groups[g].hello = Some(Hello { key, words: words.clone() });
                 words
             }
@@ -42,24 +38,13 @@ impl Sentinel {
     /// Builds the PUBLISH command with this sentinel's hello message. It is the same for all instances of a group.
     fn hello(&self, x: InstanceId, master: Addr) -> Command {
         let group = self.group_of(x);
-        let port = match self.settings.announce_port {
-            0 => i64::from(self.conf.port),
-            port => port,
-        };
-        let tail = format!(
-            "{port},{},{},{},{},{},{}",
-            self.myid,
-            self.current_epoch,
-            group.name,
-            address::shown(master.ip),
-            master.port,
-            group.config_epoch
-        );
-        let payload = match &self.settings.announce_ip {
-            Some(ip) => format!("{ip},{tail}"),
-            // In Redis, this is the local address of the connection.
-            None => format!("{},{tail}", address::shown(self.ip)),
-        };
+        // In Redis, this is the local address of the connection.
+        let ip = self.settings.announce_ip.clone().unwrap_or_else(|| address::shown(self.ip));
+        let port =
+            Some(self.settings.announce_port).filter(|&port| port != 0).unwrap_or(self.conf.port.into());
+        let me = format!("{ip},{port},{},{}", self.myid, self.current_epoch);
+        let at = format!("{},{}", address::shown(master.ip), master.port);
+        let payload = format!("{me},{},{at},{}", group.name, group.config_epoch);
         request(&[self.mapped(x, "PUBLISH"), HELLO_CHANNEL, &payload])
     }
 
@@ -94,12 +79,7 @@ impl Sentinel {
         let addr = self.resolve(cx, ip, port, true).ok();
         let known = addr.and_then(|addr| self.peer(g, Some(id), Some(addr)));
         let sender = known.or_else(|| self.add_sender(cx, g, ip, port, id));
-        if current_epoch > self.current_epoch {
-            self.current_epoch = current_epoch;
-            self.flush(cx);
-            let me = self.groups[g].me;
-            self.event(cx, Kind::NewEpoch, Some(me), Detail::Epoch(current_epoch));
-        }
+        self.adopt_epoch(cx, g, current_epoch);
         let Some(sender) = sender else { return };
         if self.groups[g].config_epoch < config_epoch {
             self.groups[g].config_epoch = config_epoch;
@@ -183,8 +163,7 @@ impl Sentinel {
         let to = Place { ip: host, port: new.port };
         self.event(cx, Kind::Switch, Some(me), Detail::Switch { from: place(old), to });
         self.change_address(cx, g, new, host);
-        let now = self.announced(me);
-        self.reconfig_script(cx, g, false, old, now);
+        self.reconfig_script(cx, g, "observer", old, self.announced(me));
     }
 
     /// Makes the next run of the timer send hello messages to all instances of the group.

@@ -24,10 +24,7 @@ impl Sentinel {
             if role == Role::Slave {
                 instance.slave.conf_change = now;
             }
-            let expected = match instance.kind {
-                Watched::Master => role == Role::Master,
-                _ => role == Role::Slave,
-            };
+            let expected = role == if instance.is_master() { Role::Master } else { Role::Slave };
             let kind = if expected { Kind::RoleAsExpected } else { Kind::RoleUnexpected };
             self.event(cx, kind, Some(x), Detail::Role { master: role == Role::Master });
         }
@@ -53,38 +50,27 @@ impl Sentinel {
         for line in relevant_lines(text) {
             let Some(colon) = memchr::memchr(b':', line.as_bytes()) else { continue };
             let (name, value) = (&line[..colon], &line[colon + 1..]);
+            let (slave, is_slave) = (&mut self.instances[x].slave, role == Role::Slave);
             match name {
                 "run_id" if value.len() >= 40 => self.saw_run_id(cx, x, &value[..40], now),
-                "master_link_down_since_seconds" => {
-                    self.instances[x].slave.master_link_down = number(value) * 1000;
-                }
+                "master_link_down_since_seconds" => slave.master_link_down = number(value) * 1000,
                 "role" if value.starts_with("master") => role = Role::Master,
                 "role" if value.starts_with("slave") => role = Role::Slave,
-                "master_host" if role == Role::Slave => {
-                    let slave = &mut self.instances[x].slave;
+                "master_host" if is_slave => {
                     if slave.master_host.as_deref().is_none_or(|h| !h.eq_ignore_ascii_case(value)) {
-                        slave.master_host = Some(value.into());
-                        slave.conf_change = now;
+                        (slave.master_host, slave.conf_change) = (Some(value.into()), now);
                     }
                 }
-                "master_port" if role == Role::Slave => {
-                    let slave = &mut self.instances[x].slave;
+                "master_port" if is_slave => {
                     let port = atoi(value);
                     if slave.master_port != port {
-                        slave.master_port = port;
-                        slave.conf_change = now;
+                        (slave.master_port, slave.conf_change) = (port, now);
                     }
                 }
-                "master_link_status" if role == Role::Slave => {
-                    self.instances[x].slave.link_up = value.eq_ignore_ascii_case("up");
-                }
-                "slave_priority" if role == Role::Slave => self.instances[x].slave.priority = atoi(value),
-                "slave_repl_offset" if role == Role::Slave => {
-                    self.instances[x].slave.repl_offset = strtoull(value);
-                }
-                "replica_announced" if role == Role::Slave => {
-                    self.instances[x].slave.announced = atoi(value);
-                }
+                "master_link_status" if is_slave => slave.link_up = value.eq_ignore_ascii_case("up"),
+                "slave_priority" if is_slave => slave.priority = atoi(value),
+                "slave_repl_offset" if is_slave => slave.repl_offset = strtoull(value),
+                "replica_announced" if is_slave => slave.announced = atoi(value),
                 _ => self.saw_replica_line(cx, x, name, value),
             }
         }
@@ -92,21 +78,18 @@ impl Sentinel {
     }
 
     fn saw_run_id(&mut self, cx: &mut Cx<'_>, x: InstanceId, id: &str, now: Ms) {
-        let old = self.instances[x].runid.clone();
-        match old.as_deref() {
-            Some(known) if known == id => return,
-            Some(_) => {
-                self.event(cx, Kind::Reboot, Some(x), Detail::None);
-                let watched = cx.rules.sentinel.reboot_down_after && self.group_of(x).reboot_down_after != 0;
-                let instance = &mut self.instances[x];
-                if instance.is_master() && watched {
-                    instance.flags |= flag::MASTER_REBOOT;
-                    instance.reboot_since = now;
-                }
-            }
-            None => {}
+        if self.instances[x].runid.as_deref() == Some(id) {
+            return;
         }
-        self.instances[x].runid = Some(Arc::from(id));
+        if self.instances[x].runid.replace(Arc::from(id)).is_some() {
+            self.event(cx, Kind::Reboot, Some(x), Detail::None);
+            let watched = cx.rules.sentinel.reboot_down_after && self.group_of(x).reboot_down_after != 0;
+            let instance = &mut self.instances[x];
+            if instance.is_master() && watched {
+                instance.flags |= flag::MASTER_REBOOT;
+                instance.reboot_since = now;
+            }
+        }
     }
 
     /// Adds a replica that a master's INFO lists (`slave0:ip=...,port=...`), unless it is already known.
@@ -116,11 +99,7 @@ impl Sentinel {
         if !numbered || !self.instances[x].is_master() {
             return;
         }
-        let field = |key: &str| {
-            let start = value.find(key)? + key.len();
-            let rest = &value[start..];
-            Some(rest.split(',').next().unwrap_or(rest))
-        };
+        let field = |key: &str| value[value.find(key)? + key.len()..].split(',').next();
         let (Some(ip), Some(port)) = (field("ip="), field("port=")) else { return };
         let g = self.instances[x].group;
         if let Ok(replica) = self.add_replica(cx, g, ip, atoi(port)) {
@@ -145,8 +124,7 @@ impl Sentinel {
         let waiting =
             self.groups[g].state == State::WaitPromotion && self.master(g).is(flag::FAILOVER_IN_PROGRESS);
         if promoted && waiting {
-            self.become_promoted(cx, g, x, now);
-            return;
+            return self.become_promoted(cx, g, x, now);
         }
         // Wait for a while, because a newer configuration may still arrive.
         let wait = self.periods.publish * 4;
@@ -155,8 +133,7 @@ impl Sentinel {
             && self.no_down_for(x, wait, now)
             && now - self.instances[x].role_since > wait
         {
-            let to = self.announced(self.groups[g].me);
-            self.send_slaveof(cx, x, Some(to));
+            self.send_slaveof(cx, x, Some(self.announced(self.groups[g].me)));
             self.event(cx, Kind::ConvertToSlave, Some(x), Detail::None);
         }
     }
@@ -167,22 +144,18 @@ impl Sentinel {
         group.config_epoch = group.failover_epoch;
         group.state = State::ReconfSlaves;
         group.state_change = now;
-        let me = group.me;
-        let cause = group.because;
+        let (me, cause) = (group.me, group.because);
         self.flush(cx);
-        let fact = self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);
-        self.groups[g].because = fact;
+        self.groups[g].because = self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);
         if self.crash_after_promotion {
-            self.crash(cx);
-            return;
+            return self.crash(cx);
         }
         if self.instances[me].is(flag::COORDINATED) {
             self.end_pause(cx, me);
             self.end_pause(cx, x);
         }
         self.event(cx, Kind::ReconfSlaves, Some(me), Detail::None);
-        let (from, to) = (self.announced(me), self.announced(x));
-        self.reconfig_script(cx, g, true, from, to);
+        self.reconfig_script(cx, g, "leader", self.announced(me), self.announced(x));
         self.force_hello(g);
     }
 
@@ -196,8 +169,7 @@ impl Sentinel {
         };
         let wait = self.groups[g].failover_timeout;
         if self.master_looks_sane(g, now) && self.no_down_for(x, wait, now) && now - since > wait {
-            let master = self.announced(self.groups[g].me);
-            self.send_slaveof(cx, x, Some(master));
+            self.send_slaveof(cx, x, Some(self.announced(self.groups[g].me)));
             self.event(cx, Kind::FixSlaveConfig, Some(x), Detail::None);
         }
     }
@@ -264,10 +236,7 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 
 /// Parses a number in INFO like C's `strtoll`.
 fn number(text: &str) -> i64 {
-    match text.strip_prefix('-') {
-        Some(rest) => -(strtoull(rest) as i64),
-        None => strtoull(text) as i64,
-    }
+    text.strip_prefix('-').map_or(strtoull(text) as i64, |rest| -(strtoull(rest) as i64))
 }
 
 #[cfg(test)]

@@ -66,6 +66,14 @@ impl Sentinel {
             _ => self.master(group).down_after,
         };
         let link = self.links.insert(Link::new(now));
+        let slave =
+            SlaveInfo { conf_change: now, priority: SLAVE_PRIORITY, announced: 1, ..Default::default() };
+        let peer = PeerInfo {
+            last_hello: now,
+            last_down_reply: now,
+            down_reply: FactId::NONE,
+            ..Default::default()
+        };
         self.instances.insert(Instance {
             kind,
             group,
@@ -89,18 +97,8 @@ impl Sentinel {
             role_since: now,
             reboot_since: 0,
             failover_since: None,
-            slave: SlaveInfo {
-                conf_change: now,
-                priority: SLAVE_PRIORITY,
-                announced: 1,
-                ..SlaveInfo::default()
-            },
-            peer: PeerInfo {
-                last_hello: now,
-                last_down_reply: now,
-                down_reply: FactId::NONE,
-                ..PeerInfo::default()
-            },
+            slave,
+            peer,
             because: FactId::NONE,
         })
     }
@@ -234,11 +232,11 @@ impl Sentinel {
     /// Removes the replicas and resets the state of the master. SENTINEL RESET also removes the other sentinels.
     ///
     /// redis: sentinelResetMaster @7.0.15
-    pub(super) fn reset(&mut self, cx: &mut Cx<'_>, g: GroupId, sentinels_too: bool, announce: bool) {
+    pub(super) fn reset(&mut self, cx: &mut Cx<'_>, g: GroupId, by_command: bool) {
         let now = cx.now.ms() as Ms;
         let group = &mut self.groups[g];
         let mut gone = std::mem::take(&mut group.replicas);
-        if sentinels_too {
+        if by_command {
             gone.extend(std::mem::take(&mut group.sentinels));
         }
         gone.into_iter().for_each(|x| self.release(cx, x));
@@ -251,8 +249,7 @@ impl Sentinel {
         group.promoted = None;
         group.because = FactId::NONE;
         let link = self.instances[me].link;
-        self.close_commands(cx, link);
-        self.close_pubsub(cx, link);
+        self.close_link(cx, link);
         let master = &mut self.instances[me];
         master.flags = 0;
         master.runid = None;
@@ -266,7 +263,7 @@ impl Sentinel {
         link.last_ping = 0;
         link.last_avail = now;
         link.last_pong = now;
-        if announce {
+        if by_command {
             self.event(cx, Kind::Reset, Some(me), Detail::None);
         }
     }
@@ -279,7 +276,7 @@ impl Sentinel {
         let all = self.groups[g].replicas.iter().copied().chain([me]).map(|x| &self.instances[x]);
         let others: Vec<(Ipv4Addr, u16)> =
             all.filter(|x| x.addr != to).map(|x| (x.host, x.addr.port)).collect();
-        self.reset(cx, g, false, false);
+        self.reset(cx, g, false);
         let master = &mut self.instances[me];
         (master.addr, master.host) = (to, host);
         master.o_down_since = 0;

@@ -54,9 +54,8 @@ impl Sentinel {
             link.pc_conn_time = now;
             self.authenticate(cx, x, true);
             self.set_name(cx, x, true);
-            let subscribe = [self.mapped(x, "SUBSCRIBE").to_string(), HELLO_CHANNEL.to_string()];
             if let Some(pc) = self.links[id].pc {
-                cx.send(pc, Message::Request(request(&[&subscribe[0], &subscribe[1]])));
+                cx.send(pc, Message::Request(self.mapped_request(x, &["SUBSCRIBE", HELLO_CHANNEL])));
             }
         }
         let link = &mut self.links[id];
@@ -70,9 +69,6 @@ impl Sentinel {
     /// redis: sentinelInstanceMapCommand @7.0.15
     pub(super) fn mapped<'a>(&'a self, x: InstanceId, command: &'a str) -> &'a str {
         let renamed = &self.group_of(x).renamed;
-        if renamed.is_empty() {
-            return command;
-        }
         renamed.iter().find(|(old, _)| old.eq_ignore_ascii_case(command)).map_or(command, |(_, new)| new)
     }
 
@@ -113,10 +109,7 @@ impl Sentinel {
             _ => (group.auth_user.clone(), group.auth_pass.clone()),
         };
         let Some(pass) = pass else { return };
-        let words: Vec<&str> = match &user {
-            Some(user) => vec!["AUTH", user, &pass],
-            None => vec!["AUTH", &pass],
-        };
+        let words: Vec<&str> = [Some("AUTH"), user.as_deref(), Some(&pass)].into_iter().flatten().collect();
         if pubsub { self.send_on_pubsub(cx, x, &words) } else { self.send(cx, x, Pending::Discard, &words) }
     }
 
@@ -154,21 +147,17 @@ impl Sentinel {
     /// Processes a reply on a command connection.
     pub(super) fn receive_reply(&mut self, cx: &mut Cx<'_>, link: LinkId, conn: ConnId, value: &Value) {
         let now = cx.now.ms() as Ms;
-        if let Some(l) = self.links.get_mut(link).filter(|l| l.cc == Some(conn)) {
-            let Some(asked) = l.replies.pop_front() else { return };
-            l.pending -= 1;
-            match asked {
-                Pending::Discard => {}
-                Pending::Publish(x) if !value.is_error() => self.instances[x].last_pub = now,
-                Pending::Publish(_) => {}
-                Pending::Ping(x) => self.ping_reply(cx, x, value, now),
-                Pending::Info(x) => {
-                    if let (false, Some(text)) = (value.is_error(), value.as_str()) {
-                        self.refresh_info(cx, x, text, now);
-                    }
-                }
-                Pending::MasterDown(x) => self.master_down_reply(cx, x, value, now),
+        let Some(l) = self.links.get_mut(link).filter(|l| l.cc == Some(conn)) else { return };
+        let Some(asked) = l.replies.pop_front() else { return };
+        l.pending -= 1;
+        match asked {
+            Pending::Publish(x) if !value.is_error() => self.instances[x].last_pub = now,
+            Pending::Ping(x) => self.ping_reply(cx, x, value, now),
+            Pending::Info(x) if !value.is_error() => {
+                value.as_str().into_iter().for_each(|text| self.refresh_info(cx, x, text, now))
             }
+            Pending::MasterDown(x) => self.master_down_reply(cx, x, value, now),
+            Pending::Discard | Pending::Publish(_) | Pending::Info(_) => {}
         }
     }
 
@@ -217,6 +206,11 @@ impl Sentinel {
         }
     }
 
+    pub(super) fn close_link(&mut self, cx: &mut Cx<'_>, link: LinkId) {
+        self.close_commands(cx, link);
+        self.close_pubsub(cx, link);
+    }
+
     /// Releases a link, and closes its connections if no other group uses it. Otherwise, outstanding replies for `x` are
     /// ignored.
     ///
@@ -225,8 +219,7 @@ impl Sentinel {
         let l = &mut self.links[link];
         l.users -= 1;
         if l.users == 0 {
-            self.close_commands(cx, link);
-            self.close_pubsub(cx, link);
+            self.close_link(cx, link);
             self.links.remove(link);
             return;
         }
@@ -237,11 +230,8 @@ impl Sentinel {
 
     /// Shares the link that another group already has to the same sentinel. redis: sentinelTryConnectionSharing @7.0.15
     pub(super) fn share_link(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
-        let (group, id) = (self.instances[x].group, self.instances[x].runid.clone());
-        let Some(id) = id else { return };
-        if self.link(x).users > 1 {
-            return;
-        }
+        let group = self.instances[x].group;
+        let Some(id) = self.instances[x].runid.clone().filter(|_| self.link(x).users <= 1) else { return };
         let others = self.order.iter().filter(|&&g| g != group);
         let Some(found) = others.filter_map(|&g| self.peer(g, Some(&id), None)).next() else { return };
         let shared = self.instances[found].link;
@@ -260,9 +250,7 @@ impl Sentinel {
         let mut updated = 0;
         for g in self.order.clone() {
             let Some(found) = self.peer(g, id.as_deref(), None) else { continue };
-            let link = self.instances[found].link;
-            self.close_commands(cx, link);
-            self.close_pubsub(cx, link);
+            self.close_link(cx, self.instances[found].link);
             if found != x {
                 (self.instances[found].addr, self.instances[found].host) = (addr, host);
                 self.instances[found].peer.last_hello_text = None;
@@ -276,12 +264,8 @@ impl Sentinel {
 
     /// Closes the connections to a master and its replicas, to authenticate again. redis: dropInstanceConnections @7.0.15
     pub(super) fn drop_connections(&mut self, cx: &mut Cx<'_>, g: super::state::GroupId) {
-        let group = &self.groups[g];
-        let all: Vec<InstanceId> = [group.me].into_iter().chain(group.replicas.iter().copied()).collect();
-        for x in all {
-            let link = self.instances[x].link;
-            self.close_commands(cx, link);
-            self.close_pubsub(cx, link);
+        for x in [self.groups[g].me].into_iter().chain(self.groups[g].replicas.clone()) {
+            self.close_link(cx, self.instances[x].link);
         }
     }
 

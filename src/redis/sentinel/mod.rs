@@ -176,8 +176,7 @@ impl Sentinel {
             info: request(&["INFO"]),
         };
         s.load(cx, given);
-        let port = s.conf.port;
-        cx.emit(Fact::SentinelNote(SentinelNote::Running { port }));
+        cx.emit(Fact::SentinelNote(SentinelNote::Running { port: s.conf.port }));
         match &given.myid {
             Some(id) => s.myid = id.as_str().into(),
             None => {
@@ -332,8 +331,7 @@ impl Sentinel {
         &self.links[self.instances[x].link]
     }
     fn link_mut(&mut self, x: InstanceId) -> &mut Link {
-        let link = self.instances[x].link;
-        &mut self.links[link]
+        &mut self.links[self.instances[x].link]
     }
     fn group_of(&self, x: InstanceId) -> &Group {
         &self.groups[self.instances[x].group]

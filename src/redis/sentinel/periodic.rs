@@ -1,6 +1,6 @@
 //! Periodic commands: INFO, PING and hello messages. Also the replies to PING.
 
-use super::{Cx, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, flag};
+use super::{Command, Cx, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, flag, request};
 
 /// Maximum number of unanswered commands on a link. If several monitored masters share the link, the limit is multiplied by
 /// their number.
@@ -30,11 +30,7 @@ impl Sentinel {
             instance.info_refresh == 0 || now - instance.info_refresh > period
         };
         if wants_info {
-            let words = match self.mapped(x, "INFO") {
-                "INFO" => self.info.clone(),
-                other => crate::redis::request::request(&[other]),
-            };
-            self.send_words(cx, x, Pending::Info(x), words);
+            self.send_words(cx, x, Pending::Info(x), self.renamed_or(x, "INFO", &self.info));
         }
         if wants_ping {
             self.send_ping(cx, x, now);
@@ -42,6 +38,12 @@ impl Sentinel {
         if now - last_pub > self.periods.publish && !self.is_failing_over(x) {
             self.send_hello(cx, x);
         }
+    }
+
+    /// Returns the prepared request for a command without arguments, unless the command is renamed on this instance.
+    fn renamed_or(&self, x: InstanceId, name: &str, prepared: &Command) -> Command {
+        let mapped = self.mapped(x, name);
+        if mapped == name { prepared.clone() } else { request(&[mapped]) }
     }
 
     /// Whether a FAILOVER runs on the instance or is about to start. It would delay PUBLISH, and with it all later commands
@@ -54,11 +56,7 @@ impl Sentinel {
 
     /// Sends PING. `act_ping` is the time of the oldest unanswered one. redis: sentinelSendPing @7.0.15
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
-        let words = match self.mapped(x, "PING") {
-            "PING" => self.ping.clone(),
-            other => crate::redis::request::request(&[other]),
-        };
-        self.send_words(cx, x, Pending::Ping(x), words);
+        self.send_words(cx, x, Pending::Ping(x), self.renamed_or(x, "PING", &self.ping));
         let link = self.link_mut(x);
         link.last_ping = now;
         if link.act_ping == 0 {

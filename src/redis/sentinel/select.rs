@@ -1,6 +1,6 @@
 //! Selecting the replica to promote.
 
-use std::cmp::{Ordering, Reverse};
+use std::cmp::Reverse;
 
 use super::{Cx, GroupId, InstanceId, Ms, Sentinel, flag, place, state::Instance};
 use crate::trace::thought::{Eligible, SentinelThought, Unfit};
@@ -17,28 +17,22 @@ impl Sentinel {
         }
         let replica = &self.instances[r];
         let link = self.link(r);
-        if replica.is(flag::S_DOWN | flag::O_DOWN) {
-            Some(Unfit::Down)
-        } else if link.disconnected {
-            Some(Unfit::Disconnected)
-        } else if now - link.last_avail > self.periods.ping * 5 {
-            Some(Unfit::Silent)
-        } else if replica.slave.priority == 0 {
-            Some(Unfit::PriorityZero)
-        } else if now - replica.info_refresh > info_validity {
-            Some(Unfit::OldInfo)
-        } else if replica.slave.master_link_down > max_link_down {
-            Some(Unfit::LinkDownTooLong)
-        } else {
-            None
-        }
+        let reasons = [
+            (replica.is(flag::S_DOWN | flag::O_DOWN), Unfit::Down),
+            (link.disconnected, Unfit::Disconnected),
+            (now - link.last_avail > self.periods.ping * 5, Unfit::Silent),
+            (replica.slave.priority == 0, Unfit::PriorityZero),
+            (now - replica.info_refresh > info_validity, Unfit::OldInfo),
+            (replica.slave.master_link_down > max_link_down, Unfit::LinkDownTooLong),
+        ];
+        reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
     }
 
     /// Returns the best replica: lowest priority number, then greatest offset, then smallest run id. Even a replica that has
     /// never completed a synchronisation can win. redis: sentinelSelectSlave @7.0.15
     pub(super) fn select_slave(&self, g: GroupId, now: Ms) -> Option<InstanceId> {
         let fit = self.groups[g].replicas.iter().copied().filter(|&r| self.unfit(g, r, now).is_none());
-        fit.min_by(|&a, &b| better(&self.instances[a], &self.instances[b]))
+        fit.min_by_key(|&r| rank(&self.instances[r]))
     }
 
     /// Records the candidates in the trace.
@@ -63,11 +57,7 @@ impl Sentinel {
 }
 
 /// redis: compareSlavesForPromotion @7.0.15
-fn better(a: &Instance, b: &Instance) -> Ordering {
-    let key = |x: &Instance| (x.slave.priority, Reverse(x.slave.repl_offset));
-    let id = |x: &Instance| x.runid.as_ref().map(|id| id.to_ascii_lowercase());
-    key(a).cmp(&key(b)).then_with(|| match (id(a), id(b)) {
-        (Some(a), Some(b)) => a.cmp(&b),
-        (a, b) => a.is_none().cmp(&b.is_none()),
-    })
+fn rank(x: &Instance) -> impl Ord + use<> {
+    let id = x.runid.as_ref().map(|id| id.to_ascii_lowercase());
+    (x.slave.priority, Reverse(x.slave.repl_offset), id.is_none(), id)
 }

@@ -12,7 +12,7 @@ use crate::base::Bytes;
 use crate::id_type;
 use crate::redis::request::Command;
 use crate::trace::FactId;
-use crate::trace::sentinel::{Place, Subject};
+use crate::trace::sentinel::Place;
 
 /// Milliseconds of the host's clock. Signed, because the clock may be set back.
 pub type Ms = i64;
@@ -290,23 +290,15 @@ impl<I, T> Default for Slab<I, T> {
 
 impl<I: crate::base::Id, T> Slab<I, T> {
     pub fn insert(&mut self, item: T) -> I {
-        match self.free.pop() {
-            Some(id) => {
-                self.items[id.index()] = Some(item);
-                id
-            }
-            None => {
-                self.items.push(Some(item));
-                I::new(self.items.len() - 1)
-            }
-        }
+        let id = self.free.pop().unwrap_or_else(|| {
+            self.items.push(None);
+            I::new(self.items.len() - 1)
+        });
+        self.items[id.index()] = Some(item);
+        id
     }
     pub fn remove(&mut self, id: I) -> Option<T> {
-        let item = self.items.get_mut(id.index())?.take();
-        if item.is_some() {
-            self.free.push(id);
-        }
-        item
+        self.items.get_mut(id.index())?.take().inspect(|_| self.free.push(id))
     }
     pub fn get(&self, id: I) -> Option<&T> {
         self.items.get(id.index())?.as_ref()
@@ -330,15 +322,4 @@ impl<I: crate::base::Id, T> std::ops::IndexMut<I> for Slab<I, T> {
 
 pub fn place(addr: Addr) -> Place {
     Place { ip: addr.ip, port: addr.port }
-}
-
-pub fn subject(x: &Instance, at: Addr, group: &Group, master: Addr) -> Subject {
-    Subject {
-        kind: x.kind,
-        name: x.name.clone(),
-        at: place(at),
-        group: group.name.clone(),
-        master: place(master),
-        host: None,
-    }
 }

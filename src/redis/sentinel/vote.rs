@@ -1,11 +1,20 @@
 //! Leader election: votes for the sentinel that performs the failover.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use super::{Cx, Detail, GroupId, Kind, MAX_DESYNC, Ms, Sentinel};
 use crate::trace::thought::SentinelThought;
 
 impl Sentinel {
+    /// Moves on to an epoch that another sentinel has announced, if it is newer than the current one.
+    pub(super) fn adopt_epoch(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) {
+        if epoch > self.current_epoch {
+            self.current_epoch = epoch;
+            self.flush(cx);
+            self.event(cx, Kind::NewEpoch, Some(self.groups[g].me), Detail::Epoch(epoch));
+        }
+    }
+
     /// Votes for the candidate, unless this sentinel has already voted in this epoch or knows a later one. Returns its
     /// latest vote and the epoch of that vote. A vote is saved before it is sent. redis: sentinelVoteLeader @7.0.15
     pub(super) fn vote(
@@ -17,11 +26,7 @@ impl Sentinel {
     ) -> (Option<Arc<str>>, u64) {
         let now = cx.now.ms() as Ms;
         let me = self.groups[g].me;
-        if epoch > self.current_epoch {
-            self.current_epoch = epoch;
-            self.flush(cx);
-            self.event(cx, Kind::NewEpoch, Some(me), Detail::Epoch(epoch));
-        }
+        self.adopt_epoch(cx, g, epoch);
         if self.groups[g].leader_epoch < epoch && self.current_epoch <= epoch {
             let leader: Arc<str> = candidate.into();
             let epoch = self.current_epoch;
@@ -49,36 +54,20 @@ impl Sentinel {
     /// The sentinel counts the votes of the current epoch but votes in the epoch of its own failover. The two epochs differ
     /// if another sentinel started a failover in between. redis: sentinelGetLeader @7.0.15
     pub(super) fn leader(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) -> Option<Arc<str>> {
-        let mut votes: BTreeMap<Arc<str>, usize> = BTreeMap::new();
-        let mut candidates: Vec<Arc<str>> = Vec::new();
-        for &s in &self.groups[g].sentinels {
-            let peer = &self.instances[s].peer;
-            if let Some(leader) = peer.leader.as_ref().filter(|_| peer.leader_epoch == self.current_epoch) {
-                if !votes.contains_key(leader) {
-                    candidates.push(leader.clone());
-                }
-                *votes.entry(leader.clone()).or_insert(0) += 1;
-            }
-        }
-        let mut winner: Option<(Arc<str>, usize)> = None;
-        for leader in candidates {
-            let count = votes[&leader];
-            if winner.as_ref().is_none_or(|(_, best)| count > *best) {
-                winner = Some((leader, count));
-            }
-        }
+        let peers = self.groups[g].sentinels.iter().map(|&s| &self.instances[s].peer);
+        let votes: Vec<Arc<str>> =
+            peers.filter(|p| p.leader_epoch == self.current_epoch).filter_map(|p| p.leader.clone()).collect();
+        let count = |leader: &Arc<str>| votes.iter().filter(|vote| *vote == leader).count();
+        // In a tie, the candidate with the earliest vote wins.
+        let mut winner = votes.iter().rev().map(|leader| (leader.clone(), count(leader))).max_by_key(|w| w.1);
         let mine = winner.as_ref().map_or_else(|| self.myid.clone(), |(leader, _)| leader.clone());
         let (vote, vote_epoch) = self.vote(cx, g, epoch, &mine);
         if let Some(vote) = vote.filter(|_| vote_epoch == epoch) {
-            let count = votes.entry(vote.clone()).or_insert(0);
-            *count += 1;
-            if winner.as_ref().is_none_or(|(_, best)| *count > *best) {
-                winner = Some((vote, *count));
-            }
+            let count = count(&vote) + 1;
+            winner = winner.filter(|(_, best)| *best >= count).or(Some((vote, count)));
         }
         let group = &self.groups[g];
-        let majority = group.voters() / 2 + 1;
-        let enough = |count: usize| count >= majority && count as i64 >= group.quorum;
+        let enough = |count: usize| count > group.voters() / 2 && count as i64 >= group.quorum;
         winner.filter(|(_, count)| enough(*count)).map(|(leader, _)| leader)
     }
 }

@@ -123,15 +123,10 @@ impl Server {
                 continue;
             }
             changed = true;
+            cx.emit(Fact::SlotsTaken { slot, owned_by_other: owner.is_some() });
             match owner {
-                None => {
-                    cx.emit(Fact::SlotsTaken { slot, owned_by_other: false });
-                    bus.assign_slots(cx, &SlotSet::from_range(slot..=slot), Some(ME));
-                }
-                Some(other) => {
-                    cx.emit(Fact::SlotsTaken { slot, owned_by_other: true });
-                    bus.importing_from.insert(slot, other);
-                }
+                None => bus.assign_slots(cx, &SlotSet::from_range(slot..=slot), Some(ME)),
+                Some(other) => _ = bus.importing_from.insert(slot, other),
             }
         }
         if changed {

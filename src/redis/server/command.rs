@@ -171,10 +171,8 @@ pub struct Found {
 impl Found {
     /// Returns the full name of the command, such as `get` or `cluster|nodes`. redis: redisCommand fullname @7.0.15
     pub fn full_name(&self) -> String {
-        match self.container {
-            Some(c) => format!("{}|{}", c.name, self.spec.name),
-            None => self.spec.name.to_string(),
-        }
+        self.container
+            .map_or_else(|| self.spec.name.to_string(), |c| format!("{}|{}", c.name, self.spec.name))
     }
     pub fn is_in(&self, version: Version) -> bool {
         match Version::ALL.iter().position(|known| *known == version) {
@@ -270,13 +268,10 @@ const fn place(head: u64) -> usize {
 /// Finds the command or subcommand that a request names. redis: lookupCommandLogic @7.0.15
 pub fn find(words: &[Bytes]) -> Option<Found> {
     let spec = lookup(words.first()?)?;
-    match words.get(1) {
-        Some(name) if !spec.subs.is_empty() => {
-            let sub = spec.subs.iter().find(|s| is_name_of(s, name))?;
-            Some(Found { container: Some(spec), spec: sub })
-        }
-        _ => Some(Found { container: None, spec }),
-    }
+    let Some(name) = words.get(1).filter(|_| !spec.subs.is_empty()) else {
+        return Some(Found { container: None, spec });
+    };
+    Some(Found { container: Some(spec), spec: spec.subs.iter().find(|s| is_name_of(s, name))? })
 }
 
 /// Returns whether a command with this number of words, including its name, satisfies the arity.

@@ -48,6 +48,11 @@ impl Sockets {
     pub fn closed(&mut self, conn: ConnId) {
         self.0.retain(|_, s| s.conn != conn);
     }
+
+    /// Records which database the connection to a target has selected, if that is known.
+    fn selected(&mut self, request: &Request, db: Option<i64>) {
+        self.0.entry(socket_name(request)).and_modify(|socket| socket.db = db);
+    }
 }
 
 /// The next expected event or reply.
@@ -118,8 +123,7 @@ impl Server {
             return None;
         }
         if self.migrate_sockets.0.len() == CACHE_ITEMS
-            && let Some(first) = self.migrate_sockets.0.first_key_value().map(|(name, _)| name.clone())
-            && let Some(old) = self.migrate_sockets.0.remove(&first)
+            && let Some((_, old)) = self.migrate_sockets.0.pop_first()
         {
             cx.close(old.conn);
         }
@@ -164,9 +168,7 @@ impl Server {
             let verb: &[u8] = if self.cluster_enabled { b"RESTORE-ASKING" } else { b"RESTORE" };
             let mut words =
                 vec![Bytes::from(verb), key.clone(), Bytes::from(ttl.to_string()), Bytes::from(payload)];
-            if m.request.replace {
-                words.push(Bytes::from(b"REPLACE"));
-            }
+            words.extend(m.request.replace.then(|| Bytes::from(b"REPLACE")));
             send(cx, words.into());
             m.sent.push(key.clone());
         }
@@ -223,13 +225,10 @@ impl Server {
                 let refused = m.auth_error.clone().or(m.select_error.clone()).or(error);
                 m.expect = Expect::Restore(i + 1);
                 match refused {
+                    Some(_) if m.error.is_some() => {}
                     Some(why) => {
-                        if m.error.is_none() {
-                            m.error = Some(why);
-                            if let Some(s) = self.migrate_sockets.0.get_mut(&socket_name(&m.request)) {
-                                s.db = None;
-                            }
-                        }
+                        m.error = Some(why);
+                        self.migrate_sockets.selected(&m.request, None);
                     }
                     None if m.request.copy => {}
                     None => {
@@ -245,11 +244,9 @@ impl Server {
         let Some(m) = self.migration.as_mut() else { return };
         if m.expect == Expect::Restore(m.sent.len()) {
             let answer = match m.error.take() {
-                Some(why) => Value::error(format!("ERR Target instance replied with error: {why}")),
+                Some(why) => target_error(&why),
                 None => {
-                    if let Some(s) = self.migrate_sockets.0.get_mut(&socket_name(&m.request)) {
-                        s.db = Some(m.request.db);
-                    }
+                    self.migrate_sockets.selected(&m.request, Some(m.request.db));
                     Value::ok()
                 }
             };
@@ -261,14 +258,17 @@ impl Server {
     ///
     /// redis: connSocketBlockingConnect, migrateCommand @7.0.15
     fn target_refused(&mut self, cx: &mut Cx<'_>) {
+        self.retry_migration(cx, true, Value::error("IOERR error or timeout writing to target instance"));
+    }
+
+    /// Connects again if `retry` is set and this was the first attempt. Otherwise ends the MIGRATE with `error`.
+    fn retry_migration(&mut self, cx: &mut Cx<'_>, retry: bool, error: Value) {
         let Some(m) = self.migration.as_mut() else { return };
-        if std::mem::take(&mut m.may_retry) {
-            if let Some(answer) = self.open_migration(cx) {
-                self.end_migration(cx, answer);
-            }
-            return;
+        let answer =
+            if retry && std::mem::take(&mut m.may_retry) { self.open_migration(cx) } else { Some(error) };
+        if let Some(answer) = answer {
+            self.end_migration(cx, answer);
         }
-        self.end_migration(cx, Value::error("IOERR error or timeout writing to target instance"));
     }
 
     /// Handles a lost connection or a timeout. Reconnects once if the connection was lost before the first reply to RESTORE.
@@ -281,18 +281,9 @@ impl Server {
             cx.close(m.conn);
         }
         let first = matches!(m.expect, Expect::Auth | Expect::Select | Expect::Restore(0));
-        if first && !timed_out && m.may_retry {
-            m.may_retry = false;
-            if let Some(answer) = self.open_migration(cx) {
-                self.end_migration(cx, answer);
-            }
-            return;
-        }
-        let answer = match m.error.take() {
-            Some(why) => Value::error(format!("ERR Target instance replied with error: {why}")),
-            None => Value::error("IOERR error or timeout reading to target instance"),
-        };
-        self.end_migration(cx, answer);
+        let lost = || Value::error("IOERR error or timeout reading to target instance");
+        let error = m.error.as_deref().map_or_else(lost, target_error);
+        self.retry_migration(cx, first && !timed_out, error);
     }
 
     /// Unblocks the event loop and replies to the client, or continues its transaction.
@@ -319,19 +310,17 @@ impl Server {
 
     /// Closes cached connections that are no longer used. redis: migrateCloseTimedoutSockets @7.0.15
     pub(super) fn close_unused_targets(&mut self, cx: &mut Cx<'_>) {
-        let now = self.unixtime;
-        self.migrate_sockets.0.retain(|_, s| {
-            let is_used = now.saturating_sub(s.last_use) <= CACHE_TTL_S;
-            if !is_used {
-                cx.close(s.conn);
-            }
-            is_used
-        });
+        let is_unused = |s: &Socket| self.unixtime.saturating_sub(s.last_use) > CACHE_TTL_S;
+        self.migrate_sockets.0.extract_if(.., |_, s| is_unused(s)).for_each(|(_, s)| cx.close(s.conn));
     }
 }
 
 fn socket_name(request: &Request) -> Vec<u8> {
     [&request.host[..], b":", &request.port].concat()
+}
+
+fn target_error(why: &str) -> Value {
+    Value::error(format!("ERR Target instance replied with error: {why}"))
 }
 
 fn no_connection() -> Value {

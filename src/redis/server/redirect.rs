@@ -8,6 +8,8 @@ use crate::redis::data::keyspace::Keyspace;
 use crate::resp::integer;
 use crate::trace::NodeId;
 
+const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
+
 impl Server {
     /// Returns true if a quick check shows that the request needs no redirection. Either cluster mode is off, or the cluster
     /// state is ok, this node has no migrating or importing slots, and the request has a single key in a slot of this node.
@@ -65,14 +67,12 @@ impl Server {
         let channel = matches!(spec.name, "spublish" | "ssubscribe" | "sunsubscribe");
         let (mut missing, mut present, mut several) = (false, false, false);
         for (key, db, leaves) in std::iter::once(found).chain(keys) {
-            if key != first {
-                several = true;
-                if key_slot(key) != slot {
-                    return error("CROSSSLOT Keys in request don't hash to the same slot");
-                }
+            several |= key != first;
+            if key != first && key_slot(key) != slot {
+                return error("CROSSSLOT Keys in request don't hash to the same slot");
             }
             if open && leaves {
-                return error("TRYAGAIN Multiple keys request during rehashing of slot");
+                return error(TRY_AGAIN);
             }
             if open && !channel {
                 let here = self.holds(db, key, now);
@@ -98,24 +98,15 @@ impl Server {
             return None;
         }
         if let Some(&target) = migrating.filter(|_| missing) {
-            return match present {
-                true => error("TRYAGAIN Multiple keys request during rehashing of slot"),
-                false => Some(self.redirection(cx, "ASK", slot, target)),
-            };
+            return if present { error(TRY_AGAIN) } else { Some(self.redirection(cx, "ASK", slot, target)) };
         }
         if importing && (asking || spec.is(prop::ASKING)) {
-            return match several && missing {
-                true => error("TRYAGAIN Multiple keys request during rehashing of slot"),
-                false => None,
-            };
+            return if several && missing { error(TRY_AGAIN) } else { None };
         }
-        if (readonly || channel) && !write && bus.me().is(flag::SLAVE) {
-            let master = bus.me().slaveof;
-            if master != NO_ROW && bus.row(master).id == owner {
-                return None;
-            }
-        }
-        if owner == me { None } else { Some(self.redirection(cx, "MOVED", slot, owner)) }
+        let master = bus.me().slaveof;
+        let follows_owner = || bus.me().is(flag::SLAVE) && master != NO_ROW && bus.row(master).id == owner;
+        let serves = owner == me || (readonly || channel) && !write && follows_owner();
+        (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
     }
 
     /// Whether a database has the key, and the key has not expired.
@@ -141,14 +132,13 @@ impl Server {
 
     fn redirection(&self, cx: &Cx<'_>, how: &str, slot: u16, node: NodeId) -> Value {
         let bus = self.bus.as_ref().expect("redirections come from the bus");
-        let (endpoint, hostname) = bus.find(node).map_or((Default::default(), None), |r| {
-            (bus.row(r).endpoint, bus.row(r).rare().hostname.clone())
-        });
-        let e = cx.names.endpoint_of(endpoint);
-        let ip = e.ip.map_or(String::new(), address::shown);
+        let row = bus.find(node).map(|r| bus.row(r));
+        let e = cx.names.endpoint_of(row.map(|row| row.endpoint).unwrap_or_default());
         let at = match self.conf.cluster_preferred_endpoint_type {
-            EndpointType::Ip => ip,
-            EndpointType::Hostname => hostname.map_or("?".to_string(), |h| h.to_string()),
+            EndpointType::Ip => e.ip.map_or(String::new(), address::shown),
+            EndpointType::Hostname => {
+                row.and_then(|row| row.rare().hostname.as_deref()).unwrap_or("?").into()
+            }
             EndpointType::UnknownEndpoint => String::new(),
         };
         Value::error(format!("{how} {slot} {at}:{}", e.port))

@@ -75,11 +75,9 @@ impl Server {
 
     /// Returns the number of blocked clients, including those waiting for a shutdown.
     pub fn blocked_clients(&self) -> usize {
+        let s = &self.sessions;
         let shutdown = self.shutdown.as_ref().map_or(0, |s| s.waiting.len());
-        shutdown
-            + self.sessions.postponed.len()
-            + self.sessions.replica_waits.len()
-            + self.sessions.key_waits.len()
+        shutdown + s.postponed.len() + s.replica_waits.len() + s.key_waits.len()
     }
 
     fn replicas_in_sync(&self) -> bool {

@@ -79,10 +79,8 @@ impl Field {
     ///
     /// redis: checkSignedBitfieldOverflow, checkUnsignedBitfieldOverflow @7.0.15
     fn fit(self, value: i128, overflow: Overflow) -> Option<i64> {
-        let (min, max) = match self.signed {
-            true => (-(1 << (self.bits - 1)), (1 << (self.bits - 1)) - 1),
-            false => (0, (1 << self.bits) - 1),
-        };
+        let half = 1 << (self.bits - 1);
+        let (min, max) = if self.signed { (-half, half - 1) } else { (0, 2 * half - 1) };
         match overflow {
             _ if (min..=max).contains(&value) => Some(value as i64),
             Overflow::Wrap => Some(self.wrap(value)),
@@ -95,30 +93,28 @@ impl Field {
 fn parse_ops(mut words: &[Bytes]) -> Result<Vec<(Field, Op)>, Value> {
     let mut overflow = Overflow::Wrap;
     let mut ops = Vec::new();
-    while let Some((name, rest)) = words.split_first() {
-        let name = name.to_ascii_lowercase();
-        let (field, op, used) = match (name.as_slice(), rest) {
-            (b"get", [kind, offset, ..]) => (Field::parse(kind, offset)?, Op::Get, 2),
-            (b"set", [kind, offset, value, ..]) => {
-                (Field::parse(kind, offset)?, Op::Set(int(value)?, overflow), 3)
+    while let Some(name) = words.split_off_first() {
+        match (name.to_ascii_lowercase().as_slice(), words) {
+            (b"get", [kind, offset, rest @ ..]) => {
+                ops.push((Field::parse(kind, offset)?, Op::Get));
+                words = rest;
             }
-            (b"incrby", [kind, offset, value, ..]) => {
-                (Field::parse(kind, offset)?, Op::Add(int(value)?, overflow), 3)
+            (name @ (b"set" | b"incrby"), [kind, offset, value, rest @ ..]) => {
+                let op = if name == b"set" { Op::Set } else { Op::Add };
+                ops.push((Field::parse(kind, offset)?, op(int(value)?, overflow)));
+                words = rest;
             }
-            (b"overflow", [how, ..]) => {
+            (b"overflow", [how, rest @ ..]) => {
                 overflow = match how.to_ascii_lowercase().as_slice() {
                     b"wrap" => Overflow::Wrap,
                     b"sat" => Overflow::Saturate,
                     b"fail" => Overflow::Fail,
                     _ => return Err(error("Invalid OVERFLOW type specified")),
                 };
-                words = &rest[1..];
-                continue;
+                words = rest;
             }
             _ => return Err(error(SYNTAX)),
-        };
-        ops.push((field, op));
-        words = &rest[used..];
+        }
     }
     Ok(ops)
 }

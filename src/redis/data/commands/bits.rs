@@ -24,10 +24,10 @@ pub fn getbit(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 /// SETBIT key offset value. redis: setbitCommand @7.0.15
 pub fn setbit(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (byte, bit) = granted!(bit_offset(&args[2]));
-    let on = match integer(&args[3]) {
-        Some(n @ (0 | 1)) => n as u8,
-        _ => return refuse("bit is not an integer or out of range"),
+    let Some(on @ (0 | 1)) = integer(&args[3]) else {
+        return refuse("bit is not an integer or out of range");
     };
+    let on = on as u8;
     let found = granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::string));
     let old = found.cloned().unwrap_or(Bytes::EMPTY);
     let mut new = zero_padded(&old, byte + 1);
@@ -48,6 +48,14 @@ fn bit_range(len: usize, by_bit: bool, from: i64, to: i64) -> Option<(usize, usi
     let (from, to) = (at(from), at(to).min(count - 1));
     (from <= to).then_some(((from * unit) as usize, (to * unit + unit - 1) as usize))
 }
+/// Parses the optional unit of a range. Returns true for BIT and false for BYTE.
+fn is_by_bit(unit: Option<&Bytes>) -> Result<bool, Value> {
+    match unit.map(|w| w.to_ascii_lowercase()).as_deref() {
+        None | Some(b"byte") => Ok(false),
+        Some(b"bit") => Ok(true),
+        Some(_) => Err(error(SYNTAX)),
+    }
+}
 
 /// BITCOUNT key [start end [BYTE | BIT]]. redis: bitcountCommand @7.0.15
 pub fn bitcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -62,11 +70,7 @@ pub fn bitcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     if from < 0 && to < 0 && from > to {
         return Some(Value::Int(0));
     }
-    let by_bit = match args.get(4).map(|w| w.to_ascii_lowercase()).as_deref() {
-        None | Some(b"byte") => false,
-        Some(b"bit") => true,
-        Some(_) => return refuse(SYNTAX),
-    };
+    let by_bit = granted!(is_by_bit(args.get(4)));
     let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else { return Some(Value::Int(0)) };
     let part = &value[from >> 3..=to >> 3];
     // Some bits of the first and last byte may be out of range.
@@ -87,18 +91,10 @@ pub fn bitpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     if args.len() > 6 {
         return refuse(SYNTAX);
     }
-    let from = args.get(3).map_or(Ok(0), |w| int(w));
-    let from = granted!(from);
-    let by_bit = match args.get(5).map(|w| w.to_ascii_lowercase()).as_deref() {
-        None | Some(b"byte") => false,
-        Some(b"bit") => true,
-        Some(_) => return refuse(SYNTAX),
-    };
-    let to = args.get(4).map_or(Ok(-1), |w| int(w));
-    let (from, to) = match bit_range(value.len(), by_bit, from, granted!(to)) {
-        None => return Some(Value::Int(-1)),
-        Some(ends) => ends,
-    };
+    let from = granted!(args.get(3).map_or(Ok(0), |w| int(w)));
+    let by_bit = granted!(is_by_bit(args.get(5)));
+    let to = granted!(args.get(4).map_or(Ok(-1), |w| int(w)));
+    let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else { return Some(Value::Int(-1)) };
     for at in from >> 3..=to >> 3 {
         // Invert the byte to find a zero, so that the search is always for a one.
         let mut byte = if on { value[at] } else { !value[at] };

@@ -68,9 +68,7 @@ pub fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &Bytes, pop: &Pop) 
         (if pop.first { "ZPOPMIN" } else { "ZPOPMAX" }, popped, reply)
     };
     let mut replicated = vec![word(name), key.clone()];
-    if !one {
-        replicated.push(Bytes::from(popped.to_string()));
-    }
+    replicated.extend((!one).then(|| Bytes::from(popped.to_string())));
     s.rewritten = Some(replicated.into());
     Ok(Value::Array(std::iter::once(Value::bulk(key)).chain(reply).collect()))
 }
@@ -148,14 +146,7 @@ pub fn brpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
 /// `numkeys key [key ...] LEFT | RIGHT [COUNT count]`, or MIN | MAX for sorted sets. A blocking command begins with a timeout.
 ///
 /// redis: lmpopGenericCommand, zmpopGenericCommand @7.0.15
-fn pop_several(
-    s: &mut Server,
-    cx: &Cx<'_>,
-    caller: Caller,
-    args: &Command,
-    kind: Kind,
-    blocks: bool,
-) -> Reply {
+fn mpop(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, kind: Kind, blocks: bool) -> Reply {
     let words = &args[1 + usize::from(blocks)..];
     let number = granted!(positive(&words[0], "numkeys should be greater than 0"));
     let Some((keys, [end, options @ ..])) = words[1..].split_at_checked(number) else {
@@ -169,22 +160,21 @@ fn pop_several(
     };
     let count = match options {
         [] => 1,
-        [option, count, rest @ ..] if option.eq_ignore_ascii_case(b"count") => {
-            let count = granted!(positive(count, "count should be greater than 0"));
-            if !rest.is_empty() {
-                return refuse(SYNTAX);
-            }
-            count
+        [option, count, ..] if option.eq_ignore_ascii_case(b"count") => {
+            granted!(positive(count, "count should be greater than 0"))
         }
         _ => return refuse(SYNTAX),
     };
+    if options.len() > 2 {
+        return refuse(SYNTAX);
+    }
     let deadline_ms = granted!(blocks.then(|| deadline(cx, &args[1])).transpose());
     pop_or_block(s, cx, caller, keys, deadline_ms, Pop { kind, first, target: Target::Several(count) })
 }
 
 variants! {
-    lmpop = pop_several(Kind::List, false);
-    zmpop = pop_several(Kind::ZSet, false);
-    blmpop = pop_several(Kind::List, true);
-    bzmpop = pop_several(Kind::ZSet, true);
+lmpop = mpop(Kind::List, false);
+zmpop = mpop(Kind::ZSet, false);
+blmpop = mpop(Kind::List, true);
+bzmpop = mpop(Kind::ZSet, true);
 }

@@ -78,9 +78,8 @@ pub fn copy(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     let (from, to) = (&args[1], &args[2]);
     let (mut replace, mut db) = (false, s.db.number());
     let mut rest = &args[3..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"replace", _) => replace = true,
             (b"db", [word, more @ ..]) => (db, rest) = (granted!(s.database(word)), more),
             _ => return refuse(SYNTAX),
@@ -143,12 +142,11 @@ pub fn swapdb(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
 
 /// redis: getFlushCommandFlags @7.0.15
 fn check_flush_options(args: &Command) -> Result<(), Value> {
-    let valid = match &args[1..] {
-        [] => true,
-        [word] => word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async"),
-        _ => false,
-    };
-    if valid { Ok(()) } else { Err(error(SYNTAX)) }
+    match &args[1..] {
+        [] => Ok(()),
+        [word] if word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async") => Ok(()),
+        _ => Err(error(SYNTAX)),
+    }
 }
 
 /// FLUSHDB \[ASYNC | SYNC\]. redis: flushdbCommand @7.0.15

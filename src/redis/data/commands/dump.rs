@@ -1,14 +1,13 @@
 //! DUMP, RESTORE and RESTORE-ASKING.
 
 use super::super::keyspace::rdb;
-use super::{Bytes, Caller, Command, Cx, Reply, SYNTAX, Server, Value, granted, int, refuse};
+use super::{
+    Bytes, Caller, Command, Cx, Reply, SYNTAX, Server, Value, granted, int, refuse, signal_modified,
+};
 
 /// redis: dumpCommand @7.0.15
 pub fn dump(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Some(match s.lookup_read(cx, caller, &args[1]) {
-        None => Value::Nil,
-        Some(object) => Value::Bulk(rdb::dump(object)),
-    })
+    Some(s.lookup_read(cx, caller, &args[1]).map_or(Value::Nil, |object| Value::Bulk(rdb::dump(object))))
 }
 
 /// RESTORE key ttl payload \[REPLACE\] \[ABSTTL\] \[IDLETIME seconds\] \[FREQ frequency\]. redis: restoreCommand @7.0.15
@@ -16,9 +15,8 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     let (mut replace, mut absolute) = (false, false);
     let (mut idle, mut frequency) = (None, None);
     let mut rest = &args[4..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"replace", _) => replace = true,
             (b"absttl", _) => absolute = true,
             (b"idletime", [n, more @ ..]) if frequency.is_none() => {
@@ -56,8 +54,7 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     if at != 0 && at <= now && !caller.master && !s.repl.is_replica() {
         if deleted {
             s.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
-            s.touched(key);
-            s.dirty += 1;
+            signal_modified(s, key, 1);
         }
         return Some(Value::ok());
     }
@@ -72,7 +69,6 @@ pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
             s.rewritten = Some(words.into());
         }
     }
-    s.touched(key);
-    s.dirty += 1;
+    signal_modified(s, key, 1);
     Some(Value::ok())
 }

@@ -46,9 +46,8 @@ fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let mut rest = &args[2..];
     let (mut code, mut pattern) = (false, false);
-    while let Some((word, more)) = rest.split_first() {
-        rest = more;
-        match (word.to_ascii_lowercase().as_slice(), more) {
+    while let Some(word) = rest.split_off_first() {
+        match (word.to_ascii_lowercase().as_slice(), rest) {
             (b"withcode", _) if !code => code = true,
             (b"libraryname", []) if !pattern => return refuse("library name argument was not given"),
             (b"libraryname", [_, more @ ..]) if !pattern => (pattern, rest) = (true, more),
@@ -61,8 +60,7 @@ fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 /// redis: functionRestoreCommand @7.0.15
 /// deviates: a payload with libraries is refused.
 fn restore(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is_policy =
-        |w: &Bytes| [&b"append"[..], b"replace", b"flush"].contains(&w.to_ascii_lowercase().as_slice());
+    let is_policy = |w: &Bytes| matches!(&*w.to_ascii_lowercase(), b"append" | b"replace" | b"flush");
     if args.len() > 4 {
         return too_many_words(args);
     }

@@ -67,10 +67,7 @@ pub fn hgetall(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
 pub fn hincrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let by = granted!(int(&args[3]));
     let sum = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
-        let old = match hash.get(&args[2]) {
-            None => 0,
-            Some(value) => integer(value).ok_or("hash value is not an integer")?,
-        };
+        let old = hash.get(&args[2]).map_or(Some(0), |v| integer(v)).ok_or("hash value is not an integer")?;
         let new = old.checked_add(by).ok_or("increment or decrement would overflow")?;
         hash.set(Bytes::from(&args[2][..]), Bytes::from(new.to_string().as_bytes()));
         Ok(new)
@@ -87,18 +84,14 @@ pub fn hincrbyfloat(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
         return refuse("value is NaN or Infinity");
     }
     let sum = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
-        let old = match hash.get(&args[2]) {
-            None => LongDouble::ZERO,
-            Some(value) => LongDouble::parse(value).ok_or("hash value is not a float")?,
-        };
-        let new = float_sum(old, by)?;
+        let old = hash.get(&args[2]).map_or(Some(LongDouble::ZERO), |v| LongDouble::parse(v));
+        let new = float_sum(old.ok_or("hash value is not a float")?, by)?;
         hash.set(Bytes::from(&args[2][..]), Bytes::from(new.as_bytes()));
         Ok(new.into_bytes())
     }));
     let sum = granted!(sum.map_err(error));
     signal_modified(s, &args[1], 1);
-    s.rewritten =
-        Some([Bytes::from(b"HSET"), args[1].clone(), args[2].clone(), Bytes::from(&sum[..])].into());
+    s.rewritten = Some([b"HSET".into(), args[1].clone(), args[2].clone(), sum[..].into()].into());
     Some(Value::Bulk(sum))
 }
 

@@ -1,8 +1,9 @@
 //! Commands on keys of any type: deletion, expiry, renaming, and listing.
 
+use super::strings::{EX, EXAT, PX, PXAT, Unit, bad_expiry};
 use super::{
     Bytes, Caller, Command, Cx, Object, Reply, Server, Spec, StringEncoding, Value, granted, help_sub, int,
-    refuse, shown, signal_modified, strings::bad_expiry, sub, variants,
+    refuse, shown, signal_modified, sub, variants,
 };
 use crate::redis::server::command::keys::key;
 use crate::redis::server::command::prop::*;
@@ -74,13 +75,11 @@ pub fn del(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
     let mut gone = 0;
     for key in &args[1..] {
         s.peek(cx, caller, key);
-        if s.db.remove(key).is_some() {
-            gone += 1;
-            s.touched(key);
-        }
+        let removed = s.db.remove(key).is_some();
+        signal_modified(s, key, removed.into());
+        gone += i64::from(removed);
     }
-    s.dirty += gone;
-    Some(Value::Int(gone as i64))
+    Some(Value::Int(gone))
 }
 
 /// EXISTS and TOUCH.
@@ -98,14 +97,7 @@ pub fn kind(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 // ---- expiry -------------------------------------------------------------------------------------
 
 /// redis: expireGenericCommand, parseExtendedExpireArgumentsOrReply @7.0.15
-fn expire_generic(
-    s: &mut Server,
-    cx: &Cx<'_>,
-    caller: Caller,
-    args: &Command,
-    seconds: bool,
-    relative: bool,
-) -> Reply {
+fn expire_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, unit: Unit) -> Reply {
     let (mut nx, mut xx, mut gt, mut lt) = (false, false, false, false);
     for option in &args[3..] {
         let flag = match option.to_ascii_lowercase().as_slice() {
@@ -123,11 +115,7 @@ fn expire_generic(
     if gt && lt {
         return refuse("GT and LT options at the same time are not compatible");
     }
-    let given = granted!(int(&args[2]));
-    let now = cx.now.ms() as i64;
-    let ms = if seconds { given.checked_mul(1000) } else { Some(given) };
-    let base = if relative { now } else { 0 };
-    let Some(at) = ms.and_then(|ms| ms.checked_add(base)) else { return Some(bad_expiry(args)) };
+    let Some(at) = unit.unix_ms(cx, granted!(int(&args[2]))) else { return Some(bad_expiry(args)) };
     let key = &args[1];
     if s.lookup_write(cx, caller, key).is_none() {
         return Some(Value::Int(0));
@@ -140,15 +128,14 @@ fn expire_generic(
     if refused {
         return Some(Value::Int(0));
     }
-    let db = &mut s.db;
-    if at <= now && !s.repl.is_replica() {
-        db.remove(key);
+    if at <= cx.now.ms() as i64 && !s.repl.is_replica() {
+        s.db.remove(key);
         s.rewritten = Some([Bytes::from(b"DEL"), key.clone()].into());
     } else {
-        db.set_expire(key, at.max(0) as u64);
+        s.db.set_expire(key, at.max(0) as u64);
         let mut words = args.to_vec();
         words[2] = Bytes::from(at.to_string());
-        if relative || seconds {
+        if unit != PXAT {
             words[0] = Bytes::from(b"PEXPIREAT");
         }
         s.rewritten = Some(words.into());
@@ -158,23 +145,20 @@ fn expire_generic(
 }
 
 variants! {
-    expire = expire_generic(true, true);
-    pexpire = expire_generic(false, true);
-    expireat = expire_generic(true, false);
-    pexpireat = expire_generic(false, false);
+expire = expire_generic(EX);
+pexpire = expire_generic(PX);
+expireat = expire_generic(EXAT);
+pexpireat = expire_generic(PXAT);
 }
+
+/// Converts a key's expiry time and the current time, both in ms, to the reply.
+type Format = fn(u64, u64) -> u64;
 
 /// Implements TTL and its variants. `format` calculates the reply from the expiry and the current time, which are both in
 /// ms of Unix time.
 ///
 /// redis: ttlGenericCommand @7.0.15
-fn ttl_generic(
-    s: &mut Server,
-    cx: &Cx<'_>,
-    caller: Caller,
-    args: &Command,
-    format: fn(u64, u64) -> u64,
-) -> Reply {
+fn ttl_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, format: Format) -> Reply {
     let exists = s.read_key(cx, caller, &args[1], false).is_some();
     Some(Value::Int(match s.db.expire_at(&args[1]) {
         _ if !exists => -2,
@@ -195,8 +179,7 @@ variants! {
 }
 
 pub fn persist(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let exists = s.lookup_write(cx, caller, &args[1]).is_some();
-    let done = exists && s.db.persist(&args[1]);
+    let done = s.lookup_write(cx, caller, &args[1]).is_some() && s.db.persist(&args[1]);
     signal_modified(s, &args[1], u64::from(done));
     Some(Value::Int(i64::from(done)))
 }
@@ -244,11 +227,10 @@ pub(super) fn add_key(
     encoding: StringEncoding,
     expiry: Option<u64>,
 ) {
-    let db = &mut s.db;
-    db.set(key, object);
-    db.set_string_encoding(key, encoding);
+    s.db.set(key, object);
+    s.db.set_string_encoding(key, encoding);
     if let Some(at) = expiry {
-        db.set_expire(key, at);
+        s.db.set_expire(key, at);
     }
     s.touched(key);
 }

@@ -1,7 +1,7 @@
 //! LCS: the longest common subsequence of two strings.
 
 use super::strings::MAX_LEN;
-use super::{Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value, granted, int, refuse};
+use super::{Bytes, Caller, Command, Cx, Reply, SYNTAX, Server, Value, granted, int, refuse};
 
 /// The length of the longest common subsequence for each pair of prefixes.
 struct Table {
@@ -15,10 +15,8 @@ impl Table {
         let mut table = Table { cells: vec![0; (a.len() + 1) * width], width };
         for (i, x) in a.iter().enumerate() {
             for (j, y) in b.iter().enumerate() {
-                let longest = match x == y {
-                    true => table.at(i, j) + 1,
-                    false => table.at(i, j + 1).max(table.at(i + 1, j)),
-                };
+                let longest =
+                    if x == y { table.at(i, j) + 1 } else { table.at(i, j + 1).max(table.at(i + 1, j)) };
                 table.cells[(i + 1) * width + j + 1] = longest;
             }
         }
@@ -62,25 +60,19 @@ fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
 
 /// LCS key key \[LEN\] \[IDX\] \[MINMATCHLEN length\] \[WITHMATCHLEN\]. redis: lcsCommand @7.0.15
 pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let found: Vec<Option<Object>> =
-        args[1..3].iter().map(|key| s.lookup_read(cx, caller, key).cloned()).collect();
-    if found.iter().flatten().any(|object| object.string().is_none()) {
+    let found = [1, 2].map(|i| s.lookup_read(cx, caller, &args[i]).cloned());
+    let [Some(a), Some(b)] = found.map(|object| object.map_or(Some(Bytes::EMPTY), |o| o.string().cloned()))
+    else {
         return refuse("The specified keys must contain string values");
-    }
-    let text = |object: &Option<Object>| object.as_ref().and_then(Object::string).cloned();
-    let [a, b] = [&found[0], &found[1]].map(|object| text(object).unwrap_or(Bytes::EMPTY));
+    };
     let (mut with_indexes, mut length_only, mut with_length, mut min_len) = (false, false, false, 0);
     let mut rest = &args[3..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"idx", _) => with_indexes = true,
             (b"len", _) => length_only = true,
             (b"withmatchlen", _) => with_length = true,
-            (b"minmatchlen", [length, more @ ..]) => {
-                min_len = granted!(int(length)).max(0);
-                rest = more;
-            }
+            (b"minmatchlen", [length, more @ ..]) => (min_len, rest) = (granted!(int(length)).max(0), more),
             _ => return refuse(SYNTAX),
         }
     }
@@ -99,9 +91,8 @@ pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
     if !with_indexes {
         return Some(Value::Bulk(text));
     }
-    let span = |from: usize, len: usize| {
-        Value::Array(vec![Value::Int(from as i64), Value::Int((from + len) as i64 - 1)])
-    };
+    let span =
+        |from: usize, len: usize| Value::Array([from as i64, (from + len) as i64 - 1].map(Value::Int).into());
     let rows = matches.iter().filter(|m| m.len as i64 >= min_len).map(|m| {
         let mut row = vec![span(m.a, m.len), span(m.b, m.len)];
         row.extend(with_length.then_some(Value::Int(m.len as i64)));

@@ -53,11 +53,10 @@ fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: bool)
     }
     let count = granted!(args.get(2).map(|word| not_negative(word, NOT_POSITIVE)).transpose());
     let found = granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::list));
-    match (found, count) {
-        (None, None) => return Some(Value::Nil),
-        (None, Some(_)) => return Some(Value::NilArray),
-        (Some(_), Some(0)) => return Some(Value::Array(Vec::new())),
-        _ => {}
+    if found.is_none() {
+        return Some(count.map_or(Value::Nil, |_| Value::NilArray));
+    } else if count == Some(0) {
+        return Some(Value::Array(Vec::new()));
     }
     let popped = granted!(pop_elements(s, cx, caller, &args[1], front, count.unwrap_or(1)));
     Some(match (count, popped.first()) {
@@ -154,14 +153,10 @@ pub fn linsert(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
         list.insert(at + after, Bytes::from(&args[4][..]));
         Some(list.len() as i64)
     }));
-    Some(Value::Int(match inserted {
-        None => 0,
-        Some(None) => -1,
-        Some(Some(len)) => {
-            signal_modified(s, &args[1], 1);
-            len
-        }
-    }))
+    if let Some(Some(_)) = inserted {
+        signal_modified(s, &args[1], 1);
+    }
+    Some(Value::Int(inserted.map_or(0, |len| len.unwrap_or(-1))))
 }
 
 /// Parses LEFT as true and RIGHT as false. redis: getListPositionFromObjectOrReply @7.0.15
@@ -219,10 +214,8 @@ pub fn rpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 /// LPOS key element [RANK rank] [COUNT count] [MAXLEN length]. redis: lposCommand @7.0.15
 pub fn lpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (mut rank, mut count, mut max_len) = (1i64, None, 0);
-    let mut rest = &args[3..];
-    while let Some((option, more)) = rest.split_first() {
-        let [value, more @ ..] = more else { return refuse(SYNTAX) };
-        rest = more;
+    for pair in args[3..].chunks(2) {
+        let [option, value] = pair else { return refuse(SYNTAX) };
         match option.to_ascii_lowercase().as_slice() {
             b"rank" => {
                 rank = granted!(int(value));
@@ -244,11 +237,7 @@ pub fn lpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     let max_len = if max_len == 0 { usize::MAX } else { max_len };
     let skip = usize::try_from(rank.unsigned_abs() - 1).unwrap_or(usize::MAX);
     let is_equal = |(_, item): &(usize, &Bytes)| ***item == *args[2];
-    let take = match count {
-        None => 1,
-        Some(0) => usize::MAX,
-        Some(n) => n,
-    };
+    let take = count.map_or(1, |n| if n == 0 { usize::MAX } else { n });
     let all = list.iter().enumerate();
     let found: Vec<usize> = if rank < 0 {
         all.rev().take(max_len).filter(is_equal).map(|(i, _)| i).skip(skip).take(take).collect()

@@ -102,14 +102,11 @@ pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 
 /// MEMORY USAGE key \[SAMPLES count\]. redis: memoryCommand @7.0.15
 pub fn usage(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let mut rest = &args[3..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = match more {
-            [count, more @ ..] if option.eq_ignore_ascii_case(b"samples") && granted!(int(count)) >= 0 => {
-                more
-            }
-            _ => return refuse(SYNTAX),
-        };
+    for pair in args[3..].chunks(2) {
+        if !matches!(pair, [option, count] if option.eq_ignore_ascii_case(b"samples") && granted!(int(count)) >= 0)
+        {
+            return refuse(SYNTAX);
+        }
     }
     let key = &args[2];
     let size = s.db.get(key).map(|object| sds(key) + ENTRY + object_size(object, s.db.string_encoding(key)));

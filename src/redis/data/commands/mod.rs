@@ -128,10 +128,7 @@ pub(super) fn typed<'a, T: ?Sized>(
     found: Option<&'a Object>,
     view: fn(&'a Object) -> Option<&'a T>,
 ) -> Result<Option<&'a T>, Value> {
-    match found {
-        None => Ok(None),
-        Some(object) => view(object).map(Some).ok_or_else(wrong_type),
-    }
+    found.map(|object| view(object).ok_or_else(wrong_type)).transpose()
 }
 
 /// Changes the collection of a key. Creates a missing key if `change` adds elements.

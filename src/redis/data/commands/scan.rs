@@ -23,10 +23,10 @@ struct Options<'a> {
 
 impl<'a> Options<'a> {
     /// redis: scanGenericCommand @7.0.15
-    fn parse(mut rest: &'a [Bytes], with_type: bool) -> Result<Options<'a>, Value> {
+    fn parse(words: &'a [Bytes], with_type: bool) -> Result<Options<'a>, Value> {
         let mut options = Options { count: 10, pattern: None, kind: None };
-        while let Some((option, more)) = rest.split_first() {
-            let Some((value, more)) = more.split_first() else { return Err(error(SYNTAX)) };
+        for pair in words.chunks(2) {
+            let [option, value] = pair else { return Err(error(SYNTAX)) };
             match option.to_ascii_lowercase().as_slice() {
                 b"count" => match int(value)? {
                     ..1 => return Err(error(SYNTAX)),
@@ -36,7 +36,6 @@ impl<'a> Options<'a> {
                 b"type" if with_type => options.kind = Some(value),
                 _ => return Err(error(SYNTAX)),
             }
-            rest = more;
         }
         Ok(options)
     }

@@ -16,13 +16,11 @@ pub(super) enum Op {
 
 /// Returns the set of each key, or `None` for a missing key.
 fn sets(s: &mut Server, cx: &Cx<'_>, caller: Caller, keys: &[Bytes]) -> Result<Vec<Option<Object>>, Value> {
-    let mut found = Vec::with_capacity(keys.len());
-    for key in keys {
+    let set = |key: &Bytes| {
         let object = s.lookup_read(cx, caller, key);
-        typed(object, Object::set)?;
-        found.push(object.cloned());
-    }
-    Ok(found)
+        typed(object, Object::set).map(|_| object.cloned())
+    };
+    keys.iter().map(set).collect()
 }
 
 /// redis: sinterGenericCommand, sunionDiffGenericCommand @7.0.15
@@ -34,15 +32,12 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
     if op == Op::Inter {
         all.sort_by_key(Set::len);
     }
+    let (first, rest) = all.split_first().expect("a command has a key");
     match op {
         Op::Union => out.add_all(all.iter().flat_map(Set::iter)),
-        Op::Inter => {
-            let (first, rest) = all.split_first().expect("a command has a key");
-            out.add_all(first.iter().filter(|m| rest.iter().all(|set| set.contains(m))));
-        }
+        Op::Inter => out.add_all(first.iter().filter(|m| rest.iter().all(|set| set.contains(m)))),
         Op::Diff if keys[1..].contains(&keys[0]) => {}
         Op::Diff => {
-            let (first, rest) = all.split_first().expect("a command has a key");
             let existing = sets.iter().flatten().count();
             if first.len() * existing / 2 <= all.iter().map(Set::len).sum() {
                 out.add_all(first.iter().filter(|m| !rest.iter().any(|set| set.contains(m))));
@@ -50,9 +45,7 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
                 // This finds the same members as the other branch, but can result in another encoding. The result starts as
                 // a copy of the first set, and removing members does not change its encoding.
                 out.add_all(first.iter());
-                for m in rest.iter().flat_map(Set::iter) {
-                    out.remove(&m);
-                }
+                rest.iter().flat_map(Set::iter).for_each(|m| _ = out.remove(&m));
             }
         }
     }
@@ -74,9 +67,6 @@ variants! {
     sinter = reply(Op::Inter);
     sunion = reply(Op::Union);
     sdiff = reply(Op::Diff);
-}
-
-variants! {
     sinterstore = store(Op::Inter);
     sunionstore = store(Op::Union);
     sdiffstore = store(Op::Diff);
@@ -88,14 +78,13 @@ pub fn sintercard(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     if count > args.len() - 2 {
         return refuse("Number of keys can't be greater than number of args");
     }
-    let (keys, mut rest) = args[2..].split_at(count);
+    let (keys, options) = args[2..].split_at(count);
     let mut limit = 0;
-    while let Some((option, more)) = rest.split_first() {
-        let ([value, more @ ..], true) = (more, option.eq_ignore_ascii_case(b"limit")) else {
+    for pair in options.chunks(2) {
+        let ([_, value], true) = (pair, pair[0].eq_ignore_ascii_case(b"limit")) else {
             return refuse(SYNTAX);
         };
         limit = granted!(not_negative(value, "LIMIT can't be negative"));
-        rest = more;
     }
     let sets = granted!(sets(s, cx, caller, keys));
     let len = combine(keys, &sets, Op::Inter).len();

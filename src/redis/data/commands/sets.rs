@@ -76,11 +76,7 @@ pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     }
     let chosen = s.random_indexes(members.len(), count.map_or(-1, |n| n.min(members.len()) as i64));
     let chosen: Vec<&Vec<u8>> = chosen.into_iter().map(|i| &members[i]).collect();
-    granted!(change_existing(s, cx, caller, key, SET, |set| {
-        for m in &chosen {
-            set.remove(m);
-        }
-    }));
+    granted!(change_existing(s, cx, caller, key, SET, |set| chosen.iter().for_each(|m| _ = set.remove(m))));
     signal_modified(s, key, chosen.len() as u64);
     let mut replicated: Vec<Command> = if count.is_some() && chosen.len() == members.len() {
         vec![[Bytes::from(b"DEL"), key.clone()].into()]

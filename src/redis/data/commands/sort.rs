@@ -22,9 +22,8 @@ struct Options<'a> {
 fn parse_options<'a>(s: &Server, mut rest: &'a [Bytes], can_store: bool) -> Result<Options<'a>, Value> {
     let mut o = Options::default();
     let denied = |what: &str| Err(error(&format!("{what} option of SORT denied in Cluster mode.")));
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"asc", _) => o.descending = false,
             (b"desc", _) => o.descending = true,
             (b"alpha", _) => o.alpha = true,
@@ -72,10 +71,7 @@ fn lookup_by_pattern(
 
 /// Parses a weight like `strtod`. redis: sortCommandGeneric @7.0.15
 fn weight(text: &[u8]) -> Option<Score> {
-    match text.trim_ascii_start() {
-        b"" if text.is_empty() => Some(Score::ZERO),
-        text => Score::parse(text),
-    }
+    if text.is_empty() { Some(Score::ZERO) } else { Score::parse(text.trim_ascii_start()) }
 }
 
 /// `key [BY pattern] [LIMIT offset count] [GET pattern...] [ASC | DESC] [ALPHA] [STORE destination]`
@@ -128,12 +124,9 @@ fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can
     let chosen = elements.into_iter().skip(o.skip).take(o.take.unwrap_or(usize::MAX));
     let mut out: Vec<Option<Bytes>> = Vec::new();
     for element in chosen {
+        out.extend(o.get.iter().map(|pattern| lookup_by_pattern(s, cx, caller, pattern, &element)));
         if o.get.is_empty() {
             out.push(Some(element));
-            continue;
-        }
-        for pattern in &o.get {
-            out.push(lookup_by_pattern(s, cx, caller, pattern, &element));
         }
     }
     let Some(to) = o.store else {

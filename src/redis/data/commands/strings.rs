@@ -3,7 +3,7 @@
 use super::super::keyspace::LongDouble;
 use super::{
     Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error, granted, int,
-    integer, refuse, shown, signal_modified, typed, variants, wrong_arity, wrong_type,
+    refuse, shown, signal_modified, typed, variants, wrong_arity, wrong_type,
 };
 
 /// The maximum length of a string, in bytes. redis: proto_max_bulk_len @7.0.15
@@ -14,13 +14,23 @@ const TOO_LONG: &str = "string exceeds maximum allowed size (proto-max-bulk-len)
 ///
 /// redis: OBJ_EX, OBJ_PX, OBJ_EXAT, OBJ_PXAT @7.0.15
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Unit {
+pub(super) struct Unit {
     seconds: bool,
     relative: bool,
 }
 
-const EX: Unit = Unit { seconds: true, relative: true };
-const PX: Unit = Unit { seconds: false, relative: true };
+pub(super) const EX: Unit = Unit { seconds: true, relative: true };
+pub(super) const PX: Unit = Unit { seconds: false, relative: true };
+pub(super) const EXAT: Unit = Unit { seconds: true, relative: false };
+pub(super) const PXAT: Unit = Unit { seconds: false, relative: false };
+
+impl Unit {
+    /// Converts an expiry argument to a Unix time in ms. `None` if that overflows.
+    pub(super) fn unix_ms(self, cx: &Cx<'_>, given: i64) -> Option<i64> {
+        let ms = given.checked_mul(if self.seconds { 1000 } else { 1 })?;
+        ms.checked_add(if self.relative { cx.now.ms() as i64 } else { 0 })
+    }
+}
 
 pub(super) fn bad_expiry(args: &Command) -> Value {
     error(&format!("invalid expire time in '{}' command", shown(&args[0]).to_ascii_lowercase()))
@@ -29,13 +39,8 @@ pub(super) fn bad_expiry(args: &Command) -> Value {
 /// Converts an expiry argument to a Unix time in ms. redis: getExpireMillisecondsOrReply @7.0.15
 fn expiry(cx: &Cx<'_>, args: &Command, word: &[u8], unit: Unit) -> Result<u64, Value> {
     let given = int(word)?;
-    if given <= 0 {
-        return Err(bad_expiry(args));
-    }
-    let ms = if unit.seconds { given.checked_mul(1000) } else { Some(given) };
-    let base = if unit.relative { cx.now.ms() as i64 } else { 0 };
-    let at = ms.and_then(|ms| ms.checked_add(base)).ok_or_else(|| bad_expiry(args))?;
-    Ok(at as u64)
+    let at = unit.unix_ms(cx, given).filter(|_| given > 0);
+    at.map(|at| at as u64).ok_or_else(|| bad_expiry(args))
 }
 
 /// The options of SET or GETEX.
@@ -52,17 +57,16 @@ struct Options<'a> {
 /// redis: parseExtendedStringArgumentsOrReply @7.0.15
 fn parse_options(mut rest: &[Bytes], set: bool) -> Result<Options<'_>, Value> {
     let mut o = Options::default();
-    while let Some((word, more)) = rest.split_first() {
+    while let Some(word) = rest.split_off_first() {
         let timed = o.expire.is_some();
         let unit = match word.to_ascii_lowercase().as_slice() {
             b"ex" => Some(EX),
             b"px" => Some(PX),
-            b"exat" => Some(Unit { relative: false, ..EX }),
-            b"pxat" => Some(Unit { relative: false, ..PX }),
+            b"exat" => Some(EXAT),
+            b"pxat" => Some(PXAT),
             _ => None,
         };
-        rest = more;
-        match (word.to_ascii_lowercase().as_slice(), unit, more) {
+        match (word.to_ascii_lowercase().as_slice(), unit, rest) {
             (b"nx", ..) if set && !o.xx => o.nx = true,
             (b"xx", ..) if set && !o.nx => o.xx = true,
             (b"get", ..) if set => o.get = true,
@@ -82,10 +86,9 @@ fn parse_options(mut rest: &[Bytes], set: bool) -> Result<Options<'_>, Value> {
 
 /// redis: setKey @7.0.15
 fn store(s: &mut Server, key: &[u8], value: Bytes, keep_ttl: bool) {
-    let db = &mut s.db;
-    db.set(key, Object::String(value));
+    s.db.set(key, Object::String(value));
     if !keep_ttl {
-        db.persist(key);
+        s.db.persist(key);
     }
     s.touched(key);
 }
@@ -123,13 +126,7 @@ fn set_generic(
     s.dirty += 1;
     if let Some(at) = at {
         s.db.set_expire(key, at);
-        let words = [
-            Bytes::from("SET"),
-            key.clone(),
-            value.clone(),
-            Bytes::from("PXAT"),
-            Bytes::from(at.to_string()),
-        ];
+        let words = ["SET".into(), key.clone(), value.clone(), "PXAT".into(), at.to_string().into()];
         s.rewritten = Some(words.into());
     } else if o.get {
         let is_get = |(i, w): &(usize, &Bytes)| *i >= 3 && w.eq_ignore_ascii_case(b"get");
@@ -213,12 +210,9 @@ pub fn getset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 }
 
 pub fn mget(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let mut values = Vec::with_capacity(args.len() - 1);
-    for key in &args[1..] {
-        let found = s.lookup_read(cx, caller, key).and_then(Object::string);
-        values.push(found.map_or(Value::Nil, |v| Value::bulk(&**v)));
-    }
-    Some(Value::Array(values))
+    let value =
+        |key: &Bytes| s.lookup_read(cx, caller, key).and_then(Object::string).map_or(Value::Nil, Value::bulk);
+    Some(Value::Array(args[1..].iter().map(value).collect()))
 }
 
 /// redis: msetGenericCommand @7.0.15
@@ -226,12 +220,8 @@ fn mset_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, nx:
     if args.len().is_multiple_of(2) {
         return wrong_arity(&shown(&args[0]));
     }
-    if nx {
-        for pair in args[1..].chunks_exact(2) {
-            if s.lookup_write(cx, caller, &pair[0]).is_some() {
-                return Some(Value::Int(0));
-            }
-        }
+    if nx && args[1..].iter().step_by(2).any(|key| s.lookup_write(cx, caller, key).is_some()) {
+        return Some(Value::Int(0));
     }
     for pair in args[1..].chunks_exact(2) {
         s.lookup_write(cx, caller, &pair[0]);
@@ -303,16 +293,14 @@ variants! {
 }
 
 pub fn incrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let by = granted!(int(&args[2]));
-    add(s, cx, caller, args, by)
+    add(s, cx, caller, args, granted!(int(&args[2])))
 }
 
 /// redis: decrbyCommand @7.0.15
 pub fn decrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    match integer(&args[2]) {
-        None => Some(granted!(int(&args[2]).map(Value::Int))),
-        Some(i64::MIN) => refuse("decrement would overflow"),
-        Some(by) => add(s, cx, caller, args, -by),
+    match granted!(int(&args[2])).checked_neg() {
+        None => refuse("decrement would overflow"),
+        Some(by) => add(s, cx, caller, args, by),
     }
 }
 
@@ -366,15 +354,12 @@ pub(super) fn float_sum(a: LongDouble, b: LongDouble) -> Result<String, &'static
 /// INCRBYFLOAT key increment. redis: incrbyfloatCommand @7.0.15
 pub fn incrbyfloat(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let key = &args[1];
-    let old = match granted!(typed(s.lookup_write(cx, caller, key), Object::string)) {
-        None => LongDouble::ZERO,
-        Some(value) => granted!(long_double(value)),
-    };
+    let old = granted!(typed(s.lookup_write(cx, caller, key), Object::string));
+    let old = granted!(old.map_or(Ok(LongDouble::ZERO), |value| long_double(value)));
     let by = granted!(long_double(&args[2]));
     let new = granted!(float_sum(old, by).map_err(error)).into_bytes();
     set_string(s, key, Bytes::from(&new[..]), StringEncoding::Text);
     signal_modified(s, key, 1);
-    s.rewritten =
-        Some([Bytes::from("SET"), key.clone(), Bytes::from(&new[..]), Bytes::from("KEEPTTL")].into());
+    s.rewritten = Some(["SET".into(), key.clone(), new[..].into(), "KEEPTTL".into()].into());
     Some(Value::Bulk(new))
 }

@@ -100,11 +100,10 @@ fn parse(
     }
     let mut request = Request { sources, aggregate: Aggregate::Sum, with_scores: false, limit: 0 };
     let has_weights = op != Op::Diff && purpose != Purpose::Count;
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
-            (b"weights", _) if has_weights && more.len() >= keys.len() => {
-                let (weights, more) = more.split_at(keys.len());
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
+            (b"weights", _) if has_weights && rest.len() >= keys.len() => {
+                let (weights, more) = rest.split_at(keys.len());
                 for (source, weight) in request.sources.iter_mut().zip(weights) {
                     source.weight =
                         Score::parse(weight).ok_or_else(|| error("weight value is not a float"))?;
@@ -156,10 +155,9 @@ fn combine(mut request: Request, op: Op) -> ZSet {
             }
         }
         Op::Diff => {
-            for (score, member) in first.members() {
-                if rest.iter().all(|source| source.score(&member).is_none()) {
-                    result.set(&member, score);
-                }
+            let is_own = |member: &Bytes| rest.iter().all(|source| source.score(member).is_none());
+            for (score, member) in first.members().iter().filter(|(_, member)| is_own(member)) {
+                result.set(member, *score);
             }
         }
     }
@@ -182,10 +180,7 @@ fn store(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) ->
 variants! {
     zinter = reply(Op::Inter);
     zunion = reply(Op::Union);
-    zdiff = reply(Op::Diff);
-}
-
-variants! {
+zdiff = reply(Op::Diff);
     zinterstore = store(Op::Inter);
     zunionstore = store(Op::Union);
     zdiffstore = store(Op::Diff);

@@ -80,19 +80,13 @@ impl<'a> LexBound<'a> {
 
 impl<'a> Range<'a> {
     fn parse(by: By, min: &'a [u8], max: &'a [u8]) -> Result<Range<'a>, Value> {
-        match by {
-            By::Rank => Ok(Range::Rank(int(min)?, int(max)?)),
-            By::Score => {
-                let bounds = ScoreBound::parse(min).zip(ScoreBound::parse(max));
-                let (min, max) = bounds.ok_or_else(|| error("min or max is not a float"))?;
-                Ok(Range::Score(min, max))
-            }
-            By::Lex => {
-                let bounds = LexBound::parse(min).zip(LexBound::parse(max));
-                let (min, max) = bounds.ok_or_else(|| error("min or max not valid string range item"))?;
-                Ok(Range::Lex(min, max))
-            }
-        }
+        let score = |word| ScoreBound::parse(word).ok_or_else(|| error("min or max is not a float"));
+        let lex = |word| LexBound::parse(word).ok_or_else(|| error("min or max not valid string range item"));
+        Ok(match by {
+            By::Rank => Range::Rank(int(min)?, int(max)?),
+            By::Score => Range::Score(score(min)?, score(max)?),
+            By::Lex => Range::Lex(lex(min)?, lex(max)?),
+        })
     }
 
     /// Returns up to `take` members in this range, after skipping the first `skip`. Ranges by rank ignore both arguments.
@@ -188,14 +182,10 @@ fn parse(
 ) -> Result<Query<'_>, Value> {
     let (mut with_scores, mut offset, mut limit) = (false, 0, -1);
     let mut rest = &words[2..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"withscores", _) if !stores => with_scores = true,
-            (b"limit", [first, count, more @ ..]) => {
-                (offset, limit) = (int(first)?, int(count)?);
-                rest = more;
-            }
+            (b"limit", [first, count, more @ ..]) => (offset, limit, rest) = (int(first)?, int(count)?, more),
             (b"rev", _) if reverse.is_none() => reverse = Some(true),
             (b"bylex", _) if by.is_none() => by = Some(By::Lex),
             (b"byscore", _) if by.is_none() => by = Some(By::Score),
@@ -269,10 +259,7 @@ fn remove(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -
     remove_elements(s, cx, caller, &args[1], ZSET, |set| {
         let chosen = range.select(set, false, 0, usize::MAX).into_iter().map(|(_, member)| member.clone());
         let chosen: Vec<Bytes> = chosen.collect();
-        for member in &chosen {
-            set.remove(member);
-        }
-        chosen.len()
+        chosen.iter().filter(|member| set.remove(member)).count()
     })
 }
 

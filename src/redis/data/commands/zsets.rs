@@ -187,9 +187,7 @@ pub(super) fn pop_members(
             true => set.iter().take(count).cloned().collect(),
             false => set.iter().rev().take(count).cloned().collect(),
         };
-        for (_, member) in &chosen {
-            set.remove(member);
-        }
+        chosen.iter().for_each(|(_, member)| _ = set.remove(member));
         chosen
     })?;
     let popped = popped.unwrap_or_default();

@@ -32,11 +32,8 @@ impl<'a> AofReader<'a> {
             self.at = at;
             return Ok(None);
         }
-        let count = self.number(
-            &mut at,
-            b'*',
-            "expected a command, which begins with '*' and the number of its words",
-        )?;
+        let expected = "expected a command, which begins with '*' and the number of its words";
+        let count = self.number(&mut at, b'*', expected)?;
         // Allocate nothing in advance, because the count may be wrong.
         let mut words = Vec::new();
         for _ in 0..count {
@@ -72,10 +69,8 @@ impl<'a> AofReader<'a> {
 
     fn number(&self, at: &mut usize, prefix: u8, expected: &str) -> Result<usize, FileError> {
         let begin = *at as u64;
-        match self.file.get(*at) {
-            None => return Err(self.truncated()),
-            Some(&first) if first != prefix => return Err(FileError::at(begin, expected)),
-            _ => {}
+        if *self.file.get(*at).ok_or_else(|| self.truncated())? != prefix {
+            return Err(FileError::at(begin, expected));
         }
         let digits = std::str::from_utf8(&self.line(at)?[1..]).ok();
         digits.and_then(|digits| digits.parse().ok()).ok_or_else(|| FileError::at(begin, expected))

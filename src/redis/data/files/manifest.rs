@@ -36,12 +36,9 @@ impl Manifest {
     /// redis: getNewBaseFileNameAndMarkPreAsHistory, getNewIncrAofName @7.0.15
     pub fn of(appendfilename: &str, image: &AofImage) -> Manifest {
         let part = |number, end| Part { file: format!("{appendfilename}.{number}.{end}"), number };
-        let commands = (image.incremental > 0).then(|| part(image.incremental, "incr.aof"));
-        Manifest {
-            base: Some(part(image.sequence, "base.rdb")),
-            history: Vec::new(),
-            commands: commands.into_iter().collect(),
-        }
+        let commands =
+            (image.incremental > 0).then(|| part(image.incremental, "incr.aof")).into_iter().collect();
+        Manifest { base: Some(part(image.sequence, "base.rdb")), history: Vec::new(), commands }
     }
 
     /// Returns a manifest for the single append-only file that servers before Redis 7 wrote. It becomes the base file.

@@ -157,11 +157,7 @@ impl RdbFile {
             b"aof-base" => self.is_base = number != 0,
             b"repl-stream-db" => self.history().2 = number as u32,
             b"repl-offset" => self.history().1 = number as i64,
-            b"repl-id" => {
-                if let Some(NodeName(id)) = NodeName::from_hex(text) {
-                    self.history().0 = id;
-                }
-            }
+            b"repl-id" => NodeName::from_hex(text).into_iter().for_each(|id| self.history().0 = id.0),
             _ => {}
         }
     }

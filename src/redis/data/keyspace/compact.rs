@@ -16,9 +16,7 @@ pub struct Input<'a>(pub &'a [u8]);
 
 impl<'a> Input<'a> {
     pub fn take(&mut self, n: usize) -> Result<&'a [u8], Reason> {
-        let (taken, rest) = self.0.split_at_checked(n).ok_or(TRUNCATED)?;
-        self.0 = rest;
-        Ok(taken)
+        self.0.split_off(..n).ok_or(TRUNCATED)
     }
     pub fn array<const N: usize>(&mut self) -> Result<[u8; N], Reason> {
         let (taken, rest) = self.0.split_first_chunk().ok_or(TRUNCATED)?;
@@ -93,10 +91,7 @@ impl Listpack {
                 match word.len() {
                     len @ 0..64 => out.push(0x80 | len as u8),
                     len @ 64..4096 => out.extend_from_slice(&[0xe0 | (len >> 8) as u8, len as u8]),
-                    len => {
-                        out.push(0xf0);
-                        out.extend_from_slice(&(len as u32).to_le_bytes());
-                    }
+                    len => out.extend([0xf0].into_iter().chain((len as u32).to_le_bytes())),
                 }
                 out.extend_from_slice(word);
             }
@@ -201,11 +196,7 @@ pub fn from_ziplist(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
 /// Returns the number of bytes per element in an intset of these integers. redis: intset.c _intsetValueEncoding @7.0.15
 pub fn intset_width(numbers: &[i64]) -> u32 {
     let fits = |bits: u32| numbers.iter().all(|&n| n >= -(1i64 << (bits - 1)) && n < 1i64 << (bits - 1));
-    match () {
-        () if fits(16) => 2,
-        () if fits(32) => 4,
-        () => 8,
-    }
+    [2, 4].into_iter().find(|bytes| fits(8 * bytes)).unwrap_or(8)
 }
 
 /// Builds an intset from integers in ascending order. redis: intset.c intsetAdd @7.0.15

@@ -21,13 +21,21 @@ fn slot(text: &[u8], at: usize) -> usize {
 /// Ends a run of literals by setting the length before it. Removes an empty run.
 fn end_run(out: &mut Vec<u8>, literals: usize) {
     match literals {
-        0 => {
-            out.pop();
-        }
+        0 => _ = out.pop(),
         n => {
             let at = out.len() - n - 1;
             out[at] = (n - 1) as u8;
         }
+    }
+}
+
+/// Appends a literal byte, and starts a new run if the current one is full.
+fn push_literal(out: &mut Vec<u8>, literals: &mut usize, byte: u8) {
+    out.push(byte);
+    *literals += 1;
+    if *literals == MAX_RUN {
+        end_run(out, std::mem::take(literals));
+        out.push(0);
     }
 }
 
@@ -67,14 +75,8 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
             if out.len() >= room {
                 return None;
             }
-            out.push(text[at]);
+            push_literal(&mut out, &mut literals, text[at]);
             at += 1;
-            literals += 1;
-            if literals == MAX_RUN {
-                end_run(&mut out, literals);
-                literals = 0;
-                out.push(0);
-            }
             continue;
         }
         if out.len() - usize::from(literals == 0) + 4 >= room {
@@ -100,15 +102,7 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
     if out.len() + 3 > room {
         return None;
     }
-    for &byte in &text[at..] {
-        out.push(byte);
-        literals += 1;
-        if literals == MAX_RUN {
-            end_run(&mut out, literals);
-            literals = 0;
-            out.push(0);
-        }
-    }
+    text[at..].iter().for_each(|&byte| push_literal(&mut out, &mut literals, byte));
     end_run(&mut out, literals);
     Some(out)
 }
@@ -117,41 +111,22 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
 fn match_len(text: &[u8], earlier: usize, at: usize) -> usize {
     let equal = |len: usize| text[earlier + len] == text[at + len];
     let most = (text.len() - at - 2).min(MAX_MATCH);
-    let mut len = 2;
-    if most > 16 {
-        for _ in 0..16 {
-            len += 1;
-            if !equal(len) {
-                return len;
-            }
-        }
-    }
-    loop {
-        len += 1;
-        if len >= most || !equal(len) {
-            return len;
-        }
-    }
+    // Like Redis, compare the first 16 bytes of a long text without regard to `most`.
+    let end = if most > 16 { most.max(19) } else { most.max(3) };
+    (3..end).find(|&len| !equal(len)).unwrap_or(end)
 }
 
 /// Decompresses a string that was `full` bytes long. Returns `None` if the input is corrupt.
 pub fn decompress(compressed: &[u8], full: usize) -> Option<Vec<u8>> {
     let mut rest = compressed;
     let mut out = Vec::new();
-    while let Some((&control, more)) = rest.split_first() {
-        rest = more;
+    while let Some(&control) = rest.split_off_first() {
         let control = usize::from(control);
         if control < MAX_RUN {
-            let (literals, more) = rest.split_at_checked(control + 1)?;
-            out.extend_from_slice(literals);
-            rest = more;
+            out.extend_from_slice(rest.split_off(..control + 1)?);
             continue;
         }
-        let mut next = || {
-            let (&byte, more) = rest.split_first()?;
-            rest = more;
-            Some(usize::from(byte))
-        };
+        let mut next = || rest.split_off_first().map(|&byte| usize::from(byte));
         let mut len = control >> 5;
         if len == 7 {
             len += next()?;

@@ -266,7 +266,7 @@ impl Keyspace {
     }
     /// Returns the next cursor and some keys: see [`Trie::scan`].
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Vec<(&Bytes, &Object)>) {
-        let (next, found) = self.keys.scan(cursor, count);
+        let (next, found) = self.keys.scan(cursor, count, |entry| entry);
         (next, found.into_iter().map(|(key, entry)| (key, &entry.object)).collect())
     }
     pub fn nth_key(&self, n: u64) -> Option<&Bytes> {

@@ -129,40 +129,21 @@ impl Object {
     ///
     /// redis: db.c scanGenericCommand @7.0.15
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Elements) {
-        let (mut next, mut found) = (0, Vec::new());
+        let field = |(k, v): (&Bytes, &Bytes)| (k.to_vec(), Some(v.to_vec()));
+        let scored = |(m, s): (&Bytes, &Score)| (m.to_vec(), Some(s.text().into_bytes()));
         match self {
-            Object::Hash(hash) => {
-                let mut add = |k: &Bytes, v: &Bytes| found.push((k.to_vec(), Some(v.to_vec())));
-                match &hash.fields {
-                    Fields::Listpack(fields) => fields.iter().for_each(|(k, v)| add(k, v)),
-                    Fields::Table(table) => {
-                        let (at, fields) = table.scan(cursor, count);
-                        next = at;
-                        fields.into_iter().for_each(|(k, v)| add(k, v));
-                    }
-                }
-            }
-            Object::Set(set) => match &set.members {
-                Members::Intset(_) => found.extend(set.iter().map(|m| (m, None))),
-                Members::Table(table) => {
-                    let (at, members) = table.scan(cursor, count);
-                    next = at;
-                    found.extend(members.into_iter().map(|(m, ())| (m.to_vec(), None)));
-                }
+            Object::Hash(hash) => match &hash.fields {
+                Fields::Listpack(_) => (0, hash.iter().map(field).collect()),
+                Fields::Table(table) => table.scan(cursor, count, field),
             },
-            Object::ZSet(set) => {
-                let mut add = |m: &Bytes, s: Score| found.push((m.to_vec(), Some(s.text().into_bytes())));
-                if set.is_listpack() {
-                    set.iter().for_each(|(s, m)| add(m, *s));
-                } else {
-                    let (at, members) = set.scores.scan(cursor, count);
-                    next = at;
-                    members.into_iter().for_each(|(m, s)| add(m, *s));
-                }
-            }
-            Object::String(_) | Object::List(_) => {}
+            Object::Set(set) => match &set.members {
+                Members::Intset(_) => (0, set.iter().map(|m| (m, None)).collect()),
+                Members::Table(table) => table.scan(cursor, count, |(m, ())| (m.to_vec(), None)),
+            },
+            Object::ZSet(set) if set.is_listpack() => (0, set.iter().map(|(s, m)| scored((m, s))).collect()),
+            Object::ZSet(set) => set.scores.scan(cursor, count, scored),
+            Object::String(_) | Object::List(_) => (0, Vec::new()),
         }
-        (next, found)
     }
     /// Returns the approximate size in an RDB file, in bytes. See `stored`.
     pub fn bytes(&self) -> u64 {
@@ -207,11 +188,7 @@ impl List {
     }
     pub fn push(&mut self, item: Bytes, front: bool) {
         self.bytes += stored(item.len());
-        if front {
-            self.items.push_front(item);
-        } else {
-            self.items.push_back(item);
-        }
+        if front { self.items.push_front(item) } else { self.items.push_back(item) }
     }
     pub fn pop(&mut self, front: bool) -> Option<Bytes> {
         let item = if front { self.items.pop_front() } else { self.items.pop_back() }?;
@@ -280,11 +257,7 @@ impl Hash {
     }
     fn convert(&mut self) {
         if let Fields::Listpack(f) = &mut self.fields {
-            let mut table = Trie::default();
-            for (k, v) in f.drain(..) {
-                table.insert(k, v);
-            }
-            self.fields = Fields::Table(table);
+            self.fields = Fields::Table(f.drain(..).collect());
         }
     }
     /// Sets a field. Returns true if it is new. redis: hashTypeSet @7.0.15
@@ -362,10 +335,7 @@ impl Set {
     }
     /// Returns the integers of an intset in ascending order.
     pub fn integers(&self) -> Option<&[i64]> {
-        match &self.members {
-            Members::Intset(v) => Some(v),
-            Members::Table(_) => None,
-        }
+        if let Members::Intset(v) = &self.members { Some(v) } else { None }
     }
     pub fn contains(&self, member: &[u8]) -> bool {
         match &self.members {
@@ -375,11 +345,8 @@ impl Set {
     }
     fn convert(&mut self) {
         if let Members::Intset(v) = &self.members {
-            let mut table = Trie::default();
-            for n in v {
-                table.insert(Bytes::from(n.to_string().as_bytes()), ());
-            }
-            self.members = Members::Table(table);
+            self.members =
+                Members::Table(v.iter().map(|n| (Bytes::from(n.to_string().as_bytes()), ())).collect());
         }
     }
     /// Adds a member. Returns true if it is new. redis: setTypeAdd @7.0.15

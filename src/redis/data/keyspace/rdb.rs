@@ -104,10 +104,9 @@ pub fn digest_of_all(all: &Databases) -> String {
 
 /// Checks the version and the checksum of a payload, and returns the rest. redis: verifyDumpPayload @7.0.15
 pub fn verify(payload: &[u8]) -> Option<&[u8]> {
-    let (signed, sum) = payload.split_at_checked(payload.len().checked_sub(8)?)?;
-    let (body, version) = signed.split_at_checked(signed.len().checked_sub(2)?)?;
-    let version = u16::from_le_bytes(version.try_into().ok()?);
-    let sum = u64::from_le_bytes(sum.try_into().ok()?);
+    let (signed, sum) = payload.split_last_chunk()?;
+    let (body, version) = signed.split_last_chunk()?;
+    let (version, sum) = (u16::from_le_bytes(*version), u64::from_le_bytes(*sum));
     // Zero means that checksums are disabled.
     (version <= VERSION && (sum == 0 || sum == checksum(signed))).then_some(body)
 }
@@ -148,26 +147,23 @@ impl Output {
         match len {
             0..64 => self.bytes.push(len as u8),
             64..16_384 => self.bytes.extend_from_slice(&[(len >> 8) as u8 | 0x40, len as u8]),
-            _ => {
-                self.bytes.push(0x80);
-                self.bytes.extend_from_slice(&(len as u32).to_be_bytes());
-            }
+            _ => self.coded(0x80, &(len as u32).to_be_bytes()),
         }
+    }
+
+    /// Writes a byte that names an encoding, and the encoded number.
+    fn coded(&mut self, code: u8, number: &[u8]) {
+        self.bytes.push(code);
+        self.bytes.extend_from_slice(number);
     }
 
     /// redis: rdbSaveRawString, rdbEncodeInteger @7.0.15
     pub fn string(&mut self, text: &[u8]) {
         let number = if text.len() <= 11 { integer(text) } else { None };
         match number {
-            Some(n) if i8::try_from(n).is_ok() => self.bytes.extend_from_slice(&[0xc0, n as u8]),
-            Some(n) if i16::try_from(n).is_ok() => {
-                self.bytes.push(0xc1);
-                self.bytes.extend_from_slice(&(n as i16).to_le_bytes());
-            }
-            Some(n) if i32::try_from(n).is_ok() => {
-                self.bytes.push(0xc2);
-                self.bytes.extend_from_slice(&(n as i32).to_le_bytes());
-            }
+            Some(n) if i8::try_from(n).is_ok() => self.coded(0xc0, &[n as u8]),
+            Some(n) if i16::try_from(n).is_ok() => self.coded(0xc1, &(n as i16).to_le_bytes()),
+            Some(n) if i32::try_from(n).is_ok() => self.coded(0xc2, &(n as i32).to_le_bytes()),
             _ => {
                 let compressed = if text.len() > 20 { self.compressor.compress(text) } else { None };
                 if let Some(compressed) = &compressed {
@@ -359,10 +355,7 @@ fn list_of(words: Vec<Bytes>) -> Object {
 
 fn set_of(words: &[Bytes]) -> Result<Object, Reason> {
     let mut set = Set::default();
-    match words.iter().all(|word| set.add(word)) {
-        true => Ok(Object::Set(Arc::new(set))),
-        false => Err(DUPLICATE),
-    }
+    if words.iter().all(|word| set.add(word)) { Ok(Object::Set(Arc::new(set))) } else { Err(DUPLICATE) }
 }
 
 fn pairs(words: &[Bytes]) -> Result<&[[Bytes; 2]], Reason> {
@@ -377,10 +370,8 @@ fn hash_of(words: &[Bytes]) -> Result<Object, Reason> {
     if words.len() / 2 > HASH_LISTPACK_ENTRIES {
         hash.convert_for(std::iter::once(&[0; 65][..]));
     }
-    match pairs(words)?.iter().all(|[field, value]| hash.set(field.clone(), value.clone())) {
-        true => Ok(Object::Hash(Arc::new(hash))),
-        false => Err(DUPLICATE),
-    }
+    let unique = pairs(words)?.iter().all(|[field, value]| hash.set(field.clone(), value.clone()));
+    if unique { Ok(Object::Hash(Arc::new(hash))) } else { Err(DUPLICATE) }
 }
 
 fn zset_of(words: &[Bytes]) -> Result<Object, Reason> {

@@ -72,11 +72,8 @@ impl Score {
 
     /// Formats the score like `%.*g`, with up to `places` significant digits.
     pub fn format(self, places: usize) -> String {
-        if self.0.is_infinite() {
-            return if self.0 > 0.0 { "inf".into() } else { "-inf".into() };
-        }
-        if self.0 == 0.0 {
-            return if self.0.is_sign_negative() { "-0".into() } else { "0".into() };
+        if self.0.is_infinite() || self.0 == 0.0 {
+            return self.0.to_string();
         }
         let scientific = format!("{:.*e}", places - 1, self.0);
         let (digits, exponent) = scientific.split_once('e').expect("a number in scientific notation");

@@ -30,19 +30,12 @@ impl<'a> Input<'a> {
                 let len = input.byte()?;
                 input.skip(if len < 253 { u64::from(len) } else { 0 })
             })?,
-            kind::ZSET_2 => self.skip_each(|input| {
-                input.skip_string()?;
-                input.skip(8)
-            })?,
-            kind::LIST_QUICKLIST_2 => self.skip_each(|input| {
-                input.count()?;
-                input.skip_string()
-            })?,
-            kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => self.skip_stream(kind)?,
-            kind::MODULE_2 => {
-                self.count()?;
-                self.skip_module()?;
+            kind::ZSET_2 => self.skip_each(|input| input.skip_string().and_then(|()| input.skip(8)))?,
+            kind::LIST_QUICKLIST_2 => {
+                self.skip_each(|input| input.count().and_then(|_| input.skip_string()))?
             }
+            kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => self.skip_stream(kind)?,
+            kind::MODULE_2 => self.count().and_then(|_| self.skip_module())?,
             _ => return Err("its type is unknown"),
         }
         Ok(&all[..all.len() - self.0.len()])
@@ -85,10 +78,7 @@ impl<'a> Input<'a> {
             self.skip_string()?;
             self.skip_counts(if newer { 3 } else { 2 })?;
             // The pending entries of the consumer group: ID, delivery time and delivery count.
-            self.skip_each(|input| {
-                input.skip(16 + 8)?;
-                input.skip_counts(1)
-            })?;
+            self.skip_each(|input| input.skip(16 + 8).and_then(|()| input.skip_counts(1)))?;
             for _consumer in 0..self.count()? {
                 self.skip_string()?;
                 self.skip(if kind == kind::STREAM_3 { 16 } else { 8 })?;

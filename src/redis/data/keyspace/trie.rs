@@ -131,7 +131,12 @@ impl<T> Trie<T> {
     ///
     /// redis: dict.c dictScan @7.0.15
     /// deviates: scans in the order of places; Redis increments the reversed bits of the bucket index.
-    pub fn scan(&self, cursor: u64, count: usize) -> (u64, Vec<(&Bytes, &T)>) {
+    pub fn scan<'a, R>(
+        &'a self,
+        cursor: u64,
+        count: usize,
+        map: impl Fn((&'a Bytes, &'a T)) -> R,
+    ) -> (u64, Vec<R>) {
         const UNUSED: u32 = 16;
         let (mut found, mut last) = (Vec::new(), 0);
         for (place, key, value) in self.from_place(cursor << UNUSED) {
@@ -141,7 +146,7 @@ impl<T> Trie<T> {
                 return (cursor, found);
             }
             last = cursor;
-            found.push((key, value));
+            found.push(map((key, value)));
         }
         (0, found)
     }
@@ -212,13 +217,17 @@ impl<T: Clone> Trie<T> {
     }
 }
 
+impl<T: Clone> FromIterator<(Bytes, T)> for Trie<T> {
+    fn from_iter<I: IntoIterator<Item = (Bytes, T)>>(items: I) -> Self {
+        let mut trie = Trie::default();
+        items.into_iter().for_each(|(key, value)| _ = trie.insert(key, value));
+        trie
+    }
+}
+
 impl<T: PartialEq> PartialEq for Trie<T> {
     fn eq(&self, other: &Self) -> bool {
-        let is_shared = match (&self.root, &other.root) {
-            (Some(a), Some(b)) => Arc::ptr_eq(a, b),
-            (None, None) => true,
-            _ => false,
-        };
+        let is_shared = self.root.as_ref().zip(other.root.as_ref()).is_some_and(|(a, b)| Arc::ptr_eq(a, b));
         is_shared || (self.len == other.len && self.iter().eq(other.iter()))
     }
 }

@@ -65,11 +65,6 @@ impl ZSet {
                 from >= to
             }
         };
-        let nothing = || (Score::ZERO, Bytes::EMPTY);
-        self.order.range(if inverted {
-            (Bound::Included(nothing()), Bound::Excluded(nothing()))
-        } else {
-            (from, to)
-        })
+        (!inverted).then(|| self.order.range((from, to))).unwrap_or_default()
     }
 }

@@ -14,11 +14,8 @@ pub type LibraryFn = fn(&Args<'_>) -> Result<MultiValue>;
 
 /// Adds functions to a table, like `luaL_register`.
 pub fn register(lua: &Lua, table: &Table, functions: &[(&str, LibraryFn)]) -> Result<()> {
-    for &(name, run) in functions {
-        let function = lua.create_function(move |lua, values| run(&Args { lua, values }))?;
-        table.raw_set(name, function)?;
-    }
-    Ok(())
+let create = |run: LibraryFn| lua.create_function(move |lua, values| run(&Args { lua, values }));
+functions.iter().try_for_each(|&(name, run)| table.raw_set(name, create(run)?))
 }
 
 /// Converts a number to an integer as x86 does.
@@ -50,13 +47,11 @@ impl Args<'_> {
         });
         let (name, method) = called.unwrap_or_default();
         let name = name.unwrap_or_else(|| "?".to_string());
-        match (method, n) {
-            (true, 1) => lua_error(self.lua, format!("calling '{name}' on bad self ({why})")),
-            _ => lua_error(
-                self.lua,
-                format!("bad argument #{} to '{name}' ({why})", n.saturating_sub(method.into())),
-            ),
-        }
+let text = match (method, n) {
+(true, 1) => format!("calling '{name}' on bad self ({why})"),
+_ => format!("bad argument #{} to '{name}' ({why})", n.saturating_sub(method.into())),
+};
+lua_error(self.lua, text)
     }
 
     /// redis: lauxlib.c luaL_typerror @7.0.15

@@ -87,11 +87,8 @@ impl RunCtx<'_, '_> {
     /// redis: scriptVerifyWriteCommandAllow @7.0.15
     fn check_write(&self) -> std::result::Result<(), String> {
         let s = &self.server;
-        let state = s.refusal(
-            &self.cx.rules.texts,
-            self.caller.conn,
-            Props::own(prop::WRITE | prop::STALE | prop::LOADING),
-        );
+let props = Props::own(prop::WRITE | prop::STALE | prop::LOADING);
+let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         let why = if s.repl.is_replica() { state.or(s.disk_error()) } else { s.disk_error().or(state) };
         why.map_or(Ok(()), |why| Err(why.to_string()))
     }

@@ -192,26 +192,19 @@ impl Encoder<'_> {
 
     /// Returns the length of a non-empty array, or `None` for other tables. redis: lua_cjson.c lua_array_length @7.0.15
     fn array_len(&self, table: &Table) -> Result<Option<i64>> {
-        let (mut max, mut items, mut is_array) = (0, 0, true);
-        for pair in table.pairs::<Value, Value>() {
-            match pair?.0 {
-                Value::Integer(i @ 1..) => (max, items) = (max.max(i), items + 1),
-                _ => {
-                    is_array = false;
-                    break;
-                }
-            }
-        }
-        spend(self.lua, items as u64)?;
-        let o = &self.options;
-        let (ratio, safe) = (i64::from(o.sparse_ratio), i64::from(o.sparse_safe));
-        if is_array && ratio > 0 && max > items * ratio && max > safe {
-            if o.sparse_convert == 0 {
-                return self.error(&Value::Table(table.clone()), "excessively sparse array");
-            }
-            is_array = false;
-        }
-        Ok((is_array && max > 0).then_some(max))
+let (mut max, mut items) = (0, 0);
+for pair in table.pairs::<Value, Value>() {
+let Value::Integer(i @ 1..) = pair?.0 else { return spend(self.lua, items as u64).map(|()| None) };
+(max, items) = (max.max(i), items + 1);
+}
+spend(self.lua, items as u64)?;
+let o = &self.options;
+let (ratio, safe) = (i64::from(o.sparse_ratio), i64::from(o.sparse_safe));
+let sparse = ratio > 0 && max > items * ratio && max > safe;
+if sparse && o.sparse_convert == 0 {
+return self.error(&Value::Table(table.clone()), "excessively sparse array");
+}
+Ok((!sparse && max > 0).then_some(max))
     }
 
     fn scalar(&mut self, value: &Value) -> Result<()> {
@@ -246,23 +239,16 @@ impl Encoder<'_> {
     fn text(&mut self, text: &[u8]) {
         self.out.push(b'"');
         for &byte in text {
-            let short = match byte {
-                8 => b'b',
-                b'\t' => b't',
-                b'\n' => b'n',
-                12 => b'f',
-                b'\r' => b'r',
-                b'"' | b'\\' | b'/' => byte,
-                0..32 | 127 => {
-                    self.out.extend_from_slice(format!("\\u{byte:04x}").as_bytes());
-                    continue;
-                }
-                _ => {
-                    self.out.push(byte);
-                    continue;
-                }
-            };
-            self.out.extend([b'\\', short]);
+match byte {
+8 => self.out.extend(b"\\b"),
+b'\t' => self.out.extend(b"\\t"),
+b'\n' => self.out.extend(b"\\n"),
+12 => self.out.extend(b"\\f"),
+b'\r' => self.out.extend(b"\\r"),
+b'"' | b'\\' | b'/' => self.out.extend([b'\\', byte]),
+0..32 | 127 => self.out.extend(format!("\\u{byte:04x}").bytes()),
+_ => self.out.push(byte),
+}
         }
         self.out.push(b'"');
     }
@@ -347,13 +333,9 @@ impl Reader<'_> {
     }
 
     fn number(&mut self) -> Token {
-        match strtod(&self.text[self.at..]) {
-            Some((value, len)) => {
-                self.at += len;
-                Token::Number(value)
-            }
-            None => Token::Invalid("invalid number"),
-        }
+let Some((value, len)) = strtod(&self.text[self.at..]) else { return Token::Invalid("invalid number") };
+self.at += len;
+Token::Number(value)
     }
 
     /// redis: lua_cjson.c json_next_string_token @7.0.15

@@ -41,14 +41,8 @@ fn encode(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<()> {
         Value::Boolean(yes) => out.push(0xc2 | u8::from(*yes)),
         Value::Integer(n) => encode_integer(*n, out),
         Value::Number(n) if to_i64(*n) as f64 == *n => encode_integer(to_i64(*n), out),
-        Value::Number(n) if f64::from(*n as f32) == *n => {
-            out.push(0xca);
-            out.extend((*n as f32).to_be_bytes());
-        }
-        Value::Number(n) => {
-            out.push(0xcb);
-            out.extend(n.to_be_bytes());
-        }
+Value::Number(n) if f64::from(*n as f32) == *n => out.extend([0xca].into_iter().chain((*n as f32).to_be_bytes())),
+Value::Number(n) => out.extend([0xcb].into_iter().chain(n.to_be_bytes())),
         Value::Table(table) if depth < MAX_PACK_DEPTH => match array_len(table)? {
             Some(len) => {
                 encode_len(out, len, (0x90, 15), [None, Some(0xdc), Some(0xdd)]);
@@ -77,14 +71,8 @@ fn encode_len(out: &mut Vec<u8>, len: usize, (short, max): (u8, usize), long: [O
     match (len, long) {
         _ if len <= max => out.push(short | len as u8),
         (..=0xff, [Some(code), ..]) => out.extend([code, len as u8]),
-        (..=0xffff, [_, Some(code), _]) => {
-            out.push(code);
-            out.extend((len as u16).to_be_bytes());
-        }
-        (_, [.., code]) => {
-            out.extend(code);
-            out.extend((len as u32).to_be_bytes());
-        }
+(..=0xffff, [_, Some(code), _]) => out.extend([code, (len >> 8) as u8, len as u8]),
+(_, [.., code]) => out.extend(code.into_iter().chain((len as u32).to_be_bytes())),
     }
 }
 
@@ -111,10 +99,8 @@ fn encode_integer(n: i64, out: &mut Vec<u8>) {
 fn array_len(table: &Table) -> Result<Option<usize>> {
     let (mut max, mut count) = (0, 0);
     for pair in table.pairs::<Value, Value>() {
-        match pair?.0 {
-            Value::Integer(i @ 1..=0x7fff_ffff) => (max, count) = (max.max(i), count + 1),
-            _ => return Ok(None),
-        }
+let Value::Integer(i @ 1..=0x7fff_ffff) = pair?.0 else { return Ok(None) };
+(max, count) = (max.max(i), count + 1);
     }
     Ok((max == count).then_some(count as usize))
 }
@@ -200,10 +186,8 @@ fn unpack(args: &Args<'_>, limit: i64, offset: i64) -> Result<MultiValue> {
     let text = &*text.as_bytes();
     let (lua, len) = (args.lua, text.len());
     if offset < 0 || limit < 0 {
-        return Err(lua_error(
-            lua,
-            format!("Invalid request to unpack with offset of {offset} and limit of {len}."),
-        ));
+let text = format!("Invalid request to unpack with offset of {offset} and limit of {len}.");
+return Err(lua_error(lua, text));
     }
     let Some(rest) = text.get(offset as usize..) else {
         return Err(lua_error(lua, format!("Start offset {offset} greater than input length {len}.")));

@@ -131,14 +131,8 @@ fn pack(args: &Args<'_>) -> Result<MultiValue> {
                 out.extend(format.ordered(bytes));
             }
             b'x' => out.push(0),
-            b'f' => {
-                let number = args.number(argument())? as f32;
-                out.extend(format.ordered(number.to_le_bytes().to_vec()));
-            }
-            b'd' => {
-                let number = args.number(argument())?;
-                out.extend(format.ordered(number.to_le_bytes().to_vec()));
-            }
+b'f' => out.extend(format.ordered((args.number(argument())? as f32).to_le_bytes().to_vec())),
+b'd' => out.extend(format.ordered(args.number(argument())?.to_le_bytes().to_vec())),
             b'c' | b's' => {
                 let text = args.string(argument())?;
                 let text = text.as_bytes();

@@ -115,13 +115,10 @@ fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
 fn caught(lua: &Lua, (message_only, error): (bool, Value)) -> Result<Value> {
     spend(lua, 0)?;
     let error = to_value(lua, error)?;
-    match &error {
-        Value::Table(table) if message_only => match lua.coerce_string(table.raw_get("err")?)? {
-            Some(text) => Ok(Value::String(text)),
-            None => Ok(error),
-        },
-        _ => Ok(error),
-    }
+if message_only && let Value::Table(table) = &error {
+return Ok(lua.coerce_string(table.raw_get("err")?)?.map_or(error, Value::String));
+}
+Ok(error)
 }
 
 fn rawset(args: &Args<'_>) -> Result<MultiValue> {
@@ -158,10 +155,7 @@ pub fn to_string(lua: &Lua, value: &Value) -> Result<LuaString> {
         Value::Table(_) | Value::Function(_) | Value::Thread(_) => {
             lua.create_string(format!("{}: 0x{:x}", type_name(value), state::address(lua, value)?))
         }
-        _ => match lua.coerce_string(value.clone())? {
-            Some(text) => Ok(text),
-            None => lua.create_string(type_name(value)),
-        },
+_ => lua.coerce_string(value.clone())?.map_or_else(|| lua.create_string(type_name(value)), Ok),
     }
 }
 
@@ -202,25 +196,23 @@ fn math_randomseed(args: &Args<'_>) -> Result<MultiValue> {
     args.results(())
 }
 
+const REDIS_FUNCTIONS: &[(&str, LibraryFn)] = &[
+("breakpoint", |args| args.results(false)),
+("debug", |args| args.results(())),
+("error_reply", error_reply),
+("log", log),
+("replicate_commands", |args| args.results(true)),
+("set_repl", set_repl),
+("setresp", setresp),
+("sha1hex", sha1hex),
+("status_reply", status_reply),
+];
+
 fn redis_library(lua: &Lua, rules: &Rules) -> Result<Table> {
     let release = rules.version.release();
     let as_redis = release.redis_version();
     let redis = lua.create_table()?;
-    register(
-        lua,
-        &redis,
-        &[
-            ("breakpoint", |args| args.results(false)),
-            ("debug", |args| args.results(())),
-            ("error_reply", error_reply),
-            ("log", log),
-            ("replicate_commands", |args| args.results(true)),
-            ("set_repl", set_repl),
-            ("setresp", setresp),
-            ("sha1hex", sha1hex),
-            ("status_reply", status_reply),
-        ],
-    )?;
+register(lua, &redis, REDIS_FUNCTIONS)?;
     for (name, value) in [
         ("LOG_DEBUG", 0),
         ("LOG_VERBOSE", 1),

@@ -38,10 +38,7 @@ pub fn lua_error(lua: &Lua, text: impl AsRef<str>) -> Error {
 pub fn error_table(lua: &Lua, text: &str, counted: bool) -> Result<Table> {
     let text = text.trim_matches(['\r', '\n']);
     let table = lua.create_table()?;
-    match text.contains(' ') {
-        true => table.raw_set("err", text)?,
-        false => table.raw_set("err", format!("ERR {text}"))?,
-    }
+table.raw_set("err", if text.contains(' ') { text.to_string() } else { format!("ERR {text}") })?;
     if counted {
         table.raw_set(COUNTED, true)?;
     }

@@ -79,7 +79,6 @@ impl Server {
         let client = self.client(caller.conn).map(|c| (c.db, c.protocol));
         let in_exec = std::mem::replace(&mut self.in_exec, true);
         self.scripts.running = true;
-        let (random, limit_ms) = (self.scripts.random, self.conf.busy_reply_threshold);
         let run = RunCtx {
             caller,
             read_only: request.read_only || flags.has(Flags::NO_WRITES),
@@ -90,7 +89,7 @@ impl Server {
             server: self,
             cx,
         };
-        let outcome = interpret(run, request, random, limit_ms);
+let outcome = interpret(run, request);
         self.in_exec = in_exec;
         self.scripts.running = false;
         self.db.select(database);
@@ -112,13 +111,8 @@ impl Server {
     }
 }
 
-fn interpret(
-    run: RunCtx<'_, '_>,
-    request: &Request<'_>,
-    random: Rand48,
-    limit_ms: u64,
-) -> mlua::Result<Outcome> {
-    let lua = interpreter(random, limit_ms, run.cx.rules)?;
+fn interpret(run: RunCtx<'_, '_>, request: &Request<'_>) -> mlua::Result<Outcome> {
+let lua = interpreter(run.server.scripts.random, run.server.conf.busy_reply_threshold, run.cx.rules)?;
     // `redis.call` and `redis.pcall` share the context. Only one of them runs at a time.
     let run = Mutex::new(run);
     let call = |lua: &Lua, words: MultiValue, catch: bool| match run.try_lock() {

@@ -1,7 +1,5 @@
 //! Implements CLIENT, PING, AUTH, HELLO and SENTINEL HELP for sentinels.
 
-use std::fmt::Write;
-
 use super::catalog::not_simulated;
 use super::{
     Addr, ConnId, Cx, Protocol, Reply, Sentinel, Spec, Value, Words, cmd, granted, refuse, text, wrong_arity,
@@ -51,19 +49,14 @@ fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
     let flags = if s.pubsub.listens(conn) { "P" } else { "N" };
     let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: s.ip, port: s.conf.port };
-    let mut out = format!("id={} addr={} laddr={} fd={}", c.id, c.peer.bracketed(), here.bracketed(), conn.0);
-    let _ = writeln!(
-        out,
-        " name={} age={} idle={} flags={flags} db=0 sub={sub} psub={psub} ssub=0 multi=-1 qbuf=0 qbuf-free=0 \
-         argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd={} user={} redir=-1 \
-         resp={resp}",
-        c.name,
-        now.saturating_sub(c.since),
-        now.saturating_sub(c.last_io),
-        c.last_command.as_deref().unwrap_or("NULL"),
-        c.user.as_deref().unwrap_or(DEFAULT),
-    );
-    out
+    let (id, peer, here, fd, name) = (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name);
+    let (age, idle) = (now.saturating_sub(c.since), now.saturating_sub(c.last_io));
+    let (cmd, user) = (c.last_command.as_deref().unwrap_or("NULL"), c.user.as_deref().unwrap_or(DEFAULT));
+    format!(
+        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} db=0 sub={sub} \
+         psub={psub} ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 \
+         tot-mem=0 events=r cmd={cmd} user={user} redir=-1 resp={resp}\n"
+    )
 }
 
 /// CLIENT KILL addr | \[TYPE type\] \[ID id\] \[ADDR addr\] \[USER user\] \[SKIPME yes|no\]. redis: clientCommand @7.0.15
@@ -88,13 +81,11 @@ fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply
     }
     let mut gone = Vec::new();
     for (&c, client) in s.clients.iter() {
-        let fits: Option<Vec<bool>> =
-            wanted.iter().map(|(what, value)| matches(s, c, client, what, value)).collect();
-        match fits {
-            Some(fits) if fits.iter().all(|&fits| fits) && !(spare_me && c == conn) => gone.push(c),
-            Some(_) => {}
-            None => return refuse("syntax error"),
-        }
+        let fits = wanted
+            .iter()
+            .try_fold(true, |all, (what, value)| Some(all & matches(s, c, client, what, value)?));
+        let Some(fits) = fits else { return refuse("syntax error") };
+        gone.extend((fits && !(spare_me && c == conn)).then_some(c));
     }
     let answer = match words.len() {
         3 if gone.is_empty() => return refuse("No such client"),

@@ -1,6 +1,8 @@
 //! COMMAND and ACL, and the error for subcommands that are not simulated.
 
-use super::{COMMANDS, ConnId, Cx, Reply, Sentinel, Spec, Value, Words, basic::HELP, cmd, refuse, text};
+use super::{
+    COMMANDS, ConnId, Cx, Reply, Sentinel, Spec, Value, Words, basic::HELP, cmd, find, granted, refuse, text,
+};
 use crate::base::Release;
 use crate::redis::catalog::{Catalog, Entry, Metadata};
 use crate::redis::server::command::prop::{ADMIN, LOADING, NOSCRIPT, STALE};
@@ -22,11 +24,7 @@ pub const SUBS: &[Spec] = &[
 pub const ACL: &[Spec] = &[
     cmd("cat", -2, not_simulated).metadata("server 6.0.0 O(1) | [categoryname]"),
     cmd("deluser", -3, |s, cx, conn, words| {
-        let names: Vec<String> = words[2..].iter().map(|name| text(name)).collect();
-        if names.iter().any(|name| name == DEFAULT) {
-            return refuse("The 'default' user cannot be removed");
-        }
-        let removed: Vec<String> = names.into_iter().filter(|name| s.access.users.remove(name)).collect();
+        let removed = granted!(s.access.users.remove(&words[2..]));
         let is_of = |user: &str| removed.iter().any(|name| name == user);
         let of_them = |(_, c): &(&ConnId, &Client)| c.user.as_deref().is_some_and(is_of);
         let gone: Vec<ConnId> = s.clients.iter().filter(of_them).map(|(&conn, _)| conn).collect();
@@ -40,9 +38,8 @@ pub const ACL: &[Spec] = &[
     cmd("load", 2, not_simulated).metadata("server 6.0.0 O(N)"),
     cmd("log", -2, not_simulated).metadata("server 6.0.0 O(N) | [operation(count#|RESET)]"),
     cmd("save", 2, not_simulated).metadata("server 6.0.0 O(N)"),
-    cmd("setuser", -3, |s, _, _, words| match s.access.users.set(&text(&words[2]), &words[3..]) {
-        Ok(()) => Some(Value::ok()),
-        Err(why) => refuse(why),
+    cmd("setuser", -3, |s, _, _, words| {
+        s.access.users.set(&text(&words[2]), &words[3..]).map_or_else(refuse, |()| Some(Value::ok()))
     }),
     cmd("users", 2, |s, _, _, _| Some(Value::bulks(s.access.users.names()))),
     cmd("whoami", 2, |s, _, conn, _| {
@@ -59,10 +56,7 @@ pub fn not_simulated(_: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words)
 /// The command table of a sentinel, as COMMAND describes it.
 pub const CATALOG: Catalog = Catalog {
     all: || COMMANDS.iter().map(|spec| entry(None, spec)).collect(),
-    find: |name| {
-        let found = COMMANDS.iter().find(|c| c.name.as_bytes().eq_ignore_ascii_case(name));
-        found.map(|spec| entry(None, spec))
-    },
+    find: |name| find(COMMANDS, name).map(|spec| entry(None, spec)),
 };
 
 fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
@@ -94,12 +88,9 @@ fn props(name: &str) -> u32 {
 /// SENTINEL HELP.
 fn summary(name: &str) -> String {
     let Some(("sentinel", sub)) = name.split_once('|') else {
-        return if name == "sentinel" {
-            "Masters, replicas and sentinels."
-        } else {
-            "Users and their rights."
-        }
-        .into();
+        let text =
+            if name == "sentinel" { "Masters, replicas and sentinels." } else { "Users and their rights." };
+        return text.into();
     };
     let sub = if sub == "slaves" { "REPLICAS".to_string() } else { sub.to_uppercase() };
     let lines = HELP.iter().skip_while(|line| line.split(' ').next() != Some(sub.as_str())).skip(1);

@@ -22,15 +22,12 @@ pub fn info(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Repl
     let asked: Vec<String> = words[1..].iter().map(|w| text(w).to_ascii_lowercase()).collect();
     let every = ["default", "all", "everything"];
     let all = asked.is_empty() || asked.iter().any(|a| every.contains(&a.as_str()));
-    let parts: Vec<String> = SECTIONS
-        .iter()
-        .filter(|(name, _)| all || asked.iter().any(|a| a == name))
-        .map(|(name, title)| {
-            let mut out = Fields(format!("# {title}\r\n"));
-            section(s, cx, name, &mut out);
-            out.0
-        })
-        .collect();
+    let mut parts = Vec::new();
+    for (name, title) in SECTIONS.into_iter().filter(|(name, _)| all || asked.iter().any(|a| a == name)) {
+        let mut out = Fields(format!("# {title}\r\n"));
+        section(s, cx, name, &mut out);
+        parts.push(out.0);
+    }
     Some(Value::bulk(parts.join("\r\n")))
 }
 
@@ -81,13 +78,8 @@ fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
             () if master.is(flag::S_DOWN) => "sdown",
             () => "ok",
         };
-        let fields = format!(
-            "name={},status={status},address={},slaves={},sentinels={}",
-            group.name,
-            master.addr,
-            group.replicas.len(),
-            group.voters()
-        );
+        let (name, addr, slaves, voters) = (&group.name, master.addr, group.replicas.len(), group.voters());
+        let fields = format!("name={name},status={status},address={addr},slaves={slaves},sentinels={voters}");
         out.put(&format!("master{i}"), fields);
     }
 }

@@ -43,6 +43,11 @@ const fn cmd(name: &'static str, arity: i32, run: Run) -> Spec {
     Spec { name, arity, run, subs: &[], metadata: "" }
 }
 
+/// Finds a command or subcommand by name, ignoring case.
+fn find(table: &'static [Spec], name: &[u8]) -> Option<&'static Spec> {
+    table.iter().find(|spec| spec.name.as_bytes().eq_ignore_ascii_case(name))
+}
+
 impl Spec {
     const fn metadata(self, metadata: &'static str) -> Spec {
         Spec { metadata, ..self }
@@ -54,10 +59,7 @@ const COMMANDS: &[Spec] = &[
     Spec { subs: catalog::ACL, ..cmd("acl", -2, basic::help) },
     cmd("auth", -2, basic::auth),
     Spec { subs: basic::CLIENT, ..cmd("client", -2, basic::help) },
-    Spec {
-        subs: catalog::SUBS,
-        ..cmd("command", -1, |_, cx, _, _| catalog::CATALOG.info(&[], cx.release()))
-    },
+    Spec { subs: catalog::SUBS, ..cmd("command", -1, |_, cx, _, _| CATALOG.info(&[], cx.release())) },
     cmd("hello", -1, basic::hello),
     cmd("info", -1, info::info),
     cmd("ping", -1, basic::ping),
@@ -116,21 +118,16 @@ impl Sentinel {
     }
 
     fn answer(&mut self, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
-        let first = words.first()?;
-        let found = COMMANDS.iter().find(|c| c.name.as_bytes().eq_ignore_ascii_case(first));
-        let sub = found.filter(|c| !c.subs.is_empty()).zip(words.get(1)).map(|(c, name)| {
-            let sub = c.subs.iter().find(|s| s.name.as_bytes().eq_ignore_ascii_case(name));
-            (c, name, sub)
-        });
-        let (spec, full_name) = match (found, sub) {
-            (None, _) => return refuse(unknown(words)),
-            (Some(_), Some((c, name, None))) => {
-                let (shown, container) = (clip(name, 128), c.name.to_uppercase());
-                return refuse(format!("unknown subcommand '{shown}'. Try {container} HELP."));
-            }
-            (Some(_), Some((c, _, Some(sub)))) => (sub, Cow::from(format!("{}|{}", c.name, sub.name))),
-            (Some(c), None) => (c, Cow::from(c.name)),
-        };
+        let Some(c) = find(COMMANDS, words.first()?) else { return refuse(unknown(words)) };
+        let (spec, full_name) =
+            match words.get(1).filter(|_| !c.subs.is_empty()).map(|name| find(c.subs, name)) {
+                None => (c, Cow::from(c.name)),
+                Some(Some(sub)) => (sub, Cow::from(format!("{}|{}", c.name, sub.name))),
+                Some(None) => {
+                    let (shown, container) = (clip(&words[1], 128), c.name.to_uppercase());
+                    return refuse(format!("unknown subcommand '{shown}'. Try {container} HELP."));
+                }
+            };
         // In some versions, SENTINEL FAILOVER accepts one more argument, COORDINATED.
         let coordinated = spec.name == "failover" && words.len() == 4 && cx.rules.sentinel.coordinated;
         if !coordinated && !arity_ok(spec.arity, words.len()) {
@@ -143,13 +140,7 @@ impl Sentinel {
             && let Some((refusal, ends)) =
                 self.access.rejection(&self.conf, self.ip, client.peer.ip, spec.name)
         {
-            if ends {
-                cx.send(conn, Message::Reply(refusal));
-                cx.close(conn);
-                self.client_gone(conn);
-                return None;
-            }
-            return Some(refusal);
+            return if ends { self.close_clients(cx, conn, &[conn], refusal) } else { Some(refusal) };
         }
         let user = client.user.as_deref().unwrap_or(DEFAULT);
         if self.access.users.limited

@@ -24,13 +24,10 @@ pub fn ckquorum(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> R
             "OK {usable} usable Sentinels. Quorum and failover authorization can be reached"
         )));
     }
-    let mut why = Vec::new();
-    if !quorum {
-        why.push("Not enough available Sentinels to reach the specified quorum for this master");
-    }
-    if !majority {
-        why.push("Not enough available Sentinels to reach the majority and authorize a failover");
-    }
+    let reach = "Not enough available Sentinels to reach the";
+    let why = [(quorum, "specified quorum for this master"), (majority, "majority and authorize a failover")];
+    let why: Vec<String> =
+        why.iter().filter(|(met, _)| !met).map(|(_, what)| format!("{reach} {what}")).collect();
     Some(Value::error(format!("NOQUORUM {usable} usable Sentinels. {}", why.join(". "))))
 }
 
@@ -68,10 +65,7 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
 
 /// Saves the configuration and replies whether that worked. redis: sentinelFlushConfigAndReply @7.0.15
 pub fn flush_and_reply(s: &mut Sentinel, cx: &mut Cx<'_>) -> Reply {
-    match s.flush(cx) {
-        true => Some(Value::ok()),
-        false => refuse("Failed to save config file. Check server logs."),
-    }
+    if s.flush(cx) { Some(Value::ok()) } else { refuse("Failed to save config file. Check server logs.") }
 }
 
 /// SENTINEL MONITOR name ip port quorum. redis: sentinelCommand @7.0.15
@@ -85,21 +79,18 @@ pub fn monitor(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> R
     if s.resolve(cx, &host, 0, false).is_err() {
         return refuse("Invalid IP address or hostname specified");
     }
-    match s.add_master(cx, &text(&words[2]), &host, port, quorum) {
-        Ok(g) => {
-            let reply = flush_and_reply(s, cx);
-            let me = s.groups[g].me;
-            s.event(cx, Kind::Monitor, Some(me), Detail::Quorum(quorum));
-            reply
-        }
-        Err(why) => refuse(why),
-    }
+    let g = match s.add_master(cx, &text(&words[2]), &host, port, quorum) {
+        Ok(g) => g,
+        Err(why) => return refuse(why),
+    };
+    let reply = flush_and_reply(s, cx);
+    s.event(cx, Kind::Monitor, Some(s.groups[g].me), Detail::Quorum(quorum));
+    reply
 }
 
 pub fn remove(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let g = granted!(named(s, words));
-    let me = s.groups[g].me;
-    s.event(cx, Kind::MonitorRemoved, Some(me), Detail::None);
+    s.event(cx, Kind::MonitorRemoved, Some(s.groups[g].me), Detail::None);
     s.remove_master(cx, g);
     flush_and_reply(s, cx)
 }
@@ -108,9 +99,8 @@ pub fn remove(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Re
 pub fn reset(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let matching = |g: &GroupId| glob_match(&words[2], s.groups[*g].name.as_bytes(), false);
     let chosen: Vec<GroupId> = s.order.iter().copied().filter(matching).collect();
-    let count = chosen.len();
-    chosen.into_iter().for_each(|g| s.reset(cx, g, true, true));
-    Some(Value::Int(count as i64))
+    chosen.iter().for_each(|&g| s.reset(cx, g, true));
+    Some(Value::Int(chosen.len() as i64))
 }
 
 /// SENTINEL SIMULATE-FAILURE crash-after-election|crash-after-promotion|help... redis: sentinelCommand @7.0.15

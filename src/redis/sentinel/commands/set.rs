@@ -1,10 +1,9 @@
 //! Changing settings at runtime: SENTINEL SET, SENTINEL CONFIG and SENTINEL DEBUG.
 
-use std::sync::Arc;
-
 use super::instances::named;
 use super::monitor::flush_and_reply;
 use super::{Bytes, ConnId, Cx, Reply, Sentinel, Value, Words, granted, integer, refuse, text};
+use crate::params::sentinel::yes_no;
 use crate::redis::sentinel::Periods;
 use crate::redis::sentinel::state::{GroupId, Ms};
 use crate::resp::glob_match;
@@ -33,13 +32,9 @@ pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply
             }
         };
         changes += 1;
-        let secret = name.eq_ignore_ascii_case("auth-pass");
-        let shown: Vec<String> = match secret {
-            true => vec!["******".into()],
-            false => more[..taken].iter().map(|w| text(w)).collect(),
-        };
-        let shown: Arc<str> = format!("{name} {}", shown.join(" ")).into();
-        s.event(cx, Kind::Set, Some(me), Detail::Words(shown));
+        let values: Vec<String> = more[..taken].iter().map(|w| text(w)).collect();
+        let shown = if name.eq_ignore_ascii_case("auth-pass") { "******".into() } else { values.join(" ") };
+        s.event(cx, Kind::Set, Some(me), Detail::Words(format!("{name} {shown}").into()));
         rest = &more[taken..];
     }
     flush_and_reply(s, cx)
@@ -122,15 +117,10 @@ pub fn config(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Re
 fn config_set(s: &mut Sentinel, cx: &mut Cx<'_>, option: &str, value: &[u8]) -> Reply {
     let shown = text(value);
     let bad = || refuse(format!("Invalid value '{shown}' to SENTINEL CONFIG SET '{option}'"));
-    let yes_no = match shown.to_ascii_lowercase().as_str() {
-        "yes" => Some(true),
-        "no" => Some(false),
-        _ => None,
-    };
     let some = Some(shown.clone()).filter(|t| !t.is_empty());
     let settings = &mut s.settings;
     let mut drop = false;
-    match (option.to_ascii_lowercase().as_str(), yes_no) {
+    match (option.to_ascii_lowercase().as_str(), yes_no(&shown)) {
         ("resolve-hostnames", Some(on)) => settings.resolve_hostnames = on,
         ("announce-hostnames", Some(on)) => settings.announce_hostnames = on,
         ("resolve-hostnames" | "announce-hostnames", None) => return bad(),
@@ -183,12 +173,10 @@ pub fn debug(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Repl
         let (Some((_, field)), Some(value)) = (found, pair.get(1)) else {
             return refuse(format!("Unknown option or number of arguments for SENTINEL DEBUG '{option}'"));
         };
-        match integer(value).filter(|&ms| ms > 0) {
-            Some(ms) => *field(&mut s.periods) = ms,
-            None => {
-                return refuse(format!("Invalid argument '{}' for SENTINEL DEBUG '{option}'", text(value)));
-            }
-        }
+        let Some(ms) = integer(value).filter(|&ms| ms > 0) else {
+            return refuse(format!("Invalid argument '{}' for SENTINEL DEBUG '{option}'", text(value)));
+        };
+        *field(&mut s.periods) = ms;
     }
     Some(Value::ok())
 }

@@ -14,9 +14,7 @@ impl Fields {
         self.0.push((Value::bulk(name), Value::bulk(value.to_string())));
     }
     fn put_some(&mut self, name: &str, value: Option<impl std::fmt::Display>) {
-        if let Some(value) = value {
-            self.put(name, value);
-        }
+        value.into_iter().for_each(|value| self.put(name, value));
     }
 }
 
@@ -57,18 +55,12 @@ impl Sentinel {
         f.put("flags", self.flags_text(x));
         f.put("link-pending-commands", link.pending);
         f.put("link-refcount", link.users);
-        if instance.is(flag::FAILOVER_IN_PROGRESS) {
-            f.put("failover-state", group.state.name());
-        }
+        f.put_some("failover-state", instance.is(flag::FAILOVER_IN_PROGRESS).then(|| group.state.name()));
         f.put("last-ping-sent", if link.act_ping == 0 { 0 } else { now - link.act_ping });
         f.put("last-ok-ping-reply", now - link.last_avail);
         f.put("last-ping-reply", now - link.last_pong);
-        if instance.is(flag::S_DOWN) {
-            f.put("s-down-time", now - instance.s_down_since);
-        }
-        if instance.is(flag::O_DOWN) {
-            f.put("o-down-time", now - instance.o_down_since);
-        }
+        f.put_some("s-down-time", instance.is(flag::S_DOWN).then(|| now - instance.s_down_since));
+        f.put_some("o-down-time", instance.is(flag::O_DOWN).then(|| now - instance.o_down_since));
         f.put("down-after-milliseconds", instance.down_after);
         if instance.kind != Watched::Sentinel {
             f.put("info-refresh", if instance.info_refresh == 0 { 0 } else { now - instance.info_refresh });

@@ -3,7 +3,7 @@
 use super::super::command::{find, prop::*};
 use super::client::control::part_with;
 use super::{
-    Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, refuse, shown, sub, wrong_arity,
+    Caller, Command, Cx, Reply, Server, Spec, Value, granted, help_sub, refuse, shown, sub, wrong_arity,
 };
 use crate::redis::users::{DEFAULT, Denial};
 
@@ -38,10 +38,7 @@ pub const SUBS: &[Spec] = &[
 
 /// ACL SETUSER name \[rule...\]
 fn setuser(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    match s.sessions.access.users.set(&shown(&args[2]), &args[3..]) {
-        Ok(()) => Some(Value::ok()),
-        Err(why) => refuse(why),
-    }
+    s.sessions.access.users.set(&shown(&args[2]), &args[3..]).map_or_else(refuse, |()| Some(Value::ok()))
 }
 
 /// ACL DRYRUN name command \[argument...\]
@@ -70,14 +67,9 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 
 /// ACL DELUSER name... Also closes the connections of these users. redis: acl.c ACLFreeUserAndKillClients @7.0.15
 fn deluser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let names: Vec<String> = args[2..].iter().map(|name| shown(name)).collect();
-    if names.iter().any(|name| name == DEFAULT) {
-        return refuse("The 'default' user cannot be removed");
-    }
-    let removed: Vec<String> =
-        names.into_iter().filter(|name| s.sessions.access.users.remove(name)).collect();
+    let removed = granted!(s.sessions.access.users.remove(&args[2..]));
     let is_of = |user: &str| removed.iter().any(|name| name == user);
-    let gone: Vec<ConnId> = s
+    let gone = s
         .each_client()
         .filter(|(_, c)| c.user.as_deref().is_some_and(is_of))
         .map(|(&conn, _)| conn)

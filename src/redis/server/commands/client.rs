@@ -3,8 +3,6 @@
 pub mod control;
 pub mod tracking;
 
-use std::fmt::Write;
-
 use super::super::command::prop::*;
 use super::{
     super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, granted, help_sub,
@@ -203,7 +201,6 @@ fn is_replica(s: &Server, conn: ConnId) -> bool {
 /// deviates: the link to a master is not listed, and buffer sizes are zero.
 fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
     let (now, texts) = (cx.now.unix(), &cx.rules.texts);
-    let mut flags = String::new();
     let [sub, psub, ssub] = s.sessions.pubsub.counts(conn);
     let tracked = s.sessions.tracking.of(conn);
     let marks = [
@@ -219,38 +216,24 @@ fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
         (c.readonly, 'r'),
         (c.no_evict, 'e'),
     ];
-    flags.extend(marks.iter().filter(|(on, _)| *on).map(|(_, mark)| mark));
-    flags.extend(s.slot_migrations.mark(conn));
-    if flags.is_empty() {
-        flags.push('N');
-    }
-    let resp = match c.protocol {
-        Protocol::Resp2 => 2,
-        Protocol::Resp3 => 3,
-    };
+    let on = marks.into_iter().filter_map(|(on, mark)| on.then_some(mark));
+    let flags: String = on.chain(s.slot_migrations.mark(conn)).collect();
+    let flags = if flags.is_empty() { "N" } else { &flags };
+    let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: s.ip, port: s.conf.port };
-    let mut out = format!("id={} addr={} laddr={} fd={}", c.id, c.peer.bracketed(), here.bracketed(), conn.0);
-    let _ = writeln!(
-        out,
-        " name={} age={} idle={} flags={flags} db={} sub={sub} psub={psub} ssub={ssub} multi={}{} qbuf=0 qbuf-free=0 \
-         argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd={} user={} redir={} \
-         resp={resp}{}",
-        c.name,
-        now.saturating_sub(c.since),
-        now.saturating_sub(c.last_io),
-        c.db,
-        c.multi.as_ref().map_or(-1, |t| t.queue.len() as i64),
-        if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() },
-        c.last_command.map_or("NULL".into(), |f| f.full_name()),
-        c.user.as_deref().unwrap_or(DEFAULT),
-        tracked.map_or(-1, |t| t.redirect as i64),
-        if texts.tells_library {
-            format!(" lib-name={} lib-ver={}", c.library[0], c.library[1])
-        } else {
-            String::new()
-        },
-    );
-    out
+    let (id, peer, here, fd, name, db) = (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name, c.db);
+    let (age, idle) = (now.saturating_sub(c.since), now.saturating_sub(c.last_io));
+    let multi = c.multi.as_ref().map_or(-1, |t| t.queue.len() as i64);
+    let watch = if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() };
+    let cmd = c.last_command.map_or("NULL".into(), |f| f.full_name());
+    let (user, redir) = (c.user.as_deref().unwrap_or(DEFAULT), tracked.map_or(-1, |t| t.redirect as i64));
+    let [lib, ver] = &c.library;
+    let library = if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };
+    format!(
+        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} db={db} sub={sub} \
+         psub={psub} ssub={ssub} multi={multi}{watch} qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 \
+         oll=0 omem=0 tot-mem=0 events=r cmd={cmd} user={user} redir={redir} resp={resp}{library}\n"
+    )
 }
 
 /// The description of a client in the log. redis: catClientInfoString @7.0.15
@@ -261,10 +244,8 @@ pub(crate) fn described(s: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::A
 
 /// `AUTH [user] password`. redis: authCommand @7.0.15
 pub fn auth(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    if let Some(answer) = s.authenticate_node(cx, caller.conn, &args[1..]) {
-        return Some(answer);
-    }
-    Some(log_in(s, caller, &args[1..]).unwrap_or(Value::ok()))
+    let words = &args[1..];
+    s.authenticate_node(cx, caller.conn, words).or_else(|| log_in(s, caller, words)).or(Some(Value::ok()))
 }
 
 /// Authenticates the client. Returns the error if that fails.
@@ -303,18 +284,15 @@ pub fn hello(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
 /// the first error and returns it.
 pub(crate) fn hello_options(args: &[Bytes], mut apply: impl FnMut(&[Bytes]) -> Reply) -> Reply {
     let mut rest = args.get(2..).unwrap_or_default();
-    while let Some((option, more)) = rest.split_first() {
+    while let Some(option) = rest.split_off_first() {
         let count = match option.to_ascii_lowercase().as_slice() {
-            b"auth" if more.len() >= 2 => 2,
-            b"setname" if !more.is_empty() => 1,
+            b"auth" if rest.len() >= 2 => 2,
+            b"setname" if !rest.is_empty() => 1,
             _ => return refuse(format!("Syntax error in HELLO option '{}'", shown(option))),
         };
-        let (values, after) = more.split_at(count);
-        let refusal = apply(values);
-        if refusal.is_some() {
-            return refusal;
+        if let Some(refusal) = apply(rest.split_off(..count)?) {
+            return Some(refusal);
         }
-        rest = after;
     }
     None
 }

@@ -1,8 +1,8 @@
 //! DEBUG.
 
 use super::{
-    super::command::clip, Bytes, Caller, Command, Cx, Fact, NOT_POSITIVE, Reply, Server, Value,
-    cluster::lookup_node, granted, int, not_negative, refuse, shown,
+    Bytes, Caller, Command, Cx, Fact, NOT_POSITIVE, Reply, Server, Value, cluster::lookup_node, granted, int,
+    not_negative, refuse, shown, too_many_words,
 };
 use crate::base::Dur;
 use crate::redis::data::commands::keys::idle_time;
@@ -36,17 +36,12 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         (b"slotmigration", [phase, on])
             if s.hold_slot_migrations(cx, phase, shown(on).parse().unwrap_or(0) != 0) => {}
         (b"populate", [count, rest @ ..]) if rest.len() <= 2 => {
-            granted!(populate(s, cx, caller, count, rest));
+            granted!(populate(s, cx, caller, count, rest))
         }
         (name, _) if ABSENT.split(' ').any(|known| known.as_bytes() == name) => {
             return refuse(format!("the simulator does not support DEBUG {}", shown(name).to_uppercase()));
         }
-        _ => {
-            return refuse(format!(
-                "unknown subcommand or wrong number of arguments for '{}'. Try DEBUG HELP.",
-                clip(&args[1], 128)
-            ));
-        }
+        _ => return too_many_words(args),
     }
     Some(Value::ok())
 }

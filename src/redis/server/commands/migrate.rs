@@ -31,9 +31,8 @@ pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     let (mut copy, mut replace, mut auth) = (false, false, None);
     let mut keys = &args[3..4];
     let mut rest = &args[6..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"copy", _) => copy = true,
             (b"replace", _) => replace = true,
             (b"auth", [password, more @ ..]) => {
@@ -44,14 +43,11 @@ pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
                 auth = Some(vec![Bytes::from(b"AUTH"), user.clone(), password.clone()]);
                 rest = more;
             }
+            (b"keys", _) if args[3].is_empty() => keys = std::mem::take(&mut rest),
             (b"keys", _) => {
-                if !args[3].is_empty() {
-                    return refuse(
-                        "When using MIGRATE KEYS option, the key argument must be set to the empty string",
-                    );
-                }
-                keys = more;
-                rest = &[];
+                return refuse(
+                    "When using MIGRATE KEYS option, the key argument must be set to the empty string",
+                );
             }
             _ => return refuse(SYNTAX),
         }

@@ -127,11 +127,7 @@ impl Server {
         if limit >= 0 && us as i64 >= limit && !spec.is(prop::SKIP_SLOWLOG) {
             self.log_slow(caller, args, unix, us);
         }
-        if !self.sessions.monitors.is_empty()
-            && !self.loading
-            && !spec.is(prop::ADMIN)
-            && !spec.is(prop::SKIP_MONITOR)
-        {
+        if !self.sessions.monitors.is_empty() && !self.loading && !spec.is(ADMIN | SKIP_MONITOR) {
             self.show_monitors(cx, caller.conn, args);
         }
         self.sessions.tracking.remember(caller.conn, spec, args);
@@ -231,7 +227,7 @@ fn slowlog_get(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
 
 fn latency_history(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let found = s.sessions.latency.iter().find(|(event, _)| args[2] == event.as_bytes());
-    let one = |&(unix, ms): &(u64, u64)| Value::Array(vec![Value::Int(unix as i64), Value::Int(ms as i64)]);
+    let one = |&(unix, ms): &(u64, u64)| Value::Array([unix as i64, ms as i64].map(Value::Int).into());
     Some(Value::Array(found.map_or(Vec::new(), |(_, (samples, _))| samples.iter().map(one).collect())))
 }
 

@@ -59,12 +59,14 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
                 s.client_mut(caller.conn)?.node = node;
             }
             VERSION if cx.rules.cluster.setslot_replicated => {
-                s.client_mut(caller.conn)?.supports_setslot = true;
+                s.client_mut(caller.conn)?.supports_setslot = true
             }
             b"getack" | b"rdb-only" | b"rdb-filter-only" => {}
             _ => {
-                let shown = String::from_utf8_lossy(&pair[0]);
-                return refuse(format!("Unrecognized REPLCONF option: {shown}"));
+                return refuse(format!(
+                    "Unrecognized REPLCONF option: {}",
+                    String::from_utf8_lossy(&pair[0])
+                ));
             }
         }
     }
@@ -80,10 +82,7 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         granted!(take_over(s, cx, caller, &args[1]));
     }
     let client = s.client(caller.conn)?;
-    let wish = match args.len() {
-        1 => None,
-        _ => Some((&args[1][..], granted!(int(&args[2])))),
-    };
+    let wish = granted!(args.get(1).map(|id| int(&args[2]).map(|offset| (&id[..], offset))).transpose());
     let now = cx.now.unix();
     let link = ReplicaLink {
         conn: caller.conn,
@@ -104,8 +103,7 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         channel: client.channel,
     };
     let (conf, job) = (s.conf.clone(), s.persist.job());
-    let outcome = s.repl.sync(cx, &conf, job, link, wish);
-    match outcome {
+    match s.repl.sync(cx, &conf, job, link, wish) {
         Psync::Refused(value) => return Some(value),
         Psync::Fork => s.fork_for_replicas(cx),
         Psync::Accepted => {}
@@ -143,25 +141,20 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
     }
     let (mut timeout, mut force, mut to) = (0, false, None);
     let mut rest = &args[1..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = match (option.to_ascii_lowercase().as_slice(), more) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"timeout", [ms, more @ ..]) if timeout == 0 => {
-                timeout = granted!(int(ms));
+                (timeout, rest) = (granted!(int(ms)), more);
                 if timeout <= 0 {
                     return refuse("FAILOVER timeout must be greater than 0");
                 }
-                more
             }
             (b"to", [host, port, more @ ..]) if to.is_none() => {
-                to = Some((shown(host), granted!(int(port))));
-                more
+                (to, rest) = (Some((shown(host), granted!(int(port)))), more)
             }
-            (b"force", _) if !force => {
-                force = true;
-                more
-            }
+            (b"force", _) if !force => force = true,
             _ => return refuse(SYNTAX),
-        };
+        }
     }
     if s.repl.failover.is_some() {
         return refuse("FAILOVER already in progress.");
@@ -175,16 +168,11 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
     if force && (timeout == 0 || to.is_none()) {
         return refuse("FAILOVER with force option requires both a timeout and target HOST and IP.");
     }
-    let is = |r: &&ReplicaLink, (host, port): &(String, i64)| {
-        address::shown(r.ip) == *host && i64::from(r.port) == *port
-    };
-    let target = match &to {
-        None => None,
-        Some(to) => match s.repl.replicas.iter().find(|r| is(r, to)) {
-            None => return refuse("FAILOVER target HOST and PORT is not a replica."),
-            Some(r) if !r.state.is_online() => return refuse("FAILOVER target replica is not online."),
-            Some(r) => Some(r.addr()),
-        },
+    let is_target = |r: &&ReplicaLink| to == Some((address::shown(r.ip), i64::from(r.port)));
+    let target = match s.repl.replicas.iter().find(is_target) {
+        None if to.is_some() => return refuse("FAILOVER target HOST and PORT is not a replica."),
+        Some(r) if !r.state.is_online() => return refuse("FAILOVER target replica is not online."),
+        found => found.map(ReplicaLink::addr),
     };
     let deadline_ms = if timeout > 0 { cx.now.ms().saturating_add(timeout as u64) } else { 0 };
     s.begin_failover(cx, Failover { to: target, deadline_ms, force, in_progress: false });

@@ -10,10 +10,8 @@ pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<u64, Value> {
         None => Err(error("timeout is not an integer or out of range")),
         Some(..0) => Err(error("timeout is negative")),
         Some(0) => Ok(0),
-        Some(ms) => match i64::MAX.checked_sub_unsigned(now) {
-            Some(longest) if ms <= longest => Ok(now + ms as u64),
-            _ => Err(error("timeout is out of range")),
-        },
+        Some(ms) if ms.checked_add_unsigned(now).is_some() => Ok(now + ms as u64),
+        Some(_) => Err(error("timeout is out of range")),
     }
 }
 
@@ -34,9 +32,8 @@ pub fn wait(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         return Some(Value::Int(acks));
     }
     s.client_mut(caller.conn)?.blocked = true;
-    s.sessions
-        .replica_waits
-        .insert(0, ReplicaWait { conn: caller.conn, deadline_ms, replicas, offset, then: None });
+    let wait = ReplicaWait { conn: caller.conn, deadline_ms, replicas, offset, then: None };
+    s.sessions.replica_waits.insert(0, wait);
     s.ask_for_acks = true;
     None
 }

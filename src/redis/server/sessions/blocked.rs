@@ -24,9 +24,8 @@ impl Server {
     pub(crate) fn wait_for(&mut self, conn: ConnId, keys: &[Bytes], deadline_ms: u64, want: Pop) {
         if let Some(client) = self.sessions.clients.get_mut(&conn) {
             client.blocked = true;
-            self.sessions
-                .key_waits
-                .add(conn, KeyWait { db: client.db, keys: keys.to_vec(), deadline_ms, want });
+            let wait = KeyWait { db: client.db, keys: keys.to_vec(), deadline_ms, want };
+            self.sessions.key_waits.add(conn, wait);
         }
     }
 

@@ -59,11 +59,7 @@ impl KeyWaits {
 
     /// Returns the keys in a database that clients are blocked on.
     pub fn keys_of(&self, db: u32) -> Vec<Bytes> {
-        self.queues
-            .get(&db)
-            .into_iter()
-            .flat_map(|queues| queues.iter().map(|(key, _)| key.clone()))
-            .collect()
+        self.queues.get(&db).into_iter().flat_map(Trie::iter).map(|(key, _)| key.clone()).collect()
     }
 
     /// redis: blockForKeys @7.0.15

@@ -91,13 +91,9 @@ impl Server {
     /// Continues the transaction that was suspended for a MIGRATE, and returns its reply. Without such a transaction,
     /// returns `answer`, the reply to MIGRATE.
     pub(crate) fn resume_transaction(&mut self, cx: &mut Cx<'_>, answer: Value) -> Reply {
-        match self.sessions.suspended_exec.take() {
-            None => Some(answer),
-            Some(mut running) => {
-                running.replies.push(answer);
-                self.run_queued(cx, running)
-            }
-        }
+        let Some(mut running) = self.sessions.suspended_exec.take() else { return Some(answer) };
+        running.replies.push(answer);
+        self.run_queued(cx, running)
     }
 
     // ---- watched keys ---------------------------------------------------------------------------
@@ -186,10 +182,9 @@ impl Server {
     /// redis: touchAllWatchedKeysInDb @7.0.15
     pub(crate) fn all_touched(&mut self, new: Option<&Keyspace>, now_ms: u64) {
         let number = self.db.number();
-        for ((db, key), conns) in self.sessions.watchers.clone() {
-            if db != number {
-                continue;
-            }
+        for ((_, key), conns) in
+            self.sessions.watchers.clone().into_iter().filter(|((db, _), _)| *db == number)
+        {
             let (was, comes) = (self.db.contains(&key), new.is_some_and(|n| n.contains(&key)));
             if !was && !comes {
                 continue;

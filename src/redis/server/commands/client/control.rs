@@ -201,9 +201,7 @@ impl Server {
     #[cold]
     pub(crate) fn pass_mute(&mut self, conn: ConnId) {
         self.sessions.mutes.retain(|(c, mute)| *c != conn || *mute != Mute::Now);
-        if let Some((_, mute)) =
-            self.sessions.mutes.iter_mut().find(|(c, mute)| *c == conn && *mute == Mute::Next)
-        {
+        if let Some((_, mute)) = self.sessions.mutes.iter_mut().find(|entry| **entry == (conn, Mute::Next)) {
             *mute = Mute::Now;
         }
     }

@@ -2,8 +2,10 @@
 
 use super::super::super::command::prop;
 use super::super::{
-    Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, granted, int, refuse, shown,
+    Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, error, granted, int, refuse,
+    shown,
 };
+use super::on_or_off;
 use crate::redis::{Message, data::keyspace::Trie};
 use crate::resp::Protocol;
 use std::collections::BTreeMap;
@@ -99,9 +101,7 @@ impl Tracking {
             match self.readers.get_mut(key) {
                 Some(conns) if conns.contains(&conn) => {}
                 Some(conns) => conns.push(conn),
-                None => {
-                    self.readers.insert(key.clone(), vec![conn]);
-                }
+                None => drop(self.readers.insert(key.clone(), vec![conn])),
             }
         }
     }
@@ -199,9 +199,8 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
     let (mut new, mut prefixes) = (Tracker::default(), Vec::new());
     let (mut broadcast, mut opt_in, mut opt_out) = (false, false, false);
     let mut rest = &args[3..];
-    while let Some((option, more)) = rest.split_first() {
-        rest = more;
-        match (option.to_ascii_lowercase().as_slice(), more.split_first()) {
+    while let Some(option) = rest.split_off_first() {
+        match (option.to_ascii_lowercase().as_slice(), rest.split_first()) {
             (b"redirect", Some((id, more))) => {
                 rest = more;
                 if new.redirect != 0 {
@@ -223,13 +222,9 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
             _ => return refuse(SYNTAX),
         }
     }
-    match args[2].to_ascii_lowercase().as_slice() {
-        b"on" => {}
-        b"off" => {
-            s.sessions.tracking.forget(caller.conn);
-            return Some(Value::ok());
-        }
-        _ => return refuse(SYNTAX),
+    if !granted!(on_or_off(&args[2]).ok_or_else(|| error(SYNTAX))) {
+        s.sessions.tracking.forget(caller.conn);
+        return Some(Value::ok());
     }
     let old = s.sessions.tracking.of(caller.conn);
     new.choice = match (opt_in, opt_out) {

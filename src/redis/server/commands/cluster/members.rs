@@ -4,7 +4,7 @@ use super::super::{
     Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse, shown,
     too_many_words,
 };
-use super::lookup_node;
+use super::{lookup_node, unknown_node};
 use crate::base::address;
 use crate::redis::bus::node::{ME, NO_ROW, flag};
 use crate::redis::bus::{failover::FailoverOption, todo};
@@ -28,12 +28,8 @@ pub fn meet(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
     let Some(port) = integer(&args[3]) else {
         return refuse(format!("Invalid TCP base port specified: {}", shown(&args[3])));
     };
-    let cport = match args.get(4) {
-        None => port.wrapping_add(PORT_INCR),
-        Some(word) => match integer(word) {
-            Some(cport) => cport,
-            None => return refuse(format!("Invalid TCP bus port specified: {}", shown(word))),
-        },
+    let Some(cport) = args.get(4).map_or(Some(port.wrapping_add(PORT_INCR)), |word| integer(word)) else {
+        return refuse(format!("Invalid TCP bus port specified: {}", shown(&args[4])));
     };
     // Redis converts both ports to a C int.
     let tcp = |port: i64| u16::try_from(port as i32).ok().filter(|&p| p > 0);
@@ -51,7 +47,7 @@ pub fn forget(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
         let Some(r) = lookup_node(bus, cx, &args[2]) else {
             // The node may have been removed already, through gossip from another node.
             let forgotten = cx.rules.cluster.forget_gossiped && bus.has_forgotten(cx, host, &args[2]);
-            return if forgotten { ok() } else { refuse(format!("Unknown node {}", shown(&args[2]))) };
+            return if forgotten { ok() } else { unknown_node(&args[2]) };
         };
         if r == ME {
             return refuse("I tried hard but I can't forget myself...");
@@ -76,9 +72,7 @@ pub fn replicate(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
     }
     let has_keys = s.db.has_keys();
     s.with_bus(cx, |bus, cx, _| {
-        let Some(r) = lookup_node(bus, cx, &args[2]) else {
-            return refuse(format!("Unknown node {}", shown(&args[2])));
-        };
+        let Some(r) = lookup_node(bus, cx, &args[2]) else { return unknown_node(&args[2]) };
         if r == ME {
             return refuse("Can't replicate myself");
         }

@@ -10,7 +10,7 @@ pub(crate) use slots::{BAD_SLOT, slot};
 pub use view::info_text;
 
 use super::super::command::prop::*;
-use super::{Cx, Spec, Value, help_sub, sub};
+use super::{Cx, Reply, Spec, Value, help_sub, refuse, shown, sub};
 use crate::redis::bus::node::{ME, RowIdx};
 use crate::redis::{bus::Bus, registry::NodeName, server::slot_migration::commands as moves};
 use crate::slot::key_slot;
@@ -137,4 +137,8 @@ pub const SUBS: &[Spec] = &[
 pub(super) fn lookup_node(bus: &Bus, cx: &Cx<'_>, word: &[u8]) -> Option<RowIdx> {
     let name = NodeName::from_hex(std::str::from_utf8(word).ok()?)?;
     bus.find(cx.names.find_node(name)?)
+}
+
+fn unknown_node(id: &[u8]) -> Reply {
+    refuse(format!("Unknown node {}", shown(id)))
 }

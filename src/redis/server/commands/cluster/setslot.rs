@@ -67,9 +67,7 @@ fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16
             return Err(error(&format!("I'm not the owner of hash slot {slot}")));
         }
         b"migrating" => Some(SlotState::Migrating(node("I don't know about node")?)),
-        b"importing" if mine => {
-            return Err(error(&format!("I'm already the owner of hash slot {slot}")));
-        }
+        b"importing" if mine => return Err(error(&format!("I'm already the owner of hash slot {slot}"))),
         b"importing" => Some(SlotState::Importing(node("I don't know about node")?)),
         b"stable" => Some(SlotState::Stable),
         b"node" => {
@@ -86,11 +84,8 @@ fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16
     let state = state
         .ok_or_else(|| error("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP"))?;
     let mut deadline_ms = cx.now.ms() + TIMEOUT;
-    for (i, _) in
-        args.iter().enumerate().skip(words).filter(|(_, word)| word.eq_ignore_ascii_case(b"timeout"))
-    {
-        let time = args.get(i + 1).ok_or_else(|| error("Missing timeout value"))?;
-        deadline_ms = deadline(cx, time)?;
+    for i in (words..args.len()).filter(|&i| args[i].eq_ignore_ascii_case(b"timeout")) {
+        deadline_ms = deadline(cx, args.get(i + 1).ok_or_else(|| error("Missing timeout value"))?)?;
     }
     Ok((slot, state, deadline_ms))
 }
@@ -118,11 +113,9 @@ fn replicate_first(
     }
     let Some(client) = s.client_mut(caller.conn) else { return false };
     client.blocked = true;
-    let offset = s.repl.offset + 1;
-    let then = Some(args.clone());
-    s.sessions
-        .replica_waits
-        .insert(0, ReplicaWait { conn: caller.conn, deadline_ms, replicas, offset, then });
+    let (conn, offset) = (caller.conn, s.repl.offset + 1);
+    let wait = ReplicaWait { conn, deadline_ms, replicas, offset, then: Some(args.clone()) };
+    s.sessions.replica_waits.insert(0, wait);
     s.repl.feed(s.db.number(), args.clone());
     s.ask_for_acks = true;
     true
@@ -132,12 +125,8 @@ fn set_state(s: &mut Server, cx: &mut Cx<'_>, slot: u16, state: SlotState) -> Re
     let has_keys = s.db.holds_slot(slot);
     s.with_bus(cx, |bus, cx, host| {
         match state {
-            SlotState::Migrating(r) => {
-                bus.migrating_to.insert(slot, bus.row(r).id);
-            }
-            SlotState::Importing(r) => {
-                bus.importing_from.insert(slot, bus.row(r).id);
-            }
+            SlotState::Migrating(r) => _ = bus.migrating_to.insert(slot, bus.row(r).id),
+            SlotState::Importing(r) => _ = bus.importing_from.insert(slot, bus.row(r).id),
             SlotState::Stable => {
                 bus.importing_from.remove(&slot);
                 bus.migrating_to.remove(&slot);

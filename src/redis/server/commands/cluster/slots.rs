@@ -34,10 +34,8 @@ pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Row
     };
     s.with_bus(cx, |bus, cx, _| {
         let mut chosen = SlotSet::EMPTY;
-        for slot in slots {
-            if let Err(text) = choose(bus, &mut chosen, slot, to) {
-                return refuse(text);
-            }
+        if let Err(text) = slots.into_iter().try_for_each(|slot| choose(bus, &mut chosen, slot, to)) {
+            return refuse(text);
         }
         bind(bus, cx, &chosen, to)
     })?
@@ -57,10 +55,8 @@ pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Ro
             if first > last {
                 return refuse(format!("start slot number {first} is greater than end slot number {last}"));
             }
-            for slot in first..=last {
-                if let Err(text) = choose(bus, &mut chosen, slot, to) {
-                    return refuse(text);
-                }
+            if let Err(text) = (first..=last).try_for_each(|slot| choose(bus, &mut chosen, slot, to)) {
+                return refuse(text);
             }
         }
         bind(bus, cx, &chosen, to)

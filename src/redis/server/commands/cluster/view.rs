@@ -1,7 +1,7 @@
 //! CLUSTER NODES, SLOTS, SHARDS, INFO and other reports.
 
-use super::super::{Caller, Command, Cx, Reply, Server, Value, refuse, shown};
-use super::lookup_node;
+use super::super::{Caller, Command, Cx, Reply, Server, Value, refuse};
+use super::{lookup_node, unknown_node};
 use crate::base::{Hex, address};
 use crate::params::EndpointType;
 use crate::redis::bus::node::{ME, Row, RowIdx, flag};
@@ -34,19 +34,16 @@ fn node_line(bus: &Bus, cx: &Cx<'_>, r: RowIdx) -> String {
 /// CLUSTER REPLICAS id, CLUSTER SLAVES id
 pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| match lookup_node(bus, cx, &args[2]) {
-        None => refuse(format!("Unknown node {}", shown(&args[2]))),
+        None => unknown_node(&args[2]),
         Some(r) if bus.row(r).is(flag::SLAVE) => refuse("The specified node is not a master"),
-        Some(r) => {
-            let replicas = bus.replicas_as_attached(r).into_iter();
-            Some(Value::bulks(replicas.map(|s| node_line(bus, cx, s))))
-        }
+        Some(r) => Some(Value::bulks(bus.replicas_as_attached(r).into_iter().map(|s| node_line(bus, cx, s)))),
     })?
 }
 
 /// CLUSTER COUNT-FAILURE-REPORTS id
 pub fn count_failure_reports(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| match lookup_node(bus, cx, &args[2]) {
-        None => refuse(format!("Unknown node {}", shown(&args[2]))),
+        None => unknown_node(&args[2]),
         Some(r) => Some(Value::Int(bus.failure_reports(cx, r).into())),
     })?
 }
@@ -62,18 +59,12 @@ pub fn info_text(bus: &Bus) -> String {
 }
 
 fn info_with(bus: &Bus, texts: &Texts) -> String {
-    let (mut assigned, mut ok, mut pfail, mut fail) = (0u32, 0u32, 0u32, 0u32);
-    for row in bus.in_order() {
-        let n = u32::from(row.numslots);
-        assigned += n;
-        if row.failed() {
-            fail += n;
-        } else if row.timed_out() {
-            pfail += n;
-        } else {
-            ok += n;
-        }
-    }
+    let slots =
+        |is: fn(&Row) -> bool| bus.in_order().filter(move |row| is(row)).map(|row| u32::from(row.numslots));
+    let assigned: u32 = slots(|_| true).sum();
+    let fail: u32 = slots(Row::failed).sum();
+    let pfail: u32 = slots(|row| !row.failed() && row.timed_out()).sum();
+    let ok = assigned - fail - pfail;
     let mut out = format!(
         "cluster_state:{}\r\ncluster_slots_assigned:{assigned}\r\ncluster_slots_ok:{ok}\r\n\
          cluster_slots_pfail:{pfail}\r\ncluster_slots_fail:{fail}\r\n{}cluster_known_nodes:{}\r\n\
@@ -201,9 +192,7 @@ impl View<'_, '_> {
             _ => "online",
         };
         let mut fields = vec![("id", self.id(r))];
-        if shown.at.port != 0 {
-            fields.push(("port", Value::Int(shown.at.port.into())));
-        }
+        fields.extend((shown.at.port != 0).then(|| ("port", Value::Int(shown.at.port.into()))));
         fields.push(("ip", shown.ip()));
         fields.push(("endpoint", shown.endpoint(Value::bulk(""))));
         fields.extend(shown.hostname().map(|name| ("hostname", name)));

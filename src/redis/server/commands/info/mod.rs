@@ -6,7 +6,7 @@ mod storage;
 
 pub use replication::role;
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::fmt::Write;
 
 use super::{Caller, Command, Cx, Reply, Server, Value, shown};
 use crate::base::address;
@@ -86,29 +86,19 @@ impl<T: Shown + ?Sized> Shown for &T {
 
 /// INFO [section...]. redis: infoCommand, genInfoSectionDict @7.0.15
 pub fn run(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is_default = |name: &str| name != "commandstats";
-    let mut chosen: BTreeSet<String> = BTreeSet::new();
-    let mut default = args.len() == 1;
-    let mut all = false;
-    for word in &args[1..] {
-        match shown(word).to_ascii_lowercase() {
-            w if w == "default" => default = true,
-            w if w == "all" || w == "everything" => all = true,
-            w if w == "modules" => chosen.extend(["module_list".to_string()]),
-            w => chosen.extend([w]),
-        }
-    }
+    let chosen: Vec<String> = args[1..].iter().map(|word| shown(word).to_ascii_lowercase()).collect();
+    let has = |name: &str| chosen.iter().any(|word| word == name);
+    let (all, default) = (has("all") || has("everything"), chosen.is_empty() || has("default"));
     let mut text = Fields(String::with_capacity(4096));
     for section in SECTIONS {
-        if !(all || default && is_default(section.name) || chosen.contains(section.name)) {
+        let named = has(section.name) || section.name == "module_list" && has("modules");
+        if !(all || default && section.name != "commandstats" || named) {
             continue;
         }
         if !text.0.is_empty() {
             text.0.push_str("\r\n");
         }
-        text.0.push_str("# ");
-        text.0.push_str(section.title);
-        text.0.push_str("\r\n");
+        text.0.extend(["# ", section.title, "\r\n"]);
         (section.write)(s, cx, &mut text);
     }
     Some(Value::Verbatim { format: *b"txt", text: text.0.into_bytes() })
