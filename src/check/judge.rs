@@ -43,10 +43,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
         }
         Expect::Role { node, role } => {
             let is = role_of(w, node);
-            let ok = match (role, &is) {
-                (Role::Replica, Role::ReplicaOf(_)) => true,
-                (want, is) => want == is,
-            };
+            let ok = *role == is || matches!((role, &is), (Role::Replica, Role::ReplicaOf(_)));
             (ok, localized("it is {0}", "它{0}").with(lang, &[&is.text(lang)]))
         }
         Expect::Slots { node, want } => slots(w, node, want, lang),
@@ -61,14 +58,9 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             (found.is_none(), seen)
         }
         Expect::Refused { node, why } => {
-            let mut said: Vec<String> = Vec::new();
-            let mut ok = false;
-            for e in on(w, node) {
-                if let Fact::CantFailover { why: because } = e.fact {
-                    ok |= because == *why;
-                    said.push(format!("{because:?}"));
-                }
-            }
+            let reason = |e: &Event| if let Fact::CantFailover { why } = e.fact { Some(why) } else { None };
+            let ok = on(w, node).any(|e| reason(e) == Some(*why));
+            let said: Vec<String> = on(w, node).filter_map(reason).map(|why| format!("{why:?}")).collect();
             let seen = match said.is_empty() {
                 true => say(localized("it logged no reason", "它没有记录原因")),
                 false => localized("it logged {0}", "它记录了 {0}").with(lang, &[&list(&said, lang)]),
@@ -76,12 +68,9 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             (ok, seen)
         }
         Expect::Migrated { node, to } => {
-            let moves: Vec<String> = on(w, node)
-                .filter_map(|e| match e.fact {
-                    Fact::MigratingTo { master } => Some(w.names.nick(master)),
-                    _ => None,
-                })
-                .collect();
+            let target =
+                |e: &Event| if let Fact::MigratingTo { master } = e.fact { Some(master) } else { None };
+            let moves: Vec<String> = on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
             let ok = to.as_ref().map_or(!moves.is_empty(), |to| moves.contains(to));
             let seen = match moves.is_empty() {
                 true => say(localized("it stayed", "它没有迁移")),
@@ -96,9 +85,10 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             };
             each(w, who, lang, |_, bus| {
                 let found = bus.find(id).is_some();
-                let seen = match found {
-                    true => localized("knows it", "认识"),
-                    false => localized("does not know it", "不认识"),
+                let seen = if found {
+                    localized("knows it", "认识")
+                } else {
+                    localized("does not know it", "不认识")
                 };
                 (found == *knows || bus.me().id == id, say(seen))
             })
@@ -188,17 +178,13 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
 /// Checks one node, or all running nodes. If some of them fail, the answer names them.
 fn each(w: &World, node: &Option<String>, lang: Lang, f: impl Fn(HostId, &Bus) -> Answer) -> Answer {
     if let Some(name) = node {
-        return match w.host(name).and_then(|h| Some((h, w.bus(h)?))) {
-            None => (false, DOWN.get(lang).into()),
-            Some((h, bus)) => f(h, bus),
-        };
+        let found = w.host(name).and_then(|h| Some(f(h, w.bus(h)?)));
+        return found.unwrap_or_else(|| (false, DOWN.get(lang).into()));
     }
     let answers: Vec<(&str, Answer)> = running(w).map(|(h, bus)| (w.names.host_name(h), f(h, bus))).collect();
-    let wrong: Vec<String> = answers
-        .iter()
-        .filter(|(_, (ok, _))| !ok)
-        .map(|(name, (_, seen))| localized("{0}: {1}", "{0}：{1}").with(lang, &[name, seen]))
-        .collect();
+    let named =
+        |(name, (_, seen)): &(&str, Answer)| localized("{0}: {1}", "{0}：{1}").with(lang, &[name, seen]);
+    let wrong: Vec<String> = answers.iter().filter(|(_, (ok, _))| !ok).map(named).collect();
     match (answers.is_empty(), wrong.is_empty()) {
         (true, _) => (false, NO_NODE.get(lang).into()),
         (_, true) => (true, localized("all of them", "全部如此").get(lang).into()),
@@ -346,10 +332,8 @@ fn first_fault(w: &World, node: &str, from: SimTime) -> Option<SimTime> {
 /// Returns whether an event is a fault that affects the host: its process stops or hangs, or one of its links is cut.
 fn hits(e: &Event, host: HostId) -> bool {
     match e.fact {
-        Fact::Killed | Fact::Crashed | Fact::Paused | Fact::Busy { .. } | Fact::ShutdownRequested => {
-            e.host == host
-        }
-        Fact::Exited { .. } => e.host == host,
+        Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::ShutdownRequested => e.host == host,
+        Fact::Paused | Fact::Busy { .. } => e.host == host,
         Fact::LinkCut { from, to } => from == host || to == host,
         _ => false,
     }
@@ -359,14 +343,12 @@ fn order(w: &World, patterns: &[Pattern], lang: Lang) -> Answer {
     let formed = w.formed_at.unwrap_or_default();
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
     for p in patterns {
-        match w.trace.events[from..].iter().position(|e| p.matches(w, e)) {
-            Some(i) => from += i + 1,
-            None => {
-                let none =
-                    localized("there was no \"{0}\" after the events before it", "前面的事件之后没有“{0}”");
-                return (false, none.with(lang, &[p]));
-            }
-        }
+        let Some(i) = w.trace.events[from..].iter().position(|e| p.matches(w, e)) else {
+            let none =
+                localized("there was no \"{0}\" after the events before it", "前面的事件之后没有“{0}”");
+            return (false, none.with(lang, &[p]));
+        };
+        from += i + 1;
     }
     (true, localized("in this order", "顺序如此").get(lang).into())
 }
@@ -398,11 +380,8 @@ fn agreement(w: &World, lang: Lang) -> Answer {
 /// Returns all running nodes with their masters, in the view of one node.
 fn roles(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
     let up = |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
-    let mut out: Vec<(NodeId, NodeId)> = bus
-        .in_order()
-        .filter(|r| up(r.id))
-        .map(|r| (r.id, if r.slaveof == NO_ROW { NodeId::NONE } else { bus.row(r.slaveof).id }))
-        .collect();
+    let master = |row| if row == NO_ROW { NodeId::NONE } else { bus.row(row).id };
+    let mut out: Vec<_> = bus.in_order().filter(|r| up(r.id)).map(|r| (r.id, master(r.slaveof))).collect();
     out.sort_unstable();
     out
 }

@@ -1,13 +1,13 @@
 //! Finds the failovers in a trace and analyses each of them.
 
-use super::story::{Index, Story, failed_node};
+use super::story::{Index, Story, failed_node, failure, is_candidacy, stops};
 use super::votes::{ballots, losers};
 use super::{Failover, Phase, Times, mechanism::mechanisms};
 use crate::base::{Dur, Lang, Localized, SimTime, localized};
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::plan::Plan;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns all failovers since the deployment was formed: first the successful ones in order of time, then the failed
 /// attempts.
@@ -20,16 +20,12 @@ pub(crate) fn failovers_in(trace: &Trace, names: &Registry, plan: &Plan, lang: L
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index).in_language(lang);
     let formed = trace.time_zero();
-    let mut out: Vec<Failover> = s
-        .in_short()
-        .between(formed, s.end())
-        .filter_map(|(id, e)| match e.fact {
-            Fact::Promoted { from } => Some(finished(s, id, e, from)),
-            _ => None,
-        })
-        .collect();
-    let open: Vec<Failover> = unfinished(s, formed, &out);
-    out.extend(open);
+    let promoted = |(id, e): (FactId, &Event)| match e.fact {
+        Fact::Promoted { from } => Some(finished(s, id, e, from)),
+        _ => None,
+    };
+    let mut out: Vec<Failover> = s.in_short().between(formed, s.end()).filter_map(promoted).collect();
+    out.extend(unfinished(s, formed, &out));
     out
 }
 
@@ -44,51 +40,33 @@ pub fn unreplaced(trace: &Trace, names: &Registry, plan: &Plan, tried: &[Failove
     // the time of the first suspicion, and `false`.
     let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
     for (_, e) in s.between(formed, s.end()) {
-        match e.fact {
-            Fact::Pfail { node } => {
-                suspects.entry(node).or_insert((e.at, false));
-            }
-            Fact::FailQuorum { node, .. } => {
-                let first = suspects.entry(node).or_insert((e.at, true));
-                if !first.1 {
-                    *first = (e.at, true);
-                }
-            }
-            _ => {}
+        let (Fact::Pfail { node } | Fact::FailQuorum { node, .. }) = e.fact else { continue };
+        let agreed = matches!(e.fact, Fact::FailQuorum { .. });
+        let first = suspects.entry(node).or_insert((e.at, agreed));
+        if agreed && !first.1 {
+            *first = (e.at, true);
         }
     }
     let running = s.running(s.end());
     let is_tried =
         |node, at| tried.iter().any(|f| f.victim_node == node && f.times.won.is_none_or(|won| won >= at));
-    suspects
-        .into_iter()
-        .filter(|&(node, (at, _))| !is_tried(node, at))
-        .filter_map(|(victim_node, (at, failed))| {
-            let victim = s.owner(victim_node)?;
-            let is_lost = failed || !running.contains(&victim);
-            (is_lost && s.masters(at).contains(&victim)).then(|| unwon(s, victim, victim_node, at))
-        })
-        .collect()
+    let lost = |(victim_node, (at, failed)): (NodeId, (SimTime, bool))| {
+        let victim = s.owner(victim_node).filter(|_| !is_tried(victim_node, at))?;
+        let is_lost = failed || !running.contains(&victim);
+        (is_lost && s.masters(at).contains(&victim)).then(|| unwon(s, victim, victim_node, at))
+    };
+    suspects.into_iter().filter_map(lost).collect()
 }
 
 /// Returns a failover that no replica has won. `at` is a time at which other nodes already suspected the master.
 fn unwon(s: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> Failover {
-    let injected = s.fault(victim, at).map(|(id, _)| id);
+    let injected = s.fault(victim, at);
     build(s, Begun { kind: FailoverKind::Automatic, victim, victim_node, injected }, None, s.end())
 }
 
 fn is_trouble(f: &Fact) -> bool {
-    matches!(
-        f,
-        Fact::Killed
-            | Fact::Crashed
-            | Fact::Paused
-            | Fact::Exited { .. }
-            | Fact::Busy { .. }
-            | Fact::LinkCut { .. }
-            | Fact::ManualAccepted { .. }
-            | Fact::TakingOver
-    )
+    let is_command = matches!(f, Fact::ManualAccepted { .. } | Fact::TakingOver);
+    is_command || stops(f) || matches!(f, Fact::Busy { .. } | Fact::LinkCut { .. })
 }
 
 /// Returns the end of the time range of a failover that was complete at `done`: just before the next fault or CLUSTER
@@ -113,8 +91,7 @@ fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> F
         None => {
             let failed =
                 s.cause(promoted, |f| matches!(f, Fact::FailQuorum { .. } | Fact::FailMessage { .. }));
-            let known = failed.and_then(|id| s.trace.get(id)).map_or(e.at, |f| f.at);
-            s.fault(victim, known).map(|(id, _)| id)
+            s.fault(victim, failed.and_then(|id| s.time(id)).unwrap_or(e.at))
         }
     };
     let to = end_after(s, e.at);
@@ -145,11 +122,8 @@ fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover>
         let ends_it = |won: SimTime| won >= at || !has_slots_again(node, won, at);
         done.iter().any(|f| f.victim_node == node && f.times.won.is_some_and(ends_it))
     };
-    tried
-        .into_iter()
-        .filter(|&(node, at)| !covered(node, at))
-        .filter_map(|(node, at)| Some(unwon(s, s.owner(node)?, node, at)))
-        .collect()
+    let open = tried.into_iter().filter(|&(node, at)| !covered(node, at));
+    open.filter_map(|(node, at)| Some(unwon(s, s.owner(node)?, node, at))).collect()
 }
 
 struct Begun {
@@ -160,20 +134,15 @@ struct Begun {
 }
 
 fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> Failover {
-    let focus = s.focus((b.victim, b.victim_node), end.map(|(_, winner)| winner));
+    let (promoted, winner) = end.unzip();
+    let focus = s.focus((b.victim, b.victim_node), winner);
     let s = s.about(&focus);
     let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == b.victim_node);
-    let won_at = end.and_then(|(id, _)| s.trace.get(id)).map(|e| e.at);
-    let injected_at = match b.injected.and_then(|id| s.trace.get(id)) {
-        Some(e) => e.at,
-        // There was no fault, so count from the first suspicion.
-        None => {
-            let until = won_at.unwrap_or(to);
-            let first = s.between(SimTime::ZERO, until).find(|(_, e)| suspected(e));
-            first.map_or(until, |(_, e)| e.at)
-        }
-    };
-    let winner = end.map(|(_, w)| w);
+    let won_at = promoted.and_then(|id| s.time(id));
+    let until = won_at.unwrap_or(to);
+    // Without a fault, count from the first suspicion.
+    let first_suspicion = || s.events(SimTime::ZERO, until).find(|e| suspected(e)).map_or(until, |e| e.at);
+    let injected_at = b.injected.and_then(|id| s.time(id)).unwrap_or_else(first_suspicion);
     let mut f = Failover {
         kind: b.kind,
         victim: b.victim,
@@ -184,14 +153,14 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
         times: Times::default(),
         phases: Vec::new(),
         chain: Vec::new(),
-        ballots: ballots(s, b.victim_node, injected_at, won_at.unwrap_or(to)),
+        ballots: ballots(s, b.victim_node, injected_at, until),
         losers: Vec::new(),
         mechanisms: Vec::new(),
     };
     let served = times(s, &mut f, won_at, to);
-    f.losers = losers(s, b.victim_node, winner, &f.ballots, injected_at, won_at, to);
+    f.losers = losers(s, &f, to);
     f.phases = phases(s, &f);
-    f.chain = chain(s, &f, end.map(|(id, _)| id), served);
+    f.chain = chain(s, &f, promoted, served);
     f.mechanisms = mechanisms(s, &f, to);
     f
 }
@@ -206,20 +175,19 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
         first.get_or_insert(at);
         *last = Some(at);
     };
-    let (mut suspecting, mut failing) = (BTreeMap::new(), BTreeMap::new());
+    let (mut suspecting, mut failing) = (BTreeSet::new(), BTreeSet::new());
     let (mut views, mut states) = (BTreeMap::new(), BTreeMap::new());
-    let mut served: Option<FactId> = None;
-    let mut says_ok: Option<FactId> = None;
+    let (mut served, mut says_ok) = (None, None);
     let winner_node = |n: NodeId| winner.is_some() && s.owner(n) == winner;
     for (id, e) in s.between(f.injected_at, to).filter(|(_, e)| live(e.host)) {
-        let before = won.is_none_or(|w| e.at <= w);
+        let (before, after) = (won.is_none_or(|w| e.at <= w), won.is_some_and(|w| e.at >= w));
         let mine = Some(e.host) == winner;
         match e.fact {
-            Fact::Pfail { node: n } if n == node && suspecting.insert(e.host, ()).is_none() => {
+            Fact::Pfail { node: n } if n == node && suspecting.insert(e.host) => {
                 widen(&mut t.pfail_first, &mut t.pfail_last, e.at);
             }
             Fact::FailQuorum { node: n, .. } | Fact::FailMessage { node: n, .. }
-                if n == node && failing.insert(e.host, ()).is_none() =>
+                if n == node && failing.insert(e.host) =>
             {
                 widen(&mut t.fail_first, &mut t.fail_last, e.at);
             }
@@ -227,21 +195,13 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
                 (t.scheduled, t.announced_delay_ms) = (Some(e.at), Some(delay_ms));
             }
             Fact::ElectionStarted { .. } if mine && before => t.election_start = Some(e.at),
-            Fact::VoteGranted { to, .. } if winner_node(to) && before => {
-                t.vote_first.get_or_insert(e.at);
-            }
-            Fact::SlotsMoved { to, .. } if winner_node(to) && won.is_some_and(|w| e.at >= w) => {
-                views.insert(e.host, e.at);
-            }
+            Fact::VoteGranted { to, .. } if winner_node(to) && before => _ = t.vote_first.get_or_insert(e.at),
+            Fact::SlotsMoved { to, .. } if winner_node(to) && after => _ = views.insert(e.host, e.at),
             Fact::StateChanged { ok } => {
                 states.insert(e.host, (e.at, ok));
-                if ok && mine && won.is_some_and(|w| e.at >= w) {
-                    says_ok.get_or_insert(id);
-                }
+                says_ok = says_ok.or((ok && mine && after).then_some(id));
             }
-            Fact::WriteAccepted { by, .. } if mine && by != e.host && won.is_some_and(|w| e.at >= w) => {
-                served.get_or_insert(id);
-            }
+            Fact::WriteAccepted { by, .. } if mine && by != e.host && after => served = served.or(Some(id)),
             _ => {}
         }
     }
@@ -249,9 +209,8 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
     if let (Some(won), Some(w)) = (won, winner) {
         // A winner whose cluster state was always ok serves as soon as it has won.
         let was_ok = !states.contains_key(&w);
-        t.slots_served = served.and_then(|id| s.trace.get(id)).map(|e| e.at).or(was_ok.then_some(won));
-        let others = running.iter().filter(|&&h| live(h) && h != w);
-        if others.clone().all(|h| views.contains_key(h)) {
+        t.slots_served = served.and_then(|id| s.time(id)).or(was_ok.then_some(won));
+        if running.iter().filter(|&&h| live(h) && h != w).all(|h| views.contains_key(h)) {
             t.views_converged = views.values().copied().max().or(Some(won));
         }
         if states.values().all(|(_, ok)| *ok) {
@@ -267,11 +226,8 @@ pub(super) struct Phases(pub Vec<Phase>);
 
 impl Phases {
     pub fn put(&mut self, name: &'static str, from: Option<SimTime>, to: Option<SimTime>, what: String) {
-        if let (Some(from), Some(to)) = (from, to)
-            && from <= to
-        {
-            self.0.push(Phase { name, from, to, what });
-        }
+        let span = from.zip(to).filter(|(from, to)| from <= to);
+        self.0.extend(span.map(|(from, to)| Phase { name, from, to, what }));
     }
 }
 
@@ -305,7 +261,7 @@ fn phases(s: Story<'_>, f: &Failover) -> Vec<Phase> {
 
 /// Returns the first event that passes the test, starting at the fault or command that triggered the failover.
 fn first<'a>(s: Story<'a>, f: &Failover, test: impl Fn(&Fact) -> bool) -> Option<&'a Event> {
-    s.between(f.injected_at, f.times.won.unwrap_or(s.end())).map(|(_, e)| e).find(|e| test(&e.fact))
+    s.events(f.injected_at, f.times.won.unwrap_or(s.end())).find(|e| test(&e.fact))
 }
 
 fn automatic(s: Story<'_>, f: &Failover, winner: &str, out: &mut Phases) {
@@ -368,13 +324,8 @@ fn automatic(s: Story<'_>, f: &Failover, winner: &str, out: &mut Phases) {
 fn held_back(s: Story<'_>, f: &Failover) -> Option<Dur> {
     const USUAL: Dur = Dur(1_000_000);
     let planned = f.times.scheduled.filter(|&at| f.ballots.iter().all(|b| b.started >= at))?;
-    let knows = |e: &Event| match e.fact {
-        Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
-            node == f.victim_node && Some(e.host) == f.winner
-        }
-        _ => false,
-    };
-    let (_, known) = s.between(f.injected_at, planned).find(|(_, e)| knows(e))?;
+    let knows = |e: &&Event| Some(e.host) == f.winner && failure(&e.fact) == Some(f.victim_node);
+    let known = s.events(f.injected_at, planned).find(knows)?;
     Some(planned.since(known.at)).filter(|&held| held > USUAL)
 }
 
@@ -408,19 +359,10 @@ fn chain(s: Story<'_>, f: &Failover, promoted: Option<FactId>, served: Option<Fa
     // Without a winner, the chain ends with the last attempt to hold an election or, if there was none, with the last
     // suspicion.
     let last = promoted.or_else(|| {
-        let test = |x: &Fact| {
-            matches!(
-                x,
-                Fact::ElectionStarted { .. } | Fact::ElectionScheduled { .. } | Fact::CantFailover { .. }
-            )
-        };
         let mine = |id: FactId| failed_node(s.trace, id).is_none_or(|n| n == f.victim_node);
-        let known = |x: &Fact| match x {
-            Fact::FailQuorum { node, .. } | Fact::Pfail { node } => *node == f.victim_node,
-            _ => false,
-        };
-        let mut all = s.between(f.injected_at, s.end());
-        let plan = all.clone().rev().find(|(id, e)| test(&e.fact) && mine(*id));
+let known = |x: &Fact| matches!(x, Fact::FailQuorum { node, .. } | Fact::Pfail { node } if *node == f.victim_node);
+let mut all = s.between(f.injected_at, s.end());
+let plan = all.clone().rev().find(|(id, e)| is_candidacy(&e.fact) && mine(*id));
         plan.or_else(|| all.rfind(|(_, e)| known(&e.fact))).map(|(id, _)| id)
     });
     let mut out = last.map(|id| s.trace.chain(id)).unwrap_or_default();
@@ -430,13 +372,10 @@ fn chain(s: Story<'_>, f: &Failover, promoted: Option<FactId>, served: Option<Fa
         out.insert(0, id);
     }
     if let (Some(promoted), Some(winner)) = (promoted, f.winner) {
-        let at = s.trace.get(promoted).map_or(SimTime::ZERO, |e| e.at);
-        let until = f.times.slots_served.unwrap_or(at);
-        let says_ok = s
-            .between(at, until)
-            .find(|(_, e)| e.host == winner && e.fact == Fact::StateChanged { ok: true })
-            .map(|(id, _)| id);
-        for id in says_ok.into_iter().chain(served) {
+        let at = s.time(promoted).unwrap_or(SimTime::ZERO);
+        let mut since = s.between(at, f.times.slots_served.unwrap_or(at));
+        let says_ok = since.find(|(_, e)| e.host == winner && e.fact == Fact::StateChanged { ok: true });
+        for id in says_ok.map(|(id, _)| id).into_iter().chain(served) {
             if !out.contains(&id) {
                 out.push(id);
             }

@@ -30,12 +30,9 @@ impl Now<'_> {
 
     /// Returns whether a node knows the current address of another one.
     fn can_find(self, from: HostId, to: HostId) -> bool {
-        let row = || {
-            let (bus, node) = (self.0.bus(from)?, self.0.node_id(to)?);
-            let at = self.0.names.endpoint_of(bus.row(bus.find(node)?).endpoint);
-            self.0.host_at(Addr { ip: at.ip?, port: at.port })
-        };
-        row() == Some(to)
+        let endpoint = |bus: &Bus| Some(bus.row(bus.find(self.0.node_id(to)?)?).endpoint);
+        let at = self.0.bus(from).and_then(endpoint).map(|at| self.0.names.endpoint_of(at));
+        at.and_then(|at| self.0.host_at(Addr { ip: at.ip?, port: at.port })) == Some(to)
     }
 
     /// Returns whether two nodes can connect. It is enough if one of them knows the other's address.

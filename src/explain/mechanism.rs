@@ -2,7 +2,7 @@
 
 use super::{Failover, LoserWhy, story::Story};
 use crate::base::{Dur, SimTime};
-use crate::trace::{CantFailover, Fact, HostId};
+use crate::trace::{CantFailover, Event, Fact, HostId};
 use std::collections::BTreeMap;
 
 /// Elections that start within this time count as simultaneous. The replicas probably did not know of the other election.
@@ -58,11 +58,11 @@ impl Mechanism {
 /// Returns the mechanisms of a failover in a fixed order. `to` is the end of its time range.
 pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
     let mut out = elections(f);
-    if let Some(host) = first_to_declare(s, f, to)
-        && !s.masters(f.injected_at).contains(&host)
-    {
-        out.push(Mechanism::FailByReplica { host });
-    }
+    let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == f.victim_node);
+    let first = s.events(f.injected_at, to).find(declared).map(|e| e.host);
+    out.extend(
+        first.filter(|h| !s.masters(f.injected_at).contains(h)).map(|host| Mechanism::FailByReplica { host }),
+    );
     out.extend(blips(s, f, to));
     for (_, e) in s.between(f.injected_at, to) {
         match e.fact {
@@ -70,53 +70,39 @@ pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechani
                 out.push(Mechanism::RankUpdated { host: e.host, rank, added_ms });
             }
             Fact::MigratingTo { master } => {
-                let to = s.owner(master).unwrap_or(e.host);
-                out.push(Mechanism::Migration { host: e.host, to });
+                out.push(Mechanism::Migration { host: e.host, to: s.owner(master).unwrap_or(e.host) });
             }
             _ => {}
         }
     }
-    for l in &f.losers {
-        if l.why == LoserWhy::Refused(CantFailover::DataAge) {
-            out.push(Mechanism::StaleReplica { host: l.host });
-        }
-    }
+    let stale = f.losers.iter().filter(|l| l.why == LoserWhy::Refused(CantFailover::DataAge));
+    out.extend(stale.map(|l| Mechanism::StaleReplica { host: l.host }));
     out.extend(delayed_ack(s, f, to));
     out
 }
 
 fn elections(f: &Failover) -> Vec<Mechanism> {
     let mut out = Vec::new();
-    let mut i = 0;
-    while i < f.ballots.len() {
-        let first = &f.ballots[i];
-        let near = f.ballots[i..].iter().take_while(|b| b.started.since(first.started) <= NEARLY).count();
-        let group = &f.ballots[i..i + near];
-        if near > 1 {
-            let candidates = group.iter().map(|b| b.candidate).collect();
-            let apart = group[near - 1].started.since(first.started);
-            out.push(if group.iter().any(|b| b.won) {
-                Mechanism::Contested { candidates, apart }
-            } else {
-                Mechanism::SplitVote { candidates, apart }
-            });
+    let mut rest = &f.ballots[..];
+    while let Some(first) = rest.first() {
+        let near = rest.iter().take_while(|b| b.started.since(first.started) <= NEARLY).count();
+        let (group, later) = rest.split_at(near);
+        let candidates = group.iter().map(|b| b.candidate).collect();
+        let apart = group[near - 1].started.since(first.started);
+        match near {
+            1 => {}
+            _ if group.iter().any(|b| b.won) => out.push(Mechanism::Contested { candidates, apart }),
+            _ => out.push(Mechanism::SplitVote { candidates, apart }),
         }
-        i += near;
+        rest = later;
     }
     let mut last: BTreeMap<HostId, SimTime> = BTreeMap::new();
     for b in &f.ballots {
-        let tried = last.insert(b.candidate, b.started);
-        if let Some(before) = tried {
+        if let Some(before) = last.insert(b.candidate, b.started) {
             out.push(Mechanism::Retry { host: b.candidate, waited: b.started.since(before) });
         }
     }
     out
-}
-
-fn first_to_declare(s: Story<'_>, f: &Failover, to: SimTime) -> Option<HostId> {
-    s.between(f.injected_at, to)
-        .find(|(_, e)| matches!(e.fact, Fact::FailQuorum { node, .. } if node == f.victim_node))
-        .map(|(_, e)| e.host)
 }
 
 fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
@@ -137,14 +123,9 @@ fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
             flapped.push(host);
         }
     }
-    let mut out = Vec::new();
-    if !flapped.is_empty() {
-        out.push(Mechanism::StateBlip { hosts: flapped });
-    }
-    if !uncovered.is_empty() {
-        out.push(Mechanism::CoverageBlip { hosts: uncovered, longest });
-    }
-    out
+    let state = (!flapped.is_empty()).then_some(Mechanism::StateBlip { hosts: flapped });
+    let coverage = (!uncovered.is_empty()).then_some(Mechanism::CoverageBlip { hosts: uncovered, longest });
+    state.into_iter().chain(coverage).collect()
 }
 
 fn delayed_ack(s: Story<'_>, f: &Failover, to: SimTime) -> Option<Mechanism> {

@@ -96,10 +96,8 @@ impl Obstacle {
                 "the nodes have new addresses, and each still connects to the old ones of the others".into()
             }
             Obstacle::TooFewVotes { votes, voters } => {
-                format!(
-                    "{votes} of {voters} masters with slots can vote, and an election needs {}",
-                    voters / 2 + 1
-                )
+                let needed = voters / 2 + 1;
+                format!("{votes} of {voters} masters with slots can vote, and an election needs {needed}")
             }
             Obstacle::NoAddress { master } => {
                 let marks = |v: &Version| Rules::of(*v).cluster.noaddr_is_fail;
@@ -167,9 +165,8 @@ impl LostMaster<'_> {
             Some(replica) => out.extend(self.obstacles_of(replica)),
             None if self.replicas.is_empty() => out.push(Obstacle::NoReplica { master: master() }),
             None => {
-                out.push(Obstacle::ReplicasDown {
-                    replicas: self.replicas.iter().map(|r| r.name.clone()).collect(),
-                });
+                let replicas = self.replicas.iter().map(|r| r.name.clone()).collect();
+                out.push(Obstacle::ReplicasDown { replicas });
             }
         }
         // If a replica can take over, it does not matter that the master is empty.

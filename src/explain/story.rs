@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::base::{Id, Lang, SimTime};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
-use crate::trace::{Event, Fact, FactId, HostId, NodeId, Trace};
+use crate::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
 use crate::world::plan::{Action, Formation, Plan};
 
 /// A trace with the context needed to interpret it.
@@ -51,10 +51,7 @@ pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Ru
         Fact::Upgraded { release } => Version::read(release).ok(),
         _ => None,
     });
-    match release {
-        Some(version) => Arc::new(first.in_version(version)),
-        None => first,
-    }
+    release.map_or(first.clone(), |version| Arc::new(first.in_version(version)))
 }
 
 impl Index {
@@ -82,12 +79,10 @@ impl Index {
                 Fact::Started { .. } | Fact::Resumed if running.insert(e.host) => {
                     index.running.push((e.at, e.host, true));
                 }
-                Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused
-                    if running.remove(&e.host) =>
-                {
-                    index.running.push((e.at, e.host, false));
+                ref fact if stops(fact) && running.remove(&e.host) => {
+                    index.running.push((e.at, e.host, false))
                 }
-                Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. } => {
+                ref fact if is_candidacy(fact) => {
                     let failed = failed_node(trace, FactId::new(i));
                     index.candidates.entry(failed).or_default().insert(e.host);
                 }
@@ -97,6 +92,21 @@ impl Index {
         index.running.retain(|(_, host, _)| host.index() < plan.nodes.len());
         index
     }
+}
+
+/// Returns whether a process ends or freezes.
+pub(super) fn stops(fact: &Fact) -> bool {
+    matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
+}
+
+/// Returns whether a replica schedules or starts an election, or logs why it cannot.
+pub(super) fn is_candidacy(fact: &Fact) -> bool {
+    matches!(fact, Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. })
+}
+
+/// Returns the node that is marked as FAIL.
+pub(super) fn failure(fact: &Fact) -> Option<NodeId> {
+    if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact { Some(node) } else { None }
 }
 
 /// For the kinds of events that nodes record about each other, returns the host that the event is about.
@@ -189,6 +199,20 @@ impl<'a> Story<'a> {
         })
     }
 
+    /// Like [`Story::between`], without the ids.
+    pub fn events(self, from: SimTime, to: SimTime) -> impl DoubleEndedIterator<Item = &'a Event> {
+        self.between(from, to).map(|(_, e)| e)
+    }
+
+    pub fn time(self, id: FactId) -> Option<SimTime> {
+        self.trace.get(id).map(|e| e.at)
+    }
+
+    /// Returns the name of the sentinel with this id, or the start of the id if it is unknown.
+    pub fn sentinel_name(self, id: &str) -> String {
+        self.names.called_by(id).unwrap_or_else(|| id.chars().take(8).collect())
+    }
+
     pub fn end(self) -> SimTime {
         self.trace.events.last().map_or(SimTime::ZERO, |e| e.at)
     }
@@ -221,22 +245,17 @@ impl<'a> Story<'a> {
     /// Returns whether the event stops or freezes the host, or cuts one of its links.
     pub fn hits(self, e: &Event, host: HostId) -> bool {
         match e.fact {
-            Fact::Killed | Fact::Crashed | Fact::Paused | Fact::Exited { .. } | Fact::Busy { .. } => {
-                e.host == host
-            }
             Fact::LinkCut { from, to } => from == host || to == host,
-            _ => false,
+            ref fact => e.host == host && (stops(fact) || matches!(fact, Fact::Busy { .. })),
         }
     }
 
     /// Returns the host's latest fault up to the given time. If several happened at the same time, returns the first of
     /// them.
-    pub fn fault(self, host: HostId, until: SimTime) -> Option<(FactId, SimTime)> {
+    pub fn fault(self, host: HostId, until: SimTime) -> Option<FactId> {
         let s = self.in_short();
-        let last = s.between(SimTime::ZERO, until).rev().find(|(_, e)| self.hits(e, host))?;
-        let at = last.1.at;
-        let (id, _) = s.between(at, at).find(|(_, e)| self.hits(e, host))?;
-        Some((id, at))
+        let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
+        s.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
     }
 
     /// Searches an event and its chain of causes, latest first. Returns the first event that passes the test.
@@ -248,8 +267,5 @@ impl<'a> Story<'a> {
 
 /// Returns the node whose failure caused the event.
 pub(crate) fn failed_node(trace: &Trace, of: FactId) -> Option<NodeId> {
-    trace.chain(of).into_iter().find_map(|id| match trace.get(id)?.fact {
-        Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => Some(node),
-        _ => None,
-    })
+    trace.chain(of).into_iter().find_map(|id| failure(&trace.get(id)?.fact))
 }

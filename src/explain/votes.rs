@@ -1,5 +1,6 @@
 //! The votes of a failover, and the reasons why replicas lost.
 
+use super::Failover;
 use super::story::{Story, failed_node};
 use crate::base::SimTime;
 use crate::trace::{CantFailover, DenyReason, Fact, HostId, NodeId};
@@ -79,28 +80,16 @@ pub(super) fn ballots(s: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) 
                 won: false,
             }),
             Fact::VoteGranted { to, epoch } => {
-                let to = s.owner(*to);
-                let mine = |b: &&mut Ballot| Some(b.candidate) == to && b.epoch == *epoch;
-                if let Some(b) = out.iter_mut().rev().find(mine) {
-                    b.granted.push((e.host, e.at));
-                }
+                let mine = |b: &&mut Ballot| Some(b.candidate) == s.owner(*to) && b.epoch == *epoch;
+                out.iter_mut().rfind(mine).into_iter().for_each(|b| b.granted.push((e.host, e.at)));
             }
-            Fact::VoteDenied { to, why } => {
-                let to = s.owner(*to);
-                if let Some(b) = out.iter_mut().rev().find(|b| Some(b.candidate) == to) {
-                    b.denied.push(Refusal { by: e.host, at: e.at, why: *why });
-                }
+            Fact::VoteDenied { to, why } if let Some(b) = latest(&mut out, s.owner(*to)) => {
+                b.denied.push(Refusal { by: e.host, at: e.at, why: *why });
             }
-            Fact::VoteReceived { votes, needed, .. } => {
-                if let Some(b) = out.iter_mut().rev().find(|b| b.candidate == e.host) {
-                    (b.received, b.needed) = (*votes, *needed);
-                }
+            Fact::VoteReceived { votes, needed, .. } if let Some(b) = latest(&mut out, Some(e.host)) => {
+                (b.received, b.needed) = (*votes, *needed);
             }
-            Fact::ElectionWon { .. } => {
-                if let Some(b) = out.iter_mut().rev().find(|b| b.candidate == e.host) {
-                    b.won = true;
-                }
-            }
+            Fact::ElectionWon { .. } if let Some(b) = latest(&mut out, Some(e.host)) => b.won = true,
             _ => {}
         }
     }
@@ -113,21 +102,18 @@ pub(super) fn ballots(s: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) 
     out
 }
 
+fn latest(ballots: &mut [Ballot], candidate: Option<HostId>) -> Option<&mut Ballot> {
+    ballots.iter_mut().rfind(|b| Some(b.candidate) == candidate)
+}
+
 /// Returns whether an election was caused by the failure of this node or by a command.
 fn is_about(s: Story<'_>, id: crate::trace::FactId, victim: NodeId) -> bool {
     failed_node(s.trace, id).is_none_or(|n| n == victim)
 }
 
 /// Returns the replicas that did not win, including replicas that never planned an election but later followed the winner.
-pub(super) fn losers(
-    s: Story<'_>,
-    victim: NodeId,
-    winner: Option<HostId>,
-    ballots: &[Ballot],
-    from: SimTime,
-    won: Option<SimTime>,
-    to: SimTime,
-) -> Vec<Loser> {
+pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
+    let (victim, winner, from, won) = (f.victim_node, f.winner, f.injected_at, f.times.won);
     let until = won.unwrap_or(to);
     let mut plans: BTreeMap<HostId, Option<ElectionPlan>> = BTreeMap::new();
     let mut refused: BTreeMap<HostId, CantFailover> = BTreeMap::new();
@@ -137,16 +123,10 @@ pub(super) fn losers(
                 let due = SimTime(e.at.0.saturating_add_signed(delay_ms * 1000));
                 plans.insert(e.host, Some(ElectionPlan { rank, offset, delay_ms, due }));
             }
-            Fact::RankUpdated { rank, added_ms } => {
-                if let Some(Some(p)) = plans.get_mut(&e.host) {
-                    p.rank = rank;
-                    p.due = SimTime(p.due.0.saturating_add_signed(added_ms * 1000));
-                }
-            }
-            Fact::ShardRankUpdated { added_ms, .. } => {
-                if let Some(Some(p)) = plans.get_mut(&e.host) {
-                    p.due = SimTime(p.due.0.saturating_add_signed(added_ms * 1000));
-                }
+            Fact::RankUpdated { added_ms, .. } | Fact::ShardRankUpdated { added_ms, .. } => {
+                let Some(Some(p)) = plans.get_mut(&e.host) else { continue };
+                p.rank = if let Fact::RankUpdated { rank, .. } = e.fact { rank } else { p.rank };
+                p.due = SimTime(p.due.0.saturating_add_signed(added_ms * 1000));
             }
             Fact::CantFailover { why } if is_about(s, id, victim) => {
                 refused.insert(e.host, why);
@@ -157,17 +137,12 @@ pub(super) fn losers(
     }
     // Add the replicas that followed the winner without starting an election of their own.
     let winner_node = |n: NodeId| winner.is_some() && s.owner(n) == winner;
-    if let Some(won) = won {
-        for (_, e) in s.between(won, to) {
-            if let Fact::Reconfigured { master } = e.fact
-                && winner_node(master)
-                && s.owner(victim) != Some(e.host)
-            {
-                plans.entry(e.host).or_insert(None);
-            }
+    for e in won.into_iter().flat_map(|won| s.events(won, to)).filter(|e| s.owner(victim) != Some(e.host)) {
+        if matches!(e.fact, Fact::Reconfigured { master } if winner_node(master)) {
+            plans.entry(e.host).or_insert(None);
         }
     }
-    let tried = |h: HostId| ballots.iter().rev().find(|b| b.candidate == h);
+    let tried = |h: HostId| f.ballots.iter().rev().find(|b| b.candidate == h);
     let why = |host: HostId, plan: Option<ElectionPlan>| match (tried(host), refused.get(&host), plan) {
         (Some(b), _, _) => LoserWhy::TooFewVotes {
             granted: b.granted.len() as u32,

@@ -87,12 +87,11 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
 /// Lists the parts of the delay before an election.
 pub(super) fn delay(rules: &Rules, node_timeout: u64, delay_ms: i64, lang: Lang) -> String {
     if delay_ms == 0 && rules.cluster.best_replica_does_not_wait {
-        return localized(
+        let text = localized(
             "it has the newest data, and all replicas know about the failure",
             "它的数据最新，而且所有从节点都知道这次故障",
-        )
-        .get(lang)
-        .into();
+        );
+        return text.get(lang).into();
     }
     let DelayMs { fixed, random, per_rank, .. } = rules.cluster.election_delay_ms(node_timeout);
     localized(

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::sentinel::{self, LINES, Line, SentinelConf};
+use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
 use crate::resp::split_words;
 
@@ -282,7 +282,7 @@ impl<'a> Reader<'a> {
         {
             let places = rest.iter().map(|word| at(word.start, word.start + word.len)).collect();
             lines.push(Line { words: values.clone(), places, whole: place });
-        } else if let Err((place, message, help)) = self.special(&name, &values, line, name_place, place) {
+        } else if let Err((place, message, help)) = self.special(&name, &values, name_place, place) {
             let nearest = nearest(name.trim_end_matches([':', '=']), names());
             let error = self.fail(place, message);
             error.help = help;
@@ -297,42 +297,34 @@ impl<'a> Reader<'a> {
         &mut self,
         name: &str,
         values: &[String],
-        line: usize,
         name_place: Place,
         place: Place,
-    ) -> Result<(), (Place, &'static str, Option<String>)> {
+    ) -> Result<(), Mistake> {
         const BAD: &str = "Bad directive or wrong number of arguments";
-        if DEPRECATED.contains(&name) && values.len() == 1 {
-            self.unmodelled(name, line, "accepted and ignored by Redis too");
-            return Ok(());
-        }
-        if let Some(&(_, least, most, why)) = SPECIAL.iter().find(|special| special.0 == name) {
-            if (least..=most).contains(&values.len()) {
-                self.unmodelled(name, line, why);
-                return Ok(());
+        let of_module = name.contains('.') || OF_MODULES.iter().any(|start| name.starts_with(start));
+        let why = match SPECIAL.iter().find(|special| special.0 == name) {
+            Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => why,
+            Some(&(_, least, most, _)) => {
+                let count = if least == most { format!("{least}") } else { format!("at least {least}") };
+                return Err((place, BAD, Some(format!("{name} takes {count} word(s)"))));
             }
-            let count = if least == most { format!("{least}") } else { format!("at least {least}") };
-            return Err((place, BAD, Some(format!("{name} takes {count} word(s)"))));
-        }
-        if DEPRECATED.contains(&name) {
-            return Err((place, BAD, Some(format!("{name} takes 1 word"))));
-        }
-        if name.contains('.') || OF_MODULES.iter().any(|start| name.starts_with(start)) {
-            if values.is_empty() {
+            None if DEPRECATED.contains(&name) && values.len() == 1 => "accepted and ignored by Redis too",
+            None if DEPRECATED.contains(&name) => {
+                return Err((place, BAD, Some(format!("{name} takes 1 word"))));
+            }
+            None if of_module && values.is_empty() => {
                 return Err((name_place, "Module config specified without value", None));
             }
-            self.unmodelled(name, line, "modules are not modelled");
-            return Ok(());
-        }
-        if name == "sentinel" {
-            if values.is_empty() {
-                self.unmodelled(name, line, "it asks for the sentinel mode");
-                return Ok(());
+            None if of_module => "modules are not modelled",
+            None if name == "sentinel" && values.is_empty() => "it asks for the sentinel mode",
+            None if name == "sentinel" => {
+                let help = "this is a line of sentinel.conf".to_string();
+                return Err((name_place, "sentinel directive while not in sentinel mode", Some(help)));
             }
-            let help = "this is a line of sentinel.conf".to_string();
-            return Err((name_place, "sentinel directive while not in sentinel mode", Some(help)));
-        }
-        Err((name_place, BAD, None))
+            None => return Err((name_place, BAD, None)),
+        };
+        self.unmodelled(name, place.line, why);
+        Ok(())
     }
 
     fn unmodelled(&mut self, name: &str, line: usize, why: &'static str) {
@@ -345,51 +337,35 @@ impl<'a> Reader<'a> {
         for error in &mut self.errors {
             let place = error.place;
             let text = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
-            let Some(blank) = text.chars().find(|c| is_foreign_blank(*c)) else { continue };
-            let help = format!(
-                "replace the character U+{:04X} with a space: it only looks like one",
-                u32::from(blank)
-            );
+            let Some(blank) = text.chars().find(|c| is_foreign_blank(*c)).map(u32::from) else { continue };
+            let help = format!("replace the character U+{blank:04X} with a space: it only looks like one");
             (error.help, error.nearest) = (Some(help), None);
         }
         if self.errors.is_empty()
             && let Err(message) = self.config.check_start()
         {
-            let culprit = if self.config.replicaof.is_some() {
-                "replicaof"
-            } else if self.config.bus_port() > 65_535 {
-                "port"
-            } else {
-                "bind"
-            };
+            let other = if self.config.bus_port() > 65_535 { "port" } else { "bind" };
+            let culprit = if self.config.replicaof.is_some() { "replicaof" } else { other };
             let is_culprit = |setting: &&Setting| setting.directive.is_some_and(|d| d.name == culprit);
             let place = self.settings.iter().rev().find(is_culprit).map(|setting| setting.place);
             self.fail(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
         }
         // If a `sentinel` line has unbalanced quotes, skip all `sentinel` lines. The line may define a master, and without
         // it, every other line about that master would be reported, too.
-        let sentinel = self.sentinel.take().filter(|_| !self.sentinel_cut).and_then(|lines| {
-            match sentinel::read(&lines) {
-                Ok(conf) => Some(conf),
-                Err(mistakes) => {
-                    let more = MAX_CONF_ERRORS.saturating_sub(self.errors.len());
-                    for (place, message, help) in mistakes.into_iter().take(more) {
-                        let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
-                        let name = nearest(&word, LINES.iter().map(|line| line.0));
-                        let error = self.fail(place, message);
-                        error.nearest = name.filter(|_| help.is_none());
-                        error.help = help;
-                    }
-                    None
-                }
-            }
-        });
-        if self.errors.is_empty() {
-            let (config, settings, unmodelled) = (self.config, self.settings, self.unmodelled);
-            Ok(ConfFile { config, settings, unmodelled, sentinel })
-        } else {
-            Err(self.errors)
+        let read = self.sentinel.take().filter(|_| !self.sentinel_cut).map(|lines| sentinel::read(&lines));
+        let (sentinel, mistakes) =
+            read.transpose().map_or_else(|mistakes| (None, mistakes), |conf| (conf, Vec::new()));
+        for (place, message, help) in
+            mistakes.into_iter().take(MAX_CONF_ERRORS.saturating_sub(self.errors.len()))
+        {
+            let word = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
+            let name = nearest(&word, LINES.iter().map(|line| line.0));
+            let error = self.fail(place, message);
+            error.nearest = name.filter(|_| help.is_none());
+            error.help = help;
         }
+        let Reader { config, settings, unmodelled, errors, .. } = self;
+        if errors.is_empty() { Ok(ConfFile { config, settings, unmodelled, sentinel }) } else { Err(errors) }
     }
 
     /// Adds an error with its line and caret, shortened to [`SCREEN`] characters.

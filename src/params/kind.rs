@@ -115,16 +115,7 @@ impl Kind {
 
     /// Returns whether the directive accepts several arguments.
     pub fn takes_many(self) -> bool {
-        matches!(
-            self,
-            Kind::Flags(_)
-                | Kind::Save
-                | Kind::OutputLimit
-                | Kind::OomValues
-                | Kind::Bind
-                | Kind::ReplicaOf
-                | Kind::Percentiles
-        )
+        !matches!(self, Kind::YesNo | Kind::Number(_) | Kind::Text(_) | Kind::Choice { .. } | Kind::Notify)
     }
 
     /// Checks the arguments and returns the new text of CONFIG GET. `old` is the current text. Errors are Redis's messages.
@@ -355,7 +346,6 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         return Err("Wrong number of arguments in buffer limit configuration.".into());
     }
     let mut values: Vec<String> = old.split(' ').map(str::to_string).collect();
-    let mut new = Vec::new();
     for four in words.chunks_exact(4) {
         let class = match four[0].to_ascii_lowercase().as_str() {
             "normal" => 0,
@@ -368,11 +358,8 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
         let hard = parse_memory(four[1]).ok_or_else(error)?;
         let soft = parse_memory(four[2]).ok_or_else(error)?;
         let seconds = parse_c_integer(four[3]).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
-        new.push((class, [hard.to_string(), soft.to_string(), seconds.to_string()]));
-    }
-    for (class, limits) in new {
-        for (place, limit) in limits.into_iter().enumerate() {
-            values[class * 4 + 1 + place] = limit;
+        for (place, limit) in [hard, soft, seconds as u64].into_iter().enumerate() {
+            values[class * 4 + 1 + place] = limit.to_string();
         }
     }
     Ok(values.join(" "))
@@ -396,14 +383,9 @@ fn read_notify(word: &str) -> Result<String, String> {
         return Err("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.".into());
     }
     let every = word.contains('A') || ALL.chars().all(|letter| word.contains(letter));
-    let mut text = String::new();
-    if every {
-        text.push('A');
-    } else {
-        text.extend("g$lshzxetdn".chars().filter(|&letter| word.contains(letter)));
-    }
-    text.extend("KEm".chars().filter(|&letter| word.contains(letter)));
-    Ok(text)
+    let held = |letters: &'static str| letters.chars().filter(|&letter| word.contains(letter));
+    let classes: String = if every { "A".into() } else { held("g$lshzxetdn").collect() };
+    Ok(classes.chars().chain(held("KEm")).collect())
 }
 
 /// redis: config.c setConfigReplicaOfOption @7.0.15
@@ -423,13 +405,12 @@ fn read_percentiles(words: &[&str]) -> Result<String, String> {
     let words = if words == [""] { &[] } else { words };
     let mut shown = Vec::new();
     for word in words {
-        let invalid = || "Invalid latency-tracking-info-percentiles parameters".to_string();
         let (whole, part) = word.split_once('.').unwrap_or((word, ""));
         let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
         let negative = whole.starts_with('-');
         let whole = whole.strip_prefix(['-', '+']).unwrap_or(whole);
         if !digits(whole) || !digits(part) || whole.len() + part.len() == 0 || word.len() > 64 {
-            return Err(invalid());
+            return Err("Invalid latency-tracking-info-percentiles parameters".into());
         }
         let mut micros =
             whole.parse::<u64>().unwrap_or(if whole.is_empty() { 0 } else { u64::MAX / 4_000_000 });

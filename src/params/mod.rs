@@ -114,11 +114,8 @@ impl Config {
                 Ok(!self.config_set(&[name, value], SetContext::default())?.is_empty())
             }
             Source::File => {
-                let refuse = |why: String| SetError::Refused { name: name.into(), why };
-                match in_file(name) {
-                    Some(index) => self.read_file_words(index, words).map_err(refuse),
-                    None => Err(SetError::Unknown(name.into())),
-                }
+                let index = in_file(name).ok_or_else(|| SetError::Unknown(name.into()))?;
+                self.read_file_words(index, words).map_err(|why| SetError::Refused { name: name.into(), why })
             }
         }
     }
@@ -350,12 +347,8 @@ impl Config {
         let changes = later::DEFAULTS.iter().any(|row| row.0 == directive.name);
         match directive.field {
             Some(field) => (field.set)(self, text),
-            None if text == directive.default && !changes => {
-                self.others.remove(&(index as u16));
-            }
-            None => {
-                self.others.insert(index as u16, text.into());
-            }
+            None if text == directive.default && !changes => _ = self.others.remove(&(index as u16)),
+            None => _ = self.others.insert(index as u16, text.into()),
         }
         self.loglevel_was_set |= directive.name == "loglevel";
         if let Some(i) = table::BY_VERSION.iter().position(|name| *name == directive.name) {

@@ -85,12 +85,8 @@ fn row(directive: &Directive) -> String {
         (true, true) => "protected",
         (true, false) => "yes",
     };
-    format!(
-        "| `{}`{alias} | {default} | {} | {runtime} | {} |\n",
-        directive.name,
-        directive.kind.describe(),
-        directive.doc
-    )
+    let Directive { name, kind, doc, .. } = directive;
+    format!("| `{name}`{alias} | {default} | {} | {runtime} | {doc} |\n", kind.describe())
 }
 
 #[cfg(test)]

@@ -122,14 +122,9 @@ fn amend_step(
         return edits.push((expect.span(), "{}".into()));
     }
     let goes = |key: &str| in_braces || now.iter().any(|(of, wrong, _)| *of == key && *wrong);
-    let mut old: Vec<Range<usize>> = match in_braces {
-        true => vec![whole_lines(text, &expect.span())],
-        false => table
-            .iter()
-            .filter(|(key, _)| goes(key.get_ref()))
-            .flat_map(|(k, v)| lines(text, k.span(), v))
-            .collect(),
-    };
+    let gone =
+        table.iter().filter(|(key, _)| goes(key.get_ref())).flat_map(|(k, v)| lines(text, k.span(), v));
+    let mut old: Vec<_> = if in_braces { vec![whole_lines(text, &expect.span())] } else { gone.collect() };
     old.sort_by_key(|place| place.start);
     // Merge adjacent lines, so that they are commented out together under one remark.
     old.dedup_by(|next, last| {

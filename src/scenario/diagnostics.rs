@@ -99,17 +99,10 @@ struct Place {
 
 impl Place {
     fn of(text: &str, span: &Range<usize>) -> Place {
-        let floor = |mut at: usize| {
-            at = at.min(text.len());
-            while !text.is_char_boundary(at) {
-                at -= 1;
-            }
-            at
-        };
-        let start = floor(span.start);
+        let start = text.floor_char_boundary(span.start);
         let from = text[..start].rfind('\n').map_or(0, |i| i + 1);
         let to = text[start..].find('\n').map_or(text.len(), |i| start + i);
-        let end = floor(span.end).clamp(start, to);
+        let end = text.floor_char_boundary(span.end).clamp(start, to);
         let column = text[from..start].chars().count();
         let skip = column.saturating_sub(SCREEN / 2);
         let tidy = |c: char| if c == '\t' || acts(c) { ' ' } else { c };
@@ -161,9 +154,6 @@ impl fmt::Display for Plain<'_> {
             writeln!(f, "  | {}", place.text)?;
             write!(f, "  | {}{}", " ".repeat(place.caret.0), "^".repeat(place.caret.1))?;
         }
-        match &p.help {
-            Some(help) => write!(f, "\n  = help: {}", printable(help)),
-            None => Ok(()),
-        }
+        p.help.iter().try_for_each(|help| write!(f, "\n  = help: {}", printable(help)))
     }
 }

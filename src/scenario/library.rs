@@ -130,14 +130,9 @@ pub fn inside(path: &str) -> &str {
 /// Returns the text of a built-in file.
 pub(super) fn text(path: &Path) -> Option<&'static str> {
     let inside = path.strip_prefix("@").ok()?;
-    let parts: Vec<&str> = inside
-        .components()
-        .map(|c| match c {
-            Component::Normal(part) => part.to_str(),
-            _ => None,
-        })
-        .collect::<Option<_>>()?;
-    let wanted = parts.join("/");
+    let parts =
+        inside.components().map(|c| if let Component::Normal(part) = c { part.to_str() } else { None });
+    let wanted = parts.collect::<Option<Vec<&str>>>()?.join("/");
     FILES.iter().find(|(path, _)| *path == wanted).map(|(_, text)| *text)
 }
 

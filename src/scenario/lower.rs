@@ -60,14 +60,12 @@ pub(super) fn scenario(
     };
     let made = if read.usable { l.file(name, &read.file) } else { None };
     let Lower { mut problems, sources, .. } = l;
-    match made {
-        Some(scenario) if problems.is_empty() => Ok(scenario),
-        _ => {
-            problems.sort_by_key(|p| (p.source != 0, p.source, p.span.start));
-            problems.truncate(MAX_PROBLEMS);
-            Err(Box::new(Diagnostics { sources, problems }))
-        }
+    if let Some(scenario) = made.filter(|_| problems.is_empty()) {
+        return Ok(scenario);
     }
+    problems.sort_by_key(|p| (p.source != 0, p.source, p.span.start));
+    problems.truncate(MAX_PROBLEMS);
+    Err(Box::new(Diagnostics { sources, problems }))
 }
 
 /// The tables that define names.
@@ -209,18 +207,15 @@ impl Lower {
         let steps = self.steps.iter().map(|s| s.at);
         let last = steps.chain(self.expectations.iter().map(|e| e.at)).max();
         let last = last.max(self.questions.iter().map(|q| q.at).max());
-        match (&file.end, last) {
-            (None, None) => IDLE,
-            (None, Some(last)) => last + TAIL,
-            (Some(end), last) => {
-                let at = end.get_ref().0;
-                if last.is_some_and(|last| at < last) {
-                    let help = format!("the last step is at {}", last.unwrap_or_default());
-                    self.wrong(end.span(), "the run ends before its last step", help);
-                }
-                at
-            }
+        let Some(end) = &file.end else { return last.map_or(IDLE, |last| last + TAIL) };
+        if let Some(last) = last.filter(|&last| end.get_ref().0 < last) {
+            self.wrong(
+                end.span(),
+                "the run ends before its last step",
+                format!("the last step is at {last}"),
+            );
         }
+        end.get_ref().0
     }
 
     /// Looks up the invariants that the run must violate.
@@ -249,6 +244,12 @@ impl Lower {
             let help = Some(help.into()).filter(|help| !help.is_empty());
             self.problems.push(Problem { source: 0, span, message: message.into(), help });
         }
+    }
+
+    /// Reports an error about a value, and returns `None` in its place.
+    fn reject<T>(&mut self, span: Range<usize>, message: impl Into<String>, help: &str) -> Option<T> {
+        self.wrong(span, message, help);
+        None
     }
 
     /// Reports a missing key, unless it may be in a part of the file that was skipped.
@@ -284,8 +285,7 @@ impl Lower {
             return Some(*n.get_ref());
         }
         let help = format!("{what} lies between {} and {}", range.start(), range.end());
-        self.wrong(n.span(), format!("{} is no {what}", n.get_ref()), help);
-        None
+        self.reject(n.span(), format!("{} is no {what}", n.get_ref()), &help)
     }
 
     // ---- names ------------------------------------------------------------------------------------
@@ -358,10 +358,7 @@ impl Lower {
                 None
             }
             Some([one]) => Some(self.node(one)),
-            Some([_, second, ..]) => {
-                self.wrong(second.span(), format!("{what} takes one node"), "");
-                None
-            }
+            Some([_, second, ..]) => self.reject(second.span(), format!("{what} takes one node"), ""),
         }
     }
 
@@ -418,6 +415,11 @@ impl Lower {
         }
         vec![text.to_string()]
     }
+}
+
+/// Returns the position of a key's value, if the scenario has the key.
+fn span<T>(value: &Option<Spanned<T>>) -> Option<Range<usize>> {
+    value.as_ref().map(Spanned::span)
 }
 
 /// Returns a similar word if there is one, otherwise all known words.

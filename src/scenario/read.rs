@@ -204,10 +204,7 @@ impl<T: FromValue> FromValue for Vec<T> {
 
 impl FromValue for String {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        match value.get_ref() {
-            DeValue::String(text) => Some(text.to_string()),
-            _ => r.unwanted(value, "a string in quotes"),
-        }
+        value.get_ref().as_str().map(str::to_string).or_else(|| r.unwanted(value, "a string in quotes"))
     }
 }
 

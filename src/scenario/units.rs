@@ -4,13 +4,9 @@
 pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {
     let bad = || format!("`{text}` is not a loss: write for example \"0.1%\" or \"500ppm\"");
     let t = text.trim();
-    let ppm = if let Some(n) = t.strip_suffix("ppm") {
-        decimal(n.trim(), 0).ok_or_else(bad)?
-    } else if let Some(n) = t.strip_suffix('%') {
-        decimal(n.trim(), 4).ok_or_else(bad)?
-    } else {
-        return Err(bad());
-    };
+    let (number, places) =
+        t.strip_suffix("ppm").map(|n| (n, 0)).or(t.strip_suffix('%').map(|n| (n, 4))).ok_or_else(bad)?;
+    let ppm = decimal(number.trim(), places).ok_or_else(bad)?;
     if ppm > 500_000 {
         return Err(format!("`{text}` is more than half of all packets: no connection survives that"));
     }

@@ -172,7 +172,7 @@ pub struct Ledger {
 
 impl Ledger {
     /// Returns the counts in the order of [`WRITE_COUNTS`](super::expect::WRITE_COUNTS).
-    pub(super) fn counts(&self) -> [u64; 7] {
+    pub(crate) fn counts(&self) -> [u64; 7] {
         [self.acked, self.kept, self.lost, self.refused, self.unknown, self.unserved, self.stale_reads]
     }
     fn add(&mut self, c: &Counts) {
@@ -199,14 +199,12 @@ pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
     if !book.is_closed(w) {
         book.to_mut().close(w);
     }
-    for (host, c) in clients(w) {
-        if client.is_none_or(|name| is_called(w.names.host_name(host), name)) {
-            book.count(w, host, c, &mut out);
-        }
+    let is_meant = |host| client.is_none_or(|name| is_called(w.names.host_name(host), name));
+    for (host, c) in clients(w).filter(|(host, _)| is_meant(*host)) {
+        book.count(w, host, c, &mut out);
     }
     for host in w.hosts.ids() {
-        let Some(c) = w.sentinel_client(host) else { continue };
-        if client.is_none_or(|name| is_called(w.names.host_name(host), name)) {
+        if let Some(c) = w.sentinel_client(host).filter(|_| is_meant(host)) {
             book.count_sentinels(w, host, c, &mut out);
         }
     }

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use crate::redis::{bus::node::ME, registry::ClaimId};
+use crate::redis::{registry::ClaimId, server::Server};
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
 use crate::world::World;
@@ -53,21 +53,15 @@ impl Owners {
 
     /// Updates the owners and returns the slots whose owner has changed.
     pub fn update(&mut self, w: &World) -> Vec<Move> {
-        let mut claims: Vec<Claim> = w
-            .servers()
-            .filter(|(_, s)| !s.loading)
-            .filter_map(|(host, s)| {
-                let process = Process { host, boots: w.hosts[host].boots };
-                match &s.bus {
-                    Some(bus) if bus.me().is_master() => {
-                        let (epoch, slots) = (bus.row(ME).config_epoch, bus.me().slots);
-                        (slots != ClaimId::EMPTY).then_some(Claim { process, epoch, slots: Some(slots) })
-                    }
-                    None if !s.repl.is_replica() => Some(Claim { process, epoch: 0, slots: None }),
-                    _ => None,
-                }
-            })
-            .collect();
+        let claim = |(host, s): (HostId, &Server)| {
+            let process = Process { host, boots: w.hosts[host].boots };
+            let Some(me) = s.bus.as_ref().map(|bus| bus.me()) else {
+                return (!s.repl.is_replica()).then_some(Claim { process, epoch: 0, slots: None });
+            };
+            let claim = Claim { process, epoch: me.config_epoch, slots: Some(me.slots) };
+            (me.is_master() && me.slots != ClaimId::EMPTY).then_some(claim)
+        };
+        let mut claims: Vec<Claim> = w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
         if claims == self.claims {
             return Vec::new();
         }

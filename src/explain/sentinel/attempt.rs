@@ -7,7 +7,7 @@ use crate::explain::{Phase, anatomy::Phases};
 use crate::redis::registry::Registry;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Watched};
 use crate::trace::thought::{DownWhy, Eligible, SentinelThought};
-use crate::trace::{Event, Fact, FactId, HostId, Names, Trace};
+use crate::trace::{Event, Fact, FactId, HostId, Trace};
 use crate::world::plan::{NodeSpec, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,27 +20,23 @@ pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
 pub(crate) fn attempts_in(trace: &Trace, names: &Registry, plan: &Plan, lang: Lang) -> Vec<Attempt> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index).in_language(lang);
-    let begun: Vec<(FactId, &Event)> = s
-        .between(SimTime::ZERO, s.end())
-        .filter(|(_, e)| event(e).is_some_and(|x| x.event == Kind::TryFailover))
-        .collect();
-    begun.into_iter().filter_map(|(id, e)| attempt(s, id, e)).collect()
+    let is_try = |(_, e): &(FactId, &Event)| event(e).is_some_and(|x| x.event == Kind::TryFailover);
+    s.between(SimTime::ZERO, s.end()).filter(is_try).filter_map(|(id, e)| attempt(s, id, e)).collect()
 }
 
 /// Returns the sentinel event in a trace event.
 pub(super) fn event(e: &Event) -> Option<&SentinelEvent> {
-    match &e.fact {
-        Fact::Sentinel(event) => Some(event),
-        _ => None,
-    }
+    if let Fact::Sentinel(event) = &e.fact { Some(event) } else { None }
 }
 
 /// Returns the sentinel's reasoning, if the event records any.
 pub(super) fn thought(e: &Event) -> Option<&SentinelThought> {
-    match &e.fact {
-        Fact::SentinelThought(thought) => Some(thought),
-        _ => None,
-    }
+    if let Fact::SentinelThought(thought) = &e.fact { Some(thought) } else { None }
+}
+
+/// Returns the epoch that a sentinel event announces.
+pub(super) fn epoch_of(x: &SentinelEvent) -> Option<u64> {
+    if let Detail::Epoch(epoch) = x.detail { Some(epoch) } else { None }
 }
 
 pub(super) fn watches(n: &NodeSpec, group: &str) -> bool {
@@ -55,10 +51,8 @@ pub(super) fn node_at(s: Story<'_>, at: Place) -> Option<HostId> {
 
 /// Returns the name of the node at an address, or the address if there is none.
 pub(super) fn called(s: Story<'_>, at: Place) -> String {
-    node_at(s, at).map_or_else(
-        || format!("{}:{}", address::shown(at.ip), at.port),
-        |h| s.names.host_name(h).to_string(),
-    )
+    let name = node_at(s, at).map(|h| s.names.host_name(h).to_string());
+    name.unwrap_or_else(|| format!("{}:{}", address::shown(at.ip), at.port))
 }
 
 /// The data that is collected to analyse one attempt.
@@ -85,49 +79,35 @@ impl Scene<'_> {
     pub fn name(&self, h: HostId) -> String {
         self.s.names.host_name(h).to_string()
     }
+    /// Returns the sentinel event in a trace event, if it is of this kind and about the attempt's group.
+    pub fn event<'e>(&self, e: &'e Event, kind: Kind) -> Option<&'e SentinelEvent> {
+        event(e).filter(|x| x.event == kind && x.group() == Some(self.group))
+    }
 }
 
 fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
     let tried = event(e)?;
     let subject = tried.about.as_ref()?;
     let (group, by, master) = (subject.group.clone(), e.host, subject.at);
-    let epoch = s.between(SimTime::ZERO, e.at).rev().filter(|(i, x)| *i < id && x.host == by).find_map(
-        |(_, x)| match event(x)?.detail {
-            Detail::Epoch(epoch) => Some(epoch),
-            _ => None,
-        },
-    )?;
+    let earlier =
+        || s.between(SimTime::ZERO, e.at).rev().filter(|(i, x)| *i < id && x.host == by).map(|(_, x)| x);
+    let epoch = earlier().find_map(|x| epoch_of(event(x)?))?;
     let (outcome, ended, steps, promoted) = course(s, id, by, &group);
-    let manual = s.between(SimTime::ZERO, e.at).rev().take_while(|(_, x)| x.at == e.at).any(|(i, x)| {
-        i < id && x.host == by && matches!(x.fact, Fact::SentinelNote(SentinelNote::Manual { .. }))
-    });
+    let is_manual = |x: &Event| matches!(x.fact, Fact::SentinelNote(SentinelNote::Manual { .. }));
+    let manual = earlier().take_while(|x| x.at == e.at).any(is_manual);
     let seen_down = seen_down(s, &group, master, e.at, ended);
     let host = node_at(s, master);
+    let first = seen_down.first().map_or(e.at, |d| d.1);
     let injected = match manual {
         true => s.cause(id, |f| matches!(f, Fact::Command { .. })),
         // The master's last fault before the first suspicion, if the master was still unreachable then.
-        false => host.and_then(|h| {
-            let first = seen_down.iter().map(|d| d.1).min().unwrap_or(e.at);
-            let down = s.fault(h, first).map(|(id, _)| id)?;
-            is_down(s, h, first).then_some(down)
-        }),
+        false => host.and_then(|h| s.fault(h, first).filter(|_| is_down(s, h, first))),
     };
-    let first = seen_down.iter().map(|d| d.1).min().unwrap_or(e.at).min(e.at);
-    let injected_at = injected.and_then(|id| s.trace.get(id)).map_or(first, |x| x.at);
-    let scene = Scene {
-        s,
-        group: &group,
-        by,
-        master,
-        epoch,
-        steps,
-        seen_down,
-        injected_at,
-        began: e.at,
-        ended,
-        promoted,
-    };
-    let mut votes = ledger(s, &group, by, epoch, e.at, scene.step(Kind::Elected).unwrap_or(ended));
+    let began = e.at;
+    let injected_at = injected.and_then(|id| s.time(id)).unwrap_or(first.min(began));
+    let scene =
+        Scene { s, group: &group, by, master, epoch, steps, seen_down, injected_at, began, ended, promoted };
+    let mut votes = ledger(&scene);
     if manual && !votes.iter().any(|v| v.granted && v.of != by) {
         // Without COORDINATED, SENTINEL FAILOVER asks nobody for votes, so there are none to show.
         votes.clear();
@@ -139,7 +119,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
         master: called(s, master),
         injected,
         injected_at,
-        began: e.at,
+        began,
         ended,
         phases: phases(&scene, &votes, manual),
         choice: choice(&scene),
@@ -162,12 +142,8 @@ pub(super) fn is_down(s: Story<'_>, h: HostId, at: SimTime) -> bool {
     let mut busy_until = SimTime::ZERO;
     for (_, e) in s.between(SimTime::ZERO, at) {
         match e.fact {
-            Fact::LinkCut { from, to } => {
-                cuts.insert((from, to));
-            }
-            Fact::LinkHealed { from, to } => {
-                cuts.remove(&(from, to));
-            }
+            Fact::LinkCut { from, to } => _ = cuts.insert((from, to)),
+            Fact::LinkHealed { from, to } => _ = cuts.remove(&(from, to)),
             Fact::Busy { time, .. } if e.host == h => busy_until = e.at + time,
             _ => {}
         }
@@ -182,11 +158,8 @@ fn course(s: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
     use Kind::*;
     let mut steps: BTreeMap<Kind, SimTime> = BTreeMap::new();
     let mut chosen: Option<Place> = None;
-    let began = s.trace.get(id).map_or(SimTime::ZERO, |e| e.at);
-    for (i, e) in s.between(began, s.end()) {
-        if i < id || e.host != by {
-            continue;
-        }
+    let began = s.time(id).unwrap_or(SimTime::ZERO);
+    for (_, e) in s.between(began, s.end()).filter(|(i, e)| *i >= id && e.host == by) {
         if matches!(e.fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. }) {
             return (Outcome::Died, e.at, steps, chosen);
         }
@@ -196,9 +169,7 @@ fn course(s: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
             AbortNoGoodSlave => Some(Outcome::NoGoodSlave),
             AbortSlaveTimeout | AbortMasterTimeout => Some(Outcome::SlaveTimeout),
             ConfigUpdate => {
-                let of = x.about.as_ref().map_or("", |a| &a.name);
-                let of = s.names.called_by(of).unwrap_or_else(|| of.chars().take(8).collect());
-                Some(Outcome::Superseded(of))
+                Some(Outcome::Superseded(s.sentinel_name(x.about.as_ref().map_or("", |a| &a.name))))
             }
             Switch => Some(Outcome::Promoted(chosen.map_or_else(String::new, |at| called(s, at)))),
             Selected => {
@@ -239,13 +210,9 @@ fn seen_down(
             Kind::Sdown if about => {
                 seen.entry(e.host).or_insert((e.at, silent.get(&e.host).copied().unwrap_or(0)));
             }
-            Kind::SdownCleared if about && e.at < began => {
-                seen.remove(&e.host);
-            }
+            Kind::SdownCleared if about && e.at < began => _ = seen.remove(&e.host),
             // When a sentinel switches to another master, its earlier opinion no longer counts.
-            Kind::Switch if e.at < began => {
-                seen.remove(&e.host);
-            }
+            Kind::Switch if e.at < began => _ = seen.remove(&e.host),
             _ => {}
         }
     }
@@ -255,11 +222,9 @@ fn seen_down(
 }
 
 fn choice(c: &Scene<'_>) -> Vec<Eligible> {
-    let of = |e: &Event| match thought(e)? {
-        SentinelThought::Choice { group, replicas } if e.host == c.by && **group == *c.group => {
-            Some(replicas.clone())
-        }
-        _ => None,
+    let of = |e: &Event| {
+        let SentinelThought::Choice { group, replicas } = thought(e)? else { return None };
+        (e.host == c.by && **group == *c.group).then(|| replicas.clone())
     };
     let mut all = c.s.between(c.began, c.ended).find_map(|(_, e)| of(e)).unwrap_or_default();
     all.sort_by_key(|r| (Some(r.at) != c.promoted, r.unfit.is_some()));
@@ -356,11 +321,9 @@ fn phases(c: &Scene<'_>, votes: &[Vote], manual: bool) -> Vec<Phase> {
 
 /// Returns the number of sentinels that the candidate knows, including itself, and the number of votes that it needs.
 pub(super) fn candidate(c: &Scene<'_>) -> Option<(u32, u32)> {
-    c.s.between(c.began, c.began).find_map(|(_, e)| match thought(e)? {
-        SentinelThought::Candidate { epoch, voters, needed, .. } if e.host == c.by && *epoch == c.epoch => {
-            Some((*voters, *needed))
-        }
-        _ => None,
+    c.s.events(c.began, c.began).find_map(|e| {
+        let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else { return None };
+        (e.host == c.by && *epoch == c.epoch).then_some((*voters, *needed))
     })
 }
 
@@ -372,23 +335,18 @@ pub(super) fn known(c: &Scene<'_>, votes: &[Vote]) -> usize {
 /// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel considered the master down
 /// for another reason.
 pub(super) fn says_replica(c: &Scene<'_>, by: HostId) -> Option<i64> {
-    let of = |e: &Event| match thought(e)? {
-        SentinelThought::Down { about, for_ms, why, .. }
-            if e.host == by && about.kind == Watched::Master && about.at == c.master =>
-        {
-            Some((*why == DownWhy::SaysReplica).then_some(*for_ms))
-        }
-        _ => None,
+    let of = |e: &Event| {
+        let SentinelThought::Down { about, for_ms, why, .. } = thought(e)? else { return None };
+        let is_it = e.host == by && about.kind == Watched::Master && about.at == c.master;
+        is_it.then_some((*why == DownWhy::SaysReplica).then_some(*for_ms))
     };
     c.s.between(SimTime::ZERO, c.began).rev().find_map(|(_, e)| of(e)).flatten()
 }
 
 /// Returns when the candidate last found that a quorum of sentinels considered the master down, with the numbers of both.
 fn last_odown<'a>(c: &Scene<'a>) -> Option<(SimTime, &'a Detail)> {
-    c.s.between(SimTime::ZERO, c.began).rev().filter(|(_, e)| e.host == c.by).find_map(|(_, e)| {
-        let x = event(e).filter(|x| x.event == Kind::Odown && x.group() == Some(c.group))?;
-        Some((e.at, &x.detail))
-    })
+    let own = c.s.events(SimTime::ZERO, c.began).rev().filter(|e| e.host == c.by);
+    own.filter_map(|e| Some((e.at, c.event(e, Kind::Odown)?))).map(|(at, x)| (at, &x.detail)).next()
 }
 
 type At = Option<(HostId, SimTime)>;
@@ -396,15 +354,14 @@ type At = Option<(HostId, SimTime)>;
 /// Returns when the first and the last sentinel switched to the new address.
 fn switches(c: &Scene<'_>) -> (At, At) {
     let Some(promoted) = c.step(Kind::Promoted) else { return (None, None) };
-    let new = |e: &Event| {
-        let x = event(e)?;
-        matches!(x.detail, Detail::Switch { to, .. } if Some(to) == c.promoted && x.group() == Some(c.group))
-            .then_some((e.host, e.at))
+    let is_new = |e: &&Event| {
+        let detail = event(e).filter(|x| x.group() == Some(c.group)).map(|x| &x.detail);
+        matches!(detail, Some(Detail::Switch { to, .. }) if Some(*to) == c.promoted)
     };
     // Sentinels that are down during the failover learn of the new address later. These switches are not part of the failover.
     let until = c.step(Kind::End).map_or(c.ended, |end| end.max(c.ended));
-    let all: Vec<(HostId, SimTime)> = c.s.between(promoted, until).filter_map(|(_, e)| new(e)).collect();
-    (all.first().copied(), all.last().copied())
+    let all = || c.s.events(promoted, until).filter(is_new).map(|e| (e.host, e.at));
+    (all().next(), all().next_back())
 }
 
 /// Returns when the chosen replica became a master, and when it accepted its first write. Both are `None` if it accepted no

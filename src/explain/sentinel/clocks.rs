@@ -24,6 +24,10 @@ fn before(t: SimTime, by: Dur) -> SimTime {
     SimTime(t.0.saturating_sub(by.0))
 }
 
+fn clock(host: HostId, name: &'static str, [from, due, ended]: [SimTime; 3], what: &str) -> Clock {
+    Clock { host, name, from, due, ended, what: what.into() }
+}
+
 /// Returns all timers in order of their start.
 pub(super) fn clocks(c: &Scene<'_>) -> Vec<Clock> {
     let mut out = Vec::new();
@@ -54,14 +58,8 @@ fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
             _ => called(c.s, about.at),
         };
         let from = before(e.at, ms(*for_ms));
-        out.push(Clock {
-            host: e.host,
-            name: "down-after-milliseconds",
-            from,
-            due: from + ms(*limit_ms),
-            ended: e.at,
-            what: format!("no answer from {who}: SDOWN at the next tick after this time"),
-        });
+        let what = format!("no answer from {who}: SDOWN at the next tick after this time");
+        out.push(clock(e.host, "down-after-milliseconds", [from, from + ms(*limit_ms), e.at], &what));
     }
 }
 
@@ -75,40 +73,22 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
                 let from = e.at + ms(*start_in_ms);
                 let over =
                     first(c, e.host, e.at, &[Kind::Elected, Kind::AbortNotElected, Kind::ConfigUpdate]);
-                let ended = over.unwrap_or(c.ended);
-                out.push(Clock {
-                    host: e.host,
-                    name: "election-timeout",
-                    // Redis counts the timeout from a random moment within the next second, which `due` takes into account.
-                    from: e.at,
-                    due: from + ms(*election_ms),
-                    ended,
-                    what: format!(
-                        "time to be elected in epoch {epoch}; counts from a random moment, {start_in_ms} ms after the start"
-                    ),
-                });
-                let wait = ms(2 * failover_timeout(c, e.host));
-                let switched = first(c, e.host, e.at, &[Kind::Switch]);
-                out.push(Clock {
-                    host: e.host,
-                    name: "2 x failover-timeout",
-                    from,
-                    due: from + wait,
-                    ended: switched.unwrap_or((from + wait).min(c.ended.max(from))),
-                    what: "it starts no other failover before; dropped when the master changes".into(),
-                });
+                let what = format!(
+                    "time to be elected in epoch {epoch}; counts from a random moment, {start_in_ms} ms after the start"
+                );
+                // Redis counts the timeout from a random moment within the next second, which `due` takes into account.
+                let due = from + ms(*election_ms);
+                out.push(clock(e.host, "election-timeout", [e.at, due, over.unwrap_or(c.ended)], &what));
+                let due = from + ms(2 * failover_timeout(c, e.host));
+                let ended = first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended.max(from)));
+                let what = "it starts no other failover before; dropped when the master changes";
+                out.push(clock(e.host, "2 x failover-timeout", [from, due, ended], what));
             }
             Some(SentinelThought::HoldsBack { group, ms: wait }) if **group == *c.group => {
-                let switched = first(c, e.host, e.at, &[Kind::Switch]);
                 let due = e.at + ms(*wait);
-                out.push(Clock {
-                    host: e.host,
-                    name: "2 x failover-timeout",
-                    from: e.at,
-                    due,
-                    ended: switched.unwrap_or(due.min(c.ended)),
-                    what: "it voted for another sentinel and starts no failover itself before".into(),
-                });
+                let ended = first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended));
+                let what = "it voted for another sentinel and starts no failover itself before";
+                out.push(clock(e.host, "2 x failover-timeout", [e.at, due, ended], what));
             }
             _ => {}
         }
@@ -118,29 +98,20 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
 /// Adds the timeouts with which the leading sentinel limits the steps of its failover.
 fn own_steps(c: &Scene<'_>, out: &mut Vec<Clock>) {
     let limit = ms(failover_timeout(c, c.by));
-    let mut put = |name, from: Option<SimTime>, ended: Option<SimTime>, what: &str| {
-        if let Some(from) = from {
-            let ended = ended.unwrap_or(c.ended);
-            out.push(Clock { host: c.by, name, from, due: from + limit, ended, what: what.into() });
-        }
+    let mut put = |from: Option<SimTime>, ended: Option<SimTime>, what: &str| {
+        let times = from.map(|from| [from, from + limit, ended.unwrap_or(c.ended)]);
+        out.extend(times.map(|times| clock(c.by, "failover-timeout", times, what)));
     };
-    let sent = c.step(Kind::WaitPromotion);
-    let over = c.step(Kind::Promoted).or(c.step(Kind::AbortSlaveTimeout));
-    put("failover-timeout", sent, over, "the promotion must show in INFO by then");
-    let (promoted, end) = (c.step(Kind::Promoted), c.step(Kind::End));
-    put("failover-timeout", promoted, end, "after it the other replicas are told without waiting");
+    let promoted = c.step(Kind::Promoted);
+    let over = promoted.or(c.step(Kind::AbortSlaveTimeout));
+    put(c.step(Kind::WaitPromotion), over, "the promotion must show in INFO by then");
+    put(promoted, c.step(Kind::End), "after it the other replicas are told without waiting");
     for (_, e) in c.s.between(c.began, c.ended).filter(|(_, e)| e.host == c.by) {
         let Some(x) = event(e).filter(|x| x.event == Kind::ReconfSent) else { continue };
         let Some(at) = x.about.as_ref().map(|a| a.at) else { continue };
         let ended = next(c, c.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
-        out.push(Clock {
-            host: c.by,
-            name: "slave-reconf-timeout",
-            from: e.at,
-            due: e.at + RECONF_TIMEOUT,
-            ended: ended.unwrap_or(c.ended),
-            what: format!("{} must say that it follows the new master", called(c.s, at)),
-        });
+        let what = format!("{} must say that it follows the new master", called(c.s, at));
+        out.push(clock(c.by, "slave-reconf-timeout", [e.at, e.at + RECONF_TIMEOUT, ended], &what));
     }
 }
 
@@ -151,14 +122,7 @@ fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
         let Some(x) = event(e) else { continue };
         if x.event == Kind::Tilt {
             let ended = first(c, e.host, e.at, &[Kind::TiltOver]).unwrap_or(c.ended);
-            out.push(Clock {
-                host: e.host,
-                name: "tilt-period",
-                from: e.at,
-                due: e.at + TILT,
-                ended,
-                what: "it watches and does not act".into(),
-            });
+            out.push(clock(e.host, "tilt-period", [e.at, e.at + TILT, ended], "it watches and does not act"));
         }
         let Some(about) = x.about.as_ref().filter(|a| *a.group == *c.group && a.kind == Watched::Slave)
         else {
@@ -166,27 +130,18 @@ fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
         };
         if x.event == Kind::RoleUnexpected && Some(about.at) != c.promoted && e.at >= c.injected_at {
             let ended = next(c, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
-            out.push(Clock {
-                host: e.host,
-                name: "4 x publish-period",
-                from: e.at,
-                due: e.at + CONVERT,
-                ended: ended.unwrap_or(c.ended),
-                what: format!(
-                    "{} says it is a master: it is made a replica at the first INFO after this time",
-                    called(c.s, about.at)
-                ),
-            });
+            let who = called(c.s, about.at);
+            let what =
+                format!("{who} says it is a master: it is made a replica at the first INFO after this time");
+            out.push(clock(e.host, "4 x publish-period", [e.at, e.at + CONVERT, ended], &what));
         }
     }
 }
 
-/// Returns when the sentinel next recorded an event of one of these kinds about the node at `at`.
-fn next(c: &Scene<'_>, host: HostId, from: SimTime, at: Place, kinds: &[Kind]) -> Option<SimTime> {
-    c.s.between(from, c.ended).find_map(|(_, e)| {
-        let about = event(e).filter(|x| kinds.contains(&x.event))?.about.as_ref()?;
-        (about.at == at && e.host == host).then_some(e.at)
-    })
+/// Returns when the sentinel next recorded an event of one of these kinds about the node at `at`, or else the end of the attempt.
+fn next(c: &Scene<'_>, host: HostId, from: SimTime, at: Place, kinds: &[Kind]) -> SimTime {
+    let about = |e: &Event| Some(event(e).filter(|x| kinds.contains(&x.event))?.about.as_ref()?.at);
+    c.s.events(from, c.ended).find(|e| e.host == host && about(e) == Some(at)).map_or(c.ended, |e| e.at)
 }
 
 /// Returns when the sentinel first recorded an event of one of these kinds, at `from` or later. Events about other groups are ignored.

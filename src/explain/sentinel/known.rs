@@ -1,10 +1,11 @@
 //! Reads from a simulated world what the sentinels know about each master.
 
+use super::attempt::event;
 use crate::base::{Id as _, address};
 use crate::explain::watch::{Heir, LostName, Other, Sentinel, Watch};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::{Addr, sentinel::state::flag::S_DOWN};
-use crate::trace::{Fact, HostId, sentinel::Kind};
+use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent};
 use crate::world::World;
 
 /// Selects the obstacles to a failover that are taken into account.
@@ -31,13 +32,10 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
         // Also list masters that this sentinel no longer monitors, but do not count it as one of their sentinels.
         let removed = given.masters.iter().filter(|m| conf.masters.iter().all(|own| own.name != m.name));
         for (m, is_known) in known.chain(removed.map(|m| (m, false))) {
-            let at = match out.iter().position(|watch| watch.group == m.name) {
-                Some(at) => at,
-                None => {
-                    out.push(Watch::new(&m.name, &called(w, &m.host, m.port)));
-                    out.len() - 1
-                }
-            };
+            let at = out.iter().position(|watch| watch.group == m.name).unwrap_or(out.len());
+            if at == out.len() {
+                out.push(Watch::new(&m.name, &called(w, &m.host, m.port)));
+            }
             if is_known {
                 out[at].sentinels.push(sentinel(w, h, &conf, m, when));
             }
@@ -52,16 +50,10 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
             watch.sentinels.iter().any(|s| w.host(&s.name).is_some_and(|h| w.sentinel(h).is_some()));
         // A sentinel that monitors a running replica by mistake considers it down, although it is not.
         let is_replica = master.and_then(|h| w.server(h)).is_some_and(|s| s.repl.is_replica());
-        watch.is_down = if runs && is_replica {
-            false
-        } else if has_observers {
-            watch.sentinels.iter().any(|s| s.sees_down)
-        } else {
-            !runs
-        };
+        let seems_down = if has_observers { watch.sentinels.iter().any(|s| s.sees_down) } else { !runs };
+        watch.is_down = seems_down && !(runs && is_replica);
         watch.followers = followers(w, &watch.master);
-        let knows = |h: &HostId| w.sentinel(*h).is_some_and(|s| s.group(&watch.group).is_some());
-        watch.lost_name = w.node_hosts().filter(knows).find_map(|h| {
+        watch.lost_name = w.node_hosts().find_map(|h| {
             let s = w.sentinel(h)?;
             let name = address::name(s.master(s.group(&watch.group)?).host)?;
             let lookup = w.names.lost_lookup(&name)?;
@@ -93,23 +85,17 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         };
         Heir { name: called(w, host, *port), why_not }
     };
-    let reset = |e: &&crate::trace::Event| {
-        let is =
-            |x: &crate::trace::sentinel::SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*m.name);
-        e.host == h && matches!(&e.fact, Fact::Sentinel(x) if is(x))
-    };
-    let reset = w.trace.events.iter().rev().find(reset);
+    let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*m.name);
+    let reset = w.trace.events.iter().rev().find(|e| e.host == h && event(e).is_some_and(is_reset));
+    let other =
+        |(host, port, id): &(String, u16, String)| Other { id: id.clone(), at: format!("{host}:{port}") };
     Sentinel {
         myid: conf.myid.clone().unwrap_or_else(|| name.clone()),
         name,
         master: called(w, &m.host, m.port),
         config_epoch: m.config_epoch,
         quorum: usize::try_from(m.quorum).unwrap_or(usize::MAX),
-        others: m
-            .sentinels
-            .iter()
-            .map(|(host, port, id)| Other { id: id.clone(), at: format!("{host}:{port}") })
-            .collect(),
+        others: m.sentinels.iter().map(other).collect(),
         replicas: m.replicas.iter().map(heir).collect(),
         sees_down: running.is_some_and(|(s, g)| s.master(g).is(S_DOWN)),
         tilt: when == When::Now && running.is_some_and(|(s, _)| s.tilt),
@@ -149,38 +135,26 @@ pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
         }
         (format!("{}, the master of {}, is down", watch.master, watch.group), reasons)
     };
-    let down = watches(w, When::Now);
-    down.iter()
-        .filter(|watch| watch.is_down)
-        .map(reasons)
-        .filter(|(_, reasons)| !reasons.is_empty())
-        .collect()
+    let all = watches(w, When::Now);
+    let down = all.iter().filter(|watch| watch.is_down);
+    down.map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
 }
 
 /// Describes each running master that no sentinel knows. Empty unless the sentinels monitor exactly one master and it is up.
 pub(crate) fn strays(w: &World) -> Vec<String> {
     let all = watches(w, When::Now);
-    let known = |name: &str| {
-        let sentinels = all.iter().flat_map(|watch| &watch.sentinels);
-        sentinels.into_iter().any(|s| s.master == name || s.replicas.iter().any(|r| r.name == name))
-    };
     let [watch] = &all[..] else { return Vec::new() };
-    if watch.is_down {
-        return Vec::new();
-    }
-    let Some(master) = w.host(&watch.master) else { return Vec::new() };
+    let known = |name: &str| {
+        watch.sentinels.iter().any(|s| s.master == name || s.replicas.iter().any(|r| r.name == name))
+    };
+    let Some(master) = w.host(&watch.master).filter(|_| !watch.is_down) else { return Vec::new() };
     let at = w.plan.nodes[master.index()].addr();
-    let masters = w.servers().filter(|(_, s)| !s.repl.is_replica());
-    let strays = masters.map(|(h, _)| (w.names.host_name(h), w.plan.nodes[h.index()].addr()));
-    let strays = strays.filter(|(name, _)| !known(name));
-    strays
-        .map(|(name, here)| {
-            format!(
-                "{name} runs at {here} as a master that no sentinel knows. REPLICAOF {} {} makes it a replica of {}",
-                address::shown(at.ip),
-                at.port,
-                watch.master
-            )
-        })
-        .collect()
+    let command = format!("REPLICAOF {} {}", address::shown(at.ip), at.port);
+    let describe = |(h, _): (HostId, _)| {
+        let (name, here, of) = (w.names.host_name(h), w.plan.nodes[h.index()].addr(), &watch.master);
+        format!(
+            "{name} runs at {here} as a master that no sentinel knows. {command} makes it a replica of {of}"
+        )
+    };
+    w.servers().filter(|(h, s)| !s.repl.is_replica() && !known(w.names.host_name(*h))).map(describe).collect()
 }

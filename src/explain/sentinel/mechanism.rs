@@ -1,11 +1,13 @@
 //! Explains unusual failover attempts of sentinels, for example with rival candidates, too few votes or TILT mode.
 
 use super::Vote;
-use super::attempt::{Scene, called, candidate, event, is_down, known, node_at, says_replica, thought};
+use super::attempt::{
+    Scene, called, candidate, epoch_of, event, is_down, known, node_at, says_replica, thought,
+};
 use crate::base::{Dur, SimTime, listed};
-use crate::explain::watch::seconds;
-use crate::trace::sentinel::{Detail, Kind, Place};
-use crate::trace::{Event, Fact, HostId, Names, thought::SentinelThought};
+use crate::explain::{story::stops, watch::seconds};
+use crate::trace::sentinel::{Kind, Place};
+use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 
 /// Events less than this far apart count as simultaneous. For example, if two sentinels start attempts within this time,
 /// neither knew of the other's attempt.
@@ -14,14 +16,8 @@ const NEARLY: Dur = Dur::ms(200);
 const REMEMBERED_MS: i64 = 5000;
 
 pub(super) fn mechanisms(c: &Scene<'_>, votes: &[Vote], master: Option<HostId>) -> Vec<String> {
-    let mut out = Vec::new();
-    out.extend(needless(c, master));
-    out.extend(rivals(c, votes));
-    out.extend(too_few(c, votes));
-    out.extend(tilted(c));
-    out.extend(hangs(c));
-    out.extend(loading(c));
-    out
+    let all = [needless(c, master), rivals(c, votes), too_few(c, votes), tilted(c), hangs(c), loading(c)];
+    all.into_iter().flatten().collect()
 }
 
 fn ms(d: Dur) -> String {
@@ -49,13 +45,8 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
         "needless: {name} was running and could be reached. {by} had no answer from it for {silent} ms"
     );
     // The sentinel's last switch to a new master. It shows how long the sentinel had known this node as the master.
-    let taken = c.s.between(SimTime::ZERO, at).rev().find_map(|(_, e)| {
-        let x =
-            event(e).filter(|x| e.host == c.by && x.event == Kind::Switch && x.group() == Some(c.group))?;
-        Some((e.at, x))
-    });
-    if let Some((when, _)) =
-        taken.filter(|(when, _)| at.since(*when) < Dur::ms(silent.max(0) as u64) + NEARLY)
+    let taken = c.s.events(SimTime::ZERO, at).rfind(|e| e.host == c.by && c.event(e, Kind::Switch).is_some());
+    if let Some(when) = taken.map(|e| e.at).filter(|&t| at.since(t) < Dur::ms(silent.max(0) as u64) + NEARLY)
     {
         text += &format!(
             ": that is since it took {name} for the master, {} ago. It drops its connections then, and opens new ones \
@@ -64,21 +55,14 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
         );
     }
     text += ".";
-    let opinions = c.s.between(at, c.began).find_map(|(_, e)| match thought(e)? {
-        SentinelThought::Opinions { group, yes } if e.host == c.by && **group == *c.group => {
-            Some(yes.clone())
-        }
+    let opinions = c.s.events(at, c.began).find_map(|e| match thought(e)? {
+        SentinelThought::Opinions { group, yes } if e.host == c.by && **group == *c.group => Some(yes),
         _ => None,
     });
-    let old: Vec<String> = opinions
-        .unwrap_or_default()
-        .iter()
-        .filter(|o| o.about != c.master)
-        .map(|o| {
-            let who = c.s.names.called_by(&o.of).unwrap_or_else(|| o.of.chars().take(8).collect());
-            format!("{who} ({} ms ago, of {})", o.age_ms, called(c.s, o.about))
-        })
-        .collect();
+    let old = opinions.into_iter().flatten().filter(|o| o.about != c.master);
+    let old = old
+        .map(|o| format!("{} ({} ms ago, of {})", c.s.sentinel_name(&o.of), o.age_ms, called(c.s, o.about)));
+    let old: Vec<String> = old.collect();
     if !old.is_empty() {
         text += &format!(
             " Nobody else saw it down: what counted were answers about the old master, of {}. They are remembered for \
@@ -92,7 +76,7 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
 /// Explains which sentinel or command made a monitored master a replica.
 fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
     let name = c.name(host);
-    let before = |t: SimTime| c.s.between(SimTime::ZERO, t).rev().map(|(_, e)| e);
+    let before = |t: SimTime| c.s.events(SimTime::ZERO, t).rev();
     let told = before(until).find_map(|e| match e.fact {
         Fact::ReplicaofEnabled { ip, port, .. } if e.host == host => Some((e.at, Place { ip, port })),
         _ => None,
@@ -125,11 +109,8 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
         Fact::MasterModeEnabled { .. } => Some(None),
         _ => None,
     });
-    let next =
-        c.s.between(told_at, c.s.end()).find(|(_, e)| matches!(e.fact, Fact::MasterModeEnabled { .. }));
-    if let (Some(Some(followed)), Some((_, next))) = (role, next)
-        && followed == host
-    {
+    let next = c.s.events(told_at, c.s.end()).find(|e| matches!(e.fact, Fact::MasterModeEnabled { .. }));
+    if let Some(next) = next.filter(|_| role == Some(Some(host))) {
         let gap = seconds(next.at.since(told_at).0 as i64);
         text += &format!(" {new} already followed {name}, so there was no master for {gap}.");
     }
@@ -138,52 +119,32 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
 
 /// Returns the epoch of the sentinel's last failover before `until`, if it promoted the node at `to`.
 fn led(c: &Scene<'_>, by: HostId, until: SimTime, to: Place) -> Option<u64> {
-    let mut own =
-        c.s.between(SimTime::ZERO, until).rev().filter(|(_, e)| e.host == by).filter_map(|(_, e)| event(e));
+    let mut own = c.s.events(SimTime::ZERO, until).rev().filter(|e| e.host == by).filter_map(event);
     let promoted = own.find(|x| x.event == Kind::Promoted)?.about.as_ref()?.at;
-    let epoch = own.skip_while(|x| x.event != Kind::TryFailover).find_map(|x| match x.detail {
-        Detail::Epoch(epoch) => Some(epoch),
-        _ => None,
-    });
-    epoch.filter(|_| promoted == to)
+    own.skip_while(|x| x.event != Kind::TryFailover).find_map(epoch_of).filter(|_| promoted == to)
 }
 
 /// Explains a failed promotion of a replica that was still loading its data. Returns `None` if that did not happen.
 fn loading(c: &Scene<'_>) -> Option<String> {
     let sent = c.step(Kind::WaitPromotion).filter(|_| c.step(Kind::Promoted).is_none())?;
     let host = node_at(c.s, c.promoted?)?;
-    let last = c.s.between(SimTime::ZERO, sent).rev().find_map(|(_, e)| match e.fact {
-        Fact::Started { .. } if e.host == host => Some(true),
-        Fact::Ready { .. } if e.host == host => Some(false),
-        _ => None,
-    });
-    (last == Some(true)).then(|| {
-        format!(
-            "{} was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a replica.",
-            c.name(host)
-        )
-    })
+    let starts = |e: &&Event| e.host == host && matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
+    let last = c.s.events(SimTime::ZERO, sent).rfind(starts)?;
+    let what = "was loading its dump and answered LOADING to REPLICAOF NO ONE, so it stayed a replica.";
+    matches!(last.fact, Fact::Started { .. }).then(|| format!("{} {what}", c.name(host)))
 }
 
 /// Describes the other sentinels that tried a failover of the same master at almost the same time. Returns `None` if there were none.
 fn rivals(c: &Scene<'_>, votes: &[Vote]) -> Option<String> {
     let from = SimTime(c.began.0.saturating_sub(NEARLY.0));
-    let rivals: Vec<String> = c
-        .s
-        .between(from, c.began + NEARLY)
-        .filter(|(_, e)| e.host != c.by)
-        .filter(|(_, e)| event(e).is_some_and(|x| x.event == Kind::TryFailover && x.group() == Some(c.group)))
-        .map(|(_, e)| {
-            let apart = if e.at > c.began { e.at.since(c.began) } else { c.began.since(e.at) };
-            format!("{} {} apart", c.name(e.host), ms(apart))
-        })
-        .collect();
+    let is_rival = |e: &&Event| e.host != c.by && c.event(e, Kind::TryFailover).is_some();
+    let apart = |e: &Event| format!("{} {} apart", c.name(e.host), ms(Dur(e.at.0.abs_diff(c.began.0))));
+    let rivals: Vec<String> = c.s.events(from, c.began + NEARLY).filter(is_rival).map(apart).collect();
     if rivals.is_empty() {
         return None;
     }
-    let nobody = c.step(Kind::Elected).is_none();
     let granted = votes.iter().filter(|v| v.granted).count();
-    let end = match nobody {
+    let end = match c.step(Kind::Elected).is_none() {
         true => "each waits before it tries again, a random 0 to 1000 ms longer than it must",
         false => "it got enough votes all the same",
     };
@@ -223,27 +184,18 @@ fn tilted(c: &Scene<'_>) -> Option<String> {
         }
     }
     let names: Vec<String> = tilt.iter().map(|&h| c.name(h)).collect();
-    (!names.is_empty()).then(|| {
-        format!(
-            "TILT: {} only watched. In TILT a sentinel answers that no master is down, but it still votes.",
-            names.join(", ")
-        )
-    })
+    let what = "only watched. In TILT a sentinel answers that no master is down, but it still votes.";
+    (!names.is_empty()).then(|| format!("TILT: {} {what}", names.join(", ")))
 }
 
 /// Explains why a failover never ends if its promoted replica went down. Returns `None` for any other failover.
 fn hangs(c: &Scene<'_>) -> Option<String> {
-    let promoted = c.step(Kind::Promoted)?;
-    if c.step(Kind::End).is_some() {
-        return None;
-    }
+    let promoted = c.step(Kind::Promoted).filter(|_| c.step(Kind::End).is_none())?;
     let host = node_at(c.s, c.promoted?)?;
-    let died = c.s.between(promoted, c.ended).find(|(_, e)| {
-        e.host == host && matches!(e.fact, Fact::Killed | Fact::Crashed | Fact::Paused | Fact::Exited { .. })
-    })?;
+    let died = c.s.events(promoted, c.ended).find(|e| e.host == host && stops(&e.fact))?;
     Some(format!(
         "the new master went down {} after its promotion: while it is down the failover does not end, not \
          even by failover-timeout. Sentinels that already know it as the master start the next failover.",
-        ms(died.1.at.since(promoted))
+        ms(died.at.since(promoted))
     ))
 }

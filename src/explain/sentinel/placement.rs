@@ -129,10 +129,7 @@ fn placement(w: &World, watch: &Watch) -> Placement {
     };
     let names: Vec<&str> = hosts.iter().map(|(h, _)| h.as_str()).collect();
     let most = if names.len() <= ALL_SUBSETS { names.len() } else { 2 };
-    let mut rows = Vec::new();
-    for count in 0..=most {
-        subsets(&names, count, &mut |lost| rows.push(row(lost.to_vec())));
-    }
+    let rows = (0..=most).flat_map(|count| subsets(&names, count)).map(row).collect();
     let best = watch.best(&|_, _| true);
     let by = best.as_ref().map(|best| best.by);
     let is_gone = |other: &&Other| watch.sentinels.iter().all(|s| s.myid != other.id);
@@ -147,20 +144,15 @@ fn placement(w: &World, watch: &Watch) -> Placement {
     }
 }
 
-/// Calls `take` for every combination of `count` names.
-fn subsets<'a>(names: &[&'a str], count: usize, take: &mut dyn FnMut(&[&'a str])) {
-    fn go<'a>(names: &[&'a str], count: usize, chosen: &mut Vec<&'a str>, take: &mut dyn FnMut(&[&'a str])) {
-        if count == 0 {
-            take(chosen);
-            return;
-        }
-        for i in 0..names.len() {
-            chosen.push(names[i]);
-            go(&names[i + 1..], count - 1, chosen, take);
-            chosen.pop();
-        }
+/// Returns every combination of `count` names.
+fn subsets<'a>(names: &[&'a str], count: usize) -> Vec<Vec<&'a str>> {
+    if count == 0 {
+        return vec![Vec::new()];
     }
-    go(names, count, &mut Vec::new(), take);
+    let starting_at = |i: usize| {
+        subsets(&names[i + 1..], count - 1).into_iter().map(move |rest| [&names[i..=i], &rest].concat())
+    };
+    (0..names.len()).flat_map(starting_at).collect()
 }
 
 #[cfg(test)]
@@ -169,11 +161,7 @@ mod tests {
 
     #[test]
     fn lists_every_combination_once_and_in_order() {
-        let mut seen = Vec::new();
-        subsets(&["a", "b", "c"], 2, &mut |s| seen.push(s.join("")));
-        assert_eq!(seen, ["ab", "ac", "bc"]);
-        let mut none = 0;
-        subsets(&["a"], 0, &mut |_| none += 1);
-        assert_eq!(none, 1);
+        assert_eq!(subsets(&["a", "b", "c"], 2), [["a", "b"], ["a", "c"], ["b", "c"]]);
+        assert_eq!(subsets(&["a"], 0).len(), 1);
     }
 }

@@ -1,31 +1,24 @@
 //! Collects the sentinels' votes in a failover attempt.
 
-use super::{Vote, attempt::watches};
+use super::{Vote, attempt::Scene, attempt::watches};
 use crate::base::SimTime;
 use crate::explain::story::Story;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
 use crate::trace::{Fact, HostId, Names, thought::SentinelThought};
 
 /// Returns the votes of all sentinels that monitor the group, starting with the candidate.
-pub(super) fn ledger(
-    s: Story<'_>,
-    group: &str,
-    by: HostId,
-    epoch: u64,
-    from: SimTime,
-    to: SimTime,
-) -> Vec<Vote> {
-    let voters = s.plan.nodes.iter().enumerate().filter(|(_, n)| watches(n, group));
-    let mut out: Vec<Vote> =
-        voters.map(|(i, _)| vote(s, group, by, epoch, from, to, HostId(i as u32))).collect();
-    out.sort_by_key(|v| (v.of != by, v.at.is_none(), v.at, v.of));
+pub(super) fn ledger(c: &Scene<'_>) -> Vec<Vote> {
+    let voters = c.s.plan.nodes.iter().enumerate().filter(|(_, n)| watches(n, c.group));
+    let mut out: Vec<Vote> = voters.map(|(i, _)| vote(c, HostId(i as u32))).collect();
+    out.sort_by_key(|v| (v.of != c.by, v.at.is_none(), v.at, v.of));
     out
 }
 
-fn vote(s: Story<'_>, group: &str, by: HostId, epoch: u64, from: SimTime, to: SimTime, of: HostId) -> Vote {
+fn vote(c: &Scene<'_>, of: HostId) -> Vote {
+    let Scene { s, group, by, epoch, began: from, .. } = *c;
+    let to = c.step(Kind::Elected).unwrap_or(c.ended);
     let is =
         |id: &str, host: HostId| s.names.called_by(id).is_some_and(|name| name == s.names.host_name(host));
-    let name = |id: &str| s.names.called_by(id).unwrap_or_else(|| id.chars().take(8).collect());
     let mut v = Vote { of, at: None, granted: false, heard: None, why: String::new() };
     // Search from the start of the run, because the sentinel may have voted in this epoch before the attempt began.
     for (_, e) in s.between(SimTime::ZERO, to) {
@@ -37,11 +30,10 @@ fn vote(s: Story<'_>, group: &str, by: HostId, epoch: u64, from: SimTime, to: Si
                 }
                 v.at = Some(e.at);
                 v.granted = is(leader, by);
-                if v.granted {
-                    v.why = if of == by { "for itself" } else { "the first to ask in this epoch" }.into();
-                } else {
-                    v.why = format!("it voted for {}", name(leader));
-                }
+                v.why = match v.granted {
+                    true => if of == by { "for itself" } else { "the first to ask in this epoch" }.into(),
+                    false => format!("it voted for {}", s.sentinel_name(leader)),
+                };
             }
             Fact::SentinelThought(t) if e.host == of && e.at >= from => {
                 let SentinelThought::VoteKept { group: g, by: asks, epoch: wanted, given, given_epoch } =
@@ -55,7 +47,7 @@ fn vote(s: Story<'_>, group: &str, by: HostId, epoch: u64, from: SimTime, to: Si
                 v.at = Some(v.at.unwrap_or(e.at));
                 v.why = match given {
                     Some(id) if *given_epoch >= epoch => {
-                        format!("its vote in epoch {given_epoch} was given to {}", name(id))
+                        format!("its vote in epoch {given_epoch} was given to {}", s.sentinel_name(id))
                     }
                     _ => format!("it was already in a later epoch than {epoch}"),
                 };

@@ -64,10 +64,7 @@ impl Prediction {
                 let holds =
                     |i: &usize| choices[*i].expect.iter().all(|e| holds(w, book, self.until, e, Lang::En).ok);
                 let mut right = (0..choices.len()).filter(holds);
-                match (right.next(), right.next()) {
-                    (Some(i), None) => Some(Truth::Choice(i)),
-                    _ => None,
-                }
+                right.next().filter(|_| right.next().is_none()).map(Truth::Choice)
             }
             Answer::Number { measure, .. } => measure.value(w, book).map(Truth::Number),
         }
@@ -277,10 +274,7 @@ impl Measure {
                 Some((client.app()?.history.longest_outage(now).0 + 500_000) / 1_000_000)
             }
             Measure::Writes { client, count } => {
-                let l = count_writes(w, book, client.as_deref());
-                [l.acked, l.kept, l.lost, l.refused, l.unknown, l.unserved, l.stale_reads]
-                    .get(*count)
-                    .copied()
+                count_writes(w, book, client.as_deref()).counts().get(*count).copied()
             }
             Measure::Reply { node, field } => number_in(last_reply(w, node)?, field.as_deref()),
         }
@@ -302,8 +296,7 @@ fn number_in(text: &str, field: Option<&str>) -> Option<u64> {
         None => text.trim_start_matches("(integer) "),
         Some(field) => text.lines().find_map(|l| l.strip_prefix(field)?.strip_prefix(':'))?,
     };
-    let digits: String = text.trim_matches(['"', ' ']).chars().take_while(char::is_ascii_digit).collect();
-    digits.parse().ok()
+    text.trim_matches(['"', ' ']).split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
 }
 
 #[cfg(test)]

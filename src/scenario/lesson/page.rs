@@ -58,13 +58,10 @@ pub fn markdown(
     out.push_str(&story(name, l, truths, lang, images));
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
-    let title = RUN.get(lang);
-    let _ = writeln!(out, "## {title}\n");
-    let _ = writeln!(
-        out,
-        "<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>\n"
-    );
-    let _ = writeln!(out, "[{}]({address})\n", ALONE.get(lang));
+    let (title, alone) = (RUN.get(lang), ALONE.get(lang));
+    let frame =
+        format!("<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>");
+    let _ = writeln!(out, "## {title}\n\n{frame}\n\n[{alone}]({address})\n");
     let e = &l.exercise;
     let _ = writeln!(out, "## {}\n\n{}\n\n{}\n", EXERCISE.get(lang), escape(e.task.get(lang)), HOW.get(lang));
     let hints: String = e.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
@@ -141,12 +138,6 @@ pub fn answer(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
 
 /// Escapes characters that have a meaning in Markdown.
 fn escape(text: &str) -> String {
-    let mut out = String::new();
-    for c in text.chars() {
-        if matches!(c, '*' | '<' | '>' | '[' | ']' | '|' | '_' | '\\') {
-            out.push('\\');
-        }
-        out.push(c);
-    }
-    out
+    let is_special = |c: char| matches!(c, '*' | '<' | '>' | '[' | ']' | '|' | '_' | '\\');
+    text.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()
 }

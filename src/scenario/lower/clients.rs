@@ -6,7 +6,7 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Arrivals, ReadFromWord, SpreadWord};
 use super::super::table::Name;
-use super::Lower;
+use super::{Lower, span};
 use crate::base::Dur;
 use crate::files;
 use crate::redis::tools::cli::master_range;
@@ -34,8 +34,7 @@ impl Lower {
     pub(super) fn clients(&mut self, list: &[Spanned<schema::Client>]) {
         for (i, c) in list.iter().enumerate() {
             if self.clients.len() >= MAX_CLIENTS {
-                self.wrong(c.span(), format!("more than {MAX_CLIENTS} clients"), "");
-                return;
+                return self.wrong(c.span(), format!("more than {MAX_CLIENTS} clients"), "");
             }
             self.client(i, c);
         }
@@ -44,10 +43,8 @@ impl Lower {
     fn client(&mut self, i: usize, table: &Spanned<schema::Client>) {
         let c = table.get_ref();
         let count = self.number(&c.count, 1..=MAX_CLIENTS as i64, "number of clients");
-        let name = match &c.name {
-            None => format!("client{}", i + 1),
-            Some(name) => self.new_name(name, "client"),
-        };
+        let name =
+            c.name.as_ref().map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name, "client"));
         let names: Vec<String> = match count {
             None | Some(1) => vec![name],
             Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
@@ -104,8 +101,7 @@ impl Lower {
         let group = watching.flat_map(|n| n.sentinel.iter().flat_map(|s| &s.masters)).next();
         let Some(group) = group.map(|m| m.name.clone()) else {
             let help = "a client finds its master through sentinels: add a [sentinel] table";
-            self.wrong(place, "there is no sentinel to ask", help);
-            return None;
+            return self.reject(place, "there is no sentinel to ask", help);
         };
         let window = self.number(&c.in_flight, 1..=10_000, "number of commands");
         Some(ClientSpec::Sentinel(Box::new(SentinelClientSpec {
@@ -131,10 +127,7 @@ impl Lower {
         });
         match read {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),
-            Err(wrong) => {
-                self.wrong(file.span(), format!("{} {wrong}", file.get_ref()), "");
-                None
-            }
+            Err(wrong) => self.reject(file.span(), format!("{} {wrong}", file.get_ref()), ""),
         }
     }
 
@@ -180,17 +173,14 @@ impl Lower {
             tag = Some(self.key_of(index));
         }
         let size = self.number(&c.value_size, 1..=1_000_000, "size of a value");
-        let read_from = match c.read_from.as_ref().map(Spanned::get_ref) {
-            Some(ReadFromWord::Replica) => ReadFrom::Replica,
-            _ => ReadFrom::Master,
-        };
+        let from_replica =
+            c.read_from.as_ref().is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
+        let read_from = if from_replica { ReadFrom::Replica } else { ReadFrom::Master };
         if let (Some(from), None | Some(0)) = (&c.read_from, reads) {
             self.wrong(from.span(), "this client does not read", "add for example: reads = 50");
         }
-        let spread = match c.spread.as_ref().map(Spanned::get_ref) {
-            Some(SpreadWord::Zipf) => Spread::Zipf,
-            _ => Spread::Uniform,
-        };
+        let zipf = c.spread.as_ref().is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
+        let spread = if zipf { Spread::Zipf } else { Spread::Uniform };
         let wait = c.wait.as_ref().and_then(|w| self.wait(w));
         Some(ClientSpec::App(Box::new(AppSpec {
             seeds: Vec::new(),
@@ -229,12 +219,10 @@ impl Lower {
 
     fn load(&mut self, c: &schema::Client, many: bool) -> Option<Load> {
         if c.workers.is_some() {
-            for (given, key) in [
-                (c.rate.as_ref().map(Spanned::span), "rate"),
-                (c.in_flight.as_ref().map(Spanned::span), "in-flight"),
-                (c.arrivals.as_ref().map(Spanned::span), "arrivals"),
-            ] {
-                if let Some(span) = given {
+            for (key, span) in
+                [("rate", span(&c.rate)), ("in-flight", span(&c.in_flight)), ("arrivals", span(&c.arrivals))]
+            {
+                if let Some(span) = span {
                     let help = "`workers` ask again when they are answered; leave one of the two out";
                     self.wrong(span, format!("`{key}` and `workers` exclude each other"), help);
                 }

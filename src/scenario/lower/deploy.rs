@@ -7,7 +7,7 @@ use serde_spanned::Spanned;
 
 use super::super::schema::{self, Form, Latency, Named, Setting, StartWord, Words};
 use super::super::units;
-use super::{Lower, MAX_NODES};
+use super::{Lower, MAX_NODES, span};
 use crate::base::{Dur, Quantiles, address};
 use crate::files;
 use crate::params::{
@@ -129,10 +129,7 @@ impl Lower {
         let path = self.dir.join(name.get_ref());
         let files::Text { text, encoding } = match read_conf_text(&path) {
             Ok(text) => text,
-            Err(message) => {
-                self.wrong(name.span(), format!("{} {message}", name.get_ref()), "");
-                return None;
-            }
+            Err(message) => return self.reject(name.span(), format!("{} {message}", name.get_ref()), ""),
         };
         let shown = path.display().to_string();
         self.notes.extend(encoding.map(|e| super::super::read_as(&shown, e)));
@@ -181,6 +178,7 @@ impl Lower {
         let rules = self.server_rules(&Arc::default(), c.version.as_ref(), &c.rules);
         self.rules = rules.clone();
         self.asks(&c.config, None);
+        let together = matches!(c.start, Some(StartWord::Together));
         for i in 0..total {
             let (mut conf, mut access) = match &confs {
                 Some(files) => {
@@ -200,10 +198,7 @@ impl Lower {
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
                 place: Place { host: pick(&c.hosts, i), rack: pick(&c.racks, i), zone: pick(&c.zones, i) },
-                start: match c.start {
-                    Some(StartWord::Together) => Start::At(Dur::ZERO),
-                    _ => Start::Random(START_WINDOW),
-                },
+                start: if together { Start::At(Dur::ZERO) } else { Start::Random(START_WINDOW) },
                 access,
                 rules: rules.clone(),
                 ..NodeSpec::new(format!("n{}", i + 1), conf)
@@ -224,8 +219,7 @@ impl Lower {
                 let nth = |i: usize| if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 };
                 return (0..total).map(|i| address::after(first, nth(i) as u32)).collect();
             }
-            let Some(ip) = self.ip(one) else { return Vec::new() };
-            return vec![ip; total];
+            return self.ip(one).map_or(Vec::new(), |ip| vec![ip; total]);
         }
         if list.len() != total {
             let message = format!("{} addresses for {total} nodes", list.len());
@@ -235,13 +229,9 @@ impl Lower {
     }
 
     pub(super) fn ip(&mut self, text: &Spanned<String>) -> Option<Ipv4Addr> {
-        let ip = address::read(text.get_ref());
-        if ip.is_none() {
-            let help =
-                "write for example 10.0.0.1 or fd00::1, or with N as last number for one address per node";
-            self.wrong(text.span(), format!("`{}` is no IP address", text.get_ref()), help);
-        }
-        ip
+        let help = "write for example 10.0.0.1 or fd00::1, or with N as last number for one address per node";
+        let word = text.get_ref();
+        address::read(word).or_else(|| self.reject(text.span(), format!("`{word}` is no IP address"), help))
     }
 
     /// Sets directives. Reports errors only if `report` is true, to avoid duplicates.
@@ -383,12 +373,8 @@ impl Lower {
 
     /// Checks that ports are unique and that each node could start with its configuration. Call this only when all nodes are complete.
     pub(super) fn check_nodes(&mut self, c: &schema::Cluster) {
-        let culprits = [
-            c.conf_files.as_ref().map(Spanned::span),
-            c.base_port.as_ref().map(Spanned::span),
-            c.config.iter().find(|(k, _)| k.get_ref() == "port").map(|(k, _)| k.span()),
-        ];
-        let place: Range<usize> = culprits.into_iter().flatten().next().unwrap_or(0..0);
+        let port = c.config.iter().find(|(k, _)| k.get_ref() == "port").map(|(k, _)| k.span());
+        let place: Range<usize> = span(&c.conf_files).or(span(&c.base_port)).or(port).unwrap_or(0..0);
         let mut failed: Vec<&'static str> = Vec::new();
         for i in 0..self.nodes.len() {
             if let Err(why) = self.nodes[i].conf.check_start()
@@ -430,14 +416,8 @@ impl Lower {
     fn unlike_there(&mut self) {
         let Some(first) = self.nodes.first() else { return };
         let several = self.nodes.iter().any(|n| n.ip != first.ip);
-        let open = |n: &&NodeSpec| {
-            let c = &n.conf;
-            c.protected_mode
-                && !n.access.protected
-                && c.requirepass.is_empty()
-                && c.replicaof.is_none()
-                && !is_loopback_only(c)
-        };
+        let is_open = |c: &Config| c.requirepass.is_empty() && c.replicaof.is_none() && !is_loopback_only(c);
+        let open = |n: &&NodeSpec| n.conf.protected_mode && !n.access.protected && is_open(&n.conf);
         if let Some(n) = self.nodes.iter().find(open).filter(|_| several) {
             let text = "there is no password and no `protected-mode` line: a real server would reject other \
                         hosts, but the simulator accepts them";
@@ -454,11 +434,8 @@ impl Lower {
                 && !fixed.any(reaches)
         };
         if let Some(n) = self.nodes.iter().find(elsewhere) {
-            let text = format!(
-                "`bind {}` has no effect, because the simulated address is {}",
-                n.conf.bind.join(" "),
-                address::shown(n.ip)
-            );
+            let (bind, ip) = (n.conf.bind.join(" "), address::shown(n.ip));
+            let text = format!("`bind {bind}` has no effect, because the simulated address is {ip}");
             self.notes.push(format!("{}: {text}; `ips` gives addresses", n.name));
         }
     }
@@ -479,19 +456,19 @@ impl Lower {
             model.latency_zones = self.latency(l);
         }
         model.lost_names = n.lost_names.map(|time| time.0);
-        if let Some(text) = &n.loss {
-            match units::loss_ppm(text.get_ref()) {
-                Ok(ppm) => model.loss_ppm = ppm,
-                Err(why) => self.wrong(text.span(), why, ""),
-            }
-        }
-        if let Some(text) = &n.bandwidth {
-            match units::bandwidth(text.get_ref()) {
-                Ok(bytes) => model.bandwidth = bytes,
-                Err(why) => self.wrong(text.span(), why, ""),
-            }
-        }
+        model.loss_ppm = self.parsed(&n.loss, units::loss_ppm).unwrap_or(model.loss_ppm);
+        model.bandwidth = self.parsed(&n.bandwidth, units::bandwidth).unwrap_or(model.bandwidth);
         model
+    }
+
+    /// Parses an optional value, and reports the parser's error.
+    fn parsed<T>(
+        &mut self,
+        text: &Option<Spanned<String>>,
+        parse: fn(&str) -> Result<T, String>,
+    ) -> Option<T> {
+        let text = text.as_ref()?;
+        parse(text.get_ref()).map_or_else(|why| self.reject(text.span(), why, ""), Some)
     }
 
     fn latency(&mut self, l: &Spanned<Latency>) -> Quantiles {

@@ -22,13 +22,11 @@ impl Lower {
         }
         for (node, role) in &e.role {
             let node = self.node(node);
-            let role = self.role(role);
-            found.extend(role.map(|role| Expect::Role { node, role }));
+            found.extend(self.role(role).map(|role| Expect::Role { node, role }));
         }
         for (node, want) in &e.slots {
             let node = self.node(node);
-            let want = self.slots(want);
-            found.extend(want.map(|want| Expect::Slots { node, want }));
+            found.extend(self.slots(want).map(|want| Expect::Slots { node, want }));
         }
         for (who, Number(want)) in e.epoch.iter().map(|(k, v)| (k, v.get_ref())) {
             found.push(Expect::Epoch { node: self.node_or_all(who), want: *want });
@@ -79,13 +77,10 @@ impl Lower {
             found.extend(what.map(|what| Expect::Happened { what, times, since }));
         }
         found.extend(e.order.as_ref().and_then(|list| self.order(list)));
-        if let Some(yes) = &e.agreement {
-            if *yes.get_ref() {
-                found.push(Expect::Agreement);
-            } else {
-                self.wrong(yes.span(), "disagreement cannot be expected", "leave it out");
-            }
-        }
+        found.extend(e.agreement.as_ref().and_then(|yes| match yes.get_ref() {
+            true => Some(Expect::Agreement),
+            false => self.reject(yes.span(), "disagreement cannot be expected", "leave it out"),
+        }));
         if found.is_empty() {
             let help = "add for example: expect.cluster-state = { all = \"ok\" }";
             self.missing(place, "nothing is expected", help);
@@ -108,11 +103,8 @@ impl Lower {
 
     fn health(&mut self, word: &Spanned<String>) -> Option<Overall> {
         let found = Overall::ALL.into_iter().find(|o| o.name() == word.get_ref());
-        if found.is_none() {
-            let help = format!("there are {}", Overall::ALL.map(Overall::name).join(", "));
-            self.wrong(word.span(), format!("`{}` is no health", word.get_ref()), help);
-        }
-        found
+        let help = format!("there are {}", Overall::ALL.map(Overall::name).join(", "));
+        found.or_else(|| self.reject(word.span(), format!("`{}` is no health", word.get_ref()), &help))
     }
 
     fn role(&mut self, text: &Spanned<String>) -> Option<Role> {
@@ -120,17 +112,13 @@ impl Lower {
             "master" => Some(Role::Master),
             "replica" => Some(Role::Replica),
             "down" => Some(Role::Down),
-            other => match other.strip_prefix("replica of ") {
-                Some(master) => {
-                    let master = Spanned::new(text.span(), master.trim().to_string());
-                    Some(Role::ReplicaOf(self.node(&master)))
-                }
-                None => {
-                    let help = "write \"master\", \"replica\", \"replica of n1\" or \"down\"";
-                    self.wrong(text.span(), format!("`{other}` is no role"), help);
-                    None
-                }
-            },
+            other => {
+                let help = "write \"master\", \"replica\", \"replica of n1\" or \"down\"";
+                let Some(master) = other.strip_prefix("replica of ") else {
+                    return self.reject(text.span(), format!("`{other}` is no role"), help);
+                };
+                Some(Role::ReplicaOf(self.node(&Spanned::new(text.span(), master.trim().to_string()))))
+            }
         }
     }
 
@@ -138,13 +126,9 @@ impl Lower {
         match want.get_ref() {
             SlotsWord::Number(n) => Some(SlotsWanted::Count(*n)),
             SlotsWord::Text(text) => {
-                let set = slot_set(text);
-                if set.is_none() {
-                    let message = format!("`{text}` are no slots");
-                    let help = "write for example \"0-5460 5462\"; slots go from 0 to 16383";
-                    self.wrong(want.span(), message, help);
-                }
-                set.map(|set| SlotsWanted::These(Box::new(set)))
+                let help = "write for example \"0-5460 5462\"; slots go from 0 to 16383";
+                let set = slot_set(text).map(|set| SlotsWanted::These(Box::new(set)));
+                set.or_else(|| self.reject(want.span(), format!("`{text}` are no slots"), help))
             }
         }
     }
@@ -162,12 +146,11 @@ impl Lower {
         let node = self.needed_node(&t.node, r.span());
         let why =
             self.need(&t.why, r.span(), "expect.refused does not say why", "add: why = \"data-age\"")?;
-        let found = REFUSALS.into_iter().find(|(name, _)| name == why.get_ref());
-        if found.is_none() {
+        let Some((_, found)) = REFUSALS.into_iter().find(|(name, _)| name == why.get_ref()) else {
             let help = suggestion(why.get_ref(), &REFUSALS.map(|(name, _)| name));
-            self.wrong(why.span(), format!("`{}` is no reason", why.get_ref()), help);
-        }
-        Some(Expect::Refused { node: node?, why: found?.1 })
+            return self.reject(why.span(), format!("`{}` is no reason", why.get_ref()), &help);
+        };
+        Some(Expect::Refused { node: node?, why: found })
     }
 
     fn known(&mut self, table: &Named<Words>, knows: bool, found: &mut Vec<Expect>) {
@@ -194,11 +177,8 @@ impl Lower {
             let cause = self.pick(name, "cause of a loss", Cause::ALL.map(|cause| (cause.name(), cause)));
             lost_by.extend(cause.map(|cause| (cause, count.get_ref().0)));
         }
-        let want = WritesWanted {
-            client: t.client.as_ref().map(|c| c.get_ref().clone()),
-            counts: counts.map(|n| n.map(|n| n.0)),
-            lost_by,
-        };
+        let client = t.client.as_ref().map(|c| c.get_ref().clone());
+        let want = WritesWanted { client, counts: counts.map(|n| n.map(|n| n.0)), lost_by };
         if counts.iter().all(Option::is_none) && t.lost_by.is_empty() {
             self.missing(w.span(), "nothing is expected of the writes", "add for example: lost = 0");
             return None;

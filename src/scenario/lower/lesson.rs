@@ -73,20 +73,14 @@ impl Lower {
 
     fn shown(&mut self, say: &schema::Say) -> Shown {
         let panel = say.panel.as_ref().and_then(|name| {
-            let found = Panel::named(name.get_ref());
-            if found.is_none() {
-                self.unknown(name, "panel", &Panel::ALL.map(Panel::name));
-            }
-            found
+            Panel::named(name.get_ref())
+                .or_else(|| self.pick(name, "panel", Panel::ALL.map(|p| (p.name(), p))))
         });
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
         let speed = say.speed.as_ref().and_then(|speed| {
-            let found = shown::speed(&speed.get_ref().0);
-            if found.is_none() {
-                let message = format!("the player has no speed `{}`", speed.get_ref().0);
-                self.wrong(speed.span(), message, format!("times real time: {}", shown::speeds()));
-            }
-            found
+            let (text, help) = (&speed.get_ref().0, format!("times real time: {}", shown::speeds()));
+            shown::speed(text)
+                .or_else(|| self.reject(speed.span(), format!("the player has no speed `{text}`"), &help))
         });
         Shown { panel, node, speed }
     }
@@ -146,8 +140,7 @@ impl Lower {
                 Measure::Writes { client, count: self.pick(count, "count of writes", counts)? }
             }
             schema::Measure::Reply(r) => {
-                let node = self.needed_node(&r.node, place)?;
-                Measure::Reply { node, field: r.field.clone() }
+                Measure::Reply { node: self.needed_node(&r.node, place)?, field: r.field.clone() }
             }
         })
     }
@@ -177,11 +170,7 @@ impl Lower {
         let end = self.time(&t.end, &place, "the exercise (end)");
         steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
         let (solution, _) = self.apart(|l| l.steps(&t.solution, true));
-        let (_, check) = self.apart(|l| {
-            for c in &t.check {
-                l.expect(c.get_ref(), c.span(), end, 0);
-            }
-        });
+        let (_, check) = self.apart(|l| t.check.iter().for_each(|c| l.expect(c.get_ref(), c.span(), end, 0)));
         if check.is_empty() || solution.is_empty() {
             let help = "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]";
             self.missing(place.clone(), "the exercise has no check, or no solution", help);

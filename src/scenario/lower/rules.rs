@@ -34,17 +34,15 @@ impl Lower {
 
     /// Finds a version by name. Adds a note if it is too new to be known.
     pub(super) fn version(&mut self, name: &Spanned<String>) -> Option<Version> {
-        match Version::read(name.get_ref()) {
-            Ok(version) => {
-                let note = version.substitute_note().filter(|note| !self.notes.contains(note));
-                self.notes.extend(note);
-                Some(version)
-            }
+        let version = match Version::read(name.get_ref()) {
+            Ok(version) => version,
             Err(help) => {
-                self.wrong(name.span(), format!("there is no version `{}`", name.get_ref()), help);
-                None
+                return self.reject(name.span(), format!("there is no version `{}`", name.get_ref()), &help);
             }
-        }
+        };
+        let note = version.substitute_note().filter(|note| !self.notes.contains(note));
+        self.notes.extend(note);
+        Some(version)
     }
 
     /// Adds a note if `shutdown-on-sigterm failover` is set in a version that does not support it.

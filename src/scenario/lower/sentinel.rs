@@ -5,7 +5,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 use serde_spanned::Spanned;
 
 use super::super::schema;
-use super::{Lower, MAX_NODES, deploy::Read};
+use super::{Lower, MAX_NODES, deploy::Read, span};
 use crate::base::{Dur, address};
 use crate::explain::sentinel::watched_replicas;
 use crate::params::{Config, MonitorConf, SENTINEL_PORT, SentinelConf, parse_sentinel_conf, without_effect};
@@ -37,9 +37,9 @@ impl Lower {
             None => self.number(&s.sentinels, 1..=99, "number of sentinels").unwrap_or(3) as usize,
         };
         let keys = [
-            ("sentinels", s.sentinels.as_ref().map(Spanned::span)),
-            ("master", s.master.as_ref().map(Spanned::span)),
-            ("base-port", s.base_port.as_ref().map(Spanned::span)),
+            ("sentinels", span(&s.sentinels)),
+            ("master", span(&s.master)),
+            ("base-port", span(&s.base_port)),
         ];
         for (key, place) in keys.into_iter().filter(|_| files.is_some()) {
             if let Some(place) = place {
@@ -182,13 +182,9 @@ pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
 
 /// Overrides settings from a sentinel.conf with the keys that the scenario sets.
 fn override_with(m: &mut MonitorConf, s: &schema::Sentinel, keys: &MonitorConf) {
-    let set = |field: &mut i64, given: bool, value: i64| {
-        if given {
-            *field = value;
-        }
-    };
-    set(&mut m.quorum, s.quorum.is_some(), keys.quorum);
-    set(&mut m.down_after_ms, s.down_after_milliseconds.is_some(), keys.down_after_ms);
-    set(&mut m.failover_timeout_ms, s.failover_timeout.is_some(), keys.failover_timeout_ms);
-    set(&mut m.parallel_syncs, s.parallel_syncs.is_some(), keys.parallel_syncs);
+    let pick = |given: &Option<Spanned<i64>>, key: i64, file: i64| if given.is_some() { key } else { file };
+    m.quorum = pick(&s.quorum, keys.quorum, m.quorum);
+    m.down_after_ms = pick(&s.down_after_milliseconds, keys.down_after_ms, m.down_after_ms);
+    m.failover_timeout_ms = pick(&s.failover_timeout, keys.failover_timeout_ms, m.failover_timeout_ms);
+    m.parallel_syncs = pick(&s.parallel_syncs, keys.parallel_syncs, m.parallel_syncs);
 }

@@ -94,8 +94,7 @@ impl Lower {
         let a = ask.get_ref();
         let (Some(question), Some(answer)) = (&a.question, &a.answer) else {
             let help = "write: ask = { question = \"...\", answer = \"...\" }";
-            self.missing(ask.span(), "a question needs both question and answer", help);
-            return;
+            return self.missing(ask.span(), "a question needs both question and answer", help);
         };
         let (question, answer, choices) = (question.clone(), answer.clone(), a.choices.clone());
         self.questions.push(Question { at, question, choices, answer });
@@ -259,15 +258,9 @@ impl Lower {
 
     fn split(&mut self, run: &Spanned<String>) -> Option<Vec<String>> {
         match split_args(run.get_ref()) {
-            Ok(words) if words.is_empty() => {
-                self.wrong(run.span(), "the command is empty", "");
-                None
-            }
+            Ok(words) if words.is_empty() => self.reject(run.span(), "the command is empty", ""),
             Ok(words) => Some(words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect()),
-            Err(_) => {
-                self.wrong(run.span(), "unbalanced quotes in the command", "");
-                None
-            }
+            Err(_) => self.reject(run.span(), "unbalanced quotes in the command", ""),
         }
     }
 

@@ -67,10 +67,7 @@ fn time<'a>(value: &'a Value<'_>, r: &mut Reader, example: &str) -> Option<&'a s
     let wanted = format!("a duration such as {example}");
     match value.get_ref() {
         DeValue::String(text) => Some(text),
-        DeValue::Integer(n) => {
-            r.wrong(value.span(), format!("`{n}` has no unit. Expected {wanted}"), None);
-            None
-        }
+        DeValue::Integer(n) => r.made(value, Err(format!("`{n}` has no unit. Expected {wanted}"))),
         _ => r.unwanted(value, &wanted),
     }
 }
@@ -89,17 +86,12 @@ impl FromValue for Time {
 impl FromValue for SignedTime {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let text = time(value, r, "\"5s\" or \"-250ms\"")?;
-        let (sign, digits) = match text.trim().strip_prefix('-') {
-            Some(rest) => (-1, rest),
-            None => (1, text.trim().trim_start_matches('+')),
-        };
-        let found = Dur::parse(digits).and_then(|found| match found {
-            found if found > Dur::secs(100 * 366 * 86_400) => {
-                Err(format!("`{text}` is too long. The maximum is a hundred years"))
-            }
-            found => Ok(SignedTime(sign * found.0 as i64)),
-        });
-        r.made(value, found)
+        let negative = text.trim().strip_prefix('-');
+        let time = r.made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
+        if time > Dur::secs(100 * 366 * 86_400) {
+            return r.made(value, Err(format!("`{text}` is too long. The maximum is a hundred years")));
+        }
+        Some(SignedTime(if negative.is_some() { -(time.0 as i64) } else { time.0 as i64 }))
     }
 }
 

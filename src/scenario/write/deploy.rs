@@ -55,11 +55,7 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     for n in &sentinels {
         let mut own = String::new();
         rules(&mut own, &n.rules, &sentinels[0].rules);
-        if !own.is_empty() {
-            out.push_str("\n[[node]]\n");
-            put(out, "name", quoted(&n.name));
-            out.push_str(&own);
-        }
+        write_node(out, n, &own);
     }
     plan.clients.iter().try_for_each(|c| {
         out.push_str("\n[[client]]\n");
@@ -234,10 +230,8 @@ fn places(out: &mut String, nodes: &[&NodeSpec]) {
 fn node(out: &mut String, n: &NodeSpec, base: &Base, extra: bool) {
     let mut own: Vec<(&'static str, String)> = Vec::new();
     for d in DIRECTIVES.iter() {
-        let (has, given) = (n.conf.value(d.name), base.conf.value(d.name));
-        if has != given {
-            own.extend(has.map(|value| (d.name, value)));
-        }
+        let has = n.conf.value(d.name).filter(|has| Some(has) != base.conf.value(d.name).as_ref());
+        own.extend(has.map(|value| (d.name, value)));
     }
     let given = base.conf.of_versions();
     own.extend(n.conf.of_versions().into_iter().filter(|pair| !given.contains(pair)));
@@ -260,10 +254,13 @@ fn node(out: &mut String, n: &NodeSpec, base: &Base, extra: bool) {
         let drift = c.drift_ppm.to_string();
         put(&mut text, "clock", table(&[("offset", Some(offset)), ("drift-ppm", Some(drift))]));
     }
-    if !text.is_empty() {
-        out.push_str("\n[[node]]\n");
-        put(out, "name", quoted(&n.name));
-        out.push_str(&text);
+    write_node(out, n, &text);
+}
+
+/// Writes a `[[node]]` table with these lines, unless there are none.
+fn write_node(out: &mut String, n: &NodeSpec, lines: &str) {
+    if !lines.is_empty() {
+        *out += &format!("\n[[node]]\nname = {}\n{lines}", quoted(&n.name));
     }
 }
 
@@ -291,15 +288,10 @@ fn network(out: &mut String, n: &NetModel) {
     put_if(out, n.latency != preset.latency, "latency", quantiles(n.latency));
     put_if(out, n.latency_zones != preset.latency_zones, "latency-zones", quantiles(n.latency_zones));
     put_if(out, n.loss_ppm != preset.loss_ppm, "loss", quoted(&format!("{}ppm", n.loss_ppm)));
-    if n.bandwidth != preset.bandwidth {
-        let text = if n.bandwidth == 0 {
-            "unlimited".into()
-        } else {
-            // With three decimal places, the value is exact to the byte.
-            format!("{}.{:03}kB", n.bandwidth / 1000, n.bandwidth % 1000)
-        };
-        put(out, "bandwidth", quoted(&text));
-    }
+    // With three decimal places, the value is exact to the byte.
+    let exact = format!("{}.{:03}kB", n.bandwidth / 1000, n.bandwidth % 1000);
+    let bandwidth = quoted(if n.bandwidth == 0 { "unlimited" } else { &exact });
+    put_if(out, n.bandwidth != preset.bandwidth, "bandwidth", bandwidth);
     put_some(out, "lost-names", n.lost_names.map(time));
 }
 
@@ -307,13 +299,8 @@ fn quantiles(q: Quantiles) -> String {
     if q == Quantiles::constant(q.p50()) {
         return time(q.p50());
     }
-    table(&[
-        ("min", Some(time(q.min()))),
-        ("p50", Some(time(q.p50()))),
-        ("p90", Some(time(q.p90()))),
-        ("p99", Some(time(q.p99()))),
-        ("max", Some(time(q.max()))),
-    ])
+    let all = [("min", q.min()), ("p50", q.p50()), ("p90", q.p90()), ("p99", q.p99()), ("max", q.max())];
+    table(&all.map(|(key, value)| (key, Some(time(value)))))
 }
 
 fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> Result<(), String> {

@@ -29,10 +29,8 @@ pub fn write(s: &Scenario) -> Result<String, String> {
     put(&mut out, "seed", s.seed);
     put_some(&mut out, "model", s.model);
     put(&mut out, "end", time(s.script.end));
-    if !s.script.breaks.is_empty() {
-        let names: Vec<String> = s.script.breaks.iter().map(|i| i.name.to_string()).collect();
-        put(&mut out, "breaks", list(&names));
-    }
+    let breaks: Vec<String> = s.script.breaks.iter().map(|i| i.name.to_string()).collect();
+    put_if(&mut out, !breaks.is_empty(), "breaks", list(&breaks));
     put_if(&mut out, s.plan.epoch_us != EPOCH_US, "unix-time", s.plan.epoch_us / 1_000_000);
     deploy::write(&mut out, &s.plan)?;
     if let Some(o) = &s.oracle {
@@ -146,9 +144,7 @@ fn quoted(text: &str) -> String {
             '\\' => out.push_str("\\\\"),
             '\n' => out.push_str("\\n"),
             '\t' => out.push_str("\\t"),
-            c if c.is_control() => {
-                let _ = write!(out, "\\u{:04X}", u32::from(c));
-            }
+            c if c.is_control() => out += &format!("\\u{:04X}", u32::from(c)),
             c => out.push(c),
         }
     }

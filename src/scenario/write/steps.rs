@@ -103,6 +103,9 @@ fn of_node(node: &str, rest: &[(&str, Option<String>)]) -> String {
 
 fn value(plan: &Plan, action: &Action) -> String {
     let disk = |wipe: bool| ("disk", wipe.then(|| quoted("empty")));
+    let between = |from: &[String], to: &[String], last| {
+        table(&[("from", Some(words(from))), ("to", other_group(plan, from, to)), last])
+    };
     match action {
         Action::Kill { node }
         | Action::Start { node, .. }
@@ -111,18 +114,10 @@ fn value(plan: &Plan, action: &Action) -> String {
         | Action::Pause { node }
         | Action::Resume { node }
         | Action::DiskFull { node, .. } => quoted(node),
-        Action::Cut { from, to, both } => table(&[
-            ("from", Some(words(from))),
-            ("to", other_group(plan, from, to)),
-            ("one-way", (!both).then(|| "true".into())),
-        ]),
+        Action::Cut { from, to, both } => between(from, to, ("one-way", (!both).then(|| "true".into()))),
         Action::Heal { from, .. } if from.is_empty() => quoted("all"),
         Action::Heal { from, .. } => words(from),
-        Action::Slow { from, to, extra } => table(&[
-            ("from", Some(words(from))),
-            ("to", other_group(plan, from, to)),
-            ("extra", Some(time(*extra))),
-        ]),
+        Action::Slow { from, to, extra } => between(from, to, ("extra", Some(time(*extra)))),
         Action::ClockJump { node, by_us } => of_node(node, &[("by", Some(quoted(&signed(*by_us))))]),
         Action::Command { node, words } => of_node(node, &[("run", Some(quoted(&command_line(words))))]),
         Action::RedisCli { words, answers } => table(&[
@@ -205,14 +200,10 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
             ("slots", format!("{{ {node} = {want} }}"))
         }
         Expect::Epoch { node, want } => ("epoch", one(node, count(*want))),
-        Expect::Failover { of, by, within } => (
-            "failover",
-            table(&[
-                ("of", Some(quoted(of))),
-                ("by", (!by.is_empty()).then(|| words(by))),
-                ("within", within.map(time)),
-            ]),
-        ),
+        Expect::Failover { of, by, within } => {
+            let by = (!by.is_empty()).then(|| words(by));
+            ("failover", table(&[("of", Some(quoted(of))), ("by", by), ("within", within.map(time))]))
+        }
         Expect::NoFailover { of } => ("no-failover", quoted(of.as_deref().unwrap_or("any"))),
         Expect::Refused { node, why } => {
             let why = REFUSALS.iter().find(|(_, w)| w == why).map_or("", |(name, _)| name);
@@ -224,14 +215,11 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
         }
         Expect::Writes(w) => {
             let names = ["acked", "kept", "lost", "refused", "unknown", "unserved", "stale-reads"];
-            let counts = names.into_iter().zip(w.counts.map(|n| n.map(count)));
+            let counts: Vec<_> = names.into_iter().zip(w.counts.map(|n| n.map(count))).collect();
             let by: Vec<String> =
                 w.lost_by.iter().map(|(c, n)| format!("{} = {}", quoted(c.name()), count(*n))).collect();
             let by = (!by.is_empty()).then(|| format!("{{ {} }}", by.join(", ")));
-            let mut pairs = vec![("client", text(&w.client))];
-            pairs.extend(counts);
-            pairs.push(("lost-by", by));
-            ("writes", table(&pairs))
+            ("writes", table(&[&[("client", text(&w.client))], &counts[..], &[("lost-by", by)]].concat()))
         }
         Expect::Link { node, up } => {
             ("link", format!("{{ {node} = {} }}", quoted(if *up { "up" } else { "down" })))
