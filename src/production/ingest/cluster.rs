@@ -325,8 +325,8 @@ impl Reader<'_> {
                 Some((_, 0)) => format!("{winner} asks for votes at once"),
                 // Redis always waits at least 500 ms, so this is Valkey 9.0 or later.
                 Some((_, ms)) if ms < 500 => format!(
-                    "{winner} waits {ms} ms: a thirtieth of cluster-node-timeout, chance, and twice that for each better \
-                     sibling"
+                    "{winner} waits {ms} ms: a thirtieth of the node timeout, a random part, and a fifteenth for each \
+                     replica with newer data"
                 ),
                 Some((_, ms)) => {
                     format!("{winner} waits {ms} ms: 500, chance, and 1000 for each better sibling")
