@@ -1,6 +1,6 @@
 use std::process::ExitCode;
 
-/// Runs with data spend a third of their time on small allocations, which mimalloc speeds up.
+/// Runs that store data spend a third of their time in small allocations, which mimalloc speeds up.
 #[global_allocator]
 static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

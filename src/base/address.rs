@@ -20,8 +20,8 @@ fn placeholder(text: &str) -> Ipv4Addr {
     let hash = text.bytes().fold(text.len() as u64, |hash, byte| mix(hash ^ u64::from(byte)));
     let mut number = FIRST | (hash >> 36) as u32;
     let mut texts = TEXTS.write().unwrap_or_else(PoisonError::into_inner);
-    // Skip 255.255.255.255, which is a real address, and placeholders that already belong to another text. Such collisions
-    // are unlikely unless there are thousands of placeholders.
+    // Skip 255.255.255.255, which is a real address, and placeholders that are already taken. Collisions are unlikely unless
+    // there are thousands of placeholders.
     while number == u32::MAX || texts.get(&number).is_some_and(|other| **other != *text) {
         number = FIRST | number.wrapping_add(1);
     }
@@ -50,12 +50,12 @@ fn v6(ip: Ipv6Addr) -> Ipv4Addr {
     ip.to_ipv4_mapped().unwrap_or_else(|| placeholder(&ip.to_string()))
 }
 
-/// Parses an IP address. Any other text counts as a host name, and gets a placeholder address.
+/// Parses an IP address. Anything else is treated as a host name and gets a placeholder address.
 pub fn host(text: &str) -> Ipv4Addr {
     read(text).unwrap_or_else(|| placeholder(text))
 }
 
-/// Parses the host in a reply of Redis, such as MOVED. Returns `None` for an empty host or `?`, which mean "unknown".
+/// Parses the host in a Redis reply such as MOVED. Returns `None` for an empty host or `?`, which mean "unknown".
 pub fn told(text: &str) -> Option<Ipv4Addr> {
     (!matches!(text, "" | "?")).then(|| host(text))
 }

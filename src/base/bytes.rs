@@ -26,7 +26,7 @@ enum Held {
 #[repr(C)]
 struct Short {
     text: [u64; 2],
-    /// Never zero, which gives [`Held`] room for its discriminant.
+    /// Never zero, which leaves a niche for the discriminant of [`Held`].
     last: NonZeroU64,
 }
 
@@ -68,7 +68,7 @@ impl Bytes {
         let mut held = [0; SHORT + 1];
         let room = &mut held[..len];
         let (name, digits) = room.split_at_mut(text.len());
-        // For a text this short, a loop is faster than a call of `memcpy`.
+        // For strings this short, a loop is faster than calling `memcpy`.
         name.iter_mut().zip(text).for_each(|(to, from)| *to = *from);
         digits.iter_mut().rfold(n, |left, digit| {
             *digit = b'0' + (left % 10) as u8;
@@ -243,7 +243,7 @@ mod tests {
             }
         }
         for (n, len) in [0, 7, 12345, u32::MAX].into_iter().flat_map(|n| (0..30).map(move |len| (n, len))) {
-            // `==` also compares the unused bytes after the text.
+            // `==` also compares the unused trailing bytes, so this checks the zero padding too.
             assert!(Bytes::padded(n, len, b'.') == Bytes::from(format!("{n:.<len$}")), "{n} of {len}");
         }
     }

@@ -2,8 +2,8 @@
 
 use super::{rng::Rng, time::Dur};
 
-/// A distribution of durations, given by its minimum, median, 90th and 99th percentile and maximum, and linear in
-/// between. A sample takes one 32-bit random number.
+/// A distribution of durations, interpolated linearly between its minimum, median, 90th and 99th percentiles and maximum. Each
+/// sample consumes one 32-bit random number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Quantiles {
     bounds: [Dur; 5],
@@ -14,7 +14,7 @@ pub struct Quantiles {
 
 /// The quantiles' positions in the range of a 32-bit random number. Half of all numbers are below `ENDS[1]`.
 const ENDS: [u64; 5] = [0, 1 << 31, (1u64 << 32) * 9 / 10, (1u64 << 32) * 99 / 100, 1 << 32];
-/// Marks an interval whose slope does not fit into 64 bits, such as more than 42 seconds between the last two quantiles.
+/// Marks an interval whose slope overflows 64 bits, as when the last two quantiles are more than 42 seconds apart.
 const STEEP: u64 = u64::MAX;
 
 /// Returns a number just above `span / width` of an interval, with 64 fractional bits, or [`STEEP`] if it does not fit.
@@ -100,7 +100,7 @@ impl Quantiles {
         self.at(rng.u32())
     }
 
-    /// Returns whether each quantile is at least the one before it.
+    /// Returns whether the quantiles are in non-decreasing order.
     pub fn is_ordered(&self) -> bool {
         self.bounds.is_sorted()
     }
@@ -108,7 +108,7 @@ impl Quantiles {
 
 /// Samples an exponential distribution: `-mean * ln(u / 2^32)` for a uniform `u`. The error is below 0.01% of the mean.
 pub fn exponential(mean: Dur, u: u32) -> Dur {
-    /// ln 2 as a multiple of 2^-32.
+    /// ln 2 in fixed point, with 32 fractional bits.
     const LN_2: u128 = 2_977_044_472;
     // Compute the binary logarithm bit by bit. Squaring `x` doubles its logarithm.
     let u = u.max(1);

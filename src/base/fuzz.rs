@@ -1,4 +1,4 @@
-//! Fuzzing helpers for tests of parsers.
+//! Fuzzing helpers for parser tests.
 
 use proptest::prelude::*;
 

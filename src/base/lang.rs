@@ -1,11 +1,11 @@
-//! The languages of the program, and strings with their translations.
+//! Supported languages and localised strings.
 
 use std::fmt::Display;
 
 #[doc(hidden)]
 pub use crate::deprecated::base::lang::*;
 
-/// A language of the screens and lessons.
+/// A user interface and lesson language.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Lang {
     #[default]
@@ -30,7 +30,7 @@ impl Lang {
         Lang::ALL.into_iter().find(|l| l.name() == word.to_lowercase())
     }
 
-    /// Picks the language from `LC_ALL`, `LC_MESSAGES` and `LANG`. The first one that is set counts.
+    /// Picks the language from the first of `LC_ALL`, `LC_MESSAGES` and `LANG` that is set.
     pub fn detect(values: [Option<String>; 3]) -> Lang {
         let set = values.into_iter().flatten().find(|v| !v.is_empty());
         set.and_then(|v| Lang::of(&v)).unwrap_or_default()

@@ -32,9 +32,9 @@ impl Release {
         Some(Release { valkey, number })
     }
 
-    /// Returns whether this version has a feature that was added in `since`, such as `Redis 7.2` or `Valkey 8.0`. If it was
-    /// added to both servers separately, `since` contains both releases with a comma between them. Valkey includes
-    /// everything up to Redis 7.2.4.
+    /// Returns whether this version has a feature that was added in `since`, such as `Redis 7.2` or `Valkey 8.0`. If both
+    /// servers added it independently, `since` lists both releases, separated by a comma. Valkey includes everything up to
+    /// Redis 7.2.4.
     pub fn has(self, since: &str) -> bool {
         since.split(',').map(str::trim).any(|first| {
             let (name, number) = first.split_once([' ', '-']).unwrap_or(("Redis", first));
@@ -67,7 +67,7 @@ impl Release {
     pub fn redis_version(self) -> Release {
         if self.valkey { Release { valkey: false, number: LAST_SHARED } } else { self }
     }
-    /// Packs the version into one number, a byte for each part.
+    /// Packs the version into an integer, one byte per component.
     pub fn version_number(self) -> u32 {
         self.number.iter().fold(0, |all, part| all << 8 | part)
     }

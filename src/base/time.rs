@@ -60,7 +60,7 @@ impl Dur {
     /// Parses `250us`, `20ms`, `1.5s`, `10m`, `2h` or `1d`. The unit is required.
     ///
     /// # Errors
-    /// Returns a message that says what is expected.
+    /// Returns a message that describes the expected format.
     pub fn parse(text: &str) -> Result<Dur, String> {
         let t = text.trim();
         let digits = t.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(t.len());
@@ -162,7 +162,7 @@ impl fmt::Debug for NodeTime {
         write_secs(self.0, f)
     }
 }
-/// Prints whole seconds, else whole milliseconds, else microseconds. [`Dur::parse`] reads the result.
+/// Uses the largest of seconds, milliseconds and microseconds that is exact. Round-trips through [`Dur::parse`].
 impl fmt::Display for Dur {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let us = self.0;

@@ -1,4 +1,4 @@
-//! Expectations of a scenario, as data and as sentences.
+//! Scenario expectations and their human-readable descriptions.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ impl Count {
         }
     }
 
-    /// Returns this condition if it holds for `n`, or else a similar one that does.
+    /// Returns this condition if it holds for `n`. Otherwise, returns its negation, as a bound that `n` satisfies.
     pub fn otherwise(self, n: u64) -> Count {
         match self {
             _ if self.holds(n) => self,
@@ -37,7 +37,7 @@ impl Count {
     /// Parses `5`, `>= 5`, `<= 5`, `> 5` or `< 5`.
     ///
     /// # Errors
-    /// Returns a sentence that says what is allowed.
+    /// Returns a message that lists the accepted forms.
     pub fn parse(text: &str) -> Result<Count, String> {
         let t = text.trim();
         let split = t.find(|c: char| c.is_ascii_digit()).unwrap_or(t.len());
@@ -81,7 +81,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// Describes the role in words that follow "it is". In Chinese they include the verb.
+    /// Describes the role as a phrase that completes "it is ...". The Chinese phrase includes the verb.
     pub(super) fn text(&self, lang: Lang) -> String {
         match self {
             Role::Master => localized("a master", "是主节点").get(lang).into(),
@@ -123,7 +123,7 @@ pub struct WritesWanted {
     pub lost_by: Vec<(Cause, Count)>,
 }
 
-/// Names of the write counts that a scenario can check, as they appear in sentences.
+/// Display names of the write counts that a scenario can check.
 pub const WRITE_COUNTS: [&str; 7] =
     ["acknowledged", "kept", "lost", "refused", "unknown", "unserved", "stale reads"];
 
@@ -139,7 +139,7 @@ pub(super) const WRITE_COUNTS_IN: [Localized; 7] = {
     all
 };
 
-/// All kinds of expectations. If `node` or `who` is optional, `None` means every running node.
+/// A condition that a scenario can check. Where `node` or `who` is optional, `None` means every running node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expect {
     /// `cluster_state` in the node's view.
@@ -153,9 +153,9 @@ pub enum Expect {
     /// A node in `by`, or any node if `by` is empty, took over the slots of the node `of`. `within` is the maximum time
     /// between the last fault of `of` and the takeover.
     Failover { of: String, by: Vec<String>, within: Option<Dur> },
-    /// No replica took over the slots of this node or, if it is `None`, of any node.
+    /// No replica took over from the node `of`. `None` means that no failover happened at all.
     NoFailover { of: Option<String> },
-    /// The replica logged this reason why it cannot fail over.
+    /// The replica logged `why` as the reason it cannot fail over.
     Refused { node: String, why: CantFailover },
     /// The replica moved on its own to the master `to` or, if that is `None`, to any other master (replica migration).
     Migrated { node: String, to: Option<String> },
@@ -167,13 +167,13 @@ pub enum Expect {
     Link { node: String, up: bool },
     /// The key has this string value on the node. `None` means that the key does not exist.
     Key { node: String, key: String, value: Option<String> },
-    /// The health of the cluster according to a monitor that asks this node.
+    /// Cluster health, as seen by a monitoring tool that queries this node.
     Health { node: Option<String>, overall: Overall },
     /// The last run of redis-cli exited with this code and printed this text.
     RedisCli { exit: Option<u8>, prints: Option<String> },
     /// The node's last reply to an operator.
     Reply { node: String, want: ReplyWanted },
-    /// Events that match `what` happened this many times, counting from `since`.
+    /// The number of events matching `what` since `since` satisfies `times`.
     Happened { what: Pattern, times: Count, since: Option<Dur> },
     /// These events happened in this order.
     Order(Vec<Pattern>),

@@ -10,8 +10,8 @@ use crate::base::Lang;
 use crate::trace::Level;
 use crate::world::{World, plan::Plan, probe::health::Overall};
 
-/// Runs the plan. For each expectation that fails, returns its index and an expectation of the same kind that holds, if there is
-/// one. Also returns the results of all invariants.
+/// Runs the plan. For each failed expectation, returns its index and, if possible, a replacement of the same kind that holds.
+/// Also returns the results of all invariants.
 pub fn untrue(plan: &Arc<Plan>, script: &Script, seed: u64) -> (Vec<(usize, Option<Expect>)>, Vec<Finding>) {
     let mut run = Run::new(plan, seed, Level::Headline);
     let mut wrong = Vec::new();

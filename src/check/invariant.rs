@@ -16,7 +16,7 @@ use crate::world::{World, plan::Action, plan::NodeSpec};
 /// When an invariant applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// At every moment.
+    /// At all times.
     Always,
     /// Some time after the last fault.
     Eventually,
@@ -109,12 +109,12 @@ pub enum Held {
     Unjudged(&'static str),
 }
 
-/// An invariant with its result.
+/// The result of checking one invariant.
 #[derive(Clone, Debug)]
 pub struct Finding {
     pub invariant: &'static Invariant,
     pub held: Held,
-    /// Whether the scenario expects the violation, because it shows a known defect.
+    /// Whether the scenario expects the violation because it demonstrates a known bug.
     pub expected: bool,
 }
 
@@ -150,12 +150,12 @@ impl fmt::Display for Finding {
 
 /// Failure reports are valid for this many node timeouts. redis: cluster.h CLUSTER_FAIL_REPORT_VALIDITY_MULT @7.0.15
 const REPORT_VALIDITY: u64 = 2;
-/// Additional age that a report may have because of the network and full socket buffers.
+/// Extra report age to tolerate, to allow for network delay and full socket buffers.
 const REPORT_SLACK: Dur = Dur::secs(5);
-/// Views may differ until two node timeouts plus this time after the last fault.
+/// After the last fault, views may disagree for two node timeouts plus this margin.
 const SETTLE: Dur = Dur::secs(3);
 
-/// The vote of a master.
+/// A master's vote in a failover election.
 #[derive(Clone, Copy, Debug)]
 struct Vote {
     to: NodeId,
@@ -175,7 +175,7 @@ pub struct Monitor {
     claims: BTreeMap<HostId, Option<(u64, ClaimId)>>,
     /// The slots that each master had when it got its epoch.
     first_slots: BTreeMap<(HostId, u64), ClaimId>,
-    /// The votes, by voter and epoch.
+    /// The votes cast, keyed by voter and epoch.
     votes: BTreeMap<(NodeId, u64), Vote>,
     epochs: BTreeMap<NodeId, u64>,
     elections: BTreeMap<u64, HostId>,
@@ -187,28 +187,27 @@ pub struct Monitor {
     /// Replicas whose latest election was part of a manual failover.
     ordered: BTreeSet<HostId>,
     downs: BTreeMap<HostId, u32>,
-    /// Time at which a host stopped suspecting a node, or `MAX` while it still does. The key is the host, then the node.
+    /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspecting host and the suspected node.
     suspicions: BTreeMap<(HostId, NodeId), SimTime>,
     last_fault: SimTime,
-    /// When all clocks that were set back have caught up with the time that they showed before.
+    /// The time by which every clock that was set back has caught up with its earlier reading.
     clocks_right: SimTime,
-    /// The time of each host's last fault. A resumed process and a healed link count, too.
+    /// The time of each host's last fault. Resuming a process or healing a link also counts as a fault.
     faults: BTreeMap<HostId, SimTime>,
     shards: Shards,
-    /// The kind of failover in which an election was just won. The winner's promotion, which follows immediately, clears it.
+    /// The failover kind of the election that was just won. Cleared by the winner's promotion, which follows immediately.
     won: Option<FailoverKind>,
     /// The last successor of each master, and when it took over.
     successors: BTreeMap<NodeId, (HostId, SimTime)>,
-    /// The winner of the election in each epoch. This field is about cluster nodes, and `leaders` about sentinels.
+    /// The winner of each epoch's cluster election. `leaders` is the equivalent for sentinels.
     wins: BTreeMap<u64, HostId>,
     leaders: BTreeMap<(Arc<str>, u64), HostId>,
-    /// Processes that started after the deployment was formed, and since then have neither been in sync with a master nor
-    /// been made masters.
+    /// Processes that started after the deployment was formed and have not yet synced with a master or been promoted.
     unsynced: BTreeSet<HostId>,
 }
 
 impl Monitor {
-    /// Processes the events since the last call. Usually there are none.
+    /// Processes any events recorded since the last call. Usually there are none.
     #[inline]
     pub fn watch(&mut self, w: &World) {
         if self.seen != w.trace.events.len() {
@@ -499,7 +498,7 @@ impl Monitor {
         }
     }
 
-    /// Returns whether the host has run without a fault since `at`, and its links are as fast as usual.
+    /// Returns whether the host has had no fault since `at` and none of its links is slowed down.
     fn is_healthy_since(&self, w: &World, host: HostId, at: SimTime) -> bool {
         self.faults.get(&host).is_none_or(|&fault| fault <= at)
             && w.net.slow.keys().all(|&(a, b)| a != host && b != host)
@@ -577,7 +576,7 @@ impl Monitor {
         }
     }
 
-    /// Ends all suspicions that a process had about other nodes, because the process has stopped.
+    /// Clears the suspicions held by a process that has stopped.
     fn silence(&mut self, host: HostId, at: SimTime) {
         let range = (host, NodeId(0))..=(host, NodeId::NONE);
         self.suspicions.range_mut(range).filter(|(_, t)| **t == SimTime::MAX).for_each(|(_, t)| *t = at);
@@ -631,7 +630,7 @@ impl Monitor {
         Ok(())
     }
 
-    /// Checks that a failover by sentinels had enough time to finish and reach all of them.
+    /// Checks that a Sentinel failover has had enough time to finish and propagate to every sentinel.
     fn sentinels_settled(&self, w: &World) -> Result<(), &'static str> {
         let sentinels = w.node_hosts().filter_map(|h| w.sentinel(h));
         let long = sentinels.flat_map(|s| {
@@ -761,7 +760,7 @@ impl Monitor {
         }
     }
 
-    /// Checks that no replica with recent data waits for a master that is down.
+    /// Checks that no replica with recent data has failed to take over from a master that is down.
     fn served(&mut self, w: &World) {
         let runs = |id: NodeId| w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
         let waits = running(w).find(|&(host, bus)| {
@@ -773,7 +772,8 @@ impl Monitor {
             };
             let clock = w.hosts[host].clock.read(w.now()).unix();
             let age = clock.saturating_sub(server.repl.last_io_for_failover());
-            // The age of the replica's data, in seconds, when an election after the last fault should have been over.
+            // The age of the replica's data, in seconds, at the time when an election after the last fault should have
+            // finished.
             let then =
                 age.saturating_sub((w.now().since(self.last_fault) - election_time(bus)).as_ms() / 1000);
             !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, then)
@@ -822,7 +822,7 @@ fn claim(w: &World, host: HostId) -> Option<(u64, ClaimId)> {
     me.may_vote().then_some((me.config_epoch, me.slots))
 }
 
-/// Returns the other running masters that claim at least one of the slots that all `sets` have in common.
+/// Returns the other running masters that claim any slot in the intersection of `sets`.
 fn rivals<'a>(w: &'a World, host: HostId, sets: &[ClaimId]) -> impl Iterator<Item = (HostId, &'a Bus)> {
     let mut slots = [u64::MAX; 256];
     for &set in sets {
@@ -835,7 +835,7 @@ fn rivals<'a>(w: &'a World, host: HostId, sets: &[ClaimId]) -> impl Iterator<Ite
     })
 }
 
-/// Returns enough time for a replica to detect that its master is down, lose an election, and win the next one.
+/// Returns the time allowed for a replica to detect that its master is down, lose an election, and win the next one.
 fn election_time(bus: &Bus) -> Dur {
     Dur::ms(8 * bus.conf.cluster_node_timeout) + SETTLE
 }

@@ -14,7 +14,7 @@ pub fn judge(w: &World, book: &Book, e: &Expectation) -> Verdict {
     judge_in(w, book, e, Lang::En)
 }
 
-/// Like [`judge`], with sentences in the given language.
+/// Like [`judge`], with messages in the given language.
 pub(crate) fn judge_in(w: &World, book: &Book, e: &Expectation, lang: Lang) -> Verdict {
     let (ok, seen) = answer(w, book, &e.expect, lang);
     Verdict { at: e.at, line: e.line, text: e.expect.text(lang), ok, seen }
@@ -25,7 +25,7 @@ pub(super) type Answer = (bool, String);
 const DOWN: Localized = localized("it is down", "它没有运行");
 const NO_NODE: Localized = localized("no node is running", "没有节点在运行");
 
-/// Joins items with the comma of the language.
+/// Joins items with the language's list separator.
 pub(super) fn list(items: &[String], lang: Lang) -> String {
     items.join(localized(", ", "，").get(lang))
 }
@@ -99,7 +99,8 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             let by = |cause| l.lost_by_cause.get(cause).copied().unwrap_or(0);
             let ok = want.counts.iter().zip(counts).all(|(want, n)| want.is_none_or(|c| c.holds(n)))
                 && want.lost_by.iter().all(|(cause, want)| want.holds(by(cause)));
-            // If lost writes are expected by cause, show all counts, because the numbers by cause are hard to judge alone.
+            // If the expectation breaks lost writes down by cause, show all counts, since the breakdown means little without
+            // them.
             let wants_all = !want.lost_by.is_empty();
             let wanted =
                 counts.into_iter().enumerate().filter(|(i, _)| wants_all || want.counts[*i].is_some());
@@ -175,7 +176,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
     }
 }
 
-/// Checks one node, or all running nodes. If some of them fail, the answer names them.
+/// Checks one node, or all running nodes. On failure, the answer names the offending nodes.
 fn each(w: &World, node: &Option<String>, lang: Lang, f: impl Fn(HostId, &Bus) -> Answer) -> Answer {
     if let Some(name) = node {
         let found = w.host(name).and_then(|h| Some(f(h, w.bus(h)?)));
@@ -215,7 +216,7 @@ fn on<'a>(w: &'a World, node: &str) -> impl Iterator<Item = &'a Event> {
     w.trace.events.iter().filter(move |e| e.at >= from && Some(e.host) == host)
 }
 
-/// Returns the time from the formation of the deployment to `t`, rounded down to milliseconds.
+/// Converts `t` to the time since the deployment was formed, rounded down to milliseconds.
 fn when(w: &World, t: SimTime) -> Dur {
     Dur::ms(w.since_formed(t).max(0) as u64 / 1000)
 }
@@ -377,7 +378,7 @@ fn agreement(w: &World, lang: Lang) -> Answer {
     (true, localized("they do", "确实如此").get(lang).into())
 }
 
-/// Returns all running nodes with their masters, in the view of one node.
+/// Returns each running node and its master, as seen by `bus`.
 fn roles(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
     let up = |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
     let master = |row| if row == NO_ROW { NodeId::NONE } else { bus.row(row).id };

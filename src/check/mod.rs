@@ -51,7 +51,7 @@ pub struct Script {
     pub expectations: Vec<Expectation>,
     /// The run lasts at least this long after the deployment is formed. A later expectation extends it.
     pub end: Dur,
-    /// Invariants that the run must violate, because the scenario shows a known defect.
+    /// Invariants that the run is expected to violate because the scenario demonstrates a known bug.
     pub breaks: Vec<&'static Invariant>,
 }
 
@@ -63,13 +63,13 @@ impl Script {
     }
 }
 
-/// An expectation with its time.
+/// An expectation and the time at which it is checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Expectation {
     /// Time of the check, measured from the formation of the deployment. Events at exactly this time are processed before
     /// the check.
     pub at: Dur,
-    /// Line of the scenario file, from 1. Zero if there is none.
+    /// Line number in the scenario file, starting at 1, or 0 if there is none.
     pub line: u32,
     pub expect: Expect,
 }
@@ -83,7 +83,7 @@ pub struct Verdict {
     /// The expectation as a sentence.
     pub text: String,
     pub ok: bool,
-    /// The actual state.
+    /// A description of what was actually observed.
     pub seen: String,
 }
 
@@ -119,7 +119,7 @@ pub fn run(plan: &Arc<Plan>, script: &Script, seed: u64, level: Level) -> Outcom
     run.finish(script)
 }
 
-/// A run in progress with its results so far. It can be cloned to continue in different ways.
+/// A run in progress and its results so far. Clone it to explore different continuations.
 #[derive(Clone, Debug)]
 pub struct Run {
     pub world: World,
@@ -136,7 +136,7 @@ impl Run {
         Run { world, monitor, verdicts: Vec::new() }
     }
 
-    /// Advances to a time after the formation, and checks the expectations up to then.
+    /// Advances to `to`, measured from the formation of the deployment, and checks the expectations that fall due.
     pub fn advance(&mut self, script: &Script, to: Dur) {
         let Some(formed) = self.world.formed_at else { return };
         while let Some(e) = script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to) {

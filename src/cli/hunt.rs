@@ -31,7 +31,7 @@ pub struct HuntArgs {
     /// Range of random seeds, including both ends [default: 1..200; with --orders, 1..10; with --for, as many as time allows]
     #[arg(long, value_name = "A..B")]
     seeds: Option<Seeds>,
-    /// Stop after this time, such as 8h
+    /// Stop after this much time, such as 8h
     #[arg(long = "for", value_name = "TIME", value_parser = Dur::parse)]
     time: Option<Dur>,
     /// Kinds of faults to inject [default: all that fit the deployment]
@@ -41,18 +41,22 @@ pub struct HuntArgs {
     /// with steps gets only the random faults that --faults names
     #[arg(long)]
     orders: bool,
-    /// Invariants that the run must violate, all in the same run. Other violations are only counted [default: any invariant]
+    /// Only report runs that violate all of these invariants
+    ///
+    /// Other violations are only counted [default: any invariant]
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     check: Vec<String>,
     /// File with known violations, one per line, such as "one-win-per-epoch: n4 and n6 both won epoch 7". Numbers may
     /// differ. Seeds with a known violation are only counted
     #[arg(long, value_name = "FILE")]
     known: Option<PathBuf>,
-    /// Save the reduced run as a scenario. It passes as long as it violates the invariant
+    /// Save the reduced run as a scenario that expects the violation
     #[arg(long, value_name = "FILE", conflicts_with = "report")]
     save: Option<PathBuf>,
-    /// Write a folder for each defect, with a page for a bug report, the reduced scenario, and a script that repeats it on
-    /// real servers. The same command continues an interrupted search
+    /// Write a bug report folder for each defect
+    ///
+    /// Each folder has a report page, the reduced scenario, and a script that reproduces it on real servers. Rerun the same
+    /// command to resume an interrupted search
     #[arg(long, visible_alias = "out", value_name = "DIR")]
     report: Option<PathBuf>,
     /// Run the scripts against this redis-server or valkey-server, and add their success rates to the pages
@@ -64,7 +68,7 @@ pub struct HuntArgs {
     /// Number of worker threads. Does not change the result [default: one per core]
     #[arg(long, value_name = "N")]
     threads: Option<u16>,
-    /// List the invariants and the kinds of faults
+    /// List the available invariants and fault kinds
     #[arg(long)]
     checks: bool,
 }
@@ -128,7 +132,7 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     }
     let mut subject = format!("model {MODEL}, faults {:?}, checks {:?}\n", args.faults, args.check);
     if args.save.is_some() || args.report.is_some() {
-        // Some deployments cannot be written as a scenario. Report that before searching for hours.
+        // Some deployments cannot be saved as a scenario. Fail now rather than after hours of searching.
         subject += &scenario::write(&hunt.scenario(seeds.first))?;
     }
     let known = match &args.known {
@@ -245,15 +249,15 @@ struct Reports<'a> {
 }
 
 impl Reports<'_> {
-    /// Writes a folder for the defect that a seed shows. Replaces an existing folder only if its script leaves out steps and
-    /// this seed shows the defect without such steps.
+    /// Writes a folder for the defect that a seed exposes. Replaces an existing folder only if its script omits steps that are
+    /// hard to reproduce on real servers and this seed triggers the defect without them.
     fn add(&self, search: &mut Search, new: &Verdict, broken: &[&'static Invariant]) -> Result<(), String> {
         let s = self.hunt.scenario(new.seed);
         let Some(old) = search.defect(&new.findings).cloned() else {
             return self.reduce(search, format!("{}-{}", broken[0].name, new.seed), &s, broken);
         };
-        // The defect's script may leave out steps that are hard to repeat on real servers. Check whether this seed shows the
-        // same defect without such steps.
+        // The defect's script may omit steps that are hard to reproduce on real servers. Check whether this seed triggers the
+        // same defect without them.
         let s = repeatable(&s);
         if old.is_repeatable || !old.is_shown_by(&s) {
             return Ok(());
@@ -318,7 +322,7 @@ fn table(
     }
 }
 
-/// Shrinks the run and shows the progress on a terminal. Returns the result and the number of runs that it took.
+/// Shrinks the run, showing progress on a terminal. Returns the reduced scenario and the number of runs needed.
 fn shrink_with_progress(
     found: &Scenario,
     broken: &[&'static Invariant],
@@ -366,7 +370,7 @@ fn describe(
     Ok(())
 }
 
-/// Adds a title, a description, the version of the model and the expected violations to the reduced scenario.
+/// Adds a title, a description, the model version and the expected violations to the reduced scenario.
 fn with_title(base: &Scenario, mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
     let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
     small.title = format!("{}: {}", base.title, names.join(", "));

@@ -15,11 +15,11 @@ use crate::trace::read::{clock, is_without_year};
 use crate::trace::text::{Topic, headline};
 use crate::trace::{Fact, Level, log::Date};
 
-/// Explain real failovers from the logs of your servers
+/// Explain real failovers from your servers' logs
 ///
-/// Joins the logs of redis-server and redis-sentinel processes to one timeline and shows where the time of each
-/// failover went. This reads logs of Redis 2.8 to 8 and Valkey 7.2 to 9.1 from files, containers and journals: up to
-/// 16 GiB per log and two million events in total.
+/// Merges the logs of redis-server and redis-sentinel processes into one timeline and shows where each failover spent its time.
+/// Reads logs of Redis 2.8 to 8 and Valkey 7.2 to 9.1 from files, containers and journals: up to 16 GiB per log and two million
+/// events in total.
 #[derive(clap::Args, Debug)]
 pub struct IngestArgs {
     /// Log files, or folders with *.log files, including rotated and gzipped ones; `-` reads standard input. Nodes
@@ -40,7 +40,7 @@ pub struct IngestArgs {
     /// Ignore lines after this time
     #[arg(long, value_name = "TIME", value_parser = moment)]
     to: Option<u64>,
-    /// cluster-node-timeout of the nodes in milliseconds. Used only to explain the phases
+    /// The nodes' cluster-node-timeout in ms, used only to explain the phases
     #[arg(long, value_name = "MS", default_value_t = 15_000)]
     node_timeout: u64,
     /// Write the trace to FILE, one JSON object per line
@@ -59,7 +59,7 @@ fn fault(text: &str) -> Result<Fault, String> {
     Ok(Fault { node: node.into(), clock: moment(time)?, blow: Blow::Killed })
 }
 
-/// Parses a time in the format of Redis's logs. Returns microseconds since the epoch.
+/// Parses a timestamp in Redis's log format. Returns microseconds since the epoch.
 fn moment(text: &str) -> Result<u64, String> {
     clock(text).ok_or_else(|| format!("`{text}` is not a time as in Redis's logs, for example \"{EXAMPLE}\""))
 }
@@ -153,8 +153,8 @@ fn text(out: &mut impl Write, args: &IngestArgs, all: &Ingested, injected: Optio
     Ok(())
 }
 
-/// Returns whether there are failovers, but none of them starts with this fault. Always false if the fault's time has no
-/// year.
+/// Returns whether the logs contain outages but none of them starts with this fault. Always false if the fault's timestamp has
+/// no year.
 fn is_unused(fault: &Fault, all: &Ingested) -> bool {
     let is_it = |o: &Outage| o.began == Some((fault.clock, Sign::Fault));
     !all.outages.is_empty() && !is_without_year(fault.clock) && !all.outages.iter().any(is_it)
@@ -166,7 +166,7 @@ fn is_shown(fact: &Fact) -> bool {
     fact.level() == Level::Headline || matches!(fact, Fact::ShutdownRequested | Fact::RoleSeen { .. })
 }
 
-/// Prints each event with its time of day in the logs, and with the seconds since `zero`.
+/// Prints each event with its logged time of day and the seconds elapsed since `zero`.
 fn timeline(out: &mut impl Write, all: &Ingested, zero: u64) -> io::Result<()> {
     let mut day = String::new();
     for e in all.trace.events.iter().filter(|e| is_shown(&e.fact)) {
@@ -184,7 +184,7 @@ fn timeline(out: &mut impl Write, all: &Ingested, zero: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the day of a time, with the year if the logs have one.
+/// Formats the date part of a timestamp, including the year if the logs have one.
 fn date(clock: u64) -> String {
     let date = Date(clock).to_string();
     if is_without_year(clock) { date[..6].to_string() } else { date[..11].to_string() }

@@ -30,7 +30,7 @@ pub(super) fn lang(text: &str) -> Result<Lang, String> {
     Lang::of(text).ok_or_else(|| format!("unknown language `{text}`; the languages are en and zh"))
 }
 
-/// Returns the language from `--lang` or, without that option, from the environment.
+/// Returns the language given by `--lang`, falling back to the locale environment variables.
 pub(super) fn language(lang: Option<Lang>) -> Lang {
     lang.unwrap_or_else(|| {
         Lang::detect(["LC_ALL", "LC_MESSAGES", "LANG"].map(|name| std::env::var(name).ok()))
@@ -58,7 +58,7 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
     let mut ok = true;
     for (name, s) in &scenarios {
         let Some(lesson) = &s.lesson else { continue };
-        // The exit code covers all checks, even if the reader of the output goes away early.
+        // The exit code covers all checks, even if the output pipe is closed early.
         output::print(|out| match (args.check, list) {
             (true, _) => {
                 let (good, text) = check(name, s, lesson, lang);

@@ -1,4 +1,4 @@
-//! The limits on input and output. The book's page of limits is generated from this table.
+//! Input and output limits. The book's Limits page is generated from this table.
 
 use std::fmt::Write;
 
@@ -87,7 +87,7 @@ fn count(n: u64) -> String {
     HumanCount(n).to_string()
 }
 
-/// Returns the book's page of limits.
+/// Renders the book's Limits page.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Limits\n\n\

@@ -68,8 +68,8 @@ fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
     ]
 }
 
-/// The group of former subcommands, which are now options or subcommands of other subcommands. They still work, but
-/// `--help` does not list them.
+/// The group for legacy subcommands that have since become options or nested subcommands. They still work, but are hidden from
+/// `--help`.
 const EARLIER_NAMES: &str = "";
 
 /// A row of [`subcommands`].
@@ -86,10 +86,10 @@ impl Subcommand {
     }
 }
 
-/// The version text of `--version`. Unlike `-V`, it includes the version of the simulation model.
+/// The output of `--version`. Unlike `-V`, it includes the simulation model version.
 static VERSION: LazyLock<String> = LazyLock::new(|| format!("{} (model {MODEL})", env!("CARGO_PKG_VERSION")));
 
-/// Options that can stand before and after every subcommand.
+/// Options that are accepted before or after any subcommand.
 #[derive(Parser)]
 #[command(name = "slotscope", version, long_version = &**VERSION, about)]
 struct GlobalOptions {
@@ -108,7 +108,7 @@ enum Format {
     Json,
 }
 
-/// Runs the program with the arguments of the process.
+/// Runs the program with the process's command-line arguments.
 pub fn main() -> ExitCode {
     if let Some(name) = serve::shim::called_as() {
         return serve::shim::run(name);
@@ -122,7 +122,7 @@ pub fn main() -> ExitCode {
     all.find(|subcommand| subcommand.name == name).map_or(ExitCode::FAILURE, |found| (found.run)(options))
 }
 
-/// Returns the definition of the command line, from which the reference page, the man pages and the shell completions are made.
+/// Returns the clap definition from which the reference page, man pages and shell completions are generated.
 pub fn command() -> clap::Command {
     let mut program = GlobalOptions::command();
     let (heading, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
@@ -177,8 +177,7 @@ fn arguments() -> ArgMatches {
 
 /// Prints clap's message (help, the version or an error) and exits.
 fn exit(message: &clap::Error) -> ! {
-    // An error quotes the command line. If the command line contains control characters, the error is printed escaped and
-    // without colours.
+    // Errors quote the command line, so if it contains control characters, print the error escaped and without colours.
     let hostile = std::env::args_os().any(|word| word.to_string_lossy().contains(acts));
     let written = if hostile && message.use_stderr() {
         io::stderr().write_all(printable(&message.render().to_string()).as_bytes())
@@ -233,7 +232,7 @@ impl Job {
     }
 }
 
-/// Formats how far interrupted work got: `1,101 of 6,000`.
+/// Formats the progress of interrupted work, such as `1,101 of 6,000`.
 fn part(done: u64, all: u64) -> String {
     format!("{} of {}", HumanCount(done), HumanCount(all))
 }

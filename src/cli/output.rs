@@ -1,5 +1,5 @@
-//! Standard output and standard error of all commands. A failed write to standard output is an error, except when the reader
-//! has gone away (`| head`). Control characters in users' text are escaped.
+//! Standard output and standard error for all commands. A failed write to standard output is an error, unless the pipe was
+//! closed (`| head`). Control characters in user-supplied text are escaped.
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, StdoutLock, Write};
@@ -17,7 +17,7 @@ macro_rules! complain {
     }};
 }
 
-/// Parses a version from a command-line argument. Warns if the release is so new that the rules of an older one apply.
+/// Parses a version argument. Warns if the release is too new to be modelled and falls back to an older one's rules.
 pub(super) fn read_version(name: &str) -> Result<Version, String> {
     let version = Version::read(name)?;
     if let Some(note) = version.substitute_note() {
@@ -37,7 +37,7 @@ pub(super) fn print(write: impl FnOnce(&mut Out) -> io::Result<()>) -> Result<()
 /// Prints a value as JSON.
 ///
 /// # Errors
-/// As [`print`].
+/// Same as [`print`].
 pub(super) fn json(value: &impl Serialize) -> Result<(), String> {
     json_by(|out| {
         serde_json::to_writer_pretty(out as &mut dyn Write, value)?;
@@ -45,7 +45,7 @@ pub(super) fn json(value: &impl Serialize) -> Result<(), String> {
     })
 }
 
-/// Prints JSON that `write` produces piece by piece.
+/// Streams the JSON that `write` produces to standard output.
 ///
 /// # Errors
 /// Same as [`print`].
@@ -66,7 +66,7 @@ pub(super) struct Out {
 impl Out {
     fn new(escape: fn(&str) -> Cow<'_, str>) -> Out {
         let stdout = io::stdout().lock();
-        // A terminal gets each line immediately.
+        // Flush every line if the output is a terminal.
         let capacity = if stdout.is_terminal() { 0 } else { 16 << 10 };
         Out { stdout, buffer: Vec::new(), capacity, escape, failed: None }
     }
@@ -111,7 +111,7 @@ impl Write for Out {
     }
 }
 
-/// Escapes the control characters that serde leaves in JSON. The values stay the same.
+/// Escapes the control characters that serde leaves unescaped, without changing the JSON values.
 fn escape_json(json: &str) -> Cow<'_, str> {
     if !json.contains(acts) {
         return Cow::Borrowed(json);

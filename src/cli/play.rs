@@ -37,7 +37,7 @@ pub struct PlayArgs {
     /// Write the screen as an SVG picture instead, like `export --svg` (`-` for standard output)
     #[arg(long, value_name = "OUT.svg", hide_short_help = true)]
     picture: Option<PathBuf>,
-    /// Moment of the picture: seconds since the deployment was formed, or e.g. 250ms
+    /// Time to capture, in seconds since the deployment was formed, or e.g. 250ms
     #[arg(
         long,
         value_name = "TIME",
@@ -81,13 +81,13 @@ pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
     finish("play", opened.map(|()| ExitCode::SUCCESS))
 }
 
-/// Returns the built-in scenarios with the user's progress in the lessons.
+/// Returns the library of built-in scenarios, along with the user's lesson progress.
 fn library(lang: Lang, theme: Theme) -> Library {
     let var = |name: &str| std::env::var(name).ok();
     Library::new(lang, theme, progress::path(var("XDG_STATE_HOME"), var("HOME")))
 }
 
-/// Shows a screen and everything that the user opens from it.
+/// Runs a terminal session that starts on the screen `first`.
 fn show(first: AnyScreen, library: Library, lang: Lang) -> Result<(), String> {
     let mut session = Session::new(first, Box::new(library));
     tui::show(&mut session).map_err(|e| format!("the terminal failed: {e}"))?;
@@ -137,8 +137,8 @@ fn play(args: &PlayArgs, file: &Path, s: &Scenario) -> Result<(), String> {
     }
 }
 
-/// Shows a deployment of `slotscope serve` live. Repeatedly saves its session as a scenario, and simulates the scenario to
-/// its end.
+/// Shows a running `slotscope serve` deployment live, by repeatedly saving its session as a scenario and simulating that to the
+/// end.
 fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
     if !is_terminal() {
         return Err(format!(
@@ -218,7 +218,7 @@ pub(super) fn palette(text: &str) -> Result<Palette, String> {
     })
 }
 
-/// Returns the theme for this terminal. Without `--palette`, SLOTSCOPE_PALETTE chooses the colours.
+/// Returns the theme for this terminal. Without `--palette`, the palette comes from SLOTSCOPE_PALETTE.
 fn theme(chosen: Option<Palette>) -> Result<Theme, String> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
     let (no_color, colorterm, term) = (var("NO_COLOR"), var("COLORTERM"), var("TERM"));

@@ -1,4 +1,4 @@
-//! Old names of `base`.
+//! Deprecated aliases for items in `base`.
 
 pub use crate::base::localized as said;
 

@@ -1,4 +1,4 @@
-//! Old paths of modules in `cli`, whose subcommands have been merged into others.
+//! Deprecated paths for the `cli` modules whose subcommands have been merged into others.
 
 pub use crate::cli::export::{length as long, picture as shot};
 pub use crate::cli::lab::{budget, no_return, versions};

@@ -1,4 +1,4 @@
-//! Old paths of `lab`, which once held `fidelity` and `production` too.
+//! Deprecated paths in `lab`, which used to contain `fidelity` and `production`.
 
 pub use crate::fidelity::compare::{Comparison, Options, compare, compare_recording};
 pub use crate::fidelity::recording::{Recording, RecordingError};
@@ -63,7 +63,7 @@ pub mod store {
 
     impl Store {
         /// # Errors
-        /// The same as for [`Store::open_with`].
+        /// Same as [`Store::open_with`].
         #[deprecated(note = "renamed to `open_with`")]
         pub fn open_on(dir: &Path, of: &Provenance, shard: Shard, resume: bool) -> Result<Opened, String> {
             Store::open_with(dir, of, shard, resume)

@@ -1,4 +1,4 @@
-//! Old names of `player`.
+//! Deprecated aliases for items in `player`.
 
 pub mod console {
     pub type Asked = crate::player::console::Request;

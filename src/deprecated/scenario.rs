@@ -1,4 +1,4 @@
-//! Old names of `scenario`.
+//! Deprecated aliases for items in `scenario`.
 
 use crate::scenario::action_text;
 use crate::world::plan::{Action, Plan};

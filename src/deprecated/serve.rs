@@ -1,4 +1,4 @@
-//! Old names in `serve`.
+//! Deprecated aliases for items in `serve`.
 
 pub use crate::serve::{MAX_CONNECTIONS as MAX_GUESTS, send_command as order};
 

@@ -1,4 +1,4 @@
-//! Old names of `trace`.
+//! Deprecated aliases for items in `trace`.
 
 use crate::trace::text::Topic;
 

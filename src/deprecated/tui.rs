@@ -10,7 +10,7 @@ use crate::tui::session::AnyScreen;
 use crate::world::plan::Action;
 use std::path::Path;
 
-/// Each text now includes its translations, so these tables of translations are empty.
+/// These translation tables are empty, because each string now carries its own translations.
 pub const EVENTS: &[Localized] = &[];
 pub const INSPECTED: &[Localized] = &[];
 pub const VERDICTS: &[Localized] = &[];

@@ -1,3 +1,3 @@
-//! Old names of items in `web`.
+//! Deprecated aliases for items in `web`.
 
 pub use crate::web::{Session as Desk, library as list};

@@ -1,4 +1,4 @@
-//! Old names of items in `world`.
+//! Deprecated aliases for items in `world`.
 
 use crate::base::{Dur, SimTime};
 use crate::redis::tools::clients::session::{ClientAction, Received};

@@ -1,4 +1,4 @@
-//! Finds masters that were down without any attempt to replace them, because they returned early or the run ended early.
+//! Finds masters that went down without triggering a failover, because they came back or the run ended too soon.
 
 use super::Failover;
 use super::story::{Index, Story};
@@ -7,7 +7,7 @@ use crate::redis::registry::Registry;
 use crate::trace::{Fact, HostId, Trace};
 use crate::world::plan::Plan;
 
-/// A period in which a master's process did not run.
+/// A period during which a master's process was not running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Absence {
     pub host: HostId,
@@ -16,7 +16,7 @@ pub struct Absence {
     pub to: Option<SimTime>,
 }
 
-/// Returns the periods in which masters did not run, in order of time, except those that belong to the failovers in `told`.
+/// Returns the periods during which masters were down, in chronological order, except those covered by the failovers in `told`.
 pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover]) -> Vec<Absence> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index);

@@ -9,8 +9,7 @@ use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::plan::Plan;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns all failovers since the deployment was formed: first the successful ones in order of time, then the failed
-/// attempts.
+/// Returns all failovers since the deployment was formed: the successful ones in chronological order, then the failed attempts.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
     failovers_in(trace, names, plan, Lang::En)
 }
@@ -36,8 +35,8 @@ pub fn unreplaced(trace: &Trace, names: &Registry, plan: &Plan, tried: &[Failove
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index);
     let formed = trace.time_zero();
-    // For each suspected node, the time when a majority first agreed that it had failed, and `true`. If no majority agreed,
-    // the time of the first suspicion, and `false`.
+    // For each suspected node, when a majority first agreed that it had failed (`true`) or, failing that, when it was first
+    // suspected (`false`).
     let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
     for (_, e) in s.between(formed, s.end()) {
         let (Fact::Pfail { node } | Fact::FailQuorum { node, .. }) = e.fact else { continue };
@@ -69,8 +68,8 @@ fn is_trouble(f: &Fact) -> bool {
     is_command || stops(f) || matches!(f, Fact::Busy { .. } | Fact::LinkCut { .. })
 }
 
-/// Returns the end of the time range of a failover that was complete at `done`: just before the next fault or CLUSTER
-/// FAILOVER, or the end of the run.
+/// Returns the end of the time window for a failover that completed at `done`: just before the next fault or CLUSTER FAILOVER,
+/// or else the end of the run.
 fn end_after(s: Story<'_>, done: SimTime) -> SimTime {
     let next = s.in_short().between(done, s.end()).find(|(_, e)| e.at > done && is_trouble(&e.fact));
     next.map_or(s.end(), |(_, e)| SimTime(e.at.0 - 1))
@@ -109,8 +108,8 @@ fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover>
             tried.insert(node, e.at);
         }
     }
-    // A replica that does not know the winner yet may still schedule an election. That is not a new failover, unless the old master
-    // got slots again.
+    // A replica that has not yet heard of the winner may still schedule an election. That is not a new failover, unless the old
+    // master has regained slots.
     let has_slots_again = |node: NodeId, won: SimTime, at: SimTime| {
         s.between(won, at).any(|(_, e)| match e.fact {
             Fact::Promoted { .. } => s.owner(node) == Some(e.host),
@@ -207,7 +206,7 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
     }
     let served = served.or(says_ok);
     if let (Some(won), Some(w)) = (won, winner) {
-        // A winner whose cluster state was always ok serves as soon as it has won.
+        // If the winner's cluster state never left ok, it serves its slots as soon as it wins.
         let was_ok = !states.contains_key(&w);
         t.slots_served = served.and_then(|id| s.time(id)).or(was_ok.then_some(won));
         if running.iter().filter(|&&h| live(h) && h != w).all(|h| views.contains_key(h)) {
@@ -244,7 +243,7 @@ fn phases(s: Story<'_>, f: &Failover) -> Vec<Phase> {
     let votes = match f.ballots.iter().find(|b| b.won) {
         Some(b) if b.needed > 0 => localized("{0} votes for {1}, {2} needed", "{1} 得到 {0} 票，需要 {2} 票")
             .with(s.lang, &[&b.received, &winner, &b.needed]),
-        // Logs don't contain the number of votes needed.
+        // Real logs don't record how many votes were needed.
         won => localized("{0} votes for {1}", "{1} 得到 {0} 票")
             .with(s.lang, &[&won.map_or(0, |b| b.granted.len()), &winner]),
     };
@@ -259,7 +258,7 @@ fn phases(s: Story<'_>, f: &Failover) -> Vec<Phase> {
     out.0
 }
 
-/// Returns the first event that passes the test, starting at the fault or command that triggered the failover.
+/// Returns the first event matching `test`, starting at the fault or command that triggered the failover.
 fn first<'a>(s: Story<'a>, f: &Failover, test: impl Fn(&Fact) -> bool) -> Option<&'a Event> {
     s.events(f.injected_at, f.times.won.unwrap_or(s.end())).find(|e| test(&e.fact))
 }
@@ -354,7 +353,7 @@ fn by_command(s: Story<'_>, f: &Failover, out: &mut Phases) {
     out.put("start", from, f.times.election_start, asks.into());
 }
 
-/// Returns the chain of causes from the fault or command to the promotion, and then to the first write.
+/// Returns the causal chain from the fault or command to the promotion, and on to the first write.
 fn chain(s: Story<'_>, f: &Failover, promoted: Option<FactId>, served: Option<FactId>) -> Vec<FactId> {
     // Without a winner, the chain ends with the last attempt to hold an election or, if there was none, with the last
     // suspicion.

@@ -6,7 +6,7 @@ use crate::trace::text::{Topic, headline};
 use crate::trace::{HostId, Names};
 use crate::world::{World, probe::ready::Lack};
 
-/// Returns one sentence for each condition that a forming deployment still waits for.
+/// Returns one sentence for each unmet condition that keeps the deployment from forming.
 pub fn waits_for(w: &World) -> Vec<String> {
     let mut out = Vec::new();
     let mut nodes = 0;
@@ -65,7 +65,7 @@ fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
     Some(format!("{name} is not in sync with {of}{}", last.unwrap_or_default()))
 }
 
-/// Describes what a sentinel is still missing before it is ready.
+/// Describes what a sentinel still needs before it is ready.
 fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
     let name = w.names.host(h);
     let called = |at: Addr| w.host_at(at).map_or_else(|| at.to_string(), |h| w.names.host(h).to_string());

@@ -10,7 +10,7 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
-/// The current state of a world, with methods that return whether nodes are running and can reach each other.
+/// A view of the world's current state, for querying which nodes are running and can reach each other.
 #[derive(Clone, Copy)]
 struct Now<'a>(&'a World);
 
@@ -23,7 +23,7 @@ impl Now<'_> {
         self.0.net.is_cut(a, b) || self.0.net.is_cut(b, a)
     }
 
-    /// Returns the host of a node in a node table. `None` if that host has a different node id by now.
+    /// Returns the host for a node table entry. `None` if that host has since changed its node id.
     fn host(self, row: &Row) -> Option<HostId> {
         self.0.names.owner(row.id).filter(|&h| self.0.node_id(h) == Some(row.id))
     }
@@ -62,7 +62,7 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         if w.is_cluster() {
             lost.state = MasterState::Alone;
         } else if w.plan.has_sentinels() {
-            // Sentinels vote here, not masters. These numbers mean that no votes of masters are missing.
+            // Sentinels vote here, not masters, so use dummy values that satisfy the masters' majority check.
             (lost.voters, lost.votes) = (1, 1);
         } else {
             lost.state = MasterState::Unwatched;
@@ -129,7 +129,7 @@ pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
     let now = Now(w);
     let mut newest: BTreeMap<NodeId, (u64, ClaimId)> = BTreeMap::new();
     for bus in w.node_hosts().filter_map(|h| w.bus(h)) {
-        // Ignore what other nodes know about a running node, because it knows its own slots best.
+        // A running node is the authority on its own slots, so ignore what other nodes believe about it.
         let is_told = |row: &Row| row.id == bus.me().id || now.host(row).is_none_or(|h| w.bus(h).is_none());
         for row in bus.in_order().filter(|row| row.may_vote() && is_told(row)) {
             let known = newest.entry(row.id).or_default();

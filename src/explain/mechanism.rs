@@ -1,15 +1,16 @@
-//! Detects why a failover differed from the usual course, for example because of a split vote or a replica migration.
+//! Detects what made a failover unusual, such as a split vote or a replica migration.
 
 use super::{Failover, LoserWhy, story::Story};
 use crate::base::{Dur, SimTime};
 use crate::trace::{CantFailover, Event, Fact, HostId};
 use std::collections::BTreeMap;
 
-/// Elections that start within this time count as simultaneous. The replicas probably did not know of the other election.
+/// Elections that start this close together count as simultaneous, since neither replica is likely to have known about the
+/// other's.
 const NEARLY: Dur = Dur::ms(50);
-/// Delay caused by a delayed acknowledgement, in microseconds.
+/// Range of delays that are attributed to a TCP delayed ACK, in microseconds.
 const ACK_DELAY: std::ops::RangeInclusive<u64> = 25_000..=60_000;
-/// Maximum duration of a brief `cluster_state:fail`.
+/// A `cluster_state:fail` shorter than this counts as a blip.
 const BLIP: Dur = Dur::ms(1000);
 
 /// A mechanism that influenced a failover, with the evidence for it.
@@ -24,17 +25,17 @@ pub enum Mechanism {
     /// The first node that marked the master as FAIL was a replica. Replicas can do that, because they also count the
     /// masters' failure reports.
     FailByReplica { host: HostId },
-    /// The cluster state of these nodes became ok, and then fail again.
+    /// On these nodes, `cluster_state` became `ok` and then went back to `fail`.
     StateBlip { hosts: Vec<HostId> },
-    /// Some slots briefly had no owner, because the role change of the old owner arrived before its successor's claim.
+    /// Some slots briefly had no owner, because news of the old owner's demotion arrived before its successor's claim.
     CoverageBlip { hosts: Vec<HostId>, longest: Dur },
-    /// While waiting, a replica learned that another one has newer data.
+    /// While waiting for its election, a replica learned that another replica had newer data, and updated its rank.
     RankUpdated { host: HostId, rank: u32, added_ms: i64 },
     /// A replica did not stand for election because its data was too old.
     StaleReplica { host: HostId },
     /// A replica moved to a master without replicas.
     Migration { host: HostId, to: HostId },
-    /// The announcement of the new master was delayed by Nagle's algorithm and a delayed acknowledgement.
+    /// Nagle's algorithm and a TCP delayed ACK held up the new master's announcement.
     DelayedAck { late: Vec<HostId>, of: usize, longest: Dur },
 }
 
@@ -55,7 +56,7 @@ impl Mechanism {
     }
 }
 
-/// Returns the mechanisms of a failover in a fixed order. `to` is the end of its time range.
+/// Returns the mechanisms that affected a failover, in a fixed order. `to` is the end of the failover's time window.
 pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
     let mut out = elections(f);
     let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == f.victim_node);

@@ -63,7 +63,7 @@ pub struct Failover {
     pub times: Times,
     /// Ordered by time. The last two both start when the election is won.
     pub phases: Vec<Phase>,
-    /// The chain of causes from the trigger to the winner's first write or, without a winner, to the last attempt.
+    /// The causal chain from the trigger to the winner's first write or, without a winner, to the last attempt.
     pub chain: Vec<FactId>,
     pub ballots: Vec<Ballot>,
     pub losers: Vec<Loser>,
@@ -89,12 +89,12 @@ pub struct Times {
     pub slots_served: Option<SimTime>,
     /// When all running nodes had updated their slot tables.
     pub views_converged: Option<SimTime>,
-    /// When the cluster state of a running node last became ok. `None` if no state changed, or if one is still fail at the end.
+    /// The last time a running node's `cluster_state` became `ok`. `None` if no state changed, or if a node ends in `fail`.
     pub state_ok_last: Option<SimTime>,
 }
 
 impl Times {
-    /// Returns the name and value of every field that is a time.
+    /// Returns the name and value of every timestamp field.
     pub fn moments(&self) -> [(&'static str, Option<SimTime>); 11] {
         [
             ("pfail_first", self.pfail_first),

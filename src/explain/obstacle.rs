@@ -1,7 +1,7 @@
-//! Determines why an outage lasts, and the least drastic command that ends it.
+//! Determines why an outage persists, and finds the least drastic command that ends it.
 //!
 //! A [`LostMaster`] can be created from a simulated world, from CLUSTER NODES or from a log. [`LostMaster::obstacles`] then
-//! returns what prevents a failover, and [`LostMaster::advice`] how to end the outage.
+//! returns what prevents a failover, and [`LostMaster::advice`] says how to end the outage.
 
 use crate::redis::rules::{Cluster, Rules, Version};
 
@@ -27,7 +27,7 @@ pub(crate) enum MasterState {
     CutOff,
     /// The other nodes have no address for the master (`noaddr`), because another node answers at its old one.
     NoAddress,
-    /// The master is running, but addresses have changed, so that it and most other masters cannot find each other.
+    /// The master is running, but after an address change it and most other masters cannot find each other.
     Moved,
     /// The master is not in a cluster, and no sentinel monitors it.
     Unwatched,
@@ -37,7 +37,7 @@ pub(crate) enum MasterState {
     Emptied,
 }
 
-/// A replica of the lost master. With the default values, nothing prevents it from taking over.
+/// A replica of the lost master. The default value describes a replica that is able to take over.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replica {
     pub name: String,
@@ -46,7 +46,7 @@ pub(crate) struct Replica {
     pub no_failover: bool,
     /// The replica was disconnected from its master for longer than `cluster-replica-validity-factor` allows.
     pub data_too_old: bool,
-    /// Masters refuse to vote for the replica, because they know a newer configEpoch of its master.
+    /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its master.
     pub epoch_too_old: bool,
 }
 
@@ -200,7 +200,7 @@ impl LostMaster<'_> {
         Some(if needs_replica && self.candidate().is_none() { Cure::Start } else { strongest })
     }
 
-    /// Returns what to do, without a full stop at the end. `None` if a replica will take over without help.
+    /// Returns advice for the operator, without a trailing full stop. `None` if a replica will take over without help.
     pub fn advice(&self) -> Option<String> {
         let replica = self.candidate().map_or("", |r| &r.name);
         let start = match (self.state, &self.replicas[..]) {

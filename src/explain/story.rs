@@ -18,20 +18,20 @@ pub(super) struct Story<'a> {
     /// The language of the explanations.
     pub lang: Lang,
     index: &'a Index,
-    /// Indexes of the relevant events, in order of time. `None` means all.
+    /// Indices of the relevant events, in chronological order. `None` means all events.
     focus: Option<&'a [u32]>,
 }
 
-/// An index of a trace by host. When hundreds of masters die together, there are thousands of events about each of them.
-/// With the index, the explanation of a single failover does not have to read them all.
+/// A per-host index of a trace. When hundreds of masters die together, there are thousands of events about each of them. The
+/// index lets a single failover be explained without scanning them all.
 #[derive(Default)]
 pub(super) struct Index {
-    /// Events in which any node reports something about this host.
+    /// For each host, the events in which any node reports something about it.
     about: BTreeMap<HostId, Vec<u32>>,
     /// All events that are not in `about`.
     rest: Vec<u32>,
-    /// Replicas that scheduled or started an election, or logged why they could not. The key is the node that they would
-    /// replace, or `None` if a command triggered the election.
+    /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the node that they would replace,
+    /// or by `None` if a command triggered the election.
     candidates: BTreeMap<Option<NodeId>, BTreeSet<HostId>>,
     /// When processes start or resume (true), and when they end or pause (false).
     running: Vec<(SimTime, HostId, bool)>,
@@ -39,7 +39,7 @@ pub(super) struct Index {
     masters: Vec<(SimTime, HostId, bool)>,
 }
 
-/// Returns the rules of a host at a given time, including upgrades.
+/// Returns the version rules in effect on a host at a given time, taking upgrades into account.
 pub fn rules_at(trace: &Trace, plan: &Plan, host: HostId, at: SimTime) -> Arc<Rules> {
     let first = plan.nodes.get(host.index()).map(|node| node.rules.clone()).unwrap_or_default();
     // Without an upgrade in the plan, there is no need to search the trace.
@@ -135,7 +135,7 @@ fn first_masters(plan: &Plan) -> BTreeSet<HostId> {
     }
 }
 
-/// Returns the set after all changes up to and including time `t`. The flag of a change is true if the host joins the set.
+/// Applies all changes up to and including time `t` to `set`. Each change adds (true) or removes (false) a host.
 fn after(mut set: BTreeSet<HostId>, changes: &[(SimTime, HostId, bool)], t: SimTime) -> BTreeSet<HostId> {
     for &(_, host, comes) in changes.iter().take_while(|(at, ..)| *at <= t) {
         if comes {
@@ -226,7 +226,7 @@ impl<'a> Story<'a> {
         self.plan.nodes.get(host.index()).map_or(15_000, |n| n.conf.cluster_node_timeout)
     }
 
-    /// Lists the parts of a node's election delay. `at` matters because an upgrade may change how the delay is calculated.
+    /// Breaks a node's election delay down into its components. `at` matters because an upgrade may change the formula.
     pub fn delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
         let rules = rules_at(self.trace, self.plan, host, at);
         super::words::delay(&rules, self.node_timeout(host), delay_ms, self.lang)
@@ -250,15 +250,14 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Returns the host's latest fault up to the given time. If several happened at the same time, returns the first of
-    /// them.
+    /// Returns the host's latest fault up to the given time. Of several simultaneous faults, returns the first.
     pub fn fault(self, host: HostId, until: SimTime) -> Option<FactId> {
         let s = self.in_short();
         let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
         s.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
     }
 
-    /// Searches an event and its chain of causes, latest first. Returns the first event that passes the test.
+    /// Walks back from an event through its chain of causes, and returns the first event matching `test`.
     pub fn cause(self, of: FactId, test: impl Fn(&Fact) -> bool) -> Option<FactId> {
         let is_it = |&id: &FactId| self.trace.get(id).is_some_and(|e| test(&e.fact));
         self.trace.chain(of).into_iter().find(is_it)

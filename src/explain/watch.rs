@@ -1,5 +1,5 @@
-//! Determines whether the sentinels can replace a master and, if not, what prevents it and what helps. `obstacle` does the
-//! same for masters of a cluster.
+//! Determines whether the sentinels can replace a master and, if not, why not and how to fix it. `obstacle` is the equivalent
+//! for cluster masters.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use super::obstacle::Obstacle;
 use crate::base::{Dur, address, listed};
 use crate::redis::Addr;
 
-/// A master as its sentinels know it.
+/// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Watch {
     /// The sentinels' name for the master.
@@ -33,7 +33,7 @@ pub(crate) struct LostName {
     pub is_recognised: bool,
 }
 
-/// One sentinel's knowledge of a master.
+/// One sentinel's view of a master.
 #[derive(Clone, Debug)]
 pub(crate) struct Sentinel {
     pub name: String,
@@ -49,14 +49,14 @@ pub(crate) struct Sentinel {
     pub reset_at: Option<i64>,
 }
 
-/// Another sentinel that a sentinel knows.
+/// A peer known to a sentinel.
 #[derive(Clone, Debug)]
 pub(crate) struct Other {
     pub id: String,
     pub at: String,
 }
 
-/// A replica that a sentinel knows.
+/// A replica known to a sentinel.
 #[derive(Clone, Debug)]
 pub(crate) struct Heir {
     pub name: String,
@@ -100,7 +100,7 @@ impl Sentinel {
     }
 }
 
-/// Returns the number of votes that a sentinel needs to lead a failover, if it knows this many sentinels, itself included.
+/// Returns the number of votes that a sentinel needs to lead a failover. `known` includes the sentinel itself.
 pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
     (known / 2 + 1).max(quorum)
 }
@@ -119,11 +119,10 @@ pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
     )
 }
 
-/// How to prevent a lost node's name from blocking a failover.
+/// Advice on how to keep an unresolvable host name from blocking a failover.
 pub(crate) const KEEP_NAMES: &str = "give the sentinels IP addresses, or let names resolve while a node is down (publishNotReadyAddresses in Kubernetes)";
 
-/// Returns instructions for promoting a replica without the sentinels. `at` is its IP address and port with a space between
-/// them.
+/// Returns instructions for promoting a replica without the sentinels. `at` is its address as `IP PORT`.
 pub(crate) fn promote_by_hand(group: &str, replica: &str, at: &str, quorum: &str, sentinels: &str) -> String {
     format!(
         "run REPLICAOF NO ONE on {replica}. Then run SENTINEL REMOVE {group} and SENTINEL MONITOR {group} {at} {quorum} on {sentinels}"
@@ -135,8 +134,8 @@ impl Watch {
         Watch { group: group.into(), master: master.into(), ..Watch::default() }
     }
 
-    /// Returns the prospects of a failover led by the sentinel with the best chances. `reaches(a, b)` returns whether two
-    /// nodes can reach each other, and `reaches(a, a)` whether a node is running.
+    /// Returns the prospects of the sentinel that is best placed to lead a failover. `reaches(a, b)` returns whether two nodes
+    /// can reach each other, and `reaches(a, a)` whether a node is running.
     pub fn best(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Attempt<'_>> {
         let attempts = self.running(reaches).map(|by| self.attempt(by, reaches)).collect::<Vec<_>>();
         let rank = |a: &Attempt<'_>| (a.succeeds(), a.detects(), a.authorises(), a.heirs > 0);
@@ -230,7 +229,7 @@ impl Watch {
         out
     }
 
-    /// Returns the least drastic way to end the outage, without a full stop at the end. `again` says how to bring the old
+    /// Returns the least drastic way to end the outage, without a trailing full stop. `again` describes how to bring the old
     /// master back.
     pub fn advice(&self, reaches: &dyn Fn(&str, &str) -> bool, again: &str) -> String {
         let (group, master) = (&self.group, &self.master);

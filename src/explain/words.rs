@@ -5,7 +5,7 @@ use crate::base::{Dur, Lang, listed, localized};
 use crate::redis::rules::{DelayMs, RankTie, Rules};
 use crate::trace::{Fact, HostId, Names, text::cannot_said};
 
-/// Explains an event by the Redis rule behind it. Returns `None` if it needs no explanation.
+/// Explains the Redis rule behind an event. Returns `None` if the event needs no explanation.
 pub fn why(fact: &Fact) -> Option<&'static str> {
     Some(match fact {
         Fact::Pfail { .. } => {
@@ -50,7 +50,7 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
     })
 }
 
-/// Like [`why`], but considers the rules and the node timeout (in ms) of the event's node.
+/// Like [`why`], but takes into account the version rules and node timeout (in ms) of the event's node.
 pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
     let cluster = &rules.cluster;
     Some(match fact {
@@ -84,7 +84,7 @@ pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
     })
 }
 
-/// Lists the parts of the delay before an election.
+/// Breaks an election delay down into its components.
 pub(super) fn delay(rules: &Rules, node_timeout: u64, delay_ms: i64, lang: Lang) -> String {
     if delay_ms == 0 && rules.cluster.best_replica_does_not_wait {
         let text = localized(
@@ -107,7 +107,7 @@ fn list(hosts: &[HostId], names: &impl Names) -> String {
 }
 
 impl Mechanism {
-    /// Describes the mechanism with the rules of Redis 7.0.
+    /// Describes the mechanism, assuming Redis 7.0 behaviour.
     pub fn text(&self, names: &impl Names) -> String {
         self.text_by(names, &Rules::default())
     }

@@ -40,28 +40,28 @@ use crate::lab::samples::{Samples, Unit, VariantSamples};
 use crate::lab::stats::{Bootstrap, Interval};
 use crate::lab::{parallel::par_map, stats};
 
-/// Metrics that the recorder sets itself. They are parameters of a trial, not results.
+/// Metrics that the recorder itself controls. They are trial parameters, not results.
 pub const PARAMETER_METRICS: [&str; 6] =
     ["restart_at", "cont_at", "heal_at", "killed_at", "back_at", "cut_at"];
 
 /// Minimum number of values for which a median has a 99.9% confidence interval: `1 - 2^(1-n)` first exceeds 99.9% at n = 11.
 pub const FEW: usize = 11;
 
-/// The settings of the comparison rule that the module documentation describes.
+/// Settings for the comparison rule described in the module documentation.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Options {
     /// Minimum p-value after Holm's correction.
     pub alpha: f64,
-    /// Allowed difference of the medians, as a share of the recorded median.
+    /// Allowed difference between the medians, as a fraction of the recorded median.
     pub relative: f64,
-    /// Allowed difference of medians in milliseconds.
+    /// Allowed difference between the medians, in milliseconds.
     pub absolute_ms: f64,
     /// Confidence level of the bootstrap interval for the difference, such as 0.999.
     pub level: f64,
-    /// Whether a difference of medians is accepted if a side has few values and the difference is within the pooled band.
-    /// The rule in the module documentation does not accept it.
+    /// Whether to accept a difference between medians that lies within the pooled band when either side has few values. This
+    /// relaxes the rule in the module documentation.
     pub few: bool,
-    /// The bootstrap that computes all confidence intervals.
+    /// Bootstrap settings for all confidence intervals.
     pub bootstrap: Bootstrap,
 }
 
@@ -82,13 +82,13 @@ pub struct Comparison {
     pub options: Options,
     /// Whether the simulation agrees with the recording.
     pub passes: bool,
-    /// Number of statistical tests.
+    /// Number of statistical tests performed.
     pub tests: usize,
     /// Trials per variant.
     pub trials: BTreeMap<String, Trials>,
     /// All metrics, sorted by variant. Within a variant, times come first, sorted by their median.
     pub rows: Vec<Row>,
-    /// Metrics that have a value neither in the simulation nor in the recording, as `variant metric`.
+    /// Metrics that have no value in either the simulation or the recording, as `variant metric`.
     pub never: Vec<String>,
 }
 
@@ -104,11 +104,11 @@ pub struct Trials {
 /// Information about the recording.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Source {
-    /// File name without folders.
+    /// File name, without the directory.
     pub file: String,
     /// The recorder's name for the scenario, such as `S1`.
     pub scenario: String,
-    /// Version of the recorded Redis.
+    /// The Redis version that was recorded.
     pub redis_version: String,
     /// cluster-node-timeout in ms.
     pub node_timeout: Option<u64>,
@@ -122,10 +122,10 @@ pub struct Source {
     pub loop_lag_ms: Option<(f64, f64)>,
 }
 
-/// One metric of one variant, simulated and real.
+/// The simulated and recorded results for one metric of one variant.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Row {
-    /// Variant of the recording.
+    /// Name of the scenario variant.
     pub variant: String,
     /// Name of the metric.
     pub metric: String,
@@ -137,7 +137,7 @@ pub struct Row {
     pub simulated: Side,
     /// Recorded values.
     pub recorded: Side,
-    /// Kolmogorov-Smirnov distance. Only for the kind `value`.
+    /// Kolmogorov-Smirnov distance. Set only for rows of kind `value`.
     pub ks_distance: Option<f64>,
     /// p-value of the test.
     pub p: Option<f64>,
@@ -147,12 +147,12 @@ pub struct Row {
     pub median_difference: Option<f64>,
     /// Bootstrap interval of `median_difference`.
     pub interval: Option<Interval>,
-    /// Range in which the difference of the medians normally lies if both sides have the same distribution. `None` if both
-    /// sides have at least [`FEW`] values.
+    /// Expected range of the difference between the medians if both sides have the same distribution. `None` if both sides have
+    /// at least [`FEW`] values.
     pub pooled_band: Option<Interval>,
     /// Result of the comparison.
     pub verdict: Verdict,
-    /// Reasons for the verdict, and remarks.
+    /// Reasons for the verdict, and any other remarks.
     pub notes: Vec<String>,
 }
 
@@ -187,7 +187,7 @@ pub enum Verdict {
 pub struct Side {
     /// Number of trials that have a value for the metric.
     pub n: usize,
-    /// Number of all trials.
+    /// Total number of trials.
     pub trials: usize,
     /// 10th percentile.
     pub p10: Option<f64>,
@@ -198,20 +198,20 @@ pub struct Side {
 }
 
 impl Side {
-    /// Returns the share of trials that have a value for the metric. `None` without trials.
+    /// Returns the fraction of trials that have a value for the metric. `None` if there are no trials.
     pub fn share(&self) -> Option<f64> {
         (self.trials > 0).then(|| self.n as f64 / self.trials as f64)
     }
 }
 
 impl Comparison {
-    /// Returns the rows that differ.
+    /// Returns the rows in which the simulation disagrees with the recording.
     pub fn failures(&self) -> impl Iterator<Item = &Row> {
         self.rows.iter().filter(|r| r.verdict == Verdict::Differs)
     }
 }
 
-/// Metrics that depend on the recording machine instead of Redis, with the reason. Keys are variant and metric.
+/// Metrics that depend on the recording machine rather than on Redis. Maps (variant, metric) to the reason.
 pub type Exceptions = BTreeMap<(String, String), String>;
 
 /// Compares a simulation with a recording. `file` is the recording's path, for the report.
@@ -376,8 +376,8 @@ impl Pair<'_> {
     }
 }
 
-/// Corrects the p-values and sets the verdict of each row. Values and shares are corrected separately, so that the tests of
-/// shares don't make the tests of values less strict.
+/// Applies Holm's correction and sets each row's verdict. Values and shares are corrected separately, so that the share tests
+/// don't weaken the value tests.
 fn judge(rows: &mut [Row], options: &Options) {
     for kind in [Kind::Value, Kind::Share] {
         let of_kind = |r: &&mut Row| r.kind == kind && r.p.is_some();
@@ -410,7 +410,7 @@ fn judge(rows: &mut [Row], options: &Options) {
 fn medians_apart(row: &mut Row, options: &Options) -> Option<String> {
     let difference = row.median_difference?;
     let recorded = row.recorded.median?;
-    // Recorded values have one decimal, and the differences of such numbers aren't exact in binary.
+    // Allow for rounding error, since recorded values have one decimal place and are not exact in binary.
     let slack = 1e-9 * recorded.abs().max(1.0);
     let share = difference.abs() / recorded.abs();
     if difference.abs() <= options.relative * recorded.abs() + slack
@@ -521,7 +521,7 @@ mod tests {
         }
     }
 
-    /// Prints the rates in the module's documentation: `cargo test --release fidelity::compare -- --ignored --nocapture`.
+    /// Prints the rates quoted in the module documentation: `cargo test --release fidelity::compare -- --ignored --nocapture`.
     #[test]
     #[ignore = "takes minutes and only prints rates"]
     fn rates() {
@@ -583,7 +583,7 @@ mod tests {
         let row = |m: &str| c.rows.iter().find(|r| r.metric == m).unwrap();
         assert_eq!((row("split").kind, row("split").verdict), (Kind::Share, Verdict::Differs));
         assert_eq!(row("split").notes, ["happens too often"]);
-        // One of twenty trials is not significantly more than none.
+        // One trial in twenty is not significantly different from none.
         assert_eq!((row("once").kind, row("once").verdict), (Kind::Share, Verdict::Agrees));
         assert_eq!((c.tests, c.passes), (3, false));
     }

@@ -38,7 +38,7 @@ pub struct Recording {
     pub release: Option<Release>,
     pub shape: Shape,
     pub params: Params,
-    /// Finished trials in the order of the file. Never empty.
+    /// Finished trials, in file order. Never empty.
     pub trials: Vec<Trial>,
     /// The error of each trial that the recorder could not finish.
     pub failed: Vec<String>,
@@ -51,7 +51,7 @@ pub enum Shape {
     Sentinel,
 }
 
-/// Parameters of the recorder, which the simulation uses too. `None` means unknown, or the server's default.
+/// The recorder's parameters, which the simulation also uses. `None` means unknown, or the server's default.
 #[derive(Clone, Debug, Default, PartialEq, serde::Deserialize)]
 #[serde(default)]
 pub struct Params {
@@ -71,7 +71,7 @@ pub struct Params {
     /// Time between killing the master and sending the command (S4), or between the exit and the restart of a server (S9), in ms.
     #[serde(deserialize_with = "whole")]
     pub lead: Option<u64>,
-    /// Quiet time before the fault, in ms. The recorder adds a random time of up to 1500 ms.
+    /// Quiet period before the fault, in ms. The recorder adds up to 1500 ms of random jitter.
     #[serde(deserialize_with = "whole")]
     pub settle: Option<u64>,
     /// `cluster-replica-validity-factor`.
@@ -90,7 +90,7 @@ pub struct Params {
     pub keys_per_slot: Option<u64>,
     #[serde(deserialize_with = "whole")]
     pub value_size: Option<u64>,
-    /// Variants in the order in which trials alternate between them.
+    /// The variants, in the order in which the trials cycle through them.
     #[serde(deserialize_with = "list_or_null")]
     pub variants: Vec<String>,
 }
@@ -102,11 +102,11 @@ pub struct Trial {
     pub variant: String,
     /// Name of the failed node, such as `n1`.
     pub victim: Option<String>,
-    /// Roles by node name, `master` or `replica of n3`.
+    /// Each node's role, such as `master` or `replica of n3`, keyed by node name.
     pub topology: BTreeMap<String, String>,
     /// Number of nodes. Only present in recordings of scenario S11.
     pub nodes: Option<u64>,
-    /// Finite values. `None` if the trial has no value for the metric.
+    /// Metric values, always finite. `None` if the trial has no value for the metric.
     pub metrics: BTreeMap<String, Option<f64>>,
     /// Metrics of the sentinel recorder that aren't numbers, as JSON.
     pub other: BTreeMap<String, Box<RawValue>>,
@@ -126,7 +126,7 @@ pub struct Trial {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct RecordingError {
     pub file: String,
-    /// Line and column (in bytes), from 1.
+    /// Line and byte column, both starting at 1.
     pub at: Option<(usize, usize)>,
     pub what: String,
     /// How to fix the error.
@@ -136,7 +136,7 @@ pub struct RecordingError {
 }
 
 impl Recording {
-    /// Reads a file.
+    /// Reads a recording from a file.
     ///
     /// # Errors
     /// If the file can't be read, is larger than [`MAX_BYTES`], isn't a valid recording or has no finished trials.
@@ -235,7 +235,7 @@ impl Recording {
         s
     }
 
-    /// Returns the variants that have trials, ordered by first trial.
+    /// Returns the variants that have trials, in order of first appearance.
     pub fn variants(&self) -> Vec<&str> {
         let mut seen = BTreeSet::new();
         self.trials.iter().map(|t| t.variant.as_str()).filter(|variant| seen.insert(*variant)).collect()
@@ -344,7 +344,7 @@ fn escape(text: &str) -> String {
     if text.chars().count() > 200 { shown + "…" } else { shown }
 }
 
-/// Shows which fields a file has, to detect its format.
+/// Probes which top-level fields a file has, to detect its format.
 #[derive(serde::Deserialize)]
 struct Probe {
     header: Option<IgnoredAny>,
@@ -416,7 +416,7 @@ struct RawTrial<const STRICT: bool> {
     marks_ms: Option<Box<RawValue>>,
     events: Option<Box<RawValue>>,
     loop_lag_ms: Option<f64>,
-    /// Samples taken at regular intervals. Each starts with its time.
+    /// Samples taken at regular intervals. Each row starts with its timestamp.
     rows: Option<Box<RawValue>>,
     error: Option<Box<RawValue>>,
 }
@@ -480,7 +480,7 @@ impl<const STRICT: bool> RawTrial<STRICT> {
     }
 }
 
-/// Returns a JSON string without its quotes. Other values stay as they are.
+/// Returns the contents of a JSON string, or the raw JSON text of any other value.
 fn plain_text(value: &RawValue) -> String {
     serde_json::from_str(value.get()).unwrap_or_else(|_| value.get().into())
 }
@@ -611,7 +611,7 @@ mod tests {
         assert!(r.trials[0].metrics["d_heal_to_in_sync"].is_some());
     }
 
-    /// The recorder writes its own summary, which must match.
+    /// Our statistics must match the summary that the recorder wrote itself.
     #[test]
     fn matches_the_summary_of_the_recorder() {
         let text = std::fs::read_to_string(format!("{FOLDER}/S1_nt2000.json")).unwrap();
@@ -746,7 +746,7 @@ mod tests {
 
     fn damage_and_read(rounds: u32) {
         let whole = ["S5_nt2000.json", "S11_n6_nt2000.json", "sentinel/R1_cut.json"];
-        // Remove the large parts, so that most of the random damage hits something important.
+        // Remove the bulky parts, so that most random mutations hit something important.
         let bases: Vec<Vec<u8>> = whole
             .iter()
             .map(|name| {

@@ -1,4 +1,4 @@
-//! Common functions of the recorders. A recorder is a script that starts real servers, injects a fault and measures the
+//! Helpers shared by the simulated recorders. A recorder is a script that starts real servers, injects a fault and measures the
 //! effects. Here, the same script runs step by step on a simulated world.
 
 use crate::base::Rng;
@@ -37,7 +37,7 @@ pub(crate) trait Script {
     fn world(&self) -> &World;
     fn world_mut(&mut self) -> &mut World;
     fn rng(&mut self) -> &mut Rng;
-    /// Returns the wall-clock time at which the measurement starts, usually the time of the fault. In ms, not rounded.
+    /// Returns the unrounded wall-clock time in ms at which the measurement starts, usually the time of the fault.
     fn t0(&self) -> f64;
     fn metrics(&mut self) -> &mut Metrics;
 
@@ -64,7 +64,7 @@ pub(crate) trait Script {
     fn act(&mut self, action: Action) {
         self.world_mut().act(&action);
     }
-    /// Starts a node with the data on its disk.
+    /// Starts a node without wiping its disk.
     fn exec(&mut self, h: HostId) {
         self.act(Action::Start { node: self.name(h), wipe: false });
     }

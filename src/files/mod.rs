@@ -1,5 +1,5 @@
-//! L0: users' files and text, whatever they contain. Reads text in the encodings that editors write, replaces files
-//! completely or not at all, and escapes text for terminals and shells.
+//! L0: safe handling of users' files and text. Decodes the encodings that editors write, replaces files atomically, and escapes
+//! text for terminals and shells.
 
 mod lock;
 mod read;

@@ -17,7 +17,7 @@ pub struct Text {
 /// Reads a text file of at most `limit` bytes.
 ///
 /// # Errors
-/// Returns a sentence without the path if the file cannot be read, is too large, or is not text.
+/// If the file cannot be read, is too large, or is not text. The message does not include the path.
 pub fn read_text(path: &Path, limit: u64) -> Result<Text, String> {
     let refuse = |e: std::io::Error| format!("cannot be read: {e}");
     let meta = fs::metadata(path).map_err(refuse)?;
@@ -36,7 +36,7 @@ pub fn read_text(path: &Path, limit: u64) -> Result<Text, String> {
 /// Decodes UTF-8, UTF-16 with or without a byte order mark, and GB 18030 (which includes GBK and GB 2312).
 ///
 /// # Errors
-/// Returns a sentence that says why this is not text.
+/// If the bytes are not text. The message says why.
 pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
     if let Some((encoding, mark)) = Encoding::for_bom(&bytes).filter(|(e, _)| e.name() != "UTF-8") {
         return strictly(encoding, &bytes[mark..]);
@@ -60,8 +60,8 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
     }
 }
 
-/// Detects UTF-16 without a byte order mark. Most of the first 32 characters must have a zero byte, either always the first
-/// one or always the second one.
+/// Detects UTF-16 without a byte order mark. Most of the first 32 code units must contain a zero byte, consistently in the same
+/// position.
 fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
     let begin = &bytes[..bytes.len().min(64) & !1];
     let zeros = |first: usize| begin.iter().skip(first).step_by(2).filter(|&&b| b == 0).count();

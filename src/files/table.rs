@@ -11,13 +11,13 @@ use memchr::{memchr, memchr_iter, memchr3, memrchr};
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
 pub const MAX_ROW_BYTES: usize = 16 << 20;
 
-/// Largest number of cells in a row, which is also the limit of spreadsheets.
+/// Maximum number of cells in a row. Spreadsheets have the same limit.
 pub const MAX_CELLS: usize = 16_384;
 
 /// Size of the sample that determines the [`Shape`] of a table.
 pub const SAMPLE_BYTES: usize = 64 << 10;
 
-/// Number of rows that are searched for the header. An export may have titles and notes above it.
+/// Number of rows to search for the header, since an export may have titles and notes above it.
 const ROWS_ABOVE: usize = 10;
 
 /// Why reading a table stopped.
@@ -25,7 +25,7 @@ const ROWS_ABOVE: usize = 10;
 pub enum TableError {
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// `line` is counted from 1.
+    /// An error on a specific line, numbered from 1.
     #[error("line {line}: {what}")]
     Line { line: u64, what: String },
 }
@@ -35,7 +35,7 @@ pub struct Rows<R> {
     input: R,
     separator: u8,
     padded: bool,
-    /// The current line, from 1.
+    /// The current line number, starting at 1.
     line: u64,
     /// The cells of the current row, each followed by a separator.
     bytes: Vec<u8>,
@@ -45,7 +45,7 @@ pub struct Rows<R> {
 
 #[derive(Clone, Copy)]
 pub struct Row<'a> {
-    /// The line on which the row begins, from 1.
+    /// The line number on which the row begins, starting at 1.
     pub line: u64,
     /// Whether any cell was quoted.
     pub quoted: bool,
@@ -55,7 +55,7 @@ pub struct Row<'a> {
 }
 
 impl<'a> Row<'a> {
-    /// Returns the number of cells, without empty ones at the end of the row.
+    /// Returns the number of cells, excluding trailing empty ones.
     pub fn len(&self) -> usize {
         (0..self.ends.len()).rev().find(|&i| self.get(i).is_some_and(|c| !c.is_empty())).map_or(0, |i| i + 1)
     }
@@ -64,7 +64,7 @@ impl<'a> Row<'a> {
         self.len() == 0
     }
 
-    /// Returns the number of cells, including empty ones at the end.
+    /// Returns the number of cells, including trailing empty ones.
     pub fn width(&self) -> usize {
         self.ends.len()
     }
@@ -86,7 +86,7 @@ impl<'a> Row<'a> {
 }
 
 impl<R: BufRead> Rows<R> {
-    /// Creates a reader. If `padded`, the space after each separator does not belong to the cell.
+    /// Creates a reader. If `padded` is set, the space after each separator is skipped.
     pub fn new(input: R, separator: u8, padded: bool) -> Rows<R> {
         Rows { input, separator, padded, line: 1, bytes: Vec::new(), ends: Vec::new(), quoted: false }
     }
@@ -94,7 +94,7 @@ impl<R: BufRead> Rows<R> {
     /// Returns the next row, or `None` at the end.
     ///
     /// # Errors
-    /// Fails if the input cannot be read, if a row exceeds [`MAX_ROW_BYTES`] or [`MAX_CELLS`], or if its quotes are wrong.
+    /// Fails if the input cannot be read, if a row exceeds [`MAX_ROW_BYTES`] or [`MAX_CELLS`], or if its quoting is malformed.
     #[expect(clippy::should_implement_trait)] // a row borrows the reader
     pub fn next(&mut self) -> Result<Option<Row<'_>>, TableError> {
         let line = loop {
@@ -169,7 +169,7 @@ impl<R: BufRead> Rows<R> {
         }
     }
 
-    /// Reads a quoted cell, in which quotes are doubled.
+    /// Reads a quoted cell, in which `""` is an escaped quote.
     fn quoted_cell(&mut self) -> Result<bool, TableError> {
         let opened = self.line;
         self.quoted = true;
@@ -293,7 +293,7 @@ impl Shape {
     }
 }
 
-/// Returns the separator from a first line such as `sep=;`, which declares it for spreadsheets.
+/// Parses a first line such as `sep=;`, the spreadsheet convention for declaring the separator.
 fn separator_line(start: &[u8]) -> Option<u8> {
     let line = start.split(|b| matches!(b, b'\r' | b'\n')).next()?;
     let line = line.strip_prefix(b"\"").and_then(|l| l.strip_suffix(b"\"")).unwrap_or(line);
@@ -333,7 +333,7 @@ fn plain_name(cell: &[u8]) -> String {
 /// Parses a whole number in the formats that people and spreadsheets use: `1234`, `1 234`, `1.234.567`, `1234,00`.
 ///
 /// # Errors
-/// Returns a sentence if this is not a whole number, or if it is ambiguous, like `1.234`.
+/// If the cell is not a whole number, or is ambiguous, like `1.234`.
 pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
     let text = String::from_utf8_lossy(cell);
     let text = text.trim();

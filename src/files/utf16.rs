@@ -8,7 +8,7 @@ use encoding_rs::{Decoder, DecoderResult, Encoding};
 pub struct Utf16<R> {
     input: R,
     decoder: Decoder,
-    /// Whether invalid text is an error. If not, a replacement character takes its place.
+    /// Whether invalid text is an error. Otherwise, it is replaced with U+FFFD.
     strict: bool,
     /// Decoded text that the caller has not read yet.
     text: Cursor<String>,
@@ -19,7 +19,7 @@ pub struct Utf16<R> {
 const CHUNK: u64 = 16 << 10;
 
 impl<R: Read> Utf16<R> {
-    /// Creates a reader for one of the two UTF-16 encodings. It skips a byte order mark.
+    /// Creates a reader for UTF-16LE or UTF-16BE. Any byte order mark is skipped.
     pub fn new(input: R, encoding: &'static Encoding, strict: bool) -> Utf16<R> {
         let decoder = encoding.new_decoder_with_bom_removal();
         Utf16 { input, decoder, strict, text: Cursor::default(), ended: false }

@@ -1,5 +1,5 @@
-//! Replaces files atomically. After a full disk, a kill, or a conflict with another program, a file has either its old
-//! content or its new one.
+//! Replaces files atomically. Even if the disk fills up, the process is killed or another program interferes, a file has either
+//! its old contents or its new ones.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
-/// A file that replaces the old one when it is [finished](Output::finish). If it is dropped before, nothing changes.
+/// A file that replaces the old one when it is [finished](Output::finish). Dropping it earlier leaves the old one untouched.
 #[derive(Debug)]
 pub struct Output {
     /// The path as the caller gave it, for messages.
@@ -24,13 +24,13 @@ enum To {
 }
 
 impl Output {
-    /// Starts writing a file, and fails immediately if its path is not writable.
+    /// Starts writing a file.
     ///
     /// # Errors
-    /// Returns a sentence with the path.
+    /// Fails immediately if the path is not writable. The message includes the path.
     pub fn create(path: &Path) -> Result<Output, String> {
         let fail = |e: io::Error| sentence(path, &e);
-        // Replace the target of a link, not the link.
+        // Replace a symlink's target rather than the link itself.
         let place = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
         let old = fs::metadata(&place).ok();
         if old.as_ref().is_some_and(fs::Metadata::is_dir) {
@@ -96,12 +96,12 @@ impl Write for Output {
 /// Replaces a file atomically.
 ///
 /// # Errors
-/// Returns a sentence with the path and the cause.
+/// Returns a message with the path and the cause.
 pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), String> {
     write_by(path, |out| out.write_all(bytes))
 }
 
-/// Like [`write_whole`], but does not wait for the disk, so a power loss can undo it.
+/// Like [`write_whole`], but skips the fsync, so a power loss can undo the write.
 ///
 /// # Errors
 /// Same as [`write_whole`].
@@ -124,7 +124,7 @@ pub fn write_by(path: &Path, write: impl FnOnce(&mut Output) -> io::Result<()>) 
 /// Creates a file atomically. Returns `false` without changing anything if the path already exists.
 ///
 /// # Errors
-/// Returns a sentence with the path and the cause.
+/// Returns a message with the path and the cause.
 pub fn write_new(path: &Path, bytes: &[u8]) -> Result<bool, String> {
     let fail = |e: io::Error| sentence(path, &e);
     if fs::symlink_metadata(path).is_ok() {
@@ -139,19 +139,20 @@ pub fn write_new(path: &Path, bytes: &[u8]) -> Result<bool, String> {
     }
 }
 
-/// Checks that a file could be written, before long work begins. Leaves nothing behind.
+/// Checks that a file is writable, so that a long job can fail early. Leaves nothing behind.
 ///
 /// # Errors
-/// Returns a sentence with the path and the cause.
+/// Returns a message with the path and the cause.
 pub fn check_writable(path: &Path) -> Result<(), String> {
-    // Opening a pipe would wait for its reader, and closing it would end the reader's input.
+    // Don't open a pipe: that would block until it has a reader, and closing it would send the reader EOF.
     if fs::metadata(path).is_ok_and(|m| !m.is_file() && !m.is_dir()) {
         return Ok(());
     }
     Output::create(path).map(drop)
 }
 
-/// Removes temporary files that killed processes left behind while they wrote this file. No other process may be writing it.
+/// Removes temporary files left behind by processes that were killed while writing this file. The caller must ensure that no
+/// other process is writing it.
 pub(crate) fn remove_leftovers(path: &Path) {
     let start = start_of_part(path);
     for entry in fs::read_dir(folder(path)).into_iter().flatten().flatten() {
@@ -165,7 +166,7 @@ pub(crate) fn remove_leftovers(path: &Path) {
 /// File name suffix of temporary files.
 const PART: &str = ".part";
 
-/// Returns the common prefix of the names of this file's temporary files.
+/// Returns the name prefix shared by all temporary files for `path`.
 fn start_of_part(path: &Path) -> String {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     format!(".{}.", name.chars().take(40).collect::<String>())

@@ -1,10 +1,9 @@
-//! Helps to choose the failover timeout. A short one gives short outages, but also failovers when a master only pauses. A
-//! long one does the opposite. In a cluster, the timeout is cluster-node-timeout, with sentinels it is
-//! down-after-milliseconds.
+//! Helps choose the failover timeout. A short one keeps outages short, but triggers failovers when a master has merely paused.
+//! A long one does the opposite. The timeout is cluster-node-timeout in a cluster, and down-after-milliseconds with sentinels.
 //!
-//! For each timeout, the scenario runs with many seeds to measure the outage. Then the deployment runs without the
-//! scenario's steps, and one master pauses for a random time drawn from [`Pauses`], to measure how often that causes a
-//! failover. Pauses shorter than half the timeout never cause one. They are not simulated, but included in the rate.
+//! For each timeout, the scenario runs with many seeds to measure the outage. Then the deployment runs without the scenario's
+//! steps, and one master pauses for a random time drawn from [`Pauses`], to measure how often that causes a failover. Pauses
+//! shorter than half the timeout never cause one. They are not simulated, but included in the rate.
 //!
 //! Read first: [`Pauses`], then [`budget`].
 
@@ -25,10 +24,10 @@ use crate::world::plan::{Action, Formation, Plan, Step};
 #[doc(hidden)]
 pub use crate::deprecated::lab::budget::*;
 
-/// How often and how long a node pauses because of slow commands, forks or the machine.
+/// How often and for how long a node stalls because of slow commands, forks or its host.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Pauses {
-    /// Pauses per master and week.
+    /// Pauses per master per week.
     pub per_week: f64,
     pub length: Quantiles,
 }
@@ -36,8 +35,8 @@ pub struct Pauses {
 impl std::str::FromStr for Pauses {
     type Err = String;
 
-    /// Parses `100 p50=50ms p90=500ms p99=3s max=20s`: the number of pauses per master and week, then the quantiles of their
-    /// length.
+    /// Parses `100 p50=50ms p90=500ms p99=3s max=20s`: the number of pauses per master per week, then the quantiles of their
+    /// duration.
     fn from_str(text: &str) -> Result<Pauses, String> {
         let help = "write, for example, \"100 p50=50ms p90=500ms p99=3s max=20s\" for 100 pauses per master and \
                     week, with these quantiles of their length";
@@ -80,14 +79,14 @@ impl Pauses {
     }
 }
 
-/// The effects of one timeout.
+/// The outages and unnecessary failovers measured for one timeout value.
 #[derive(Clone, Debug)]
 pub struct Cost {
     /// The timeout in ms.
     pub timeout: u64,
-    /// For each phase of the first failover, its name and its length in each run, in ms and sorted.
+    /// The name of each phase of the first failover, and its sorted durations across all runs, in ms.
     pub phases: Vec<(String, Vec<f64>)>,
-    /// Time from the fault until the new master serves the slots, or until a sentinel announces it. In ms and sorted.
+    /// Sorted outage durations in ms, from the fault until the new master serves the slots or a sentinel announces it.
     pub outage: Vec<f64>,
     /// Number of runs in which no new master took over.
     pub unserved: usize,
@@ -105,14 +104,14 @@ impl Cost {
     }
 }
 
-/// The number of runs, and the seed of the first one. Each further run uses the next seed.
+/// The number of runs and the first seed. Runs use consecutive seeds.
 #[derive(Clone, Copy, Debug)]
 pub struct Trials {
     pub count: u64,
     pub first_seed: u64,
 }
 
-/// The processes that detect a failed master.
+/// Whether cluster nodes or sentinels detect a failed master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detector {
     Cluster,

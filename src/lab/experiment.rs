@@ -1,8 +1,8 @@
-//! An experiment runs a scenario with one or more combinations of settings. All combinations use the same seeds, so
-//! only the settings make a difference.
+//! An experiment runs a scenario with one or more combinations of settings. All combinations use the same seeds, so any
+//! difference is due to the settings.
 //!
-//! [`Grid`] lists the combinations, [`Experiment`] runs them, and [`Shard`] divides the trials between several machines.
-//! A trial gives the same result on any machine and with any number of threads.
+//! [`Grid`] lists the combinations, [`Experiment`] runs them, and [`Shard`] divides the trials between several machines. A
+//! trial gives the same result on any machine and with any number of threads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -58,16 +58,16 @@ pub struct Identity {
     pub settings: Vec<String>,
     /// Settings from `--sweep`.
     pub sweeps: Vec<Sweep>,
-    /// Seed of trial 0. Each further trial uses the next seed.
+    /// Seed of trial 0. Trials use consecutive seeds.
     pub first_seed: u64,
     /// Number of trials per point of the grid.
     pub trials: u64,
-    /// A metric and a share, such as `2%`. A point is finished once the 95% confidence interval of the metric's median is within this
-    /// share of the median.
+    /// A metric and a relative tolerance, such as `2%`. A point is finished once the 95% confidence interval of the metric's median
+    /// is within this tolerance of the median.
     pub precision: Option<(String, String)>,
 }
 
-/// The current version of the folder format. Older ones can be read.
+/// The current version of the results folder format. Older versions can still be read.
 pub const FORMAT: u32 = 2;
 /// Maximum number of points in a grid.
 pub const MAX_POINTS: usize = 10_000;
@@ -100,7 +100,7 @@ pub struct Experiment {
 }
 
 impl Grid {
-    /// Combines the values of all sweeps. The last sweep changes fastest.
+    /// Builds the Cartesian product of all sweeps. The last sweep varies fastest.
     ///
     /// # Errors
     /// If there are too many points or a key is set twice.
@@ -141,7 +141,7 @@ impl Grid {
         self.points.iter().position(|p| p.label == label)
     }
 
-    /// Returns the indices of all points by label.
+    /// Returns the index of each point, keyed by label.
     pub fn numbers(&self) -> BTreeMap<&str, usize> {
         self.points.iter().enumerate().map(|(i, p)| (p.label.as_str(), i)).collect()
     }
@@ -154,8 +154,8 @@ impl Grid {
 }
 
 impl Experiment {
-    /// Loads the scenario for each point of the grid, with the settings of that point. Relative file names in the scenario
-    /// refer to `dir`.
+    /// Loads the scenario for each point of the grid, with that point's settings. Relative paths in the scenario are resolved
+    /// against `dir`.
     ///
     /// # Errors
     /// If the scenario, a setting or the grid is invalid.

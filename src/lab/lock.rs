@@ -27,7 +27,7 @@ impl Lock {
         if !lock_within(file, PATIENCE) {
             return Err(refusal(path, &note));
         }
-        // If this fails, other processes only see a less helpful message.
+        // Ignore errors, since the only consequence is a less helpful message in other processes.
         let _ = fs::write(&note, format!("{} {}", std::process::id(), host()));
         Ok(Lock { note })
     }

@@ -23,10 +23,10 @@ use crate::check;
 use crate::explain::sentinel::{Outcome, attempts};
 use crate::explain::{self, Failover, Phase};
 
-/// The metrics of a trial by name. `None` if the event that the metric measures did not occur.
+/// A trial's metrics, keyed by name. A value is `None` if the event that it measures did not occur.
 pub type Metrics = BTreeMap<String, Option<f64>>;
 
-/// Measures a run.
+/// Computes the metrics of a finished run.
 pub fn measure(outcome: &check::Outcome) -> Metrics {
     let w = &outcome.world;
     let mut m = Metrics::new();
@@ -81,7 +81,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     m
 }
 
-/// Adds the times of failover number `i` (from 0). For the first failover, adds the phases too.
+/// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase durations.
 pub fn moments(m: &mut Metrics, f: &Failover, i: usize) {
     let prefix = if i == 0 { String::new() } else { format!("#{} ", i + 1) };
     for (name, t) in f.times.moments() {

@@ -1,8 +1,8 @@
-//! Finds the point of no return: the time from which a run was certain to end the way it did.
+//! Finds the point of no return: the time from which a run's outcome was inevitable.
 //!
-//! At many times of a run, copies of the world continue with the same plan but different random numbers
-//! ([`crate::world::World::branch`]). The share of these futures with the same ending shows when the outcome became certain.
-//! Where the share jumps, a binary search finds the event that caused it.
+//! The run is branched at many points in time: copies of the world continue with the same plan but different random numbers
+//! ([`crate::world::World::branch`]). The share of branches that reach the same outcome shows when it became certain. Where the
+//! share jumps, a binary search finds the event responsible.
 //!
 //! Read first: [`Question`], then [`examine`].
 
@@ -20,23 +20,22 @@ use crate::scenario::Scenario;
 use crate::trace::{Event, Level, text::headline};
 use crate::world::World;
 
-/// Minimum change, in percentage points, of the share of runs with the same ending. Smaller changes are not jumps.
+/// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
 const LEAP: u32 = 20;
 /// A change is significant if its p-value is below this. Otherwise, it may be due to chance.
 const CHANCE: f64 = 0.05;
-/// Maximum number of large changes in the likelihood of the ending to examine. The largest ones are examined first.
+/// Maximum number of jumps in the outcome's probability to examine, largest first.
 const LEAPS: usize = 3;
-/// The outcome is certain once the share of futures with the same ending reaches this value and never falls below it again.
+/// The outcome counts as certain once its probability reaches this value and never falls below it again.
 const CERTAIN: f64 = 0.95;
-/// The search repeatedly halves the time between two moments. If neither half accounts for at least this share of the
-/// change, the change is gradual.
+/// While bisecting an interval, a change counts as gradual if neither half accounts for at least this fraction of it.
 const STEEP: f64 = 0.6;
-/// The search ends when the two moments are at most this far apart.
+/// Bisection stops once the interval is this short.
 const CLOSE: Dur = Dur::ms(1);
-/// Maximum number of events to list as possible causes of a jump in the share of futures with the same ending.
+/// Maximum number of events to list as possible causes of a jump in the outcome's probability.
 const NAMED: usize = 8;
 
-/// A possible ending of a run.
+/// A condition on the outcome of a run.
 ///
 /// Written as `METRIC OPERATOR NUMBER` with a metric of [`measure`] (`n_writes_lost > 0`), `METRIC never` if the event that the
 /// metric measures does not occur (`won never`), or `breaks INVARIANT`.
@@ -155,28 +154,28 @@ impl Ending {
     }
 }
 
-/// A run and its ending, and how many continuations to simulate to find out when that ending became certain.
+/// The parameters of a point-of-no-return search: the run, the outcome to explain, and how many branches to simulate.
 #[derive(Clone, Debug)]
 pub struct Question<'a> {
     pub scenario: &'a Scenario,
     pub seed: u64,
     pub ending: Ending,
-    /// Number of continuations to simulate from each moment.
+    /// Number of branches to simulate from each branch point.
     pub futures: u32,
-    /// Number of moments from which futures are simulated, evenly distributed over the run.
+    /// Initial number of branch points, spread evenly over the run.
     pub moments: u32,
 }
 
-/// The results of all continuations that branch off at one moment of the run.
+/// The results of all branches that start at one point in time.
 #[derive(Clone, Debug, Serialize)]
 pub struct Moment {
     /// Microseconds since the deployment was formed.
     pub at_us: u64,
-    /// Number of futures with the same ending.
+    /// Number of branches that reached the same outcome as the original run.
     pub so: u32,
-    /// Number of all simulated futures.
+    /// Total number of branches simulated.
     pub of: u32,
-    /// The run's latest headline event before this moment.
+    /// The original run's last headline event before this branch point.
     pub event: Option<Named>,
 }
 
@@ -184,18 +183,18 @@ impl Moment {
     pub fn share(&self) -> f64 {
         f64::from(self.so) / f64::from(self.of.max(1))
     }
-    /// Returns whether the shares of the two moments differ by at least [`LEAP`] percentage points.
+    /// Returns whether the outcome's probability differs by at least [`LEAP`] percentage points between two branch points.
     fn leaps_from(&self, other: &Moment) -> bool {
         self.so.abs_diff(other.so) * 100 >= LEAP * self.of
     }
-    /// Returns the 95% Wilson score interval of the share.
+    /// Returns the 95% Wilson score interval for the outcome's probability.
     pub fn interval(&self) -> (f64, f64) {
         let i = wilson(self.so as usize, self.of as usize);
         (i.low, i.high)
     }
 }
 
-/// An event of the run.
+/// An event from the original run, formatted for display.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Named {
     /// Microseconds since the deployment was formed.
@@ -206,33 +205,33 @@ pub struct Named {
     pub text: String,
 }
 
-/// Two moments between which the outcome became much more or less likely.
+/// An interval in which the outcome became much more or much less likely.
 #[derive(Clone, Debug, Serialize)]
 pub struct Leap {
-    /// The last moment before the change.
+    /// The last branch point before the change.
     pub before: Moment,
-    /// The first moment after the change.
+    /// The first branch point after the change.
     pub after: Moment,
-    /// True if the share changes gradually, not because of a single event.
+    /// Whether the probability changed gradually rather than because of a single event.
     pub gradual: bool,
-    /// Up to eight events of the run between the two moments. If there are no headline events, these may be packets and
-    /// other details.
+    /// Up to eight of the run's events in this interval. Falls back to packets and other details if there are no headline
+    /// events.
     pub events: Vec<Named>,
 }
 
-/// The answer to a [`Question`].
+/// The result of the point-of-no-return search that a [`Question`] describes.
 #[derive(Clone, Debug, Serialize)]
 pub struct Answer {
     /// The metric's value in the run, or how the run violated the invariant.
     pub seen: String,
     /// End of the run, in microseconds since the deployment was formed.
     pub end_us: u64,
-    /// All examined moments, sorted by time.
+    /// All branch points that were examined, sorted by time.
     pub moments: Vec<Moment>,
     /// Large changes in the likelihood of the outcome, sorted by time.
     pub leaps: Vec<Leap>,
-    /// The first examined moment from which the outcome is certain, in microseconds since the deployment was formed. At this
-    /// moment and all later ones, at least 95% of the futures end like the run.
+    /// The first branch point from which the outcome is certain, in microseconds since the deployment was formed. From there
+    /// on, at least 95% of the branches reach the same outcome as the original run.
     pub certain_from_us: Option<u64>,
     /// `None` unless the search was stopped early, for example with Ctrl-C.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -242,19 +241,19 @@ pub struct Answer {
 /// The progress of a search that was stopped early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Stopped {
-    /// Number of futures that were simulated for each of the evenly distributed moments.
+    /// Number of branches completed from each of the initial branch points.
     pub futures_run: u32,
-    /// Requested number of futures for each moment.
+    /// Number of branches requested per branch point.
     pub futures: u32,
 }
 
-/// Answers a question. `go` is called with the number of futures that were finished since the last call. If it returns
-/// false, the search stops, and the answer is based on fewer futures. Returns `None` if the search stopped before each
-/// moment had at least one future.
+/// Finds the point of no return by branching the run at several points in time. `go` receives the number of branches completed
+/// since the last call. If it returns false, the search stops, and the result is based on fewer branches. Returns `None` if the
+/// search stopped before every branch point had at least one.
 ///
 /// # Errors
-/// If the deployment is never formed, if the run lacks the metric, or if the run does not have the question's ending. In the
-/// last case, the message lists seeds with that ending.
+/// If the deployment never forms, if the run lacks the metric, or if the run does not have the requested outcome. In the last
+/// case, the message lists seeds that do.
 pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Option<Answer>, String> {
     let script = &q.scenario.script;
     let formed = Run::new(&q.scenario.plan, q.seed, Level::Headline);
@@ -316,14 +315,14 @@ pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Op
     leaps.sort_by_key(|l| l.before.at_us);
     let doubtful = moments.iter().rposition(|m| m.share() < CERTAIN);
     let certain = moments.get(doubtful.map_or(0, |i| i + 1)).map(|m| m.at_us);
-    // If the search was stopped early, there are too few futures to call anything certain.
+    // If the search was stopped early, there are too few branches to call anything certain.
     let certain_from_us = certain.filter(|_| run == q.futures);
     let stopped = is_stopped.then_some(Stopped { futures_run: run, futures: q.futures });
     Ok(Some(Answer { seen, end_us: end.0, moments, leaps, certain_from_us, stopped }))
 }
 
-/// Returns the error for a run without the requested ending, with a list of seeds whose runs have it. Returns `None` if `go`
-/// returns false.
+/// Returns the error message for a run without the requested outcome, listing seeds that do have it. Returns `None` if `go`
+/// cancels the search.
 fn not_so(q: &Question<'_>, seen: &str, go: &(dyn Fn(u64) -> bool + Sync)) -> Option<String> {
     const TRIED: usize = 100;
     let is_so = |seed: u64| go(0) && q.ending.is_of(&q.scenario.run(seed, Level::Headline));
@@ -352,7 +351,7 @@ fn named(w: &World, e: &Event) -> Named {
     }
 }
 
-/// Repeats the run with a full trace and returns up to eight events between the two moments, including packets.
+/// Repeats the run with a full trace and returns up to eight events between the two branch points, including packets.
 fn packets(q: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
     let mut run = Run::new(&q.scenario.plan, q.seed, Level::Packet);
     run.advance(&q.scenario.script, Dur(after.at_us));
@@ -368,13 +367,13 @@ struct Search<'a> {
     events: &'a [Named],
     /// Snapshots of the run, sorted by time.
     runs: Vec<(Dur, Run)>,
-    /// Moments examined while searching for an event.
+    /// Additional branch points examined during bisection.
     found: Vec<Moment>,
     go: &'a (dyn Fn(u64) -> bool + Sync),
 }
 
 impl Search<'_> {
-    /// Returns the run at this time.
+    /// Returns the state of the run at `at`, by advancing the nearest earlier snapshot.
     fn run_at(&self, at: Dur) -> Run {
         let i = self.runs.partition_point(|(t, _)| *t <= at);
         let mut run = self.runs[i.saturating_sub(1)].1.clone();
@@ -382,13 +381,12 @@ impl Search<'_> {
         run
     }
 
-    /// Simulates futures that branch off at each of these times. Stops early if `go` returns false, but still returns the
-    /// same number of futures for each time.
+    /// Branches the run at each of `times` and simulates the branches. Stops early if `go` returns false, but still reports the
+    /// same number of branches for each time.
     fn moments(&self, times: &[Dur]) -> Vec<Moment> {
         let script = &self.q.scenario.script;
         let runs: Vec<Run> = times.iter().map(|&t| self.run_at(t)).collect();
-        // Simulate the first future of every time, then the second one of every time, and so on. So if the search is stopped, it
-        // has results for all times.
+        // Go round-robin over the branch points, so that an interrupted search has results for all of them.
         let ended = par_map_while(times.len() * self.q.futures as usize, |i| {
             let mut run = runs[i % times.len()].clone();
             run.world.branch((i / times.len()) as u64 + 1);
@@ -406,15 +404,15 @@ impl Search<'_> {
         times.iter().enumerate().map(moment).collect()
     }
 
-    /// Returns the events after one moment and up to another.
+    /// Returns the events later than `before`, up to and including `after`.
     fn between<'s>(&'s self, before: &Moment, after: &Moment) -> impl Iterator<Item = &'s Named> + use<'s> {
         let place = |at_us: u64| self.events.partition_point(|e| e.at_us <= at_us as i64);
         self.events[place(before.at_us)..place(after.at_us)].iter()
     }
 }
 
-/// Returns the indices of the moments after which the share of futures with the examined ending changes most, with the
-/// largest change first. Ignores small changes, and changes that may be due to chance.
+/// Returns the indices of the branch points after which the outcome's probability changes most, largest change first. Ignores
+/// changes that are small or not statistically significant.
 fn largest_changes(moments: &[Moment]) -> Vec<usize> {
     let leap = |i: usize| (moments[i + 1].share() - moments[i].share()).abs();
     let count = |m: &Moment| (m.so as usize, m.of as usize);
@@ -451,7 +449,7 @@ mod tests {
         assert!(near.ends_with("did you mean `one-vote-per-epoch`?"), "{near}");
     }
 
-    /// A master pauses for about as long as the node timeout, so chance decides whether there is a failover.
+    /// A master pauses for about as long as the node timeout, so whether it fails over is a coin toss.
     const COIN: &str = r#"
 title = "A pause about as long as the node timeout"
 end = "20s"
@@ -493,7 +491,7 @@ do.resume = "n1"
         }
         let stopped = examine(&q, &|_| false).unwrap();
         assert!(stopped.is_none());
-        // A search that is stopped early runs fewer futures than requested, but the same number for each moment.
+        // An interrupted search runs fewer branches than requested, but the same number from each branch point.
         let left = AtomicI64::new(40);
         let part = examine(&q, &|n| left.fetch_sub(n as i64, Relaxed) > 0).unwrap().unwrap();
         let run = part.moments[0].of;

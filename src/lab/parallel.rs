@@ -1,4 +1,4 @@
-//! Parallel loops over `0..count`. Results come back in order, whatever the number of threads.
+//! Parallel loops over `0..count`. Results come back in index order, regardless of the number of threads.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
@@ -16,7 +16,7 @@ pub(crate) fn par_map<T: Send>(count: usize, f: impl Fn(usize) -> T + Sync) -> V
     par_filter_map(count, |i| Some(f(i)))
 }
 
-/// Maps `0..count` in parallel and leaves out each `None`.
+/// Maps `0..count` in parallel, discarding `None` results.
 pub(crate) fn par_filter_map<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
     let results = Results::default();
     par_while(usize::MAX, count, &|i| {
@@ -44,8 +44,8 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
     in_order(results).into_iter().collect()
 }
 
-/// Maps `0..count` in parallel. After a `None`, no further calls start. Returns the results before the first missing one.
-/// Later results are dropped, because they would favour calls that end quickly.
+/// Maps `0..count` in parallel. After a `None`, no further calls start. Returns the results up to the first gap. Later ones are
+/// dropped, because they would be biased towards calls that finish quickly.
 pub(crate) fn par_map_while<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
     let results = Results::default();
     par_while(usize::MAX, count, &|i| f(i).map(|value| push(&results, i, value)).is_some());
@@ -53,7 +53,7 @@ pub(crate) fn par_map_while<T: Send>(count: usize, f: impl Fn(usize) -> Option<T
     all.take_while(|(place, (i, _))| place == i).map(|(_, (_, value))| value).collect()
 }
 
-/// Results with their indices, in the order in which they were finished.
+/// Results with their indices, in completion order.
 type Results<T> = Mutex<Vec<(usize, T)>>;
 
 fn push<T>(results: &Results<T>, i: usize, value: T) {

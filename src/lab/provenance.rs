@@ -13,7 +13,7 @@ use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::scenario::Named;
 pub use crate::trace::MODEL;
 
-/// The settings of each configuration file, by its name in the scenario. Passwords are left out.
+/// The settings in each configuration file, keyed by the file's name in the scenario. Passwords are redacted.
 pub type Files = BTreeMap<String, Vec<String>>;
 
 /// The provenance of trials, as saved in their folder.
@@ -54,8 +54,8 @@ impl Provenance {
         self
     }
 
-    /// Returns whether the scenario's configuration files are included. Folders of format 1 save neither these files nor the
-    /// version of the model.
+    /// Returns whether the scenario's configuration files are included. Format 1 folders record neither these files nor the
+    /// model version.
     pub(super) fn is_complete(&self) -> bool {
         self.files.is_some()
     }
@@ -73,7 +73,7 @@ impl Provenance {
             let help = "use that version or another folder";
             return Err(format!("{} was written by a newer version of slotscope; {help}", path.display()));
         }
-        // Format 1 saves trials in the same way, so its number must not count as a difference.
+        // Format 1 stores trials the same way, so don't let the format version count as a mismatch.
         provenance.identity.format = FORMAT;
         Ok(provenance)
     }
@@ -151,7 +151,7 @@ fn or_none(words: &[String]) -> String {
     if words.is_empty() { "none".into() } else { words.join(" ") }
 }
 
-/// Describes the lines that occur in only one of two files. Shows at most three per file.
+/// Describes the lines that occur in only one of the two files, showing at most three per file.
 fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str) -> Option<String> {
     if x == y {
         return None;
@@ -179,8 +179,7 @@ fn short(line: &str) -> String {
     line.char_indices().nth(WIDE).map_or(line.to_string(), |(end, _)| format!("{}...", &line[..end]))
 }
 
-/// Returns a note for reports which says that the trials share this number of formed clusters. `None` if each trial forms
-/// its own.
+/// Returns a report note saying how many formed clusters the trials share. `None` if each trial forms its own.
 pub(crate) fn shared_clusters(formations: Option<u64>) -> Option<String> {
     let n = formations?;
     Some(format!("each trial begins with one of {n} formed clusters: its seed modulo {n} selects it"))

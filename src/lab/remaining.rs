@@ -9,10 +9,10 @@ use super::experiment::{Grid, Shard};
 use super::report::rows::TrialRow;
 use super::stats::{Bootstrap, Difference};
 
-/// Number of trials before the precision of a point is first checked. It doubles after each check. Fixed numbers make
-/// the result independent of the number of threads.
+/// Number of trials after which a point's precision is first checked. The count doubles for each further check. Fixed
+/// checkpoints make the result independent of the number of threads.
 const FIRST_CHECK: u64 = 50;
-/// Settings of the bootstrap for all confidence intervals of an experiment.
+/// Bootstrap settings for all of an experiment's confidence intervals.
 pub const RESAMPLES: Bootstrap = Bootstrap { seed: 0, resamples: 2000 };
 
 /// Returns the shard's trials that aren't in `rows`, as `(point, number)`.
@@ -30,7 +30,7 @@ pub fn missing(grid: &Grid, rows: &[TrialRow], shard: Shard) -> Vec<(usize, u64)
 pub struct Remaining<'a> {
     grid: &'a Grid,
     shard: Shard,
-    /// A metric, and the precision that its median needs.
+    /// A metric, and the relative precision required of its median.
     precision: Option<(&'a str, f64)>,
     /// For each point, the number of finished trials at which its precision is checked next. `None` if the point needs no
     /// more trials.
@@ -88,7 +88,7 @@ impl<'a> Remaining<'a> {
 pub struct Progress {
     pub finished: u64,
     pub planned: u64,
-    /// Whether fewer trials may be enough, because the experiment ends early once its results are precise enough.
+    /// Whether the planned count is only an upper bound, because the experiment stops once its results are precise enough.
     at_most: bool,
 }
 
@@ -111,7 +111,7 @@ impl std::fmt::Display for Progress {
     }
 }
 
-/// Parses a percentage such as `2%` into a share. It must be above 0% and at most 100%.
+/// Parses a percentage such as `2%` into a fraction. It must be above 0% and at most 100%.
 ///
 /// # Errors
 /// If the text isn't such a percentage.
@@ -153,7 +153,7 @@ mod tests {
         Grid::new(identity).unwrap()
     }
 
-    /// Returns a made-up trial. Its metric is constant at the first point and varies widely at the second.
+    /// Returns a synthetic trial whose metric is constant at the first point and varies widely at the second.
     fn row(grid: &Grid, (p, i): (usize, u64)) -> TrialRow {
         let won = 1000.0 + if p == 0 { 0.0 } else { (i * 7919 % 1000) as f64 };
         let variant = grid.points[p].label.clone();

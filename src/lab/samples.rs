@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-/// Trials of one scenario by variant (`kill`, `equal`, `lag`, ...).
+/// The trials of one scenario, keyed by variant (`kill`, `equal`, `lag`, ...).
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Samples {
     pub variants: BTreeMap<String, VariantSamples>,
@@ -21,8 +21,7 @@ pub struct VariantSamples {
 }
 
 impl Samples {
-    /// Adds one trial. `None` means that the event that the metric measures did not occur. Values that aren't finite
-    /// count as `None`.
+    /// Adds one trial. A value of `None` means that the measured event did not occur. Non-finite values are treated as `None`.
     pub fn push<K: Into<String>>(
         &mut self,
         variant: &str,
@@ -36,7 +35,7 @@ impl Samples {
         }
     }
 
-    /// Returns the samples of these variants only.
+    /// Returns a copy that contains only the given variants.
     pub fn only(&self, variants: &[&str]) -> Samples {
         let keep = |(k, v): (&String, &VariantSamples)| {
             variants.contains(&k.as_str()).then(|| (k.clone(), v.clone()))
@@ -44,7 +43,7 @@ impl Samples {
         Samples { variants: self.variants.iter().filter_map(keep).collect() }
     }
 
-    /// Returns the number of trials of all variants.
+    /// Returns the total number of trials across all variants.
     pub fn trials(&self) -> usize {
         self.variants.values().map(|v| v.trials).sum()
     }
@@ -58,7 +57,7 @@ impl VariantSamples {
     }
 }
 
-/// The unit of a metric. Recordings don't contain units, so it is derived from the name.
+/// The unit of a metric. Recordings don't include units, so it is inferred from the metric's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unit {

@@ -24,8 +24,8 @@ pub fn sorted(values: &[f64]) -> Vec<f64> {
     v
 }
 
-/// Returns the quantile `q` (0 to 1) of values in ascending order, with linear interpolation between neighbours
-/// (definition 7 of Hyndman and Fan). `None` without values.
+/// Returns the quantile `q` (0 to 1) of sorted values, interpolating linearly between neighbours (definition 7 of Hyndman and
+/// Fan). `None` if there are no values.
 pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
     let (lo, hi, between) = position(sorted.len(), q)?;
     Some(sorted[lo] + (sorted[hi] - sorted[lo]) * between)
@@ -34,9 +34,9 @@ pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
 /// A closed interval, in the unit of the values.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Interval {
-    /// Lower end.
+    /// Lower bound.
     pub low: f64,
-    /// Upper end.
+    /// Upper bound.
     pub high: f64,
 }
 
@@ -145,7 +145,7 @@ pub fn fisher_exact((hits_a, trials_a): (usize, usize), (hits_b, trials_b): (usi
     all.map(ln_p).filter(|&l| l <= bound).map(f64::exp).sum::<f64>().min(1.0)
 }
 
-/// Returns Wilson's 95% interval of a rate. 0 to 1 without trials.
+/// Returns the 95% Wilson score interval for a proportion. If there are no trials, returns 0 to 1.
 pub fn wilson(hits: usize, trials: usize) -> Interval {
     const Z: f64 = 1.959_963_984_540_054; // 97.5% point of the normal distribution
     if trials == 0 {
@@ -218,12 +218,12 @@ impl Bootstrap {
     }
 }
 
-/// The difference of a metric between two points of a grid, measured in pairs of trials with the same seed.
+/// The paired difference in a metric between two grid points, where each pair of trials shares a seed.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Difference {
     /// Median of the differences.
     pub median: f64,
-    /// 95% interval of `median`, by bootstrap.
+    /// 95% bootstrap confidence interval for `median`.
     pub interval: Interval,
 }
 
@@ -240,11 +240,11 @@ impl Difference {
 pub struct Summary {
     /// Number of trials in which the metric has a value.
     pub n: usize,
-    /// Number of all trials.
+    /// Total number of trials.
     pub trials: usize,
     /// Share of the trials in which the metric has a value, 0 to 1.
     pub share: f64,
-    /// Wilson's 95% interval of the share.
+    /// 95% Wilson score interval for `share`.
     pub share_interval: Interval,
     /// Minimum.
     pub min: f64,
@@ -252,11 +252,11 @@ pub struct Summary {
     pub p10: f64,
     /// Median.
     pub median: f64,
-    /// 95% interval of the median, by bootstrap.
+    /// 95% bootstrap confidence interval for the median.
     pub median_interval: Interval,
     /// 90th percentile.
     pub p90: f64,
-    /// 95% interval of the 90th percentile, by bootstrap.
+    /// 95% bootstrap confidence interval for the 90th percentile.
     pub p90_interval: Interval,
     /// 99th percentile.
     pub p99: f64,
@@ -297,7 +297,7 @@ impl Summary {
 
 // ---- helpers ----
 
-/// Largest product of both sample sizes for which `p` is exact. 2,000 by 2,000 values take tens of milliseconds.
+/// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes tens of milliseconds.
 const EXACT_CELLS: usize = 4_000_000;
 
 /// Returns the indices of the two values around the quantile `q` of `n` sorted values, and the position of the quantile
@@ -377,11 +377,10 @@ impl Resampler {
         Resampler { stream: Counter::named(key, 0, 0, 0) }
     }
 
-    /// Returns a quantile of `draws` random picks from `values`, which are in ascending order. [`position`] gives the last
-    /// argument.
+    /// Returns a quantile of `draws` random picks from the sorted `values`. The last argument comes from [`position`].
     fn quantile(&mut self, values: &[f64], draws: usize, (lo, hi, between): (usize, usize, f64)) -> f64 {
         let all = Draws { count: draws, fraction: 0, bits_left: 32 };
-        // Scaling favours some indices by less than n / 2^32, far below the bootstrap's own error.
+        // The bias from scaling is below n / 2^32, far less than the bootstrap's own error.
         let value = |fraction: u32| values[scale(fraction, values.len())];
         if lo == hi || between == 0.0 {
             return value(self.at(all, lo));
@@ -467,7 +466,7 @@ mod tests {
 
     #[test]
     fn ks_matches_published_values() {
-        // One side is entirely below the other: 2 of the C(10, 5) = 252 orders are this extreme.
+        // One sample lies entirely below the other: 2 of the C(10, 5) = 252 orderings are this extreme.
         let ks = ks_two_sample(&[1.0, 2.0, 3.0, 4.0, 5.0], &[6.0, 7.0, 8.0, 9.0, 10.0]).unwrap();
         assert!(ks.distance == 1.0 && ks.exact);
         near(ks.p, 2.0 / 252.0);

@@ -22,11 +22,11 @@ pub use crate::deprecated::lab::store::*;
 
 const PROVENANCE: &str = "experiment.json";
 
-/// A folder to which finished trials are added.
+/// An append-only store of finished trials, backed by a folder.
 #[derive(Debug)]
 pub struct Store {
-    /// Declared before `part`, so that it is dropped first. This deletes the `.pid` file, which may belong to another process as
-    /// soon as the file in `part` is closed.
+    /// Must be declared before `part`, so that it is dropped first. Dropping it deletes the `.pid` file, which another process
+    /// may own as soon as the file in `part` is closed.
     _lock: Lock,
     path: PathBuf,
     part: Mutex<Part>,
@@ -38,7 +38,7 @@ struct Part {
     file: File,
     /// Length of the file up to the end of the last complete line.
     whole: u64,
-    /// The error after which no more rows can be added.
+    /// Set after an unrecoverable write error. No more rows can be added then.
     broken: Option<String>,
 }
 
@@ -47,11 +47,12 @@ struct Part {
 #[non_exhaustive]
 pub struct Opened {
     pub store: Store,
-    /// The finished trials, in the order in which they ended.
+    /// The finished trials, in completion order.
     pub rows: Vec<TrialRow>,
     /// Warnings about the folder.
     pub notes: Vec<String>,
-    /// A warning if the folder mixes trials with different results. Reports of these trials must include it.
+    /// A warning if the folder mixes trials from an older version with ones that give different results. Any report on these
+    /// trials must include it.
     pub mixed: Option<String>,
 }
 
@@ -260,7 +261,7 @@ fn text(provenance: &Provenance) -> Result<String, String> {
     pretty(provenance).map_err(|e| e.to_string())
 }
 
-/// Lists the files with trials.
+/// Lists the trial files in the folder.
 fn parts(dir: &Path) -> Result<Vec<PathBuf>, String> {
     let listing = fs::read_dir(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
     let mut files: Vec<PathBuf> = listing.filter_map(|f| f.ok().map(|f| f.path())).collect();
@@ -296,7 +297,7 @@ fn read_rows(path: &Path, bytes: &[u8]) -> Result<(Vec<TrialRow>, Option<String>
     }
 }
 
-/// Removes repeated trials, which exist if two processes wrote to the same folder.
+/// Removes duplicate trials, which occur if two processes wrote to the same folder.
 fn deduplicate(rows: Vec<TrialRow>, must_agree: bool) -> Result<Vec<TrialRow>, String> {
     let trial = |i: usize| (&rows[i].variant, rows[i].trial);
     let mut order: Vec<usize> = (0..rows.len()).collect();
@@ -365,7 +366,7 @@ mod tests {
         e.grid.in_order(&mut rows);
         assert_eq!((identity, rows.clone()), (e.grid.identity.clone(), whole));
         assert!(missing(&e.grid, &rows, Shard::WHOLE).is_empty());
-        // A single shard lacks trials, and a shard of another experiment is rejected.
+        // One shard alone is missing trials, and a shard from another experiment is rejected.
         assert_eq!(missing(&e.grid, &merge(&dirs[..1]).unwrap().1, Shard::WHOLE).len(), 3);
         let other = experiment(4);
         let says = Store::open(&dirs[0], &other.grid.identity, Shard { index: 0, of: 2 }, true).unwrap_err();

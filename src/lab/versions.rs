@@ -17,8 +17,8 @@ use crate::world::plan::Action;
 /// Measurements of one version.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
-    /// For each run, the longest time from a master's failure to its replacement, in ms and sorted. With sentinels, only the
-    /// first replacement counts. Leaves out runs in which a failed master is not replaced.
+    /// The longest time from a master's failure to its replacement in each run, in ms, sorted. With sentinels, only the first
+    /// replacement counts. Omits runs in which a failed master is never replaced.
     pub outage: Vec<f64>,
     /// Like `outage`, but in the order of the seeds, and with `None` for runs in which a failed master is not replaced.
     by_seed: Vec<Option<f64>>,
@@ -28,7 +28,7 @@ pub struct Figures {
     pub lost: Vec<f64>,
     /// Mean number of elections per replaced master.
     pub elections: f64,
-    /// Bus messages per second, of all nodes.
+    /// Bus messages per second, summed over all nodes.
     pub messages: f64,
 }
 
@@ -63,7 +63,7 @@ pub struct Cause {
     pub worth: f64,
 }
 
-/// Returns the scenario with only its first `most` kills. `None` if it has fewer.
+/// Returns a copy of the scenario that keeps only its first `most` kills. `None` if it has fewer than that.
 pub fn killing(s: &Scenario, most: usize) -> Option<Scenario> {
     let mut s = s.clone();
     let mut killed = 0;

@@ -6,7 +6,7 @@ use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
 use crate::resp::split_words;
 
-/// Maximum size of a configuration file. The longest one that Redis ships is a tenth of this size.
+/// Maximum size of a configuration file, about ten times that of the largest one that ships with Redis.
 pub const MAX_CONF_BYTES: usize = 1 << 20;
 
 /// Number of errors after which parsing stops.
@@ -35,7 +35,7 @@ pub struct Setting {
     /// The directive that the line sets. `None` for directives that are not in the table, such as `include`, `user` or the
     /// settings of modules.
     pub directive: Option<&'static Directive>,
-    /// The position of the line, without the spaces around it.
+    /// The position of the line, excluding leading and trailing whitespace.
     pub place: Place,
 }
 
@@ -43,7 +43,7 @@ pub struct Setting {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unmodelled {
     pub name: String,
-    /// The first line that contains the directive, from 1.
+    /// Number of the first line that uses the directive, starting at 1.
     pub line: usize,
     /// Why the directive has no effect, in a few words.
     pub why: &'static str,
@@ -52,7 +52,7 @@ pub struct Unmodelled {
 /// A position in a configuration file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// Line number, from 1.
+    /// Line number, starting at 1.
     pub line: usize,
     /// Byte offset in the file.
     pub start: usize,
@@ -65,7 +65,7 @@ pub struct Place {
 pub struct ConfError {
     pub file: String,
     pub place: Place,
-    /// Position of the first wrong character in its line, from 1.
+    /// Column of the first offending character, starting at 1.
     pub column: usize,
     /// The message that redis-server would print.
     pub message: String,
@@ -178,7 +178,7 @@ impl fmt::Display for ConfError {
 const DEPRECATED: [&str; 3] =
     ["list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands"];
 
-/// Directives that are parsed separately: (name, minimum number of arguments, maximum, why it is not modelled).
+/// Directives with special parsing: (name, minimum arguments, maximum arguments, why it is not modelled).
 const SPECIAL: [(&str, usize, usize, &str); 5] = [
     ("include", 1, 1, "the file is not read"),
     ("rename-command", 2, 2, "commands keep their names"),
@@ -187,16 +187,16 @@ const SPECIAL: [(&str, usize, usize, &str); 5] = [
     ("loadmodule", 1, usize::MAX, "modules are not modelled"),
 ];
 
-/// Prefixes of the settings of modules that ship with Redis 8. Settings of other modules contain a dot.
+/// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a dot.
 const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 
-/// Remark for a directive that Redis 7.0.15 does not have, but that has an effect in the simulator. The parser does not know
-/// the version of the nodes that will read the file.
+/// Note for a modelled directive that Redis 7.0.15 lacks. It has to be conditional, because the parser does not know which
+/// version the nodes will run.
 const OF_ITS_VERSION: &str = "except on nodes whose version has it";
 const WITHOUT_EFFECT: &str = "known to Redis, without effect in the simulator";
 
-/// Returns a sentence that lists the file's directives without effect, except directives in `told`. Adds the listed ones to
-/// `told`, so that several files with the same directive mention it only once.
+/// Returns a sentence that lists the file's ignored directives, except those in `told`. Adds the listed ones to `told`, so that
+/// a directive used in several files is reported only once.
 pub fn without_effect(file: &str, all: &[Unmodelled], told: &mut Vec<String>) -> Option<String> {
     let mut names: Vec<String> = Vec::new();
     for one in all.iter().filter(|one| !told.contains(&one.name)).collect::<Vec<_>>() {
@@ -350,8 +350,8 @@ impl<'a> Reader<'a> {
             let place = self.settings.iter().rev().find(is_culprit).map(|setting| setting.place);
             self.fail(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
         }
-        // If a `sentinel` line has unbalanced quotes, skip all `sentinel` lines. The line may define a master, and without
-        // it, every other line about that master would be reported, too.
+        // If a `sentinel` line has unbalanced quotes, skip all `sentinel` lines. The broken line may define a master, in which
+        // case every other line about that master would produce a spurious error.
         let read = self.sentinel.take().filter(|_| !self.sentinel_cut).map(|lines| sentinel::read(&lines));
         let (sentinel, mistakes) =
             read.transpose().map_or_else(|mistakes| (None, mistakes), |conf| (conf, Vec::new()));
@@ -576,7 +576,7 @@ redis.conf:9:15: argument(s) must be one of the following: everysec, always, no
                     for setting in &file.settings {
                         prop_assert!(setting.place.start + setting.place.len <= text.len());
                     }
-                    // Setting a directive to the output of CONFIG GET must not change it.
+                    // Setting a directive to the value that CONFIG GET reports must be a no-op.
                     for directive in DIRECTIVES {
                         let value = file.config.value(directive.name).unwrap();
                         let mut again = file.config.clone();

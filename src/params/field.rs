@@ -1,4 +1,4 @@
-//! The field types of [`Config`](super::Config), which convert from and to the text of CONFIG GET.
+//! The field types of [`Config`](super::Config), which convert to and from their CONFIG GET representation.
 
 /// A value that converts to and from the text of CONFIG GET. `from_text` cannot fail, because the directive's [`Kind`](super::Kind) has
 /// already checked the text.
@@ -7,7 +7,8 @@ pub(super) trait Field {
     fn to_text(&self) -> String;
 }
 
-/// A `save` rule: a snapshot starts more than `seconds` after the last one if there were at least `changes` changes.
+/// A `save` rule: take a snapshot once more than `seconds` have passed since the last one, if there were at least `changes`
+/// changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SavePoint {
     pub seconds: u64,

@@ -9,10 +9,10 @@ use crate::resp::{glob_match, split_words};
 /// Maximum nesting depth. Redis has no limit.
 pub const MAX_INCLUDE_DEPTH: usize = 16;
 
-/// A function that reads a file. Its error message does not contain the path.
+/// A callback that reads a file. Its error message should not include the path.
 pub type ReadFile<'a> = dyn FnMut(&Path) -> Result<String, String> + 'a;
 
-/// A configuration file with its included files.
+/// A configuration file with its includes expanded.
 #[derive(Clone, Debug, Default)]
 pub struct Whole {
     pub text: String,
@@ -28,7 +28,7 @@ pub struct Whole {
 /// A failed `include`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadInclude {
-    /// Index of the file with the line.
+    /// Index of the file that contains the `include` line.
     pub file: usize,
     /// Byte range of the line in that file.
     pub place: Range<usize>,
@@ -56,7 +56,7 @@ pub fn follow_includes(path: &Path, text: String, read: &mut ReadFile<'_>) -> Wh
 }
 
 impl Whole {
-    /// Returns the file index and offset that a byte of the combined text comes from.
+    /// Maps a byte offset in the combined text back to a file index and an offset in that file.
     pub fn origin(&self, at: usize) -> (usize, usize) {
         let next = self.pieces.partition_point(|p| p.start <= at);
         self.pieces.get(next.saturating_sub(1)).map_or((0, at), |p| (p.file, p.from + at - p.start))
@@ -113,7 +113,8 @@ impl Whole {
             }
             match (read(&path), path.file_name().map(|name| folder.join(name))) {
                 (Ok(text), _) => found.push((path, text)),
-                // Files copied from a server still name each other by absolute path. Look next to the including file instead.
+                // Files copied from a server still refer to each other by absolute path, so fall back to the including file's
+                // folder.
                 (Err(why), Some(beside)) if Path::new(named).is_absolute() && !above.contains(&beside) => {
                     let Ok(text) = read(&beside) else { return Err(missing(named, &why)) };
                     self.notes.push(format!("{named} is not on this machine: {} is read", beside.display()));
@@ -130,8 +131,8 @@ impl Whole {
     }
 }
 
-/// Decodes a file whose comments are in an unknown encoding. Replaces each of their non-ASCII bytes with `?`. Returns `None`
-/// if the other lines are not UTF-8, or if the file contains NUL or is over the size limit.
+/// Decodes a file whose comments are in an unknown encoding, replacing each non-ASCII byte in a comment with `?`. Returns
+/// `None` if the other lines are not UTF-8, or if the file contains NUL or exceeds the size limit.
 pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
     if bytes.len() > MAX_CONF_BYTES || bytes.contains(&0) {
         return None;
@@ -163,7 +164,7 @@ fn included(line: &str) -> Option<String> {
     }
 }
 
-/// Expands wildcards in the last part of a path. The files are sorted by name.
+/// Expands wildcards in the last component of a path. The results are sorted by name.
 fn matching(path: &Path) -> Vec<PathBuf> {
     let pattern = path.file_name().map_or(String::new(), |name| name.to_string_lossy().into_owned());
     if !pattern.contains(['*', '?', '[']) {
@@ -184,7 +185,7 @@ fn matching(path: &Path) -> Vec<PathBuf> {
 mod tests {
     use super::*;
 
-    /// Replaces the includes in `d/a.conf`. `files` contains the path and text of every file that exists.
+    /// Expands the includes in `d/a.conf`. `files` is a fake file system of paths and contents.
     fn follow(files: &[(&str, &str)]) -> Whole {
         let text = |path: &Path| {
             let found = files.iter().find(|(name, _)| Path::new(name) == path);

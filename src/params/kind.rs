@@ -1,4 +1,5 @@
-//! The value types of directives. They check the arguments and produce the text of CONFIG GET, or Redis's error message.
+//! The value types of directives. Each validates its arguments and produces either the CONFIG GET text or Redis's error
+//! message.
 
 use std::fmt::Write;
 
@@ -18,7 +19,7 @@ pub enum Kind {
         /// Synonyms, each with the name that CONFIG GET prints for it.
         same: &'static [(&'static str, &'static str)],
     },
-    /// Any combination of these words. The first one means none of the others.
+    /// Any combination of these words. The first word means that no flag is set.
     Flags(&'static [&'static str]),
     /// Pairs of seconds and changes.
     Save,
@@ -53,7 +54,7 @@ pub enum Form {
     Integer,
     /// Bytes, with an optional k, kb, m, mb, g or gb.
     Memory,
-    /// Like `Memory`, or a percentage.
+    /// Either a size, as for `Memory`, or a percentage.
     MemoryOrPercent,
     Octal,
 }
@@ -76,7 +77,7 @@ pub enum TextRule {
     Dir,
     /// A name without `/`.
     BaseName,
-    /// A name without `/` that is not empty.
+    /// A non-empty name without `/`.
     FileName,
     /// Like `FileName`, for a folder.
     DirName,
@@ -105,7 +106,7 @@ impl Unit {
 }
 
 impl Kind {
-    /// Returns the same type with another unit.
+    /// Returns this type with its unit set to `unit`.
     pub const fn unit(self, unit: Unit) -> Self {
         match self {
             Kind::Number(number) => Kind::Number(Number { unit, ..number }),
@@ -118,7 +119,8 @@ impl Kind {
         !matches!(self, Kind::YesNo | Kind::Number(_) | Kind::Text(_) | Kind::Choice { .. } | Kind::Notify)
     }
 
-    /// Checks the arguments and returns the new text of CONFIG GET. `old` is the current text. Errors are Redis's messages.
+    /// Validates the arguments and returns the new value as CONFIG GET prints it. `old` is the current value. Errors use
+    /// Redis's wording.
     ///
     /// redis: config.c boolConfigSet, numericConfigSet, enumConfigSet, stringConfigSet, setConfig*Option @7.0.15
     pub(super) fn read(self, words: &[&str], old: &str) -> Result<String, String> {

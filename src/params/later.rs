@@ -1,5 +1,5 @@
-//! Directives, names, values and defaults that Redis 7.0.15 does not have. Configuration files may use all of them, while
-//! CONFIG only knows the directives of the server's release.
+//! Directives, names, values and defaults that Redis 7.0.15 does not have. Configuration files may use all of them, but CONFIG
+//! GET and CONFIG SET recognise only those of the server's release.
 
 use std::ops::Deref;
 
@@ -23,7 +23,7 @@ impl Deref for Later {
 }
 
 impl Later {
-    /// Returns whether CONFIG knows the directive in the given release.
+    /// Returns whether CONFIG GET and CONFIG SET recognise the directive in the given release.
     pub fn is_in(&self, release: Release) -> bool {
         release.has(self.since) && !(self.since == OLD && release.has("Redis 7.0"))
     }
@@ -31,7 +31,7 @@ impl Later {
     pub(super) fn is_old(&self) -> bool {
         self.since == OLD
     }
-    /// Returns whether the directive has an effect in the simulator, in releases that have the directive.
+    /// Returns whether the simulator models the directive, in the releases that support it.
     pub fn is_modelled(&self) -> bool {
         MODELLED.contains(&self.name)
     }
@@ -238,8 +238,8 @@ pub(super) const NAMES: &[(&str, &str, &str)] = &[
     ("commandlog-slow-execution-max-len", "slowlog-max-len", "Valkey 8.1"),
 ];
 
-/// New values for existing directives. Each row contains the directive, the new value, the first release that accepts it,
-/// and the value that the simulator uses for it. If the last one is empty, the new value is ignored.
+/// New values for existing directives: (directive, new value, first release that accepts it, substitute that the simulator
+/// uses). An empty substitute means that the new value is ignored.
 pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
     ("cluster-replica-no-failover", "if-empty", "Valkey 9.2", "no"),
     ("loglevel", "nothing", "Redis 7.2", "nothing"),
@@ -256,7 +256,7 @@ pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
     ("shutdown-on-sigterm", "safe", "Valkey 9.0", ""),
 ];
 
-/// New letters of `notify-keyspace-events`, with the first release. They are ignored.
+/// New `notify-keyspace-events` letters, each with the release that added them. The simulator ignores them.
 pub(super) const EVENTS: &[(&str, &str)] =
     &[("co", "Redis 8.2"), ("aISTV", "Redis 8.8"), ("p", "Valkey 9.2")];
 

@@ -47,10 +47,10 @@ pub use table::{Config, DIRECTIVES, Directive};
 use crate::base::Release;
 use crate::resp::{glob_match, split_args};
 
-/// The error of CONFIG SET or of a line in redis.conf.
+/// An error from CONFIG SET or from a line of redis.conf.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SetError {
-    /// The server's release has no directive of this name, or it takes another number of arguments.
+    /// The server's release has no such directive, or the number of arguments is wrong.
     #[error("Unknown option or number of arguments for CONFIG SET - '{0}'")]
     Unknown(String),
     /// The value is invalid, or the directive cannot be changed now.
@@ -65,7 +65,7 @@ pub enum SetError {
 }
 
 impl SetError {
-    /// Returns the error reply without the dash: `ERR CONFIG SET failed ...`.
+    /// Returns the error reply without its leading `-`, such as `ERR CONFIG SET failed ...`.
     pub fn reply(&self) -> String {
         match self {
             SetError::Loading => format!("LOADING {self}"),
@@ -120,7 +120,7 @@ impl Config {
         }
     }
 
-    /// Executes CONFIG SET with the given arguments. Sets all pairs or none, and returns the directives that changed.
+    /// Executes CONFIG SET with the given arguments. Sets all pairs atomically, and returns the directives that changed.
     ///
     /// redis: config.c configSetCommand @7.0.15
     pub fn config_set<W: AsRef<[u8]>>(
@@ -195,7 +195,7 @@ impl Config {
     /// value, or if the server's release does not have the directive.
     #[inline]
     pub fn set_number(&self, name: &str) -> Option<u32> {
-        // This is called for every packet, and such directives are hardly ever set.
+        // Fast path: this is called for every packet, and such directives are hardly ever set.
         if self.others.is_empty() {
             return None;
         }
@@ -212,8 +212,8 @@ impl Config {
         self.config_get(&[pattern])
     }
 
-    /// Executes CONFIG GET with the given arguments. Words with `*`, `?` or `[` match names and aliases. Other words must be
-    /// exact names or aliases, and the reply spells them like the request.
+    /// Executes CONFIG GET with the given arguments. Words with `*`, `?` or `[` are globs that match names and aliases. Other
+    /// words must be exact names or aliases, and the reply echoes their spelling.
     ///
     /// deviates: names are sorted, while Redis replies in the random order of a hash table.
     ///
@@ -244,9 +244,9 @@ impl Config {
         found
     }
 
-    /// Returns the names and values of the directives in [`DIRECTIVES`] that differ from their defaults, in this order. Two
-    /// kinds are included even if they were set to the default: `loglevel`, because leaving it unset logs everything, and
-    /// directives whose default depends on the version.
+    /// Returns the names and values of the directives that differ from their defaults, in [`DIRECTIVES`] order. Some are
+    /// included even if explicitly set to the default: `loglevel`, because leaving it unset logs everything, and directives
+    /// whose default depends on the version.
     pub fn changed(&self) -> Vec<(&'static str, String)> {
         let texts = DIRECTIVES.iter().enumerate().map(|(index, directive)| (directive, self.text(index)));
         let meant = |d: &Directive| match d.name {
@@ -273,12 +273,13 @@ impl Config {
         table::BY_VERSION.iter().zip(self.decided).any(|(known, decided)| *known == name && decided)
     }
 
-    /// Returns the port of the cluster bus: `cluster-port`, or `port` + 10000. A server does not start if it exceeds 65535.
+    /// Returns the cluster bus port: `cluster-port`, or else `port` + 10000. The result may exceed 65535, in which case the
+    /// server refuses to start.
     pub fn bus_port(&self) -> u32 {
         if self.cluster_port == 0 { u32::from(self.port) + 10_000 } else { self.cluster_port.into() }
     }
 
-    /// Returns the log level, if a configuration file, a scenario key or CONFIG SET determines it.
+    /// Returns the log level, or `None` unless a configuration file, a scenario key or CONFIG SET has set it.
     pub fn log_level(&self) -> Option<LogLevel> {
         self.loglevel_was_set.then_some(self.loglevel)
     }
@@ -322,7 +323,7 @@ impl Config {
         later::DEFAULTS.iter().find(changed).map_or(directive.default, |row| row.2)
     }
 
-    /// Returns whether CONFIG knows the directive. See [`adapt`](Config::adapt).
+    /// Returns whether the server's release recognises the directive. See [`adapt`](Config::adapt).
     fn knows(&self, index: usize) -> bool {
         match LATER.get(index.wrapping_sub(DIRECTIVES.len())) {
             Some(later) => later.is_in(self.release),
@@ -336,7 +337,7 @@ impl Config {
         [Some(directive.name), directive.alias].into_iter().flatten().chain(later.map(|row| row.0))
     }
 
-    /// Returns the index and canonical name of a directive that CONFIG GET and CONFIG SET know.
+    /// Returns the index and canonical name of a directive, if the server's release recognises it.
     fn lookup(&self, name: &str) -> Option<(usize, &'static str)> {
         let index = in_file(name).filter(|&index| self.knows(index))?;
         Some((index, self.names(index).find(|known| known.eq_ignore_ascii_case(name))?))
@@ -403,7 +404,7 @@ fn at(index: usize) -> &'static Directive {
     DIRECTIVES.get(index).unwrap_or_else(|| &LATER[index - DIRECTIVES.len()])
 }
 
-/// Returns the index of the directive that has this name in any version.
+/// Looks up a directive's index by any name that it has in any version.
 fn in_file(name: &str) -> Option<usize> {
     let name = later::NAMES.iter().find(|row| row.0.eq_ignore_ascii_case(name)).map_or(name, |row| row.1);
     let is = |known: &str| known.eq_ignore_ascii_case(name);
@@ -460,7 +461,7 @@ mod tests {
         }
     }
 
-    /// Error messages of redis-server 7.0.15.
+    /// The expected error messages come from redis-server 7.0.15.
     #[test]
     fn config_set_has_the_errors_of_redis() {
         let mut config = Config::default();

@@ -17,7 +17,7 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
     candidates.into_iter().filter_map(near).min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
 }
 
-/// Maximum length of a word. Longer words are not compared, to limit the time.
+/// Maximum word length. Longer words are not compared, to bound the running time.
 const MAX_LEN: usize = 64;
 
 #[cfg(test)]

@@ -65,7 +65,7 @@ impl File {
         file
     }
 
-    /// Replaces the next old line that sets the option. If none is left, appends the new line, but only if `forced`.
+    /// Replaces the next existing line that sets the option. If none is left, appends the new line only if `forced` is set.
     ///
     /// redis: config.c rewriteConfigRewriteLine @7.0.15
     fn put(&mut self, name: &str, line: String, forced: bool) {
@@ -130,7 +130,7 @@ fn lines_of(
     }
 }
 
-/// Formats bytes in the largest unit that divides them. redis: config.c rewriteConfigFormatMemory @7.0.15
+/// Formats a size in the largest unit that divides it evenly. redis: config.c rewriteConfigFormatMemory @7.0.15
 fn memory(value: &str) -> String {
     let Ok(bytes) = value.parse::<u64>() else { return value.into() };
     let units = [(30, "gb"), (20, "mb"), (10, "kb")];

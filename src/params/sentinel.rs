@@ -1,7 +1,7 @@
 //! Reads and writes the `sentinel` lines of a sentinel.conf, with Sentinel's own error messages.
 //!
-//! Redis reads global settings first, then the masters, then the settings of masters. So a setting of a master may precede
-//! the master's `monitor` line.
+//! Redis reads the global settings first, then the `monitor` lines, then the per-master settings. So a per-master setting may
+//! precede its master's `monitor` line.
 
 use super::Place;
 use crate::resp::{quote, quote_if_needed};
@@ -16,7 +16,7 @@ pub const RUN_ID_LEN: usize = 40;
 /// The persistent state of a sentinel. redis: sentinel.c sentinelState @7.0.15
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SentinelConf {
-    /// An id of 40 characters. A sentinel generates it at its first start.
+    /// The sentinel's 40-character id, generated on its first start.
     pub myid: Option<String>,
     pub current_epoch: u64,
     pub announce_ip: Option<String>,
@@ -105,10 +105,10 @@ pub(super) struct Line {
 /// An error: its position, Sentinel's message, and a suggestion.
 pub(super) type Mistake = (Place, &'static str, Option<String>);
 
-/// A directive after `sentinel`: its name, the allowed numbers of arguments, and the names of the arguments.
+/// A `sentinel` subdirective: its name, the allowed argument counts, and the argument names.
 type Known = (&'static str, &'static [usize], &'static str);
 
-/// All directives of Sentinel. redis: sentinel.c sentinelHandleConfiguration @7.0.15
+/// Every `sentinel` subdirective. redis: sentinel.c sentinelHandleConfiguration @7.0.15
 pub(super) const LINES: &[Known] = &[
     ("monitor", &[4], "<master-name> <ip> <port> <quorum>"),
     ("down-after-milliseconds", &[2], "<master-name> <milliseconds>"),
@@ -142,8 +142,8 @@ pub(super) const LINES: &[Known] = &[
 ///
 /// redis: sentinel.c queueSentinelConfig, loadSentinelConfigFromQueue @7.0.15
 pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
-    // First read the sentinel's own settings, which have one argument, then the `monitor` lines, then the other settings of
-    // masters. redis: sentinel.c preMonitorCfgName @7.0.15
+    // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines, then the per-master settings.
+    // redis: sentinel.c preMonitorCfgName @7.0.15
     let round = |line: &Line| match known(&line.words[0]) {
         Some(("monitor", ..)) => 1,
         Some((_, [1], _)) => 0,
@@ -151,7 +151,7 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
     };
     let mut conf = SentinelConf::default();
     let mut mistakes = Vec::new();
-    // Masters with an invalid `monitor` line. Their other lines would only add errors about a master that does not exist.
+    // Masters with an invalid `monitor` line. Their other lines are skipped to avoid cascading errors.
     let mut spoilt: Vec<&str> = Vec::new();
     for wanted in 0..3 {
         for line in lines.iter().filter(|line| round(line) == wanted) {
@@ -167,7 +167,7 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
             mistakes.push((place, message, help));
         }
     }
-    // Report the errors in the order of the file.
+    // Report the errors in file order.
     mistakes.sort_by_key(|(place, ..)| place.start);
     if mistakes.is_empty() { Ok(conf) } else { Err(mistakes) }
 }
@@ -187,7 +187,7 @@ pub const DUPLICATE_SENTINEL: &str = "Duplicate runid for sentinel.";
 pub const UNRESOLVED: &str = "Can't resolve instance hostname.";
 pub const BAD_PORT: &str = "Invalid port number.";
 
-/// An error in a line: the index of the wrong word (`None` if the whole line is wrong), and Sentinel's message.
+/// An error in a line: the index of the offending word (`None` for the whole line), and Sentinel's message.
 type Wrong = (Option<usize>, &'static str);
 
 impl SentinelConf {
@@ -412,11 +412,11 @@ mod tests {
         assert_eq!(read(&conf.to_text()), conf);
         let late = "sentinel quorum\n";
         assert!(parse_sentinel_conf("f", late).is_err());
-        // Settings of a master may precede its `monitor` line.
+        // Per-master settings may precede the master's `monitor` line.
         read("sentinel down-after-milliseconds m 5\nsentinel monitor m 1.1.1.1 1 1\n");
     }
 
-    /// Error messages of redis-sentinel 7.0.15.
+    /// The expected error messages come from redis-sentinel 7.0.15.
     #[test]
     fn reports_errors_in_sentinels_words() {
         let cases = [

@@ -4,15 +4,15 @@ use super::later::{NAMES, VALUES, is_since_7_0};
 use super::{Config, DIRECTIVES, LATER, at, directive, later};
 use crate::base::Release;
 
-/// Returns whether the directive has an effect in some releases and does not exist in others. New names for old directives
-/// don't count, because the simulator accepts them in all releases.
+/// Returns whether the directive is modelled but exists only in some releases. New names for old directives don't count,
+/// because the simulator accepts them in all releases.
 pub fn is_of_versions(name: &str) -> bool {
     let is_name = |row: &(&str, &str, &str)| row.0.eq_ignore_ascii_case(name);
     let is_new = || directive(name).is_some_and(|d| is_since_7_0(d.name) && d.is_modelled());
     later(name).is_some_and(|l| l.is_modelled()) || !NAMES.iter().any(is_name) && is_new()
 }
 
-/// Returns why the release does not have the directive: it was added later, or removed before. `None` if the release has it.
+/// Explains why the release lacks the directive: it was added later or had already been removed. `None` if the release has it.
 pub fn strange_to(release: Release, name: &str) -> Option<String> {
     let came = |since: &str| format!("it came with {since}");
     if let Some(later) = later(name) {
@@ -31,7 +31,8 @@ impl Config {
         acting.filter_map(|(i, later)| Some((later.name, set(i)?))).collect()
     }
 
-    /// Returns the value that CONFIG GET prints. This is the default if the current value exists only in other releases.
+    /// Returns the value that CONFIG GET prints, falling back to the default if this release does not support the current
+    /// value.
     pub(super) fn told(&self, index: usize) -> String {
         let (text, directive) = (self.text(index), at(index));
         let known = |word: &str, all: bool| {

@@ -23,7 +23,7 @@ pub struct Directive {
     /// A one-line description.
     pub doc: &'static str,
     pub(super) flags: u16,
-    /// Access to the directive's field in [`Config`]. `None` if the value is stored as text.
+    /// Accessors for the directive's field in [`Config`]. `None` if the value is stored as text.
     pub(super) field: Option<FieldAccess>,
 }
 
@@ -43,7 +43,7 @@ impl Directive {
     pub fn is_modelled(&self) -> bool {
         self.field.is_some() && self.flags & NO_EFFECT == 0
     }
-    /// Returns whether this value was added after Redis 7.0 and the simulator uses the default instead.
+    /// Returns whether the simulator ignores this value, added after Redis 7.0, and uses the default instead.
     pub(crate) fn passes_over(&self, value: &str) -> bool {
         let of_it = |row: &&(&str, &str, &str, &str)| row.0 == self.name && row.1.eq_ignore_ascii_case(value);
         VALUES.iter().find(of_it).is_some_and(|row| row.3 == self.default)
@@ -142,16 +142,17 @@ macro_rules! directives {
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub struct Config {
             $(#[doc = concat!("`", $name, "`: ", $doc)] pub $field: $ty,)*
-            /// Values of directives without a field, by index. Indexes after the end of [`DIRECTIVES`] refer to `LATER`. A
-            /// missing value is the default.
+            /// Values of the directives that have no field, keyed by index. Indices past the end of [`DIRECTIVES`] refer to
+            /// `LATER`. A missing entry means the default.
             pub(super) others: BTreeMap<u16, String>,
-            /// Whether a `save` line of a file was read, so that the next one adds a rule.
+            /// Whether a `save` line has already been read from a file. If so, further ones add rules instead of replacing
+            /// them.
             pub(super) save_was_read: bool,
             /// Whether `loglevel` was set, or a configuration file was read.
             pub(super) loglevel_was_set: bool,
-            /// Whether each directive of [`BY_VERSION`] was set.
+            /// For each directive in [`BY_VERSION`], whether it was set explicitly.
             pub(super) decided: [bool; BY_VERSION.len()],
-            /// The release whose directives CONFIG knows.
+            /// The release that determines which directives CONFIG GET and CONFIG SET recognise.
             pub(super) release: Release,
         }
 

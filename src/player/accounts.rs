@@ -1,7 +1,7 @@
-//! Counts the writes, outages and takeovers up to any moment of a run.
+//! Tracks write counts, outages and takeovers, so that they can be shown for any point in a run.
 //!
-//! Writes can only be counted from the beginning of a run, so a second run with the same plan, seed and actions counts them
-//! in the background.
+//! Writes can only be counted from the beginning of a run, so a second run with the same plan, seed and actions counts them in
+//! the background.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ use crate::explain::{self, Failover};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
-/// Interval at which the counts are recorded. Events such as a failover or an accepted write shorten it, but not below
-/// [`APART`].
+/// Interval between snapshots of the counts. An event such as a failover or an accepted write brings the next one forward,
+/// subject to [`APART`].
 const PERIOD: Dur = Dur::ms(500);
-/// Minimum interval at which the counts are recorded. Without it, resharding would add thousands of entries.
+/// Minimum interval between snapshots of the counts. Without it, resharding would add thousands of entries.
 const APART: Dur = Dur::ms(20);
-/// Up to this number of clients, writes are also counted for each client.
+/// Maximum number of clients for which per-client write counts are kept.
 const SEPARATE: usize = 8;
 
 /// The replacement of a master by one of its replicas.
@@ -38,7 +38,7 @@ pub struct Accounts {
     run: Option<(World, Book)>,
     plan: Arc<Plan>,
     seed: u64,
-    /// Number of user actions in the run that was counted.
+    /// Number of user actions that the counts reflect.
     actions: usize,
     /// Snapshots of the write counts with their times. Each is valid until the next one.
     pages: Vec<(SimTime, Ledger)>,
@@ -49,7 +49,7 @@ pub struct Accounts {
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for takeovers.
     explained: usize,
-    /// Time at which the counts were last recorded. `next` is the next time to record them.
+    /// When the last snapshot of the counts was taken. `next` is when the next one is due.
     last: SimTime,
     next: SimTime,
 }
@@ -80,12 +80,12 @@ impl Accounts {
         self.run.as_ref().map_or(SimTime::ZERO, |(w, _)| w.now())
     }
 
-    /// Returns whether all writes that have been simulated so far are counted.
+    /// Returns whether counting has caught up with the simulation.
     pub fn are_ready(&self, timeline: &Timeline) -> bool {
         self.clients() == 0 || self.reach(timeline, timeline.known_to())
     }
 
-    /// Returns whether the writes of the run are counted up to this time.
+    /// Returns whether writes have been counted up to time `to`.
     pub fn reach(&self, timeline: &Timeline, to: SimTime) -> bool {
         self.actions == timeline.actions().len() && self.counted_to() >= to
     }
@@ -94,12 +94,12 @@ impl Accounts {
         last_before(&self.pages, t)
     }
 
-    /// Returns the write counts of each client in the order of the plan, or `None` if there is only one client or too many.
+    /// Returns the write counts of each client in plan order, or `None` if there is only one client or too many.
     pub(crate) fn by_client(&self, t: SimTime) -> Option<&[Ledger]> {
         last_before(&self.by_client, t).map(Vec::as_slice)
     }
 
-    /// Returns the longest time up to `t` in which one of the clients had no successful write. On a cluster, this is measured separately
+    /// Returns the longest gap between successful writes that any client has seen up to `t`. In a cluster, gaps are measured separately
     /// for each group of slots.
     pub fn outage(&self, t: SimTime) -> Option<Dur> {
         last_before(&self.outages, t).copied()
@@ -210,7 +210,7 @@ fn last_before<T>(all: &[(SimTime, T)], t: SimTime) -> Option<&T> {
     i.checked_sub(1).map(|i| &all[i].1)
 }
 
-/// Adds a value if it differs from the last one.
+/// Appends a value, unless it equals the previous one.
 fn put<T: PartialEq>(all: &mut Vec<(SimTime, T)>, now: SimTime, value: T) {
     if all.last().is_none_or(|(_, last)| *last != value) {
         all.push((now, value));

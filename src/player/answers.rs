@@ -38,7 +38,7 @@ pub fn answer(p: &Prediction, truth: Truth, lang: Lang) -> Option<String> {
     }
 }
 
-/// Describes how far off an answer may be. Returns an empty string if the answer must be exact.
+/// Describes how far an answer may deviate from the true value. Empty if the answer must be exact.
 pub fn tolerance(measure: &Measure, near: u64, lang: Lang) -> String {
     match near {
         0 => String::new(),

@@ -1,10 +1,10 @@
-//! The branches of a run. When the user changes a run, it continues as a branch, and the run without the change is kept.
+//! The branches of a run. When the user changes a run, it continues as a new branch, and the unmodified run is kept.
 
 use super::steps;
 use crate::base::SimTime;
 use crate::world::{plan::Action, timeline::Timeline};
 
-/// Maximum number of branches, the original run included.
+/// Maximum number of branches, including the original run.
 const MAX_BRANCHES: usize = 9;
 
 /// Returns whether actions at `now` need a branch of their own. They do if they are the first to change the run, if they

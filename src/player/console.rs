@@ -1,8 +1,8 @@
-//! Parses and completes the lines of the console.
+//! Parses and tab-completes console input.
 //!
 //! A line can be:
 //! - a command for a node: `7003> CLUSTER FAILOVER FORCE`, or `PING` for the selected node
-//! - a run of redis-cli: `redis-cli --cluster check {n1}`
+//! - a redis-cli invocation: `redis-cli --cluster check {n1}`
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
 //! - a command for the player: `go 12.5`, `when n3 n1 pfail`, `save my.toml`
 //!
@@ -24,8 +24,8 @@ pub enum Request {
     /// Applies actions to the run, in this order.
     Do(Vec<Action>),
     GoTo(String),
-    /// Goes to the last moment when node `believer` had this opinion of node `about`. If `opinion` is `None`, goes to the
-    /// last time that `believer` changed its opinion of `about`.
+    /// Jumps to the last time that node `believer` held this opinion of node `about`. If `opinion` is `None`, jumps to the last
+    /// time that its opinion changed.
     When {
         believer: usize,
         about: usize,
@@ -60,7 +60,7 @@ pub const NO_TIME: Localized = localized(
 /// A console command that isn't a Redis command.
 pub struct Verb {
     pub word: &'static str,
-    /// The arguments, as the help shows them.
+    /// The argument syntax, as shown in the help.
     pub form: &'static str,
     pub what: Localized,
 }
@@ -177,10 +177,10 @@ pub fn named(line: &str) -> Option<(&str, &str)> {
     line.split_once('>').filter(|(name, _)| !name.contains([' ', '"', '\'']))
 }
 
-/// Parses a line. A command without a node goes to `selected`.
+/// Parses a line of console input. A command that names no node goes to `selected`.
 ///
 /// # Errors
-/// A sentence about what is wrong with the line.
+/// Returns a message that explains what is wrong with the line.
 pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Request, String> {
     let line = line.trim();
     let (node, rest) = match named(line) {
@@ -344,7 +344,7 @@ fn with_addresses(word: &str, plan: &Plan) -> String {
     }
 }
 
-/// Returns all lines to which `line` can be completed.
+/// Returns every possible completion of `line`.
 pub fn completions(line: &str, plan: &Plan) -> Vec<String> {
     let (prompt, typed) = match named(line) {
         Some((name, rest)) => (format!("{name}> "), rest.trim_start()),
@@ -375,7 +375,7 @@ pub fn completions(line: &str, plan: &Plan) -> Vec<String> {
     out
 }
 
-/// Completes the line as far as all completions agree.
+/// Extends the line to the longest common prefix of its completions.
 pub fn complete(line: &str, plan: &Plan) -> String {
     let all = completions(line, plan);
     let Some(first) = all.first() else { return line.to_string() };

@@ -1,10 +1,10 @@
-//! L5: the parts of the player that the terminal and the page in a browser share.
+//! L5: the parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
-//! - [`steps`] writes actions as steps of a scenario, and [`save`] writes a whole run as a scenario file.
-//! - `branches` keeps the run without the user's changes, and [`accounts`] counts writes, outages and takeovers.
-//! - `panels` has the contents of the panels that consist of text.
-//! - [`answers`], [`text`] and [`words`] contain text for the user, in every language.
+//! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario file.
+//! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - `panels` builds the contents of the text-only panels.
+//! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
 //!
 //! This module may use worlds and scenarios, but never a screen, a keyboard or a browser.
 

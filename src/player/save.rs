@@ -1,6 +1,6 @@
-//! Saves a branch as a scenario file that repeats the run.
+//! Saves a branch as a scenario file that reproduces the run.
 //!
-//! Files that the scenario names are copied next to it, as they were when the run began. Existing files are never
+//! Files that the scenario refers to are copied next to it, as they were when the run began. Existing files are never
 //! overwritten.
 
 #[doc(hidden)]
@@ -21,7 +21,7 @@ const UNTRUE: Localized = localized("not true in this run:", "在这次运行中
 const BROKEN: Localized =
     localized("an invariant that this run violates:", "在任何运行中都应成立，在这次运行中却不成立：");
 
-/// Everything that is needed to repeat a run.
+/// Everything needed to reproduce a run.
 pub struct Run<'a> {
     pub source: &'a Source,
     pub named: &'a [Named],
@@ -30,11 +30,11 @@ pub struct Run<'a> {
     pub end: Dur,
 }
 
-/// Writes the scenario with the user's actions to a new file, and copies the files it names. If anything fails, all new
-/// files are removed.
+/// Writes the scenario with the user's actions to a new file, and copies the files that it refers to. If anything fails, all
+/// new files are removed.
 ///
 /// # Errors
-/// A sentence about what went wrong.
+/// Returns a message that explains what went wrong.
 pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
     let taken = || {
         localized("{0} already exists. Choose another name.", "{0} 已存在，请换个名字")
@@ -44,7 +44,7 @@ pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
         return Err(taken());
     }
     let dir = file.parent().unwrap_or(Path::new(""));
-    // The path may contain a typing mistake, so the folder is not created.
+    // Don't create a missing folder, since the path may contain a typo.
     if !dir.as_os_str().is_empty() && !dir.is_dir() {
         return Err(localized("There is no folder {0}.", "没有文件夹 {0}").with(lang, &[&dir.display()]));
     }
@@ -77,7 +77,7 @@ pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<St
         text = with_key(&text, "end", &format!("\"{}\"", run.end));
     }
     let text = with_steps(&text, &before.plan, run.actions);
-    // The actions may change the run, so that the scenario's expectations no longer hold.
+    // The actions may have changed the run enough to invalidate the scenario's expectations.
     let first = run.actions.iter().find(|(_, action)| steps::changes(action));
     let other_run = first.map(|(at, _)| (*at, UNCHANGED));
     let remarks = Remarks { lang, untrue: UNTRUE, broken: BROKEN, other_run };
@@ -95,7 +95,7 @@ fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Resul
     Ok(text)
 }
 
-/// Copies a file next to the scenario and returns its new name. An existing file with the same content is used as it is.
+/// Copies a file next to the scenario and returns its new name. Reuses an existing file if its contents are identical.
 fn copy(n: &Named, file: &Path, created: &mut Created) -> Result<String, String> {
     let dir = file.parent().unwrap_or(Path::new(""));
     let own = Path::new(&n.name);
@@ -142,7 +142,7 @@ impl Created {
 impl Drop for Created {
     fn drop(&mut self) {
         for path in self.0.iter().rev() {
-            // Folders that contain other files by now are not removed.
+            // A folder that has since gained other files is left in place.
             let _ = fs::remove_file(path).or_else(|_| fs::remove_dir(path));
         }
     }

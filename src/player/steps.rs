@@ -1,4 +1,4 @@
-//! Writes actions as lines of the console and as steps of a scenario file.
+//! Formats actions as console commands and as scenario steps.
 
 use super::text::seconds;
 use crate::base::{Dur, Lang, localized};
@@ -7,7 +7,7 @@ use crate::redis::server::command::{self, prop};
 use crate::scenario;
 use crate::world::plan::{Action, Plan};
 
-/// Returns an action as a line of the console.
+/// Formats an action as a console command.
 pub fn line(action: &Action) -> String {
     match action {
         Action::Kill { node } => format!("kill {node}"),
@@ -56,7 +56,7 @@ pub fn branch_name(first: &Action, at: i64, lang: Lang) -> String {
     localized("{0} at {1} s", "{0} 于 {1} s").with(lang, &[&short(first), &seconds(at, 3)])
 }
 
-/// Returns whether an action can change the run. Commands that only read cannot.
+/// Returns whether an action can change the run. Read-only commands cannot.
 pub fn changes(action: &Action) -> bool {
     let Action::Command { words, .. } = action else { return true };
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -69,7 +69,7 @@ pub fn toml(plan: &Plan, at: Dur, action: &Action) -> String {
     format!("\n[[step]]\nat = \"{at}\"\n{key}{}\n", scenario::action_text(plan, action))
 }
 
-/// Inserts actions as steps into the text of a scenario, in order of time.
+/// Inserts actions into a scenario's text as steps, in chronological order.
 pub fn with_steps(scenario: &str, plan: &Plan, actions: &[(Dur, Action)]) -> String {
     let mut out = scenario.trim_end().to_string() + "\n";
     for (at, action) in actions {
@@ -82,7 +82,7 @@ pub fn with_steps(scenario: &str, plan: &Plan, actions: &[(Dur, Action)]) -> Str
     out
 }
 
-/// Returns the byte position, in the text of a scenario, of the first step after this time.
+/// Returns the byte offset in a scenario's text of the first step later than `at`.
 fn first_step_after(text: &str, at: Dur) -> Option<usize> {
     let mut header = None;
     let mut place = 0;

@@ -22,7 +22,7 @@ pub fn about(d: Dur) -> String {
     d.rounded()
 }
 
-/// Formats a time of a run in seconds: `13`, `21.7`.
+/// Formats a time within a run in seconds, such as `13` or `21.7`.
 pub fn moment(since: Dur) -> String {
     let tenths = since.0.saturating_add(50_000) / 100_000;
     match tenths % 10 {
@@ -31,7 +31,7 @@ pub fn moment(since: Dur) -> String {
     }
 }
 
-/// Pads text to a number of columns. A Chinese character takes two.
+/// Pads text to a display width of `columns`. Chinese characters are two columns wide.
 pub(crate) fn padded(text: &str, columns: usize) -> String {
     let width: usize = text.chars().map(|c| 1 + usize::from(is_wide(c))).sum();
     format!("{text}{}", " ".repeat(columns.saturating_sub(width)))

@@ -10,7 +10,7 @@ const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有回答）
 const STILL_RUNS: Localized =
     localized("(still running: waiting for the server's reply)", "（还在运行：正在等待服务器回答）");
 
-/// Returns the lines of the console up to now. The flag marks lines that the user typed.
+/// Returns the console transcript up to the current time. The flag marks lines that the user typed.
 pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String)> {
     let mut out: Vec<(SimTime, bool, String)> = Vec::new();
     let now = timeline.now();
@@ -47,7 +47,7 @@ pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String
     out
 }
 
-/// Returns the time of the last event of each redis-cli that the user started and that is still running.
+/// For each user-started redis-cli that is still running, returns the time of its last event.
 fn hanging(timeline: &Timeline) -> impl Iterator<Item = SimTime> {
     let past = &timeline.record()[..timeline.record().partition_point(|e| e.at <= timeline.now())];
     let tools = past.iter().enumerate().filter(|(_, e)| matches!(e.fact, Fact::ToolStarted { .. }));

@@ -16,7 +16,7 @@ pub const fn health(level: HealthLevel) -> Localized {
     }
 }
 
-/// Returns one word for the state of a process.
+/// Returns a one-word label for a process state.
 pub const fn process(p: Process) -> Localized {
     p.text()
 }
@@ -36,7 +36,7 @@ pub fn topic(t: Topic) -> Localized {
     localized(t.name(), zh)
 }
 
-/// Translates the name of a phase of a failover.
+/// Translates the name of a failover phase.
 pub fn phase(name: &'static str) -> Localized {
     let zh = match name {
         "silence" => "无响应",

@@ -1,4 +1,4 @@
-//! Access control of servers and sentinels: protected mode and passwords.
+//! Access control for servers and sentinels: protected mode and passwords.
 
 use std::net::Ipv4Addr;
 
@@ -10,8 +10,8 @@ use crate::resp::Value;
 /// Decides who may connect, and as whom.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Access {
-    /// Whether `protected-mode` is set explicitly. Otherwise it is ignored, because its default would keep the hosts of a
-    /// scenario from connecting to each other.
+    /// Whether `protected-mode` is set explicitly. Its default value is ignored, because it would prevent a scenario's hosts
+    /// from connecting to each other.
     pub protected: bool,
     /// Whether the configuration defines ACL users that are not in `users`. Any unknown user is then accepted.
     pub has_more_users: bool,
@@ -37,7 +37,7 @@ const DENIED: &str = "DENIED Redis is running in protected mode because protecte
      order for the server to start accepting connections from the outside.";
 
 impl Access {
-    /// Reads the settings for access control from the lines of a configuration file.
+    /// Extracts the access control settings from the lines of a configuration file.
     pub fn of(lines: &[Setting]) -> Access {
         let has = |names: &[&str]| lines.iter().any(|line| names.contains(&line.name.as_str()));
         let (protected, has_more_users) = (has(&["protected-mode"]), has(&["user", "aclfile"]));
@@ -52,7 +52,7 @@ impl Access {
         !local && self.protected && conf.protected_mode && conf.requirepass.is_empty()
     }
 
-    /// Returns whether a new client needs no AUTH. `trusted` clients need none, unless protected mode rejects them.
+    /// Returns whether a new client can skip AUTH. `trusted` clients always can, unless protected mode rejects them.
     pub fn is_authenticated(&self, conf: &Config, at: Ipv4Addr, from: Ipv4Addr, trusted: bool) -> bool {
         (trusted || self.users.is_open(conf)) && !self.denies(conf, at, from)
     }
@@ -76,7 +76,7 @@ impl Access {
         (!open).then(|| (Value::error(NOAUTH), false))
     }
 
-    /// Returns the error of AUTH with these arguments, or `None` if the password is correct.
+    /// Returns the error reply to this AUTH command, or `None` if the password is correct.
     ///
     /// redis: acl.c authCommand @7.0.15
     pub fn auth_error(&self, conf: &Config, words: &[Bytes]) -> Option<Value> {

@@ -17,7 +17,7 @@ pub use self::metadata::Metadata;
 const CATEGORIES: &str = "keyspace read write set sortedset list hash string bitmap pubsub admin fast slow \
                           blocking dangerous connection transaction scripting";
 
-/// A command of a server or sentinel.
+/// The command table entry for one server or sentinel command.
 #[derive(Clone, Debug, Default)]
 pub struct Entry {
     /// The full name, such as `get`, or `cluster|nodes` for a subcommand.
@@ -131,7 +131,7 @@ impl Catalog {
 }
 
 impl Entry {
-    /// Returns the entry with the arity and subcommands of this release, or `None` if the release lacks the command.
+    /// Adapts the entry's arity and subcommands to `release`. Returns `None` if that release lacks the command.
     fn in_release(mut self, release: Release) -> Option<Entry> {
         if !release.has(self.metadata.since) {
             return None;
@@ -239,7 +239,7 @@ fn is_tip(word: &str) -> bool {
     word.contains(':') || word.starts_with("nondeterministic")
 }
 
-/// Returns the key flags of a command whose key flags depend on its options. The catalog marks such commands with `V`.
+/// Resolves the key flags of a command for which they depend on the options (marked `V` in the catalog).
 ///
 /// redis: db.c setGetKeys, bitfieldGetKeys @7.0.15
 pub(super) fn actual_flags(name: &str, words: &[Bytes]) -> &'static str {

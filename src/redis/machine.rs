@@ -12,7 +12,7 @@
 
 use crate::base::Dur;
 
-/// The speed of a host. Most fields contain the time that an operation takes.
+/// A host's performance model. Most fields give the cost of one operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Machine {
     /// Time that fork takes to copy the page tables, per GB of memory.
@@ -26,21 +26,21 @@ pub struct Machine {
     pub load_byte_cns: u64,
     /// Time that MIGRATE takes to serialise a key.
     pub payload_key_ns: u64,
-    /// Time that RESTORE takes for a small key, without parsing the arguments.
+    /// Time to RESTORE a small key, excluding argument parsing.
     pub restore_key: Dur,
-    /// Time that MIGRATE takes to read the reply for a key, with a system call for each byte, and to delete the key.
+    /// Time for MIGRATE to read one key's reply (one system call per byte) and delete the key.
     pub moved_key: Dur,
-    /// The time that redis-cli needs between a reply and its next request.
+    /// Time between redis-cli receiving a reply and sending its next request.
     pub tool_request: Dur,
     /// Time to parse and execute a small request when many are waiting.
     pub request_ns: u64,
     /// Time to forward a write to a replica.
     pub feed_ns: u64,
-    /// Time to accept a connection, without the log line.
+    /// Time to accept a connection, excluding logging.
     pub accept_ns: u64,
-    /// Time to close a connection, without the log line.
+    /// Time to close a connection, excluding logging.
     pub close_ns: u64,
-    /// Time to process a packet of the cluster bus.
+    /// Time to process a cluster bus packet.
     pub packet_ns: u64,
     /// Time to write a log line.
     pub line_ns: u64,
@@ -56,7 +56,7 @@ pub struct Machine {
     pub copy_rate: u64,
     /// Disk throughput in bytes per second, 0 for no limit.
     pub disk_rate: u64,
-    /// The time of fdatasync for a small file.
+    /// Time to fdatasync a small file.
     pub fsync: Dur,
     /// How much longer it takes to replace a small file and sync its folder than to overwrite it.
     pub replace: Dur,
@@ -94,12 +94,12 @@ impl Default for Machine {
 
 /// The time from the fork until the child writes its first byte.
 const CHILD_START: Dur = Dur::us(1200);
-/// The fixed time to open and check a dump.
+/// The fixed overhead of opening and checking a dump.
 const LOAD_START: Dur = Dur::us(300);
 /// Time that DUMP and RESTORE take per byte of the payload, in hundredths of a nanosecond.
 const DUMP_BYTE_CNS: u64 = 250;
 const RESTORE_BYTE_CNS: u64 = 500;
-/// Duration of a fork in a process without data.
+/// Time to fork a process with an empty dataset.
 const FORK_START: Dur = Dur::us(150);
 
 impl Machine {
@@ -115,7 +115,7 @@ impl Machine {
         let work = CHILD_START + Dur((keys * self.dump_key_ns + bytes * self.dump_byte_ns) / 1000);
         if to_disk { work.max(self.disk_time(bytes)) + self.fsync } else { work }
     }
-    /// How long loading a dump takes.
+    /// Time to load a dump of this size.
     pub fn load(&self, keys: u64, bytes: u64) -> Dur {
         let work = Dur((keys * self.load_key_ns + bytes * self.load_byte_cns / 100) / 1000);
         LOAD_START + work.max(self.disk_time(bytes))
@@ -128,7 +128,7 @@ impl Machine {
     pub fn restore(&self, bytes: u64) -> Dur {
         self.restore_key + Dur(bytes * RESTORE_BYTE_CNS / 100 / 1000)
     }
-    /// How long freeing keys takes.
+    /// Time to free `keys` keys.
     pub fn flush(&self, keys: u64) -> Dur {
         Dur(keys * self.flush_key_ns / 1000)
     }
@@ -136,7 +136,7 @@ impl Machine {
     pub fn slots(&self, lost: u32, gained: u32) -> Dur {
         Dur((u64::from(lost) * self.lose_slot_ns + u64::from(gained) * self.gain_slot_ns) / 1000)
     }
-    /// How long copying to or from a socket takes.
+    /// Time to copy `bytes` to or from a socket.
     pub fn copy(&self, bytes: u64) -> Dur {
         Dur((bytes * 1_000_000).checked_div(self.copy_rate).unwrap_or(0))
     }

@@ -63,7 +63,7 @@ impl Default for Addr {
     }
 }
 impl Addr {
-    /// Returns the IP address and the port as one number, for fast comparisons.
+    /// Packs the IP address and port into one integer, for fast comparisons.
     pub(crate) fn number(self) -> u64 {
         u64::from(self.ip.to_bits()) << 16 | u64::from(self.port)
     }
@@ -86,7 +86,7 @@ impl std::fmt::Display for Addr {
 }
 
 impl Addr {
-    /// The address with brackets around an IPv6 address, as in CLIENT LIST and replica names.
+    /// Formats the address as `ip:port`, or `[ip]:port` for IPv6, as in CLIENT LIST and replica names.
     ///
     /// redis: anet.c anetFormatAddr, sentinel.c announceSentinelAddrAndPort @7.0.15
     pub fn bracketed(self) -> String {
@@ -111,7 +111,7 @@ pub enum Message {
     Reply(Value),
     /// A Pub/Sub message.
     Published(Command),
-    /// Commands of the replication stream.
+    /// A run of commands from the replication stream.
     Stream(Stretch),
     /// An empty line, which keeps the connection alive during a full synchronisation. Masters send it to waiting replicas,
     /// and replicas to their master while they load.
@@ -134,7 +134,7 @@ impl Message {
     }
 }
 
-/// The timers of a host. Arming a timer replaces an earlier one of the same kind.
+/// The kinds of timer on a host. Arming a timer replaces any pending timer of the same kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
     /// `serverCron`: a time event of the event loop.
@@ -143,7 +143,7 @@ pub enum Timer {
     Child,
     /// The next part of a dump file can be sent to replicas.
     Bulk,
-    /// Loading a dump has finished, or has taken another second.
+    /// A dump has finished loading, or has been loading for another second.
     Load,
     /// The background thread has synced the append-only file.
     FsyncDone,
@@ -166,11 +166,11 @@ pub enum Input {
         /// Whether the client is authenticated from the start, as simulated clients are.
         trusted: bool,
     },
-    /// A connection that this program opened is established.
+    /// An outgoing connection was established.
     Connected { conn: ConnId, tag: u32 },
-    /// A connection that this program opened could not be established.
+    /// An outgoing connection attempt failed.
     ConnectFailed { conn: ConnId, tag: u32, error: &'static str },
-    /// Something arrived on a connection.
+    /// A message arrived on a connection.
     Message { conn: ConnId, tag: u32, message: Message },
     /// The other side closed or reset the connection.
     Closed { conn: ConnId, tag: u32 },
@@ -194,7 +194,7 @@ pub enum Effect {
     /// redis: replicationSetupSlaveForFullResync @7.0.15
     Write(ConnId, Message, FactId),
     Arm(Timer, Dur),
-    /// Like `Arm`, but the time starts when everything sent on these connections has left the host.
+    /// Like `Arm`, but the countdown starts once everything sent on these connections has left the host.
     ArmWhenSent(Timer, Dur, Vec<ConnId>),
     /// A background thread syncs a file, then the timer fires.
     Fsync(Timer),
@@ -206,8 +206,8 @@ pub enum Effect {
     Busy(Dur),
     /// Ends this turn of the event loop. Later effects belong to the next turn, so their messages are written separately.
     NextTurn,
-    /// Like `NextTurn`, but first blocks the event loop for the time that the inputs of this turn took. The messages of this
-    /// turn leave after that time.
+    /// Like `NextTurn`, but first blocks the event loop for the time spent processing this turn's inputs, which delays the
+    /// turn's messages.
     NextRound(Dur),
     Exit(i32),
     /// The program recorded this event while a step waits for one. Has no effect on the program.
@@ -228,7 +228,7 @@ impl Effect {
     }
 }
 
-/// A change on disk.
+/// A write to the host's disk.
 #[derive(Clone, Debug)]
 pub enum DiskWrite {
     /// Replaces nodes.conf. With `sync`, the process waits for fsync.
@@ -239,17 +239,17 @@ pub enum DiskWrite {
     Rdb(Option<Arc<Rdb>>),
     /// Replaces the append-only file.
     Aof(Box<AofImage>),
-    /// Appends to the append-only file. The values are its new content and its new length in bytes.
+    /// Appends to the append-only file. Carries the file's new contents and its new length in bytes.
     AofWritten(Held, u64),
     /// The bytes appended to the append-only file. Only sent if the simulator also writes real files.
     AofCommands(Vec<u8>),
-    /// An fsync of the append-only file has ended. The values are the content and the length in bytes that are now on disk.
+    /// An fsync of the append-only file has completed. Carries the contents and the length in bytes now on disk.
     AofSynced(Held, u64),
     /// The result of CONFIG REWRITE.
     Conf(Arc<crate::params::Config>),
     /// The configuration file of a sentinel.
     Sentinel(Arc<crate::params::SentinelConf>),
-    /// Writes a user's file, which belongs to no server, to the given path.
+    /// Writes an operator's file (one that no server owns) to the given path.
     File(String, File),
 }
 
@@ -273,7 +273,7 @@ pub struct Rdb {
 #[derive(Clone, Debug)]
 pub enum Held {
     Data(Arc<Databases>),
-    /// The dataset that the running process had at this earlier moment. It can be restored as long as the process runs.
+    /// A reference to the running process's dataset as of an earlier point. Valid only while that process is running.
     Then(Moment),
 }
 
@@ -284,7 +284,7 @@ impl Default for Held {
 }
 
 impl Held {
-    /// Returns the moment of the earlier state that this refers to, or `None` if this is a copy of the data.
+    /// Returns the point in the dataset's history that this refers to, or `None` if this is a copy of the data.
     pub fn then(&self) -> Option<Moment> {
         if let Held::Then(moment) = *self { Some(moment) } else { None }
     }
@@ -296,7 +296,7 @@ impl Held {
     }
 }
 
-/// An append-only file. It is stored as the dataset that results from its commands.
+/// An append-only file, represented by the dataset that replaying it would produce.
 #[derive(Clone, Debug)]
 pub struct AofImage {
     /// The content as of the last write(2), which survives a crash of the process.
@@ -305,7 +305,7 @@ pub struct AofImage {
     pub synced: Held,
     /// Length in bytes of the base file, which the last rewrite created.
     pub base_bytes: u64,
-    /// Length in bytes of the base file and the incremental file together.
+    /// Combined length in bytes of the base file and the incremental file.
     pub bytes: u64,
     pub synced_bytes: u64,
     /// The number in the name of the base file.
@@ -333,7 +333,7 @@ pub struct Disk {
     pub nodes_conf: Option<NodesFile>,
     pub rdb: Option<Arc<Rdb>>,
     pub aof: Option<Box<AofImage>>,
-    /// The configuration file that CONFIG REWRITE wrote. If there is none, the process starts with the configuration in the plan.
+    /// The configuration file written by CONFIG REWRITE. If `None`, the process starts with the plan's configuration.
     pub conf: Option<Arc<crate::params::Config>>,
     /// The configuration file that a sentinel saved. If there is none, the sentinel starts with the one in the plan.
     pub sentinel_conf: Option<Arc<crate::params::SentinelConf>>,
@@ -352,7 +352,7 @@ pub struct Refused {
 
 /// The context in which a program handles an input.
 pub struct Cx<'a> {
-    /// The host's own clock.
+    /// The current time on the host's own clock.
     pub now: NodeTime,
     pub host: HostId,
     /// The address the process is bound to.
@@ -362,7 +362,7 @@ pub struct Cx<'a> {
     pub boot: u32,
     pub names: &'a mut Registry,
     pub trace: &'a mut Trace,
-    /// The trace event that caused the current input, or the last one emitted since.
+    /// The trace event that caused the current input or, if events have been emitted since, the latest of those.
     pub cause: FactId,
     /// The rules of the version that the program simulates.
     pub rules: &'a rules::Rules,
@@ -373,7 +373,7 @@ pub struct Cx<'a> {
 
     pub conns: &'a mut ConnIds,
     pub(crate) at: SimTime,
-    /// The distribution of the time that rewriting a configuration file takes.
+    /// The distribution of the time taken to rewrite a configuration file.
     pub(crate) rewrite: &'a crate::base::Quantiles,
     /// Simulated processing time since `now`. It is added to the timestamps of log lines.
     pub(crate) spent: Dur,
@@ -402,12 +402,12 @@ impl Cx<'_> {
         self.rules.version.release()
     }
 
-    /// Returns a random generator for one purpose of this process. Its seed depends on a name such as `n3 boot 2 gossip`.
+    /// Returns a separate random stream for the purpose `what`, seeded from a name such as `n3 boot 2 gossip`.
     pub fn stream(&self, what: &str) -> Rng {
         Rng::named(self.seed, &format!("{} boot {} {what}", self.names.host_name(self.host), self.boot))
     }
 
-    /// Records an event, which becomes the cause of later events and effects of this input.
+    /// Records an event and makes it the cause of any further events and effects of the current input.
     pub fn emit(&mut self, fact: Fact) -> FactId {
         let cause = self.cause;
         let id = self.emit_because(fact, cause);

@@ -1,4 +1,4 @@
-//! Pub/Sub of servers and sentinels: subscriptions and published messages.
+//! Pub/Sub for servers and sentinels: subscriptions and message delivery.
 
 use super::{Cx, Message};
 use crate::base::Bytes;
@@ -68,7 +68,7 @@ impl PubSub {
     pub fn listens(&self, conn: ConnId) -> bool {
         self.clients.contains_key(&conn)
     }
-    /// The number of the client's subscriptions by kind, as in CLIENT LIST.
+    /// The client's subscription counts by kind, as shown in CLIENT LIST.
     pub fn counts(&self, conn: ConnId) -> [usize; 3] {
         self.clients.get(&conn).map_or([0; 3], |own| own.each_ref().map(Vec::len))
     }
@@ -80,7 +80,7 @@ impl PubSub {
     pub fn names(&self, which: Table, pattern: &[u8]) -> impl Iterator<Item = &Bytes> {
         self.tables[which as usize].keys().filter(move |name| glob_match(pattern, name, false))
     }
-    /// The number of clients that are subscribed to the name.
+    /// Returns the number of clients subscribed to this channel or pattern.
     pub fn audience(&self, which: Table, name: &[u8]) -> usize {
         self.tables[which as usize].get(name).map_or(0, Vec::len)
     }

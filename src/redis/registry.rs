@@ -1,7 +1,7 @@
-//! Interned node ids, endpoints and slot sets. Their handles are small and cheap to compare. The names and addresses of hosts
-//! are here, too.
+//! Interned node ids, endpoints and slot sets, with small handles that are cheap to compare. Also holds host names and
+//! addresses.
 //!
-//! Interning does not share knowledge between nodes. Two nodes have the same handle only if they received the same bytes.
+//! Interning does not leak knowledge between nodes: two nodes hold the same handle only if they received the same bytes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -51,8 +51,8 @@ impl NodeName {
         Hex::parse(text).filter(|_| is_id(text)).map(NodeName)
     }
 
-    /// Converts between the id of a shard and the id of its first master. Real shard ids are random. Here, both ids start
-    /// with the same eight digits, so that shards are sorted like their first masters.
+    /// Converts between a shard's id and the id of its first master. Real shard ids are random, but here the two share their
+    /// first eight digits, so that shards sort in the same order as their first masters.
     #[must_use]
     pub fn of_shard(mut self) -> NodeName {
         self.0[4..].iter_mut().for_each(|byte| *byte = !*byte);
@@ -86,13 +86,13 @@ pub struct Registry {
     aliases: Vec<(String, HostId)>,
     /// Hosts whose names do not resolve at the moment.
     lost: BTreeSet<HostId>,
-    /// Time until the lookup of a host's name fails while the host is down. `None` if its name still resolves.
+    /// How long it takes for a name lookup to fail while the host is down. `None` if such names still resolve.
     pub(crate) lost_lookup: Option<Dur>,
     /// Whether programs tell the world of their events, because a step waits for one.
     pub(crate) reports_events: bool,
     /// For each node id, the host that last used it.
     owner: Vec<Option<HostId>>,
-    /// The release of each process that does not run the default release, by host and process id.
+    /// The release of each process that does not run the default one, keyed by host and process id.
     releases: BTreeMap<(HostId, u32), Release>,
     /// The shard of each node when the node last saved its nodes.conf, given as the id of the shard's first master.
     /// [`NodeName::of_shard`] converts that master's id to the shard's id.
@@ -181,7 +181,7 @@ impl Registry {
     pub fn find_host(&self, name: &str) -> Option<HostId> {
         self.hosts.iter().position(|(h, _)| h == name).map(|i| HostId(i as u32))
     }
-    /// Adds another name to a host.
+    /// Registers `name` as an alias for `host`.
     pub fn add_alias(&mut self, name: &str, host: HostId) {
         self.aliases.push((name.to_string(), host));
     }
@@ -200,7 +200,7 @@ impl Registry {
         let aliases = self.aliases.iter().filter(move |(alias, _)| alias.eq_ignore_ascii_case(name));
         self.find_host(name).into_iter().chain(aliases.map(|(_, id)| *id))
     }
-    /// Returns the time until a lookup of this name fails, if its host is down. `None` if the name resolves or is unknown.
+    /// Returns how long a lookup of this name takes to fail if its host is down. `None` if it resolves or is unknown.
     pub(crate) fn lost_lookup(&self, name: &str) -> Option<Dur> {
         self.lost_lookup.filter(|_| self.resolve(name).is_none() && self.called(name).next().is_some())
     }
@@ -212,7 +212,7 @@ impl Registry {
             self.lost.remove(&host);
         }
     }
-    /// Returns the host's real address if `ip` is the placeholder of a host name, and otherwise `ip` itself.
+    /// Resolves `ip` to the host's real address if it is a placeholder for a host name. Otherwise returns it unchanged.
     pub fn located(&self, ip: Ipv4Addr) -> Ipv4Addr {
         address::name(ip).and_then(|name| self.resolve(&name)).unwrap_or(ip)
     }
@@ -224,7 +224,7 @@ impl Registry {
     pub fn move_host(&mut self, id: HostId, ip: Ipv4Addr) {
         self.hosts[id.0 as usize].1 = ip;
     }
-    /// The address that the host's connections come from.
+    /// The source address of the host's outgoing connections.
     pub fn host_ip(&self, id: HostId) -> Ipv4Addr {
         self.hosts[id.0 as usize].1
     }

@@ -4,7 +4,7 @@ use super::rules::Version;
 pub use crate::base::Release;
 
 impl Release {
-    /// The version with the rules of this release, or `None` if it is older than Redis 6.2.
+    /// Returns the simulated version for this release, or `None` if it predates Redis 6.2 or Valkey 7.2.
     pub fn version(self) -> Option<Version> {
         let first = if self.valkey { [7, 2, 0] } else { [6, 2, 0] };
         (self.number >= first).then_some(Version(self))
@@ -12,7 +12,7 @@ impl Release {
 }
 
 impl Version {
-    /// Detects the version from pasted output: by the number in INFO, or by details that only newer versions print.
+    /// Detects the version in pasted output, from the version number in INFO or from details only newer versions print.
     pub fn detect(text: &str) -> Option<Version> {
         let number = |field: &str| text.lines().find_map(|line| line.trim().strip_prefix(field));
         let version = |server, number| Release::of(Some(server), number).and_then(Release::version);

@@ -1,4 +1,4 @@
-//! Commands with their arguments, in requests of clients and in the replication stream.
+//! Commands and their arguments, as they appear in client requests and the replication stream.
 
 use std::ops::Deref;
 
@@ -7,7 +7,7 @@ use triomphe::{Arc, HeaderSlice};
 use crate::base::Bytes;
 use crate::resp::command_len;
 
-/// A command with its arguments. Clones share them.
+/// A command and its arguments. Reference-counted, so cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Command(Arc<HeaderSlice<u64, [Bytes]>>);
 

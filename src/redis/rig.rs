@@ -1,8 +1,8 @@
-//! Script tests for single steps of a protocol: a script gives one program its inputs and contains the expected output of each.
+//! Scripted tests of individual protocol steps. A script feeds inputs to one program and gives the expected output of each.
 //!
-//! A script consists of blocks, separated by empty lines. A block has one or more inputs, a line `----` and the expected
-//! output. The program keeps its state between blocks. `SLOTSCOPE_BLESS=1 cargo test --lib steps` updates the expected output.
-//! Review the changes.
+//! A script consists of blocks separated by empty lines. A block has one or more inputs, a `----` line and the expected output.
+//! The program keeps its state between blocks. Run `SLOTSCOPE_BLESS=1 cargo test --lib steps` to update the expected output,
+//! then review the diff.
 
 use std::{net::Ipv4Addr, path::Path};
 
@@ -13,7 +13,7 @@ use crate::trace::{Event, FactId, HostId, Level, Trace};
 /// The host's clock at the start of a script, in microseconds since 1970.
 const START: u64 = 1_400_000_000_000_000;
 
-/// The environment of the tested program.
+/// The environment for the program under test.
 pub struct Rig {
     pub now: Dur,
     /// The host on which the program runs.
@@ -91,7 +91,7 @@ pub fn address(host: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 0, 0, host as u8 + 1)
 }
 
-/// Runs a script below `src/redis`. `step` executes one input and returns the lines of its output.
+/// Runs the script at this path, relative to `src/redis`. `step` executes one input and returns its output lines.
 pub fn play(script: &str, mut step: impl FnMut(&str) -> Vec<String>) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/redis").join(script);
     let text = std::fs::read_to_string(&path).expect("the script is there");

@@ -10,7 +10,7 @@ use crate::base::{Bytes, Release};
 use crate::params::Config;
 use crate::resp::{Value, glob_match};
 
-/// The user of clients that authenticate without a user name.
+/// The user for clients that authenticate without a user name.
 pub const DEFAULT: &str = "default";
 
 const BAD_HASH: &str =
@@ -24,7 +24,7 @@ const BAD_HASH: &str =
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Users {
     all: Arc<BTreeMap<Arc<str>, User>>,
-    /// Whether there are users who may not do everything.
+    /// Whether any user has restricted permissions.
     pub limited: bool,
 }
 
@@ -36,7 +36,8 @@ struct User {
     /// SHA-256 hashes in hexadecimal.
     passwords: BTreeSet<String>,
     permissions: Permissions,
-    /// Additional permissions, in parentheses in the rules. A command must be allowed by one of them, or by `permissions`.
+    /// Extra permission sets, written in parentheses in ACL rules. A command must be allowed by one of these or by
+    /// `permissions`.
     selectors: Vec<Permissions>,
 }
 
@@ -46,7 +47,7 @@ struct Permissions {
     commands: Commands,
     /// The rules about commands, from the last `+@all` or `-@all` on. Each rule is listed once, and `-@all` is left out.
     rules: Vec<String>,
-    /// Patterns of keys, with the letters `R` and `W` for reading and writing.
+    /// Key patterns, each with its access flags: `R` for read and `W` for write.
     keys: Vec<(String, Bytes)>,
     channels: Vec<Bytes>,
 }
@@ -64,7 +65,7 @@ impl Default for Commands {
     }
 }
 
-/// Why a user may not run a command. If several permissions deny it for different reasons, the last of these is shown.
+/// Why a user is not allowed to run a command. If selectors deny it for different reasons, the later variant wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Denial {
     Command,
@@ -112,7 +113,8 @@ impl Users {
         Some(user.on && (any || matches))
     }
 
-    /// Returns why a user may not run a command. `command` is its full name, and `keys` has the positions and flags of its keys.
+    /// Returns the reason if the user is not allowed to run a command. `command` is its full name, and `keys` holds the
+    /// positions and flags of its keys.
     ///
     /// redis: acl.c ACLCheckAllUserCommandPerm @7.0.15
     pub fn denial(
@@ -174,19 +176,19 @@ impl Users {
         Ok(names.filter(|name| Arc::make_mut(&mut self.all).remove(&**name).is_some()).collect())
     }
 
-    /// Adds the users of an ACL file, whose lines have the form `user NAME RULE...`.
+    /// Loads users from an ACL file, whose lines have the form `user NAME RULE...`.
     ///
     /// redis: acl.c ACLLoadFromFile @7.0.15
     ///
     /// # Errors
-    /// The number of the first invalid line, and what is wrong.
+    /// Returns the number of the first invalid line and the reason.
     pub fn load(&mut self, text: &str) -> Result<(), String> {
         for (i, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
             let words: Vec<&str> = line.split_whitespace().collect();
             let done = match words[..] {
                 ["user", name, ref rules @ ..] => {
                     let rules: Vec<Bytes> = rules.iter().map(|&rule| rule.into()).collect();
-                    // A file describes the whole user.
+                    // A line in the file replaces any existing definition of the user.
                     Arc::make_mut(&mut self.all).remove(name);
                     self.set(name, &rules)
                 }
@@ -199,7 +201,7 @@ impl Users {
 }
 
 impl User {
-    /// Applies one rule. Returns the error without the text that all errors have in common.
+    /// Applies one rule. The error message omits the prefix that all rule errors share.
     fn apply(&mut self, rule: &str) -> Result<(), String> {
         match (rule.to_ascii_lowercase().as_str(), rule.split_at_checked(1)) {
             ("on", _) => self.on = true,
@@ -376,7 +378,7 @@ impl Denial {
     }
 }
 
-/// Joins the words of selectors, which are rules in parentheses. redis: acl.c ACLMergeSelectorArguments @7.0.15
+/// Merges each parenthesised selector into a single argument. redis: acl.c ACLMergeSelectorArguments @7.0.15
 fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
     let mut all: Vec<String> = Vec::new();
     for rule in rules.iter().map(|rule| shown(rule)) {
@@ -392,8 +394,8 @@ fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
     Err(format!("Unmatched parenthesis in acl selector starting at '{first}'."))
 }
 
-/// Returns the full names of the commands that a rule means: a category such as `@read`, a command with all subcommands, or one
-/// subcommand. `None` if Redis has nothing of this name.
+/// Expands a rule to full command names. The rule can be a category such as `@read`, a command (including its subcommands) or a
+/// single subcommand. Returns `None` if Redis does not know the name.
 fn commands(rule: &str) -> Option<BTreeSet<String>> {
     let mut names = BTreeSet::new();
     for entry in [CATALOG, OF_SENTINEL].iter().flat_map(|catalog| (catalog.all)()) {

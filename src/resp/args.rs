@@ -29,7 +29,7 @@ pub fn encode_command<W: AsRef<[u8]>>(words: &[W], out: &mut Vec<u8>) {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Word {
     pub bytes: Vec<u8>,
-    /// Offset of the word in the line. An opening quote is part of the word.
+    /// Offset of the word in the line, including its opening quote if it has one.
     pub start: usize,
     /// Length in the line, including quotes.
     pub len: usize,
@@ -115,8 +115,7 @@ pub fn quote_if_needed(word: &str) -> Cow<'_, str> {
 pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
     let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
     let (mut p, mut t) = (0, 0);
-    // Where to resume if a match after the last `*` fails: the pattern position after the star, and the end of the text it
-    // has matched so far.
+    // Backtracking point for the last `*`: the pattern position after the star, and the end of the text it has matched so far.
     let mut star: Option<(usize, usize)> = None;
     while t < text.len() {
         let step = match pattern.get(p) {

@@ -3,7 +3,7 @@
 
 use super::{args::split_args, value::Value};
 
-/// Maximum length of an inline request, and of a line with a count. redis: server.h PROTO_INLINE_MAX_SIZE @7.0.15
+/// Maximum length of an inline request or a length header. redis: server.h PROTO_INLINE_MAX_SIZE @7.0.15
 const MAX_LINE: usize = 64 * 1024;
 
 /// Maximum nesting depth of a reply.
@@ -27,7 +27,7 @@ pub struct RequestLimits {
     pub max_bulk: u64,
     /// Maximum number of unread bytes: `client-query-buffer-limit`.
     pub max_buffer: usize,
-    /// Whether the client has yet to log in. Until then, a request may have at most 10 arguments of up to 16,384 bytes each.
+    /// Whether the client has yet to authenticate. Until it does, requests are limited to 10 arguments of 16,384 bytes each.
     pub must_authenticate: bool,
 }
 
@@ -44,7 +44,7 @@ impl Default for RequestLimits {
 pub struct RequestReader {
     buffer: Buffer,
     limits: RequestLimits,
-    /// Words of the incomplete request.
+    /// Arguments parsed so far for the current request.
     words: Vec<Vec<u8>>,
     words_left: u64,
     bulk_len: Option<usize>,
@@ -61,8 +61,8 @@ impl RequestReader {
         self.limits = limits;
     }
 
-    /// Adds received bytes. Returns false if too many are unread, in which case Redis closes the connection without a reply.
-    /// After a protocol error, bytes are dropped.
+    /// Buffers received bytes. Returns false if the buffer limit is exceeded, in which case Redis closes the connection without
+    /// a reply. After a protocol error, input is discarded.
     pub fn feed(&mut self, bytes: &[u8]) -> bool {
         if self.failed {
             return true;
@@ -71,8 +71,8 @@ impl RequestReader {
         self.buffer.rest().len() <= self.limits.max_buffer
     }
 
-    /// Returns the next complete request, if any. An empty line or array gives an empty list, which Redis ignores, except as a
-    /// sign of life from a replica.
+    /// Returns the next complete request, if any. An empty line or array yields an empty list, which Redis ignores except as a
+    /// keepalive from a replica.
     pub fn next_request(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
         let result = match self.buffer.rest().first() {
             _ if self.failed => return Ok(None),
@@ -156,11 +156,11 @@ impl RequestReader {
 #[derive(Clone, Debug)]
 pub struct ReplyReader {
     buffer: Buffer,
-    /// Maximum length of a string in bytes, and of a list in items.
+    /// Maximum string length in bytes, and maximum list length in items.
     max_len: usize,
     /// Incomplete lists, outermost first.
     open: Vec<OpenList>,
-    /// The incomplete string: its type byte and length.
+    /// Type byte and length of the string currently being read.
     string: Option<(u8, usize)>,
 }
 
@@ -271,7 +271,7 @@ impl ReplyReader {
     }
 }
 
-/// Received bytes. Bytes that have been read are dropped in batches, so that the total time is linear.
+/// The receive buffer. Consumed bytes are discarded in batches to keep parsing linear in the input size.
 #[derive(Clone, Debug, Default)]
 struct Buffer {
     bytes: Vec<u8>,
@@ -304,7 +304,7 @@ impl Buffer {
         match find_c(&self.rest()[self.scanned..], b'\r').map(|end| end + self.scanned) {
             None if len > MAX_LINE => fail(too_big),
             None => {
-                // As in C, a NUL hides the bytes after it.
+                // As in C, the search stops at a NUL byte.
                 let nul = self.rest()[self.scanned..].iter().position(|&b| b == 0);
                 self.scanned = nul.map_or(len, |nul| self.scanned + nul);
                 Ok(None)
@@ -504,7 +504,7 @@ mod tests {
             prop_assert_eq!(requests(&bytes, piece), Ok(vec![words]));
         }
 
-        /// Randomly changed input never causes a panic. Whether it is accepted does not depend on how it is split into pieces.
+        /// Mutated input never causes a panic, and whether it is accepted does not depend on how it is chunked.
         #[test]
         fn mutated_bytes_never_panic(
             value in any_value(),

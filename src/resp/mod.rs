@@ -30,7 +30,7 @@ pub(crate) use codec::integer;
 pub use codec::{ProtocolError, ReplyReader, RequestLimits, RequestReader};
 pub use value::{Protocol, Value};
 
-/// Comparisons with recorded output of redis-server and redis-cli 7.0.15. Each character in these files is one byte.
+/// Tests against recorded output of redis-server and redis-cli 7.0.15. Each character in the recordings represents one byte.
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -62,7 +62,7 @@ mod tests {
         }
     }
 
-    /// Each row has the RESP version, command, encoded reply, and redis-cli's output on a terminal and elsewhere.
+    /// Each row has the RESP version, the command, the encoded reply, and redis-cli's TTY and non-TTY output.
     #[test]
     fn replies_print_like_those_of_a_recorded_redis_cli() {
         let cases: Vec<(u8, String, String, String, String)> = recorded("cli_replies.json");

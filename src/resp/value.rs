@@ -1,4 +1,4 @@
-//! RESP values, their encoding in RESP2 and RESP3, and their text in redis-cli.
+//! RESP values, their encoding in RESP2 and RESP3, and how redis-cli prints them.
 
 use std::{borrow::Cow, fmt};
 
@@ -8,9 +8,9 @@ use super::args::quote;
 /// the same way as in Redis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
-    /// `+OK`: a short text without line breaks.
+    /// `+OK`: a short single-line string.
     Status(Cow<'static, str>),
-    /// `-ERR ...`: error code and text, without the dash.
+    /// `-ERR ...`: the error code and message, without the leading dash.
     Error(String),
     Int(i64),
     Bulk(Vec<u8>),
@@ -29,7 +29,7 @@ pub enum Value {
     },
     /// A double as Redis prints it. A bulk string in RESP2.
     Double(String),
-    /// The integer 1 or 0 in RESP2.
+    /// Encoded as the integer 1 or 0 in RESP2.
     Bool(bool),
     /// An out-of-band message. An array in RESP2.
     Push(Vec<Value>),
@@ -94,7 +94,7 @@ impl Value {
             _ => self.as_bytes().and_then(|bytes| std::str::from_utf8(bytes).ok()),
         }
     }
-    /// Returns the number of an integer reply.
+    /// Returns the value of an integer reply.
     pub fn as_int(&self) -> Option<i64> {
         match self {
             Value::Int(number) => Some(*number),
@@ -132,7 +132,7 @@ impl Value {
     /// Returns the length of the encoded value in bytes, without encoding it.
     pub fn encoded_len(&self, protocol: Protocol) -> usize {
         if let Value::Status(text) = self {
-            // The most common case: a plus, the text and a line end.
+            // Fast path for the most common reply: `+`, the text and CRLF.
             return text.len() + 3;
         }
         let mut len = Length(0);
@@ -288,7 +288,7 @@ pub(super) fn decimal_len(number: u64) -> usize {
     if number < 10 { 1 } else { number.ilog10() as usize + 1 }
 }
 
-/// The target of the encoder: a byte buffer, or a counter of bytes.
+/// The encoder's output: either a byte buffer or a byte counter.
 trait Sink {
     fn put(&mut self, bytes: &[u8]);
     fn byte(&mut self, byte: u8) {

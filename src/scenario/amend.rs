@@ -16,9 +16,9 @@ pub struct Remarks {
     pub lang: Lang,
     /// The comment above an expectation that no longer holds.
     pub untrue: Localized,
-    /// The comment above the invariants that the run violates.
+    /// The comment placed above the list of invariants that the run violates.
     pub broken: Localized,
-    /// The time from which the narration no longer matches the run, and the template that marks each caption from then on.
+    /// The time at which the run diverges from the narration, and the template used to flag all captions from then on.
     pub other_run: Option<(Dur, Localized)>,
 }
 
@@ -80,7 +80,7 @@ fn list<'a, 'b>(all: Option<&'a Spanned<DeValue<'b>>>) -> Option<&'a DeArray<'b>
     all.and_then(|all| all.get_ref().as_array())
 }
 
-/// Marks a caption of the narration, in each of its languages, because it no longer matches the run.
+/// Flags a caption, in every language, as no longer matching the run.
 fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &mut Vec<Edit>) {
     match told.get_ref() {
         DeValue::String(text) if !text.starts_with(mark.get(lang).trim_end_matches("{0}")) => {
@@ -96,8 +96,8 @@ fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &m
     }
 }
 
-/// The key of an expectation, whether it failed, and the expectation to write to the file. If it failed, the last element
-/// is an expectation of the same kind that holds, or `None` if there is none. Otherwise, it is the expectation itself.
+/// An expectation's key, whether it failed, and what to write to the file: the original if it passed, otherwise a replacement
+/// of the same kind that holds, if there is one.
 type Now = (&'static str, bool, Option<Expect>);
 
 type Edit = (Range<usize>, String);
@@ -141,7 +141,7 @@ fn amend_step(
     }
     let stays = table.iter().any(|(key, _)| !goes(key.get_ref())) || !new.is_empty();
     if !stays && of_step.iter().all(|(key, _)| matches!(&**key.get_ref(), "at" | "expect")) {
-        // Without its expectations the step is empty, so comment it out completely.
+        // The step would be empty without its expectations, so comment out the whole step.
         let ends = old.iter().map(|place| place.end);
         let at = of_step.get("at").map_or(0, |at| whole_lines(text, &at.span()).end);
         let whole = whole_lines(text, &step.span()).start..ends.chain([at]).max().unwrap_or(at);

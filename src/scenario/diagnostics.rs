@@ -9,7 +9,7 @@ use crate::files::{acts, printable};
 
 /// Maximum number of errors to report.
 pub const MAX_PROBLEMS: usize = 50;
-/// Maximum number of characters to show of a source line. Longer lines are shortened around the error.
+/// Maximum number of characters shown per source line. Longer lines are trimmed to the part around the error.
 const SCREEN: usize = 120;
 
 /// An error in a scenario.
@@ -17,19 +17,19 @@ const SCREEN: usize = 120;
 pub struct Problem {
     /// Index of the file in [`Diagnostics::sources`].
     pub source: usize,
-    /// Byte range in the file. Empty at 0 if the error concerns the whole file.
+    /// Byte range in the file, or `0..0` if the error applies to the whole file.
     pub span: Range<usize>,
     pub message: String,
     /// A suggestion for fixing the error.
     pub help: Option<String>,
 }
 
-/// All errors of a scenario, in the order of the text. Never empty.
+/// All errors in a scenario, in source order. Never empty.
 ///
-/// `Display` is plain text with a caret under each error. [`Diagnostics::fancy`] is for terminals.
+/// `Display` prints plain text with a caret under each error. [`Diagnostics::fancy`] is for terminals.
 #[derive(Clone, Debug)]
 pub struct Diagnostics {
-    /// Name and text of the scenario and of its files.
+    /// The name and contents of the scenario file and of each file it refers to.
     pub sources: Vec<(String, Arc<str>)>,
     pub problems: Vec<Problem>,
 }
@@ -37,7 +37,7 @@ pub struct Diagnostics {
 impl std::error::Error for Diagnostics {}
 
 impl Diagnostics {
-    /// Creates an error that concerns a whole file.
+    /// Creates an error that applies to a whole file.
     pub(super) fn whole_file(name: &str, message: impl Into<String>, help: Option<&str>) -> Diagnostics {
         let problem = Problem { source: 0, span: 0..0, message: message.into(), help: help.map(Into::into) };
         Diagnostics { sources: vec![(name.into(), "".into())], problems: vec![problem] }
@@ -89,7 +89,7 @@ impl fmt::Display for Diagnostics {
 
 /// The position of a span, with the line shortened to fit on a screen.
 struct Place {
-    /// Line number, from 1.
+    /// 1-based line number.
     line: usize,
     column: usize,
     text: String,
@@ -134,7 +134,7 @@ fn calm(text: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// Returns the line number of a position, from 1.
+/// Returns the 1-based line number of byte offset `at`.
 pub(super) fn line_of(text: &str, at: usize) -> u32 {
     1 + text.as_bytes()[..at.min(text.len())].iter().filter(|&&b| b == b'\n').count() as u32
 }

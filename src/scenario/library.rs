@@ -13,8 +13,8 @@ macro_rules! files {
     };
 }
 
-/// All files in `scenarios/` except `oracle/`, `verify/` and shell scripts: the scenarios in the order of the menu, and the
-/// files they refer to.
+/// All files in `scenarios/` except `oracle/`, `verify/` and shell scripts: the scenarios in menu order, and the files they
+/// refer to.
 const FILES: &[(&str, &str)] = files! {
     "lessons":
         "01-one-node.toml" "02-architecture.toml" "03-config.toml" "04-create.toml" "05-by-hand.toml"
@@ -77,7 +77,7 @@ pub fn has(path: &str) -> bool {
     path.starts_with("@/")
 }
 
-/// Returns the path of a built-in scenario, given its path without `@/`, its file name without extension, or the number of a lesson.
+/// Resolves `name` to a built-in scenario's path. Accepts the path without `@/`, the file stem or a lesson number.
 pub fn find(name: &str) -> Option<String> {
     let number: Option<u32> = name.parse().ok().filter(|_| name.bytes().all(|b| b.is_ascii_digit()));
     let name = name.strip_suffix(".toml").unwrap_or(name);
@@ -101,7 +101,7 @@ pub fn count() -> usize {
     paths().filter(|path| path.starts_with("@/lessons/")).count()
 }
 
-/// Returns the built-in scenarios in the order of the menu, each with a name that [`find`] accepts.
+/// Returns the built-in scenarios in menu order, each with a name that [`find`] accepts.
 pub fn scenarios() -> Vec<(String, Scenario)> {
     below("")
 }
@@ -157,7 +157,7 @@ mod tests {
     fn the_program_contains_all_scenario_files() {
         let mut found = Vec::new();
         files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios"), "", &mut found);
-        // Comparisons with real servers are always read from the disk, and scripts for real servers are not scenarios.
+        // Scenarios that compare against real servers are always loaded from disk, and shell scripts are not scenarios.
         found.retain(|path| {
             !path.starts_with("oracle/") && !path.starts_with("verify/") && !path.ends_with(".sh")
         });

@@ -35,8 +35,8 @@ pub const MAX_STEPS: usize = 10_000;
 const TAIL: Dur = Dur::secs(10);
 /// Default length of a run without steps.
 const IDLE: Dur = Dur::secs(30);
-/// Numbers of nodes for which runs share a few formed deployments, because forming one takes long. Copies of larger
-/// deployments would need too much memory.
+/// Deployment sizes (in nodes) at which runs reuse a few cached, already formed deployments, because forming one is slow.
+/// Larger deployments would take too much memory to cache.
 const SHARED_SIZES: std::ops::RangeInclusive<usize> = 200..=1000;
 const FORMATIONS: u64 = 4;
 /// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the epoch.
@@ -68,7 +68,7 @@ pub(super) fn scenario(
     Err(Box::new(Diagnostics { sources, problems }))
 }
 
-/// The tables that define names.
+/// The tables that define node and client names.
 const NAMING: [&str; 5] = ["cluster", "replication", "sentinel", "node", "client"];
 
 /// The state of the conversion.
@@ -92,14 +92,14 @@ struct Lower {
     clients: Vec<ClientPlan>,
     /// Number of masters in the cluster. They come first in `nodes`.
     masters: usize,
-    /// Whether the nodes run without cluster mode.
+    /// Whether cluster mode is disabled on the nodes.
     standalone: bool,
     /// The rules of the deployment's version.
     rules: Arc<Rules>,
     steps: Vec<Step>,
     expectations: Vec<Expectation>,
     questions: Vec<Question>,
-    /// Strings of the plan, each in English and in Chinese.
+    /// The plan's user-visible strings, as (English, Chinese) pairs.
     translations: Vec<[String; 2]>,
 }
 
@@ -273,7 +273,7 @@ impl Lower {
         value.as_ref()
     }
 
-    /// Returns the number if there is one. Reports an error if it is out of range.
+    /// Returns the value of an optional integer key. Reports an error if it is outside `range`.
     fn number(
         &mut self,
         n: &Option<Spanned<i64>>,
@@ -350,7 +350,7 @@ impl Lower {
         name.get_ref().clone()
     }
 
-    /// Returns the name of the node, for keys that accept only one. Reports an error if there are none or several.
+    /// Returns the node name for a key that takes exactly one. Reports an error if none or several are given.
     fn one_node(&mut self, words: Option<&Words>, place: &Range<usize>, what: &str) -> Option<String> {
         match words.map(|w| w.0.as_slice()) {
             None | Some([]) => {
@@ -362,8 +362,8 @@ impl Lower {
         }
     }
 
-    /// Expands names, `n1..n9`, `all`, `host:h1`, `rack:r1` and `zone:a` to nodes and, if `with_clients`, clients. The result is in the order
-    /// of the deployment and has no duplicates.
+    /// Expands names, `n1..n9`, `all`, `host:h1`, `rack:r1` and `zone:a` to nodes and, if `with_clients` is set, clients. The result is
+    /// deduplicated and in deployment order.
     fn group(&mut self, words: &Words, with_clients: bool) -> Vec<String> {
         if words.0.is_empty() {
             self.wrong(0..0, "a list of nodes is empty", "name at least one node, or leave the key out");
@@ -422,7 +422,7 @@ fn span<T>(value: &Option<Spanned<T>>) -> Option<Range<usize>> {
     value.as_ref().map(Spanned::span)
 }
 
-/// Returns a similar word if there is one, otherwise all known words.
+/// Returns a hint that suggests the closest known word, or lists all of them if none is close.
 fn suggestion(word: &str, known: &[&str]) -> String {
     match nearest(word, known.iter().copied()) {
         Some(near) => format!("did you mean `{near}`?"),

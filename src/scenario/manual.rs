@@ -1,11 +1,11 @@
-//! Generates the reference page of scenario files.
+//! Generates the reference page for the scenario file format.
 
 use super::schema::TABLES;
 use crate::check::{Cause, happening::HAPPENINGS, invariant::INVARIANTS};
 use crate::redis::tools::clients::{Rules, sentinel::Preset};
 use crate::world::net::NetModel;
 
-/// Returns the reference page of scenario files as Markdown.
+/// Returns the reference page for the scenario file format, as Markdown.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Scenario files\n\n\

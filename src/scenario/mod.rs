@@ -90,7 +90,7 @@ pub struct Scenario {
     pub lesson: Option<Arc<Lesson>>,
 }
 
-/// A question for the reader at a given time.
+/// A question put to the reader at a given point in the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     /// Time since the deployment was formed.
@@ -114,7 +114,7 @@ impl Scenario {
         self.plan.text_in(&self.title, lang)
     }
 
-    /// Returns the trace level that is needed to explain a run of this scenario. The reasons behind a sentinel's decisions require
+    /// Returns the trace level needed to explain a run of this scenario. Explaining a sentinel's decisions requires
     /// [`Level::Notice`].
     pub fn explained_at(&self) -> Level {
         if self.plan.has_sentinels() { Level::Notice } else { Level::Headline }
@@ -162,11 +162,11 @@ pub struct Source {
     /// The path as shown in messages.
     pub shown: String,
     pub text: String,
-    /// The folder that relative file names refer to.
+    /// The folder against which relative paths are resolved.
     pub dir: PathBuf,
 }
 
-/// Reads the text of a scenario file or, if it does not exist, of the built-in scenario with this name.
+/// Reads a scenario file, falling back to the built-in scenario of that name if the file does not exist.
 ///
 /// # Errors
 /// Fails if the file cannot be read, is too large, or is not text.
@@ -199,7 +199,7 @@ fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     Ok((Source { name, shown, text, dir }, notes))
 }
 
-/// Returns the path of a file in the same folder with a similar name.
+/// Looks for a similarly named file in the same folder and returns its path.
 fn nearest_file(path: &Path) -> Option<String> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     let entries = std::fs::read_dir(folder.unwrap_or(Path::new("."))).ok()?.flatten();
@@ -214,7 +214,7 @@ fn read_as(shown: &str, encoding: &str) -> String {
     format!("{shown}: read as {encoding}; if its words look wrong, save it as UTF-8")
 }
 
-/// Parses the text of a scenario. `name` is used in messages, and relative file names refer to `dir`.
+/// Parses the text of a scenario. `name` is used in messages, and relative paths are resolved against `dir`.
 ///
 /// # Errors
 /// Returns all errors with their positions.

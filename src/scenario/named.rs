@@ -14,14 +14,14 @@ pub struct Named {
     pub name: String,
     /// Byte range of the name in the scenario, including quotes.
     pub place: Range<usize>,
-    /// The content, including the text of `include` files.
+    /// The file's contents, with `include` directives expanded.
     pub text: String,
 }
 
-/// Reads the redis.conf and sentinel.conf files and the recorded sessions that a scenario refers to, in the order of its text.
+/// Reads the redis.conf files, sentinel.conf files and recorded sessions that a scenario refers to, in order of appearance.
 ///
 /// # Errors
-/// Fails if one of them cannot be read.
+/// Fails if any of them cannot be read.
 pub fn named(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostics>> {
     let file = read(&scenario.text).file;
     let lists = [

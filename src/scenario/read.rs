@@ -19,14 +19,14 @@ pub(super) trait FromValue: Sized {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self>;
 }
 
-/// Parses a value into a field, which stays unchanged if that fails.
+/// Parses a value into `field`, leaving the field unchanged on failure.
 pub(super) fn read_into<T: FromValue>(field: &mut T, value: &Value<'_>, r: &mut Reader) {
     if let Some(found) = T::from_value(value, r) {
         *field = found;
     }
 }
 
-/// The parsed file with all errors.
+/// The parsed file and any errors found in it.
 pub(super) struct Read {
     pub file: File,
     pub problems: Vec<Problem>,
@@ -66,7 +66,7 @@ pub(super) fn read(text: &str) -> Read {
     Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable }
 }
 
-/// If the text is a configuration file instead of a scenario, returns its kind, and the scenario key that refers to such files.
+/// Detects a configuration file passed as a scenario. Returns its kind and the scenario key used to refer to such files.
 fn conf_kind(text: &str) -> Option<(&'static str, &'static str)> {
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let mut names = Vec::new();
@@ -89,7 +89,7 @@ fn conf_kind(text: &str) -> Option<(&'static str, &'static str)> {
 pub(super) struct Reader {
     problems: Vec<Problem>,
     cut: Vec<String>,
-    /// The keys that lead to the current value, outermost first.
+    /// The key path to the current value, outermost key first.
     path: Vec<String>,
 }
 
@@ -146,7 +146,7 @@ impl Reader {
     ) -> Option<()> {
         let DeValue::Table(table) = value.get_ref() else { return self.unwanted(value, "a table") };
         for (key, value) in table {
-            // A file with this many errors is rejected anyway, so don't read the rest, which may be long.
+            // The file will be rejected anyway, so skip the rest, which may be long.
             if self.problems.len() >= MAX_PROBLEMS {
                 break;
             }
@@ -260,7 +260,7 @@ mod tests {
             let got = read(&pasted);
             assert_eq!(format!("{:?}", got.plan), format!("{:?}", want.plan), "{pasted}");
         }
-        // Strings may contain a prompt, and errors keep their line numbers.
+        // Prompts inside strings are left alone, and errors keep their original line numbers.
         let kept = text.replace("\"one\"", "\"\"\"\n$ redis-cli\n\"\"\"");
         assert!(read(&kept).notes.is_empty());
         let wrong = parse("one", &format!("```\n{}```\n", text.replace("masters", "mastres")), Path::new(""));

@@ -130,7 +130,7 @@ macro_rules! one_of {
     };
 }
 
-/// Declares an enum whose variants are written as words.
+/// Declares an enum whose variants are parsed from keywords.
 macro_rules! words {
     ($(#[$doc:meta])* $name:ident { $($(#[$said:meta])* $variant:ident = $word:literal,)* }) => {
         $(#[$doc])*

@@ -40,7 +40,7 @@ pub(super) fn bandwidth(text: &str) -> Result<u64, String> {
     Ok(bytes)
 }
 
-/// Parses a decimal number and multiplies it by ten to the power of `places`. Fails if it has more decimal places.
+/// Parses a decimal number and scales it by 10^`places`. Returns `None` if it has more than `places` decimal places.
 fn decimal(text: &str, places: usize) -> Option<u64> {
     let (whole, frac) = text.split_once('.').unwrap_or((text, ""));
     let digits = |t: &str| t.bytes().all(|b| b.is_ascii_digit());

@@ -1,9 +1,9 @@
-//! Changes keys of a scenario, for `--set` and `--sweep`.
+//! Overrides scenario keys for `--set` and `--sweep`.
 //!
-//! A key is `seed`, `end` or `title`, a directive of redis.conf (which goes to `config` in `[cluster]` or `[replication]`),
-//! a key of `[sentinel]`, `[cluster]`, `[replication]` or `[network]`, a version rule, or a path with dots such as
-//! `client.rate`. In a list of tables, the next part of the path is the `name` or index of one of them. Without it, all of
-//! them change. A path such as `node.n4.version` works even if the scenario has no `[[node]]` table for n4.
+//! A key is `seed`, `end` or `title`, a redis.conf directive (which goes into `config` in `[cluster]` or `[replication]`), a
+//! key of `[sentinel]`, `[cluster]`, `[replication]` or `[network]`, a version rule, or a dotted path such as `client.rate`. In
+//! a list of tables, the next path segment selects one table by `name` or index; if it is omitted, all of them are changed. A
+//! path such as `node.n4.version` works even if the scenario has no `[[node]]` table for n4.
 
 use std::{path::Path, str::FromStr};
 
@@ -39,7 +39,7 @@ impl std::fmt::Display for Setting {
     }
 }
 
-/// Parses a scenario with changed settings. `name` and `dir` are as in [`parse`].
+/// Parses a scenario with `settings` applied. `name` and `dir` are as in [`parse`].
 ///
 /// # Errors
 /// Returns a message if a setting or the resulting scenario is invalid.
@@ -52,7 +52,7 @@ pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<
     parse(name, &changed, dir).map_err(|d| format!("with {}:\n{d}", shown.join(" ")))
 }
 
-/// Returns the text of a scenario with changed settings.
+/// Returns the text of a scenario with `settings` applied.
 ///
 /// # Errors
 /// Returns a message if a setting is invalid.
@@ -77,7 +77,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     if rule(key).is_some() {
         return Ok(vec![deployment, "rules", key]);
     }
-    // The names of rules contain dots, so look for them before the key is split.
+    // Rule names contain dots, so match them before splitting the key.
     let of_table = |rule: &Rule| Some((key.strip_suffix(rule.key)?.strip_suffix('.')?, rule.key));
     if let Some((table, rule)) = all().find_map(of_table) {
         let table = table.strip_suffix(".rules").unwrap_or(table);
@@ -108,14 +108,14 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     Err(format!("`{one}` is neither a key of the scenario nor a directive of redis.conf{help}"))
 }
 
-/// Returns the error for a key with dots that does not begin with the name of a table.
+/// Returns the error for a dotted key that does not start with a table name.
 fn unknown_rule(key: &str) -> String {
     let near = nearest(key, all().map(|rule| rule.key));
     let help = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
     format!("`{key}` is neither a rule of versions nor in a table of the scenario{help}")
 }
 
-/// Returns the keys that a scenario file can have in this table.
+/// Returns the keys allowed in `table`.
 fn keys_of(table: &str) -> impl Iterator<Item = &'static str> {
     let of = TABLES.iter().find(|t| t.name.trim_matches(['[', ']']) == table);
     of.into_iter().flat_map(|t| t.keys.iter().map(|k| k.name.as_str()))

@@ -11,7 +11,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// Sends a command to the control port and returns the reply.
 ///
 /// # Errors
-/// No deployment listens on the port, or it rejects the command.
+/// Fails if no deployment is listening on the port, or if it rejects the command.
 pub fn send_command(port: u16, words: &[&str]) -> Result<Value, String> {
     let fail = |e: std::io::Error| format!("no deployment answers on control port {port}: {e}");
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).map_err(fail)?;

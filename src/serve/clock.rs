@@ -12,7 +12,7 @@ const SUSPENDED: Dur = Dur::secs(5);
 pub enum Pace {
     /// A multiple of real time, in thousandths. Zero stops the clock.
     Thousandths(u64),
-    /// Real time, but as fast as possible while clients are waiting for replies and none of them sends a request.
+    /// Real time, but fast-forwards while clients are waiting for replies and none of them is sending requests.
     Leap,
 }
 
@@ -22,7 +22,7 @@ impl Pace {
     /// Parses `real`, `leap`, `stop`, or a factor such as `10` or `0.5`.
     ///
     /// # Errors
-    /// The word is none of these, or the factor is too large.
+    /// Fails if the word is none of these, or the factor is too large.
     pub fn read(word: &str) -> Result<Pace, String> {
         let wrong = || format!("unknown speed `{word}`: use real, leap, stop, or a factor such as 10 or 0.5");
         match word {
@@ -52,7 +52,7 @@ impl Pace {
     }
 }
 
-/// Maps real time to simulated time, starting from a moment at which both are known.
+/// Maps real time to simulated time, relative to a reference point at which both are known.
 #[derive(Debug)]
 pub struct Clock {
     pace: Pace,
@@ -86,7 +86,7 @@ impl Clock {
         due
     }
 
-    /// Returns the real time until simulated time reaches `until`, or `None` if the clock is stopped.
+    /// Returns the real time remaining until simulated time reaches `until`, or `None` if the clock is stopped.
     pub fn left(&self, until: SimTime) -> Option<Duration> {
         let thousandths = self.pace.thousandths();
         let whole = (u128::from(until.since(self.simulated).0) * 1000).checked_div(thousandths.into())?;

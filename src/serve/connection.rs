@@ -25,12 +25,12 @@ enum Request {
     Reset,
 }
 
-/// Input that is handled once all earlier requests have been answered.
+/// Input that is deferred until all earlier requests have been answered.
 #[derive(Debug)]
 pub enum Deferred {
     /// A command to the simulator itself.
     Command(Vec<Vec<u8>>),
-    /// The client gets this error, and the connection is closed.
+    /// An error to send to the client before closing the connection.
     ProtocolError(ProtocolError),
 }
 
@@ -55,12 +55,12 @@ pub struct Connection {
     silent: bool,
     /// Whether the client has sent CLIENT REPLY SKIP, so the next request gets no reply.
     skips: bool,
-    /// Whether to close the connection when all replies are sent.
+    /// Whether to close the connection once all replies have been sent.
     closing: bool,
     /// Whether the client can use CLIENT MAINT_NOTIFICATIONS.
     has_notifications: bool,
-    /// The `moving-endpoint-type` that the client gave to CLIENT MAINT_NOTIFICATIONS ON, or an empty string if it gave
-    /// none. `None` if maintenance notifications are off.
+    /// The `moving-endpoint-type` passed to CLIENT MAINT_NOTIFICATIONS ON, or an empty string if it was omitted. `None` if
+    /// maintenance notifications are off.
     pub moving_endpoint: Option<String>,
 }
 
@@ -86,7 +86,7 @@ impl Connection {
         }
     }
 
-    /// Returns whether the client waits for a reply or a message.
+    /// Returns whether the client is waiting for a reply or a pushed message.
     pub fn is_waiting(&self) -> bool {
         !self.unanswered.is_empty() || self.subscribed
     }
@@ -140,7 +140,7 @@ impl Connection {
             };
             let Some(name) = words.first() else { continue };
             if name.eq_ignore_ascii_case(b"post") || name.eq_ignore_ascii_case(b"host:") {
-                // This is HTTP, perhaps a cross-site request from a browser. Redis closes such connections, too.
+                // Looks like HTTP, possibly a cross-site request from a browser. Redis drops such connections too.
                 self.close_after_flush();
                 return None;
             }
@@ -157,7 +157,7 @@ impl Connection {
         None
     }
 
-    /// Remembers which kind of reply the request will get, if any.
+    /// Records which kind of reply to expect for the request, if any.
     fn expect_reply(&mut self, words: &[Vec<u8>]) {
         let is = |i: usize, word: &[u8]| words.get(i).is_some_and(|w| w.eq_ignore_ascii_case(word));
         let name = words[0].to_ascii_lowercase();
@@ -182,7 +182,7 @@ impl Connection {
         }
     }
 
-    /// Queues a message from the node for the client, and records changes of the protocol version and of subscriptions.
+    /// Queues a message from the node to the client, and tracks protocol version and subscription changes.
     pub fn receive(&mut self, message: Message) {
         match message {
             Message::Reply(ref value @ Value::Push(ref parts)) => {
@@ -255,7 +255,7 @@ impl Connection {
         }
         self.out.clear();
         self.sent = 0;
-        // Free the memory of a long reply.
+        // Release the memory used by a large reply.
         self.out.shrink_to(MOST_BYTES);
         !self.closing
     }

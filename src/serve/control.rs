@@ -9,14 +9,14 @@ use crate::tui::console::{self, Request, VERBS};
 use crate::tui::text::parse_time;
 use crate::world::plan::Action;
 
-/// A `step` command that has not ended yet.
+/// A `step` command that is still in progress.
 #[derive(Clone, Copy, Debug)]
 pub struct Step {
     pub connection: u32,
     pub until: SimTime,
 }
 
-/// Commands that only a served deployment has: name, arguments and description. All other commands are shared with the player's
+/// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands are shared with the player's
 /// console.
 const OWN: [(&str, &str, &str); 8] = [
     ("nodes", "", "list the nodes: name, address, role and state of the process"),
@@ -38,7 +38,7 @@ const OWN: [(&str, &str, &str); 8] = [
 ];
 
 impl Server {
-    /// Runs a command for the simulator itself and returns the reply. `None` if the reply was already sent or comes later.
+    /// Runs a control command and returns the reply, or `None` if the reply was already sent or will be sent later.
     pub(super) fn control_command(
         &mut self,
         connection: u32,
@@ -120,7 +120,7 @@ impl Server {
         Value::fields([("server", text("slotscope")), ("proto", version)])
     }
 
-    /// Runs a command of the player's console: a fault, or a request to a node.
+    /// Runs a player console command, which either injects a fault or sends a request to a node.
     fn line(&mut self, node: usize, words: &[Vec<u8>], verb: &str) -> Result<Value, String> {
         // Commands are case-insensitive, as in Redis.
         let known = VERBS.iter().find(|v| v.word == verb);
@@ -156,7 +156,7 @@ impl Server {
         self.world.replies.pop().map_or(Value::ok(), |(_, _, _, reply)| reply)
     }
 
-    /// Replies to `step` commands whose time has been reached.
+    /// Replies to `step` commands that have reached their target time.
     pub(super) fn end_steps(&mut self) {
         let now = self.world.now();
         for step in self.steps.extract_if(.., |step| step.until <= now) {

@@ -1,5 +1,5 @@
-//! Maps a simulated node's disk to a real folder. The files have Redis's formats, so real servers can read them, and simulated
-//! nodes can read the files of real servers.
+//! Maps a simulated node's disk to a real folder. The files use Redis's formats, so real servers and simulated nodes can read
+//! each other's files.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -18,7 +18,7 @@ use crate::redis::{AofImage, Disk, DiskWrite, Held, Refused, registry::Registry}
 #[derive(Debug)]
 pub struct Folder {
     pub conf_file: Option<PathBuf>,
-    /// Latest configuration of the node. It contains the names of the node's other files.
+    /// The node's current configuration, which names its other files.
     pub conf: Arc<Config>,
     /// The incremental append-only file that is being written.
     commands: Option<File>,
@@ -29,7 +29,7 @@ impl Folder {
     /// Loads the files in the folder.
     ///
     /// # Errors
-    /// A file is damaged. A real redis-server would not start either.
+    /// Fails if a file is corrupt. A real redis-server would refuse to start too.
     pub fn open(
         conf_file: Option<PathBuf>,
         conf: Arc<Config>,
@@ -57,7 +57,7 @@ impl Folder {
         Ok((folder, disk))
     }
 
-    /// Returns which writes would fail with these settings.
+    /// Returns which file writes would fail under this configuration.
     pub fn refused(&self, conf: &Config) -> Refused {
         let dump = Path::new(&conf.dir).join(&conf.dbfilename);
         let has_folder = Path::new(&conf.dir).is_dir();
@@ -68,7 +68,7 @@ impl Folder {
         }
     }
 
-    /// Returns whether this is a SENTINEL SET whose script cannot be executed.
+    /// Returns whether `words` is a SENTINEL SET command that names a missing or non-executable script.
     pub fn lacks_script(&self, words: &[Bytes]) -> bool {
         let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
         let names_script =
@@ -94,7 +94,7 @@ impl Folder {
         match (read(&list)?, self.at(&name)) {
             (Some(text), _) => self.manifest = Manifest::read(&text).map_err(|e| wrong(&e))?,
             (None, old) if old.is_file() => {
-                // This is the single file of a server before Redis 7. It becomes the base file.
+                // A single-file AOF from before Redis 7 becomes the base file.
                 self.manifest = Manifest::of_single(&name);
                 fs::create_dir_all(&dir).map_err(|e| wrong(&e))?;
                 fs::rename(&old, dir.join(&name)).map_err(|e| wrong(&e))?;
@@ -116,10 +116,10 @@ impl Folder {
         Ok(Some(Box::new(image)))
     }
 
-    /// Carries out a disk write of the node. `now` is the node's clock in Unix seconds.
+    /// Applies one of the node's disk writes to the folder. `now` is the node's clock in Unix seconds.
     ///
     /// # Errors
-    /// The file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn keep(&mut self, write: DiskWrite, names: &Registry, now: u64) -> Result<(), String> {
         match write {
             DiskWrite::NodesConf { file, .. } => {

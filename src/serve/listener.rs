@@ -6,7 +6,7 @@ use mio::net::{TcpListener, TcpStream};
 use mio::{Interest, Registry, Token};
 use rustix::net;
 
-/// How an address reacts to new connections.
+/// How a listener responds to connection attempts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reachability {
     Accepts,
@@ -60,10 +60,10 @@ impl Listener {
         self.listener.as_ref().and_then(|l| l.local_addr().ok()).unwrap_or(self.at)
     }
 
-    /// Changes how the address reacts to new connections.
+    /// Changes how the listener responds to connection attempts.
     ///
     /// # Errors
-    /// Another program has bound the address in the meantime.
+    /// Fails if another program has bound the address in the meantime.
     pub fn set(&mut self, state: Reachability, registry: &Registry) -> io::Result<()> {
         if self.state == state {
             return Ok(());
@@ -72,7 +72,7 @@ impl Listener {
         match state {
             Reachability::Refuses => self.listener = None,
             Reachability::Accepts => {
-                // Bind again, because the accept queue of a silent listener has no room.
+                // Rebind, because a silent listener's accept queue is full.
                 self.listener = None;
                 let mut listener = TcpListener::bind(self.at)?;
                 registry.register(&mut listener, self.token, Interest::READABLE)?;
@@ -93,7 +93,7 @@ impl Listener {
         Ok(())
     }
 
-    /// Returns the next new connection.
+    /// Accepts the next pending connection, if any.
     pub fn accept(&self) -> Option<TcpStream> {
         let listener = self.listener.as_ref().filter(|_| self.state == Reachability::Accepts)?;
         let (stream, _) = listener.accept().ok()?;

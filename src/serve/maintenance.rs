@@ -1,5 +1,5 @@
-//! Notifications about planned maintenance, such as `MOVING`. Redis Cloud and Redis Enterprise send them to client
-//! libraries, but open-source servers do not. So this module creates them, not the simulated nodes.
+//! Notifications about planned maintenance, such as `MOVING`. Redis Cloud and Redis Enterprise send these to client libraries,
+//! but open-source servers do not, so they are generated here rather than by the simulated nodes.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,14 @@ use crate::resp::Value;
 use crate::slot::SlotSet;
 use crate::trace::{Fact, HostId};
 
-/// The state that is needed to notify clients about maintenance.
+/// State for sending maintenance notifications to clients.
 #[derive(Debug, Default)]
 pub struct Maintenance {
-    /// The number of the last message.
+    /// Sequence number of the last notification.
     sequence: i64,
-    /// For each node, the slots that it owns as a master, and its slots in migrating state. A dead node keeps its entry.
+    /// For each node, the slots it owns as a master and the slots it is migrating. A dead node keeps its entry.
     slots: BTreeMap<HostId, (SlotSet, SlotSet)>,
-    /// The number of facts that have been read.
+    /// Number of trace events processed so far.
     read: usize,
 }
 
@@ -44,8 +44,8 @@ impl Server {
         Ok(Value::ok())
     }
 
-    /// Implements `push NODE MESSAGE [FIELD...]`, which sends a maintenance message to the clients of a node. Returns the
-    /// number of clients that get it.
+    /// Implements `push NODE MESSAGE [FIELD...]`, which sends a maintenance notification to a node's clients. Returns the
+    /// number of recipients.
     pub(super) fn push(&mut self, node: &str, name: &str, fields: &[String]) -> Result<Value, String> {
         let nodes = &self.world.plan.nodes;
         let find = |word: &str| nodes.iter().position(|node| node.is_called_by(word));
@@ -83,8 +83,8 @@ impl Server {
         Ok(Value::Int(self.notify(Some(to), &name, values)))
     }
 
-    /// Sends a maintenance notification to the clients of a node, or of all nodes. Leaves out clients that use RESP2 or
-    /// have not turned on notifications. Returns the number of clients that get it.
+    /// Sends a maintenance notification to the clients of one node, or of all nodes. Skips clients that use RESP2 or have not
+    /// enabled notifications. Returns the number of recipients.
     fn notify(&mut self, node: Option<usize>, name: &str, fields: Vec<Value>) -> i64 {
         let Some(maintenance) = &mut self.maintenance else { return 0 };
         maintenance.sequence += 1;
@@ -100,7 +100,7 @@ impl Server {
         told
     }
 
-    /// Tells clients which slots are about to move, and which slots another master has taken from a running one.
+    /// Tells clients which slots are about to move, and which have moved away from a master that is still running.
     pub(super) fn announce_moves(&mut self) {
         let Some(known) = &mut self.maintenance else { return };
         let mut leaving = Vec::new();

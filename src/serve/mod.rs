@@ -1,8 +1,8 @@
 //! L6: real clients. The nodes of a simulated deployment listen on real sockets, and a control port accepts commands that inject
 //! faults and set the clock.
 //!
-//! Input from a socket enters the world at a moment at which nothing else happens, and is recorded. So a session can
-//! be saved as a scenario. Everything runs on one thread, in the loop of `Server::round`.
+//! Socket input is injected at a simulation time when no other event is scheduled, and is recorded so that a session can be
+//! saved as a scenario. Everything runs on one thread, in the `Server::round` event loop.
 //!
 //! With `programs`, each node is a process on this machine, and nodes can join and leave. `universe` lets these processes find
 //! the deployment, and `disk` maps their folders to simulated disks.
@@ -44,29 +44,29 @@ use crate::trace::{HostId, Level};
 use crate::world::plan::{ClientPlan, Place, Plan};
 use crate::world::{World, host::Power};
 
-/// How far simulated time may run ahead of real time, so that a reply does not wait for the clock.
+/// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
 const AHEAD: Dur = Dur::ms(1);
-/// Maximum real time for which the world runs before the sockets are polled again.
+/// Maximum real time spent simulating between socket polls.
 const SLICE: Duration = Duration::from_millis(5);
-/// Minimum poll timeout while no client waits for a reply.
+/// Minimum poll timeout when no client is waiting for a reply.
 const IDLE: Duration = Duration::from_millis(20);
 /// How often to check for signals and stopped processes.
 const CHECK: Duration = Duration::from_millis(50);
 /// With the clock at `leap`, simulated time skips ahead if clients are waiting for replies and none of them has sent
 /// anything for this long.
 const QUIET: Duration = Duration::from_millis(2);
-/// Maximum number of connections. Further ones are closed immediately.
+/// Maximum number of open connections. Any beyond this are closed immediately.
 pub const MAX_CONNECTIONS: usize = 10_000;
-/// If the trace has more events than this, only important ones ([`Level::Headline`]) are added to it.
+/// Once the trace exceeds this many events, only [`Level::Headline`] events are recorded.
 const MANY_FACTS: usize = 500_000;
-/// Maximum number of different unknown commands that are counted.
+/// Maximum number of distinct unknown commands to keep counts for.
 const MOST_NAMES: usize = 1000;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
     pub seed: u64,
     pub pace: Pace,
-    /// Control port. Zero chooses a free one.
+    /// The control port. Zero picks a free port.
     pub control: u16,
 }
 
@@ -74,7 +74,7 @@ pub struct Options {
 pub struct Summary {
     pub connections: u64,
     pub requests: u64,
-    /// Number of requests for each command that is not simulated.
+    /// Request counts for commands that are not simulated, keyed by command name.
     pub unknown: BTreeMap<String, u64>,
 }
 
@@ -86,28 +86,28 @@ pub struct Server {
     outside: HostId,
     clock: Clock,
     poll: Poll,
-    /// One listener per node, followed by the listener of the control port.
+    /// One listener per node, followed by one for the control port.
     listeners: Vec<Listener>,
     connections: BTreeMap<u32, Connection>,
     /// Connections with something to read or to send in this round.
     pending: BTreeSet<u32>,
     waiting: BTreeSet<u32>,
-    /// Number of the next connection.
+    /// The id to assign to the next connection.
     next: u32,
     buffer: Vec<u8>,
     /// Input from the connections that has not been passed to the simulation yet.
     inputs: Vec<(u32, ClientAction)>,
-    /// `step` commands that have not ended yet.
+    /// `step` commands that are still in progress.
     steps: Vec<Step>,
     /// Time of the last input.
     active: Instant,
-    /// Number of trace events when the listeners were last updated. Set to 0 to update them again.
+    /// Length of the trace when the listeners were last updated. Reset it to 0 to force an update.
     seen: usize,
     record: Record,
     source: Source,
     seed: u64,
     summary: Summary,
-    /// The `redis-server` and `redis-sentinel` processes that are nodes of this deployment. `None` if it accepts none.
+    /// The `redis-server` and `redis-sentinel` processes attached as nodes. `None` if this deployment does not accept any.
     programs: Option<Programs>,
     /// Set if clients can turn on maintenance notifications with CLIENT MAINT_NOTIFICATIONS.
     maintenance: Option<Maintenance>,
@@ -117,7 +117,7 @@ impl Server {
     /// Forms the deployment and opens its sockets.
     ///
     /// # Errors
-    /// The deployment does not form, or an address is not available.
+    /// Fails if the deployment does not form or an address is unavailable.
     pub fn open(scenario: &Scenario, source: Source, options: Options) -> Result<Server, String> {
         check_addresses(&scenario.plan)?;
         Server::of(scenario.plan.as_ref().clone(), source, options)
@@ -185,10 +185,10 @@ impl Server {
         self.listeners.last().map_or(0, |listener| listener.address().port())
     }
 
-    /// Serves until `stop` is set. With `while_used`, also ends when no program has used the deployment for a while.
+    /// Serves until `stop` is set. With `while_used`, also returns once no program has used the deployment for a while.
     ///
     /// # Errors
-    /// If polling the sockets fails.
+    /// Fails if the sockets cannot be polled.
     pub fn run(mut self, stop: &AtomicBool) -> Result<Summary, String> {
         let mut events = Events::with_capacity(1024);
         while !stop.load(Ordering::Relaxed) && !self.is_unused() {
@@ -225,7 +225,7 @@ impl Server {
         self.collect_replies();
         self.sync_programs();
         self.announce_moves();
-        // A client that gets the reply to `kill n1` must find the port of n1 closed.
+        // By the time a client sees the reply to `kill n1`, n1's port must already be closed.
         self.update_listeners();
         self.send();
         Ok(())
@@ -294,7 +294,7 @@ impl Server {
         gone.into_iter().for_each(|number| self.disconnect(number));
     }
 
-    /// Removes a closed connection. If it led to a node, it is also closed in the simulation.
+    /// Removes a closed connection. If it was connected to a node, also closes it in the simulation.
     fn disconnect(&mut self, number: u32) {
         let connection = self.connections.remove(&number);
         self.pending.remove(&number);
@@ -306,7 +306,7 @@ impl Server {
         }
     }
 
-    /// Runs the simulation until just before the next moment at which it accepts input, and returns this moment.
+    /// Returns the next simulation time at which input can be injected, after advancing the simulation to just before it.
     fn next_moment(&mut self) -> SimTime {
         let due = self.clock.due(self.world.now());
         self.world.free_moment(due)
@@ -323,14 +323,14 @@ impl Server {
         }
     }
 
-    /// Passes the clients' input to the world, and lets the world run for a moment so that it can reply.
+    /// Injects the clients' input, then runs the simulation briefly so that the nodes can reply.
     fn deliver(&mut self) {
         self.active = Instant::now();
         let inputs = std::mem::take(&mut self.inputs);
         self.check_files(&inputs);
         self.await_loopback();
         let at = self.next_moment();
-        // Sessions with programs cannot be saved.
+        // Don't record sessions with attached programs, because they cannot be saved.
         if self.programs.is_none() {
             self.record.add(at.since(self.formed), &inputs);
         }
@@ -390,7 +390,7 @@ impl Server {
     fn send(&mut self) {
         for number in std::mem::take(&mut self.pending) {
             let Some(connection) = self.connections.get_mut(&number) else { continue };
-            // A client that waits for `step` still gets its reply, even if its node has closed the connection since.
+            // A client waiting on `step` still gets its reply, even if its node has since closed the connection.
             let steps = self.steps.iter().any(|step| step.connection == number);
             if !connection.flush() && !steps {
                 self.disconnect(number);
@@ -461,7 +461,7 @@ impl Server {
                 Power::Stopped | Power::Starting => Reachability::Refuses,
             };
             if listener.set(state, self.poll.registry()).is_err() {
-                // Another program uses the port. Try again in the next round.
+                // The port is in use by another program. Retry in the next round.
                 self.seen = 0;
             }
         }

@@ -1,9 +1,9 @@
-//! Simulated nodes that belong to real processes on this machine: the `redis-server` and `redis-sentinel` programs of
-//! `slotscope serve --install-shims`. Each process keeps a connection to the control port open. If the process is paused or
-//! ends, so does its node. If the node ends, the process exits.
+//! Simulated nodes backed by real processes on this machine: the `redis-server` and `redis-sentinel` shims from `slotscope
+//! serve --install-shims`. Each process holds a connection to the control port. If the process is paused or exits, its node is
+//! paused or killed; if the node goes down, the process exits.
 //!
-//! A program sends `join SECRET PID FOLDER sentinel|server FILE TEXT VERSION`. It receives `+OK` when its node starts, then the
-//! lines of its log, and finally its exit code, or -9 if the node was killed or crashed.
+//! A program sends `join SECRET PID FOLDER sentinel|server FILE TEXT VERSION`. It receives `+OK` when its node starts, then its
+//! log lines, and finally its exit code, or -9 if the node was killed or crashed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ use crate::world::plan::{Action, NodeSpec, Plan};
 
 /// Maximum number of running `redis-server` and `redis-sentinel` programs.
 pub const MOST_PROGRAMS: usize = 250;
-/// With `while_used`, the deployment ends when no program has been running for this time.
+/// With `while_used`, the deployment shuts down after this long without a running program.
 const LINGER: Duration = Duration::from_secs(3);
 /// Exit code that a program receives if its node was killed or crashed.
 pub const KILLED: i64 = -9;
@@ -34,18 +34,18 @@ pub const KILLED: i64 = -9;
 #[derive(Debug)]
 pub struct Programs {
     secret: String,
-    /// Running programs by the number of their connection.
+    /// Running programs, keyed by connection id.
     running: BTreeMap<u32, Program>,
-    /// Connections that programs have closed, but whose nodes have not been killed yet.
+    /// Ids of closed program connections whose nodes have not been killed yet.
     gone: Vec<u32>,
     logger: Logger,
     /// Number of trace events that have been written to the logs.
     logged: usize,
     /// Time of the last check for stopped processes.
     checked: Instant,
-    /// Last time at which a program was running.
+    /// The last time any program was running.
     used: Instant,
-    /// Whether the deployment ends when no program has used it for a while.
+    /// Whether the deployment shuts down once no program has used it for a while.
     while_used: bool,
     _claim: Claim,
 }
@@ -70,14 +70,14 @@ struct JoinRequest<'a> {
 }
 
 impl Server {
-    /// Starts a deployment without nodes, which programs can join. `dir` is the folder through which they find it.
+    /// Starts an empty deployment that programs can join. They discover it through the folder `dir`.
     ///
     /// # Errors
-    /// Same as [`Server::open`]. Also fails if another deployment uses the folder.
+    /// Same as [`Server::open`]. Also fails if another deployment is using the folder.
     pub fn for_programs(dir: &std::path::Path, while_used: bool, options: Options) -> Result<Server, String> {
         let mut claim = Claim::new(dir)?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        // The world cannot grow, so it starts with unused hosts.
+        // Hosts cannot be added later, so preallocate spare ones.
         let unused = || {
             let mut node = NodeSpec::new("", Default::default());
             Arc::make_mut(&mut node.conf).port = 0;
@@ -85,7 +85,7 @@ impl Server {
         };
         let mut plan = Plan::new("Programs", (0..MOST_PROGRAMS).map(|_| unused()).collect());
         plan.epoch_us = now.as_micros() as u64;
-        // A real program has already taken its time to start.
+        // The real process has already started, so don't simulate a boot delay on top.
         plan.host.boot = Quantiles::default();
         let name = String::from("programs");
         let source = Source { shown: name.clone(), name, text: String::new(), dir: PathBuf::new() };
@@ -109,7 +109,7 @@ impl Server {
         Ok(server)
     }
 
-    /// Returns whether the deployment should end because no program uses it.
+    /// Returns whether the deployment has been idle long enough to shut down.
     pub(super) fn is_unused(&self) -> bool {
         let left = |p: &Programs| p.while_used && p.running.is_empty() && p.used.elapsed() > LINGER;
         self.programs.as_ref().is_some_and(left)
@@ -171,8 +171,7 @@ impl Server {
         Ok((node, folder))
     }
 
-    /// Returns the host for a node: the host that had its address before, else an unused host, else a host whose node is
-    /// down.
+    /// Picks a host for a node, preferring the one that last had its address, then an unused one, then one whose node is down.
     fn find_host(&self, node: &NodeSpec) -> Result<usize, String> {
         let nodes = &self.world.plan.nodes;
         let runs = |i: usize| matches!(self.world.hosts[HostId::new(i)].power, Power::Up | Power::Starting);
@@ -187,7 +186,7 @@ impl Server {
         free.ok_or_else(|| format!("{MOST_PROGRAMS} programs are running already, which is the maximum"))
     }
 
-    /// If the closed connection belonged to a program, remembers that its process has ended.
+    /// If the closed connection belonged to a program, records that its process has exited.
     pub(super) fn program_disconnected(&mut self, connection: u32) {
         if let Some(programs) = self.programs.as_mut().filter(|p| p.running.contains_key(&connection)) {
             programs.gone.push(connection);
@@ -204,8 +203,8 @@ impl Server {
         true
     }
 
-    /// Pauses, resumes or kills the nodes whose processes were stopped, continued or ended. Then writes the nodes' files and
-    /// logs, and ends the processes of dead nodes.
+    /// Pauses, resumes or kills nodes whose processes have stopped, continued or exited. Then writes the nodes' files and logs,
+    /// and tells the processes of dead nodes to exit.
     pub(super) fn sync_programs(&mut self) {
         let Some(mut programs) = self.programs.take() else { return };
         if programs.checked.elapsed() >= CHECK {
@@ -300,10 +299,10 @@ impl Programs {
     }
 }
 
-/// Parses the configuration of a program.
+/// Parses a program's configuration.
 ///
 /// # Errors
-/// All errors in the text, one per line, or the first directive that cannot be served.
+/// Returns all parse errors, one per line, or else the first directive that `serve` does not support.
 pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, String> {
     let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
     let read = read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))?;

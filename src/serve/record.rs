@@ -13,7 +13,7 @@ use crate::world::plan::Action;
 pub const OUTSIDE: &str = "outside";
 /// Maximum size of a recorded session in bytes. A longer one cannot be saved.
 pub const MAX_RECORD: u64 = 64 << 20;
-/// Memory that an entry takes in addition to its words, in bytes.
+/// Per-entry memory overhead in bytes, excluding the command's arguments.
 const ENTRY: u64 = 48;
 
 /// All requests, faults and commands since the deployment was formed.
@@ -40,7 +40,7 @@ impl Record {
         };
         self.bytes += inputs.iter().map(|(_, what)| size(what)).sum::<u64>();
         if self.is_full() {
-            // The session can no longer be saved, because an incomplete one would not reproduce the run.
+            // An incomplete recording would not reproduce the run, so discard it. The session can no longer be saved.
             self.inputs = Vec::new();
             return;
         }
@@ -52,11 +52,11 @@ impl Record {
         self.bytes > MAX_RECORD
     }
 
-    /// Writes the scenario to `file`, and the input of real clients to a second file next to it. Only replaces files that
-    /// this program has saved.
+    /// Writes the scenario to `file`, and the real clients' input to a second file next to it. Only overwrites files that
+    /// Slotscope itself saved.
     ///
     /// # Errors
-    /// The session is too long, or a file cannot be written.
+    /// Fails if the session is too long or a file cannot be written.
     pub fn save(&self, source: &Source, seed: u64, end: Dur, file: &Path) -> Result<(), String> {
         if self.is_full() {
             let most = MAX_RECORD >> 20;
@@ -88,8 +88,8 @@ impl Record {
     }
 }
 
-/// Renames a file that this program saved, and its session, so that new ones can take their place. Returns their old and new
-/// paths. Does not rename any other file, so that saving fails instead of overwriting it.
+/// Moves a previously saved scenario and its session file out of the way, and returns their old and new paths. Files that
+/// Slotscope did not save are left in place, so that saving fails rather than overwriting them.
 fn set_aside(file: &Path) -> Vec<(PathBuf, PathBuf)> {
     let table = fs::read_to_string(file).ok().and_then(|text| text.parse::<toml::Table>().ok());
     if table.is_none_or(|table| !table.contains_key("model")) {

@@ -1,5 +1,5 @@
-//! Lets all simulated `redis-server` programs of a user share one deployment. They find it through a folder that contains
-//! its address.
+//! Lets all of a user's simulated `redis-server` programs share one deployment. They discover it through an address file in a
+//! shared folder.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -18,12 +18,12 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     pub port: u16,
-    /// Secret that a program must present to join. It is in a file that only the user can read.
+    /// The secret that a program must present to join. It is stored in a file that only the user can read.
     pub word: String,
 }
 
-/// Returns the folder of a user's deployment. This is `SLOTSCOPE_UNIVERSE` if it is set, otherwise the folder `universe`
-/// next to the file with the user's progress in the lessons.
+/// Returns the folder for the user's deployment: `SLOTSCOPE_UNIVERSE` if set, otherwise `universe` next to the lesson progress
+/// file.
 pub fn folder(named: Option<PathBuf>, lessons: Option<PathBuf>) -> Option<PathBuf> {
     named.filter(|p| !p.as_os_str().is_empty()).or_else(|| Some(lessons?.parent()?.join("universe")))
 }

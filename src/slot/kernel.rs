@@ -1,4 +1,4 @@
-//! The kernels for slot hashing, the selection of the fastest one, and batches of keys.
+//! Slot hashing kernels, run-time selection of the fastest one, and key batches.
 
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::{error::Error, fmt};
@@ -51,10 +51,10 @@ fn slots_portable(keys: &Keys<'_>, out: &mut [u16]) {
     }
 }
 
-/// A kernel with its requirements.
+/// A kernel and the processor features it requires.
 pub(super) struct Choice {
     pub kernel: Kernel,
-    /// Returns the names of the required processor features, each with whether this processor has it.
+    /// Returns the required processor features, as (name, is supported) pairs.
     pub needs: fn() -> Vec<(&'static str, bool)>,
     /// The version of [`in_bounds`] for processors with these features.
     pub in_bounds: fn(&[u32], &[u32], u32) -> bool,
@@ -76,10 +76,10 @@ static CHOICES: [Choice; 1] = [ANYWHERE];
 /// The portable fallback, which works on every machine.
 pub(super) const ANYWHERE: Choice = Choice { kernel: PORTABLE, needs: Vec::new, in_bounds };
 
-/// Index of the fastest choice on this machine, counted from one. Zero if it has not been determined yet.
+/// 1-based index of the fastest kernel on this machine, or zero if it has not been determined yet.
 static CHOSEN: AtomicU8 = AtomicU8::new(0);
 
-/// Functions for a single key, indexed by [`CHOSEN`]. A table look-up with a predictable indirect call is cheaper than comparing and
+/// Single-key hash functions, indexed by [`CHOSEN`]. A table look-up with a predictable indirect call is cheaper than comparing and
 /// branching. The table has eight entries so that the compiler can omit the bounds check.
 static SINGLE: [fn(&[u8]) -> u16; 8] = {
     let mut all: [fn(&[u8]) -> u16; 8] = [|key| choose().kernel.slot(key); 8];
@@ -143,8 +143,7 @@ pub fn key_slots(keys: &Keys<'_>, out: &mut [u16]) -> usize {
     chosen().kernel.slots(keys, out)
 }
 
-/// Returns whether each start is at most its end, and each end at most `len`. There is no early exit, so that the compiler can use
-/// vector comparisons.
+/// Returns whether `start <= end <= len` holds for every key. There is no early exit, so that the compiler can vectorise the loop.
 #[inline(always)]
 pub(super) fn in_bounds(starts: &[u32], ends: &[u32], len: u32) -> bool {
     !starts.iter().zip(ends).fold(false, |wrong, (&s, &e)| wrong | (s > e) | (e > len))
@@ -159,7 +158,7 @@ pub struct Keys<'a> {
     ends: &'a [u32],
 }
 
-/// The error for invalid offsets of keys.
+/// The error returned when key offsets are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BadOffsets {
     NoOffsets,

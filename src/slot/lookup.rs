@@ -1,25 +1,25 @@
-//! Hashes many keys together with tables in registers, mainly for processors without wide carry-less multiplication.
+//! Batch hashing with in-register look-up tables, mainly for processors without wide carry-less multiplication.
 //!
-//! The last sixteen bytes of each key are loaded into a register, and the registers are transposed so that each holds one byte of every key.
-//! A shuffle instruction looks up 4 bits in a table of sixteen bytes. So each byte takes four look-ups (two halves, and two bytes of the
-//! CRC), each for as many keys as a register has bytes. Bytes before the start of a key count as zero, which has no effect. Longer keys take
-//! several rounds from the front, where the CRC so far is added to the next two bytes.
+//! The last sixteen bytes of each key are loaded into a register, and the registers are transposed so that each holds one byte of every
+//! key. A shuffle instruction looks up a nibble in a 16-byte table, so each byte takes four look-ups (two nibbles times two CRC bytes),
+//! each covering as many keys as a register has bytes. Bytes before the start of a key are treated as zero, which does not affect the CRC.
+//! Longer keys take several rounds, front to back, with the running CRC XORed into the next two bytes.
 //!
-//! All keys take the same steps regardless of length and tag, which avoids mispredicted branches. Keys of more than [`LONGEST`] bytes without
-//! a tag near their start are left to the kernel for single keys.
+//! All keys take the same steps regardless of length and tag, which avoids mispredicted branches. Keys longer than [`LONGEST`] bytes
+//! without a tag near the start fall back to the single-key kernel.
 
 use std::mem::MaybeUninit;
 
 use super::{pieces::Lanes, portable};
 
-/// Maximum number of hashed bytes per key. Keys with more are left to the kernel for single keys.
+/// Maximum number of hashed bytes per key. Longer keys fall back to the single-key kernel.
 pub(super) const LONGEST: usize = 64;
 
 /// Number of bytes of each key that one round processes.
 pub(super) const ROUND: usize = 16;
 
-/// Four lookup tables for each byte of a round. The first two contain the contribution of the byte's lower four bits to the
-/// lower and to the upper byte of the CRC. The other two contain the same for the byte's upper four bits.
+/// Four look-up tables for each byte of a round. The first two give the low nibble's contribution to the low and high bytes of
+/// the CRC; the other two do the same for the high nibble.
 pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
     let all = portable::tables();
     let mut parts = [[[0; 16]; 4]; ROUND];
@@ -49,10 +49,10 @@ pub(super) static REACHED: Lanes<[u8; 16], ROUND> = Lanes({
     all
 });
 
-/// Maximum number of bytes to copy, for keys whose surrounding memory cannot be read.
+/// Maximum number of key bytes copied to a padded buffer when it is unsafe to read the memory around them.
 const COPIED: usize = 64 * LONGEST;
 
-/// A copy of the keys of a group, with padding on both sides.
+/// A copy of one group's keys, padded on both sides.
 pub(super) struct Copied(MaybeUninit<[u8; LONGEST + COPIED + LONGEST]>);
 
 impl Copied {
@@ -100,7 +100,8 @@ macro_rules! batch {
             slots_with(keys, out, |_, _, _, _| false, |key| slot_of_one(key));
         }
 
-        /// Like `slots`, but uses `one` for single keys. `short` may hash a group in a faster way, and returns whether it did.
+        /// Like `slots`, but uses `one` for single keys. `short` is an optional fast path that returns whether it handled a
+        /// group.
         #[target_feature(enable = $features)]
         pub(in super::super) fn slots_with(
             keys: &Keys<'_>,
@@ -137,8 +138,8 @@ macro_rules! batch {
             out_rest.copy_from_slice(&slots[..out_rest.len()]);
         }
 
-        /// Hashes a full group and returns whether it has tags. The next call gets the result as `tags_before`. If it is
-        /// true, that group probably has tags too, so the quick check for a `{` is skipped.
+        /// Hashes a full group and returns whether it contains any tags. The result is passed to the next call as
+        /// `tags_before`: if set, that group probably has tags too, so the quick scan for `{` is skipped.
         #[inline]
         #[target_feature(enable = $features)]
         fn group(
@@ -151,7 +152,7 @@ macro_rules! batch {
         ) -> bool {
             let mut hashed = Hashed { ends: *ends, lens: [0; $keys], long: 0, longest: 0, tags: false };
             let (first, last) = survey(starts, ends, &mut hashed);
-            // Prefetch the next group, because the hardware prefetcher would be late.
+            // Prefetch the next group, because the hardware prefetcher would not load it in time.
             for at in (last..last + (last - first).min(LONGEST * $keys)).step_by(64) {
                 call_for(bytes.as_ptr().wrapping_add(at));
             }
@@ -231,7 +232,7 @@ macro_rules! batch {
                     low = xor(low, xor(look_up(table(&parts[0]), lower), look_up(table(&parts[2]), upper)));
                     high = xor(high, xor(look_up(table(&parts[1]), lower), look_up(table(&parts[3]), upper)));
                 };
-                // Unrolled by hand, because a loop would keep the rows in memory.
+                // Unrolled by hand, because a loop would spill the rows to memory.
                 add(0, xor(rows[0], before[0]));
                 add(1, xor(rows[1], before[1]));
                 add(2, rows[2]);
@@ -274,7 +275,7 @@ pub(super) fn anew<T>(at: &T) -> &T {
 pub(super) struct Hashed<const N: usize> {
     /// The ends of the hashed parts.
     pub ends: [u32; N],
-    /// The lengths of the hashed parts. Zero for keys that are left to the kernel for single keys.
+    /// The lengths of the hashed parts. Zero for keys that fall back to the single-key kernel.
     pub lens: [u8; N],
     /// Bit mask of the keys that must be hashed one by one. Initially, these are all keys longer than [`LONGEST`].
     pub long: u64,

@@ -1,8 +1,8 @@
-//! Plans which slots to move between masters to balance their load, in integer arithmetic.
+//! Plans slot moves that balance the load across masters, using only integer arithmetic.
 
 use super::{Measure, SLOTS, SlotSet, Tally};
 
-/// Returns the slots that `redis-cli --cluster create` assigns to each of `masters` masters.
+/// Returns the slots that `redis-cli --cluster create` assigns to each master in a cluster with `masters` masters.
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
 pub fn even_split(masters: u16) -> Vec<SlotSet> {
@@ -19,7 +19,7 @@ pub fn even_split(masters: u16) -> Vec<SlotSet> {
         .collect()
 }
 
-/// A slot to move. Masters are given by their index.
+/// A single slot move. Masters are identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Move {
     pub slot: u16,
@@ -28,7 +28,7 @@ pub struct Move {
     pub load: u64,
 }
 
-/// A list of moves with its result.
+/// A list of moves and the balance they achieve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MovePlan {
     pub moves: Vec<Move>,
@@ -36,7 +36,7 @@ pub struct MovePlan {
     pub after: Vec<u64>,
     /// Whether all masters end up within the threshold.
     pub reached: bool,
-    /// Lower bound of the load that any plan has to move to reach the threshold.
+    /// A lower bound on the load that any plan must move to get within the threshold.
     pub at_least: u64,
 }
 
@@ -50,18 +50,17 @@ impl MovePlan {
 /// How to select the slot that a master gives away next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// The slot with the highest load that takes neither master past the mean. If there is none, the slot with the lowest
-    /// load.
+    /// The heaviest slot that takes neither master past the mean, or the lightest slot if there is no such slot.
     Any,
     /// Always the lowest slot, like `redis-cli --cluster reshard`.
     Lowest,
 }
 
-/// Plans moves after which each master's load is within `permille` thousandths of the mean.
+/// Plans moves that bring each master's load to within `permille` thousandths of the mean.
 ///
-/// Each step moves one slot from the most loaded to the least loaded master, and no slot moves twice. [`Choice::Any`] keeps
-/// the total load that is moved close to the minimum. Stops early if single slots are so large that every further move would
-/// make the balance worse.
+/// Each step moves one slot from the most loaded to the least loaded master, and no slot moves twice. [`Choice::Any`] keeps the
+/// total load moved close to the minimum. Stops early if individual slots are so large that any further move would worsen the
+/// balance.
 pub fn plan_moves(
     tally: &Tally,
     masters: &[SlotSet],

@@ -1,16 +1,16 @@
-//! The arithmetic and the tables of the kernels with carry-less multiplication.
+//! Arithmetic and tables for the carry-less multiplication kernels.
 //!
-//! A key is a polynomial M over GF(2) with its first bit as the highest power. Its CRC is M x^16 mod P with P = x^16 + x^12 + x^5 + 1.
-//! With the quotient q of that division (the CRC quotient), the remainder is M x^16 - q P. Since the CRC is its lowest 16 bits, only
-//! the lowest 16 bits of q matter, and `crc = q ^ q << 5 ^ q << 12`. Each bit of q is a sum of products of bits of M and bits of the
-//! power series x^16 / P. A single 64-bit carry-less multiplication computes all these sums for 48 bits of M, in bits 48 to 63 of the
-//! product (see [`window`]).
+//! A key is a polynomial M over GF(2) with its first bit as the highest power. Its CRC is M x^16 mod P, where P = x^16 + x^12 + x^5 + 1. If
+//! q is the quotient of that division (the CRC quotient), the remainder is M x^16 - q P. Since the CRC is its lowest 16 bits, only the
+//! lowest 16 bits of q matter, and `crc = q ^ q << 5 ^ q << 12`. Each bit of q is a sum of products of bits of M and bits of the power
+//! series x^16 / P. A single 64-bit carry-less multiplication computes all these sums for 48 bits of M, in bits 48 to 63 of the product
+//! (see [`window`]).
 //!
-//! So a key is split into independent pieces of six bytes. Each is multiplied by the constant for its distance from the end of the key, and
-//! the sum of the products only needs a few shifts. Leading zero bytes have no effect, so keys are aligned at their ends.
+//! A key is therefore split into independent six-byte pieces. Each is multiplied by the constant for its distance from the end of the key,
+//! and the sum of the products only needs a few shifts. Leading zero bytes have no effect, so keys are right-aligned.
 //!
-//! Longer keys are folded first: 16 bytes at a distance of d bits from the end are replaced by the products of their halves with
-//! x^(d + 64) mod P and x^d mod P, which are congruent and d bits closer to the end.
+//! Longer keys are folded first: 16 bytes at a distance of d bits from the end are replaced by the products of their halves with x^(d + 64)
+//! mod P and x^d mod P, which are congruent and d bits closer to the end.
 
 use super::{SLOTS, portable::POLY};
 
@@ -72,7 +72,7 @@ pub(super) const fn folds<const BITS: usize, const N: usize>() -> [[u64; 2]; N] 
 pub(super) static FOLD_BYTES: Lanes<[u64; 2], { 32 * UNROLLED + 1 }> =
     Lanes(folds::<8, { 32 * UNROLLED + 1 }>());
 
-/// Returns the slot that results from the low 16 bits of the CRC quotient.
+/// Computes the slot from the low 16 bits of the CRC quotient.
 #[inline(always)]
 pub(super) fn slot_of_quotient(q: u64) -> u16 {
     (q ^ q << 5 ^ q << 12) as u16 & (SLOTS - 1)
@@ -117,8 +117,7 @@ pub(super) static REVERSE: Lanes<u8, 32> = Lanes({
     all
 });
 
-/// For n from 8 to 16, row n is the shuffle mask that restores an n-byte key from a register with its first eight and its
-/// last eight bytes.
+/// Row n (8 to 16) is the shuffle mask that reassembles an n-byte key from a register holding its first and last eight bytes.
 pub(super) static JOIN: Lanes<[u8; 16], 17> = Lanes({
     let mut all = [[0x80; 16]; 17];
     let mut n = 8;

@@ -3,10 +3,10 @@
 
 use super::{SLOTS, hash_tag, short::Short};
 
-/// The polynomial x^16 + x^12 + x^5 + 1 without its first term.
+/// The polynomial x^16 + x^12 + x^5 + 1, with the leading term implicit.
 pub(super) const POLY: u16 = 0x1021;
 
-/// Computes CRC16/XMODEM bit by bit. Tests compare all kernels with this definition.
+/// Computes CRC16/XMODEM bit by bit. This is the reference implementation that all kernels are tested against.
 ///
 /// redis: crc16.c crc16 @7.0.15
 pub fn crc16_bitwise(bytes: &[u8]) -> u16 {
@@ -20,7 +20,7 @@ pub fn crc16_bitwise(bytes: &[u8]) -> u16 {
     crc
 }
 
-/// Number of bytes that the tables process together.
+/// Number of bytes processed per step.
 const STRIDE: usize = 16;
 
 /// `TABLES[n][b]` is the CRC of the byte `b` followed by `n` zero bytes. The CRC is linear, so for up to 16 bytes it is the XOR of one entry

@@ -1,11 +1,11 @@
-//! A set of hash slots as a bitmap of 2,048 bytes, as in the header of cluster bus packets.
+//! A set of hash slots, stored as a 2,048-byte bitmap like the one in the cluster bus packet header.
 
 use std::{cmp::Ordering, fmt, ops::RangeInclusive};
 
 /// Number of hash slots in a cluster.
 pub const SLOTS: u16 = 16384;
 
-/// A set of slots. It is displayed like in Redis: `0-5460 5462 6000-6999`.
+/// A set of slots. Displays in Redis's notation: `0-5460 5462 6000-6999`.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct SlotSet {
     words: [u64; 256],
@@ -85,7 +85,7 @@ impl SlotSet {
         let mut out = Vec::new();
         let mut first = None;
         for (b, block) in self.words.as_chunks::<8>().0.iter().enumerate() {
-            // Usually, all slots of a block are in the same state as the last slot before the block.
+            // Fast path: most blocks just continue the previous range or gap.
             let as_before = if first.is_some() { u64::MAX } else { 0 };
             if block.iter().fold(0, |differs, word| differs | word ^ as_before) == 0 {
                 continue;

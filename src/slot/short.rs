@@ -1,4 +1,4 @@
-//! Loads short keys and short hash tags as integers, which covers most keys.
+//! Loads short keys and short hash tags as integers. This fast path covers most keys.
 
 use super::tag::equal_bytes;
 
@@ -62,12 +62,12 @@ fn tag(rest: &[u8]) -> Option<u64> {
     first.checked_shr(64 - (close.trailing_zeros() & !7))
 }
 
-/// Loads up to eight bytes with overlapping reads, which needs fewer branches than single bytes.
+/// Loads up to eight bytes using overlapping reads, which takes fewer branches than reading byte by byte.
 #[inline(always)]
 pub(super) fn one(bytes: &[u8]) -> u64 {
     let len = bytes.len();
     if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {
-        // Overlapping bytes are identical and at the same position.
+        // The overlapping bytes land in the same positions, so ORing them twice is harmless.
         let (first, last) = (u32::from_be_bytes(*first), u32::from_be_bytes(*last));
         return u64::from(first) << (8 * (len - 4) % 64) | u64::from(last);
     }
@@ -105,7 +105,7 @@ mod tests {
         let bytes: Vec<u8> = (1..=17).map(|i| i * 13).collect();
         for len in 0..=16 {
             assert_eq!(Short::of(&bytes[..len]).map(number), Some(slowly(&bytes[..len])));
-            // Try `{` and `}` at every position, also among bytes that differ from them in only one or two bits.
+            // Try `{` and `}` at every position, including among filler bytes that differ from a brace by only one or two bits.
             for filler in [b'x', b'|', b'z', b'~', 0xFB, 0xFD, 0] {
                 for (open, close) in (0..40).flat_map(|o| (0..40).map(move |c| (o, c))) {
                     let mut key = vec![filler; len + 24];

@@ -16,7 +16,7 @@ pub fn hash_tag(key: &[u8]) -> &[u8] {
     }
 }
 
-/// The case of the hash tag rule that applies to a key.
+/// Which case of the hash tag rule applies to a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TagRule {
     /// The key has no `{`, so the whole key is hashed.
@@ -44,29 +44,29 @@ impl TagRule {
 const ONES: u64 = 0x0101_0101_0101_0101;
 const TOPS: u64 = 0x8080_8080_8080_8080;
 
-/// Finds the lowest byte of `word` that equals `byte`. The lowest set bit of the result is the top bit of this byte. Higher
-/// bits are undefined. Returns 0 if no byte is equal.
+/// Finds the lowest byte of `word` that equals `byte`. The result's lowest set bit is the top bit of that byte, and any higher
+/// bits are unspecified. Returns 0 if there is no match.
 #[inline(always)]
 pub(super) fn equal_bytes(word: u64, byte: u8) -> u64 {
     let x = word ^ (ONES * u64::from(byte));
     x.wrapping_sub(ONES) & !x & TOPS
 }
 
-/// Number of bytes to check before the first branch, so that the compiler can use vector comparisons.
+/// Number of bytes checked before the first branch, so that the compiler can vectorise the comparison.
 const STEP: usize = 32;
 
-/// Returns the position of the first `byte`.
+/// Returns the index of the first occurrence of `byte`.
 #[inline]
 pub(super) fn find(bytes: &[u8], byte: u8) -> Option<usize> {
     let place = |word: u64| equal_bytes(word, byte).trailing_zeros() as usize / 8;
     let Some(last) = bytes.len().checked_sub(8) else {
-        // Missing bytes are zero, which is not a brace.
+        // The word is zero-padded, and zero never matches a brace.
         let word = short::one(bytes).swap_bytes() >> (8 * (8 - bytes.len()) % 64);
         return Some(place(word)).filter(|&at| at < bytes.len());
     };
     let absent = |step: &&[u8; STEP]| !step.iter().fold(false, |any, &b| any | (b == byte));
     let mut done = STEP * bytes.as_chunks::<STEP>().0.iter().take_while(absent).count();
-    // Search eight bytes at a time. The last step may repeat some bytes, so that it also has eight.
+    // Search eight bytes at a time. The last read may overlap the previous one.
     while done < bytes.len() {
         let from = done.min(last);
         let at = place(u64::from_le_bytes(*bytes[from..].first_chunk()?));
@@ -108,7 +108,7 @@ mod tests {
         }
     }
 
-    /// Checks `hash_tag` against a simple implementation, for every position of `{` and `}` in keys of up to 39 bytes.
+    /// Checks `hash_tag` against a naive implementation, for every position of `{` and `}` in keys of up to 39 bytes.
     #[test]
     fn finds_braces_at_every_position() {
         fn slowly(key: &[u8]) -> &[u8] {
@@ -119,7 +119,7 @@ mod tests {
             }
         }
         for len in 0..40 {
-            // Bytes with almost the same value as a brace, which would reveal a borrow between bytes.
+            // Filler bytes close in value to a brace, to catch a borrow propagating between bytes.
             for filler in [b'x', b'|', b'z', b'~', 0xFB, 0] {
                 for a in 0..len {
                     for b in 0..len {

@@ -2,13 +2,13 @@
 
 use super::{SLOTS, SlotSet};
 
-/// Keys and bytes per slot, in a constant amount of memory.
+/// Per-slot key and byte counts, in constant memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tally {
     slots: Vec<Load>,
 }
 
-/// Keys and bytes of one or more slots.
+/// The key and byte counts of one or more slots.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Load {
     pub keys: u64,
@@ -46,7 +46,7 @@ impl Tally {
     /// Adds `load` to the total of a slot. The slot number is taken modulo 16384.
     #[inline]
     pub fn add(&mut self, slot: u16, load: Load) {
-        // With the remainder, the compiler can omit the bounds check.
+        // The modulo lets the compiler omit the bounds check.
         let at = &mut self.slots[..usize::from(SLOTS)][usize::from(slot % SLOTS)];
         at.keys = at.keys.wrapping_add(load.keys);
         at.bytes = at.bytes.wrapping_add(load.bytes);

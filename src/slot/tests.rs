@@ -1,4 +1,4 @@
-//! Checks the slots from all kernels against a simple implementation.
+//! Tests every kernel against a reference implementation.
 
 #[cfg(unix)]
 #[allow(unsafe_code)]
@@ -10,7 +10,7 @@ fn definition(key: &[u8]) -> u16 {
     crc16_bitwise(hash_tag(key)) & (SLOTS - 1)
 }
 
-/// Generates random keys: any bytes, text, and some braces.
+/// Generates random keys from a mix of arbitrary bytes, text and braces.
 fn some_keys(seed: u64, count: usize, max_len: usize) -> Vec<Vec<u8>> {
     let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1;
     let mut next = move || {
@@ -47,7 +47,7 @@ fn pack(keys: &[Vec<u8>]) -> (Vec<u8>, Vec<u32>) {
     (bytes, offsets)
 }
 
-/// CI sets SLOTSCOPE_KERNEL to the fastest kernel that the machine must support, so that none is silently skipped.
+/// CI sets SLOTSCOPE_KERNEL to the fastest kernel that the machine should support, so that no kernel is silently skipped.
 #[test]
 fn selects_the_expected_kernel() {
     let fastest = kernels().last().map(|kernel| kernel.name);
@@ -65,7 +65,7 @@ fn hashes_all_keys_of_one_and_two_bytes() {
     same_as_the_definition(&keys);
 }
 
-/// Checks the slots of the keys, one by one and as a batch, with each kernel and with the functions that choose a kernel.
+/// Checks every kernel and the dispatching functions against the reference implementation, both per key and in a batch.
 fn same_as_the_definition(keys: &[Vec<u8>]) {
     let want: Vec<u16> = keys.iter().map(|k| definition(k)).collect();
     let (bytes, offsets) = pack(keys);
@@ -107,7 +107,7 @@ fn hashes_mixed_keys() {
     }
 }
 
-/// Keys with the reply of CLUSTER KEYSLOT in Redis 7.0.15.
+/// Keys and their slots, as reported by CLUSTER KEYSLOT in Redis 7.0.15.
 const KNOWN: [(&[u8], u16); 36] = [
     (b"", 0),
     (b"a", 15495),
@@ -174,7 +174,7 @@ fn other_crates_agree_with_the_definition() {
     }
 }
 
-/// Tests all positions of two braces in keys whose length is near a limit of some kernel.
+/// Tests every placement of two braces, for key lengths near the kernels' size thresholds.
 #[test]
 fn finds_braces_at_every_position_of_a_register() {
     let mut keys = Vec::new();
@@ -214,7 +214,7 @@ fn hashes_keys_with_gaps_and_in_any_order() {
         let all = Keys::between(&bytes, &starts, &ends).unwrap();
         let want: Vec<u16> = all.iter().map(definition).collect();
         for kernel in kernels() {
-            // An output buffer that is too short by one is filled completely.
+            // If the output buffer is one element too short, it is still filled completely.
             let mut got = vec![0; keys.len() - 1];
             assert_eq!(kernel.slots(&all, &mut got), keys.len() - 1);
             assert_eq!(got, want[..keys.len() - 1], "{}", kernel.name);
@@ -254,7 +254,7 @@ mod any {
     }
 }
 
-/// Compares with CLUSTER KEYSLOT of a real server, started on a free port of the loopback interface.
+/// Checks the slots against CLUSTER KEYSLOT on a real server, started on a free loopback port.
 #[test]
 fn agrees_with_a_running_server() {
     use std::io::{BufRead, BufReader, Write};

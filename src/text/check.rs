@@ -9,8 +9,8 @@ pub fn is_check(text: impl AsRef<[u8]>) -> bool {
     String::from_utf8_lossy(text.as_ref()).lines().any(|l| head(&plain(l)).is_some())
 }
 
-/// Parses the list of nodes in the output of `redis-cli --cluster check`. Epochs and times are 0, because they are not printed.
-/// If there are several lists, such as before and after a repair, the last one counts.
+/// Parses the node list in the output of `redis-cli --cluster check`. Epochs and times are set to 0, because the output omits
+/// them. If there are several lists, such as before and after a repair, the last one is used.
 ///
 /// redis: redis-cli.c clusterManagerNodeInfo @7.0.15
 ///
@@ -136,7 +136,7 @@ mod tests {
         let replica = &read.nodes[2];
         assert!(replica.flags.has(NodeFlags::SLAVE.with(NodeFlags::PFAIL)));
         assert_eq!(replica.master, Some(read.nodes[0].name));
-        // The same list twice counts as one.
+        // Repeating the list gives the same result.
         let again = parse_check([TEXT, TEXT].concat()).unwrap();
         assert_eq!(again, read);
     }

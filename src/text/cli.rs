@@ -8,7 +8,7 @@ const MAX_DEPTH: usize = 64;
 
 /// Parses one reply that redis-cli printed on a terminal. This is the inverse of `Value`'s `Display`.
 ///
-/// With RESP2, redis-cli prints maps as arrays, so the result has arrays, too. Text in an unknown format becomes a status.
+/// With RESP2, redis-cli prints maps as arrays, so they are parsed as arrays. Unrecognised text is parsed as a status reply.
 ///
 /// redis: redis-cli.c cliFormatReplyTTY @7.0.15
 pub fn parse_cli(text: impl AsRef<[u8]>) -> Result<Value, TextError> {

@@ -12,10 +12,10 @@ pub struct InfoSection {
     pub fields: Vec<(String, String)>,
 }
 
-/// CLUSTER INFO. Its `Display` is the text that Redis writes.
+/// A parsed CLUSTER INFO reply. `Display` formats it the way Redis does.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterInfo {
-    /// Whether the text contains `cluster_state:ok`, not `cluster_state:fail`.
+    /// True for `cluster_state:ok`, false for `cluster_state:fail`.
     pub state_ok: bool,
     pub slots_assigned: u32,
     pub slots_ok: u32,
@@ -25,7 +25,7 @@ pub struct ClusterInfo {
     pub size: u32,
     pub current_epoch: u64,
     pub my_epoch: u64,
-    /// Number of messages sent, by type and in Redis's order. Types without messages are missing.
+    /// Number of messages sent per type, in the order Redis lists them. Types with a count of zero are omitted.
     pub sent: Vec<(String, u64)>,
     pub messages_sent: u64,
     pub received: Vec<(String, u64)>,
@@ -33,7 +33,7 @@ pub struct ClusterInfo {
     pub links_buffer_limit_exceeded: u64,
 }
 
-/// Parses INFO, or CLUSTER INFO, which becomes one section without a title.
+/// Parses INFO or CLUSTER INFO. The latter yields a single untitled section.
 ///
 /// redis: server.c genRedisInfoString @7.0.15
 pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError> {
@@ -58,11 +58,11 @@ pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError>
     Ok(sections)
 }
 
-/// The last field of CLUSTER INFO, which Redis 7.0 added.
+/// The last field of CLUSTER INFO, added in Redis 7.0.
 const SINCE_7: &str = "total_cluster_links_buffer_limit_exceeded";
 
-/// Parses CLUSTER INFO. All fields of Redis 7.0.15 must be there and in order, except the last one, which 6.2 does not have.
-/// Fields of later versions are skipped. redis: cluster.c clusterCommand (INFO) @7.0.15
+/// Parses CLUSTER INFO. Every Redis 7.0.15 field must be present and in order, except the last, which 6.2 lacks. Fields added
+/// in later versions are skipped. redis: cluster.c clusterCommand (INFO) @7.0.15
 pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextError> {
     let mut found = ClusterInfo::default();
     let mut known = Vec::new();
@@ -96,7 +96,7 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
 }
 
 impl ClusterInfo {
-    /// Stores a field. Returns `false` if Redis 7.0.15 does not have it.
+    /// Stores a field. Returns `false` if the field does not exist in Redis 7.0.15.
     fn take(&mut self, name: &str, value: &str) -> Result<bool, &'static str> {
         if name == "cluster_state" {
             self.state_ok = match value {

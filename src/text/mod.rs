@@ -33,7 +33,7 @@ pub use replies::{
 
 use std::fmt;
 
-/// Maximum size of a text, for all parsers of this module.
+/// Maximum input size in bytes for every parser in this module.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;
 
 /// Maximum number of lines.
@@ -42,18 +42,18 @@ pub const MAX_TEXT_LINES: usize = 1 << 20;
 /// Number of errors after which a parser stops.
 pub const MAX_TEXT_ERRORS: usize = 50;
 
-/// An error in a text. Its `Display` shows the line with a caret below it.
+/// A parse error. `Display` shows the offending line with a caret below it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct TextError {
-    /// Line number, from 1.
+    /// 1-based line number.
     pub line: usize,
-    /// Position of the first wrong character in its line, from 1.
+    /// 1-based column of the first offending character.
     pub column: usize,
-    /// Offset of the first wrong byte in the text.
+    /// Byte offset of the error in the input.
     pub start: usize,
-    /// Number of wrong bytes.
+    /// Length of the offending text in bytes.
     pub len: usize,
-    /// Says what is wrong and what is expected.
+    /// What is wrong, and what was expected instead.
     pub message: String,
     /// The line, shortened to fit on a screen.
     pub line_text: String,
@@ -69,10 +69,10 @@ impl fmt::Display for TextError {
     }
 }
 
-/// A line with its position, which error messages need.
+/// A line of input, with its position for error messages.
 #[derive(Clone, Copy)]
 struct Line<'a> {
-    /// Line number, from 1.
+    /// 1-based line number.
     number: usize,
     /// Offset of the line in the text.
     start: usize,
@@ -107,7 +107,7 @@ impl<'a> Line<'a> {
     }
 }
 
-/// Splits a text into lines. Fails if it is too large or binary.
+/// Splits the input into lines. Fails if it is too large or is binary data.
 fn lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
     let refuse = |start: usize, message: String| {
         let line = 1 + text[..start].iter().filter(|&&b| b == b'\n').count();

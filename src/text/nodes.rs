@@ -11,11 +11,11 @@ use crate::slot::SLOTS;
 /// redis: cluster.c clusterLoadConfig @7.0.15
 pub const CORRUPTED: &str = "Unrecoverable error: corrupted cluster config file.";
 
-/// The id of a node: 40 characters of `a-z0-9`.
+/// A node id: 40 characters from `a-z0-9`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeName([u8; 40]);
 
-/// The set of flags in a node's line. The constants are in the order in which Redis writes them.
+/// A node's flags. The constants are declared in the order Redis prints them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct NodeFlags(u8);
 
@@ -23,7 +23,7 @@ pub struct NodeFlags(u8);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeLine {
     pub name: NodeName,
-    /// Empty if unknown.
+    /// The node's IP address, or empty if unknown.
     pub ip: String,
     pub port: u16,
     /// Port of the cluster bus.
@@ -38,15 +38,14 @@ pub struct NodeLine {
     pub pong_received: i64,
     pub epoch: u64,
     pub connected: bool,
-    /// Inclusive ranges.
+    /// The node's slots, as inclusive ranges.
     pub slots: Vec<(u16, u16)>,
     /// Slots that are being migrated or imported, in the same order as in the line.
     pub open: Vec<OpenSlot>,
 }
 
 impl NodeLine {
-    /// Returns the client port, and whether it is a TLS port. If a node has only a TLS port, its line contains the port in an
-    /// auxiliary field.
+    /// Returns the client port and whether it uses TLS. A TLS-only node reports its port in an auxiliary field.
     pub fn client_port(&self) -> (u16, bool) {
         let tls = self.aux.iter().find_map(|aux| aux.strip_prefix("tls-port=")?.parse().ok());
         match (self.port, tls) {
@@ -72,7 +71,7 @@ pub struct NodesVars {
     pub last_vote_epoch: u64,
 }
 
-/// A parsed CLUSTER NODES reply or nodes.conf. Only a nodes.conf has `vars`. Its `Display` is the text that Redis writes.
+/// A parsed CLUSTER NODES reply or nodes.conf. Only nodes.conf has `vars`. `Display` formats it the way Redis does.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodesText {
     pub nodes: Vec<NodeLine>,
@@ -94,7 +93,7 @@ pub fn parse_nodes(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> 
 }
 
 impl NodesText {
-    /// Returns the line of the node that wrote the text.
+    /// Returns the line flagged `myself`, which describes the node that produced this output.
     pub fn myself(&self) -> Option<&NodeLine> {
         self.nodes.iter().find(|node| node.flags.has(NodeFlags::MYSELF))
     }
@@ -148,7 +147,7 @@ impl NodeFlags {
     pub const NOADDR: NodeFlags = NodeFlags(64);
     pub const NOFAILOVER: NodeFlags = NodeFlags(128);
 
-    /// The names that Redis writes, lowest bit first.
+    /// The flag names as Redis prints them, lowest bit first.
     pub const NAMES: [&str; 8] =
         ["myself", "master", "slave", "fail?", "fail", "handshake", "noaddr", "nofailover"];
 
@@ -240,7 +239,7 @@ fn read_vars(line: &Line<'_>, words: &[&str]) -> Result<NodesVars, TextError> {
         } else if pair[0].eq_ignore_ascii_case("lastVoteEpoch") {
             vars.last_vote_epoch = value;
         }
-        // Redis logs a warning and skips other variables.
+        // Any other variable is skipped. Redis does the same, and logs a warning.
     }
     Ok(vars)
 }

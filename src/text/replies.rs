@@ -1,12 +1,12 @@
-//! Parses the replies of CLUSTER SLOTS, SHARDS and LINKS.
+//! Parses the replies to CLUSTER SLOTS, SHARDS and LINKS.
 //!
-//! Missing items and wrong types are errors. Unknown fields belong to later versions and are skipped.
+//! Missing items and wrong types are errors. Unknown fields are assumed to come from later versions and are skipped.
 
 use super::nodes::NodeName;
 use crate::resp::Value;
 use crate::slot::SLOTS;
 
-/// A range of CLUSTER SLOTS, with the master first and then its replicas.
+/// One slot range in a CLUSTER SLOTS reply. Its master is listed first, then its replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SlotsRow {
     pub first: u16,
@@ -29,7 +29,7 @@ pub struct Endpoint {
 pub struct Shard {
     /// The shard id, which Valkey includes since 9.1.
     pub id: Option<String>,
-    /// Inclusive ranges.
+    /// The shard's slots, as inclusive ranges.
     pub slots: Vec<(u16, u16)>,
     pub nodes: Vec<ShardNode>,
 }
@@ -40,12 +40,12 @@ pub struct ShardNode {
     pub port: Option<u16>,
     pub tls_port: Option<u16>,
     pub ip: String,
-    /// `None` if unknown.
+    /// The preferred endpoint, or `None` if unknown.
     pub endpoint: Option<String>,
     pub hostname: Option<String>,
-    /// Only in Valkey.
+    /// Reported only by Valkey.
     pub availability_zone: Option<String>,
-    /// Whether the role is `master` and not `replica`.
+    /// True if the role is `master`, false if it is `replica`.
     pub is_master: bool,
     pub replication_offset: i64,
     /// `online`, `fail` or `loading`.
@@ -68,7 +68,7 @@ pub struct LinkRow {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {why}")]
 pub struct ReplyError {
-    /// The path to the item, counted from 1 like redis-cli does: `2.nodes.1.port`.
+    /// The path to the item, with 1-based indices as in redis-cli: `2.nodes.1.port`.
     pub path: String,
     pub why: String,
 }
@@ -124,7 +124,7 @@ pub fn parse_links(reply: &Value) -> Read<Vec<LinkRow>> {
     })
 }
 
-/// Parses a node of CLUSTER SLOTS. In Redis 6.2, the map of other endpoints is missing.
+/// Parses a node entry in CLUSTER SLOTS. Redis 6.2 omits the map of additional endpoints.
 fn endpoint(value: &Value, at: &str) -> Read<Endpoint> {
     let [endpoint, port, id, rest @ ..] = array(value, at)? else {
         return wrong(at, "fewer than three items");
@@ -264,13 +264,13 @@ mod tests {
 
     #[test]
     fn reads_replies_of_other_versions() {
-        // Nodes have three items in Redis 6.2.
+        // In Redis 6.2, a node entry in CLUSTER SLOTS has only three fields.
         let six = format!(
             "1) 1) (integer) 0\n   2) (integer) 9\n   3) 1) \"10.0.0.1\"\n      2) (integer) 7000\n      3) \"{A}\""
         );
         let rows = parse_slots(&parse_cli(six).unwrap()).unwrap();
         assert_eq!((rows[0].nodes[0].port, rows[0].nodes[0].others.len()), (7000, 0));
-        // A reply as in Valkey 9.1, with an additional, unknown field.
+        // A Valkey 9.1 reply with an extra, unknown field.
         let text = |words: &[&str]| words.iter().copied().map(Value::bulk).collect::<Vec<_>>();
         let mut node = text(&["id", A, "ip", "10.0.0.1", "endpoint", "10.0.0.1", "role", "master"]);
         node.extend(text(&["health", "online", "availability-zone", "az1", "colour", "blue", "port"]));

@@ -1,11 +1,10 @@
-//! The digest of a run. Every dispatched event goes into it, recorded or not, so two runs have the same digest only if
-//! they did the same things in the same order at the same times. Intermediate digests ("rungs") narrow a mismatch down
-//! to 1,024 events.
+//! The digest of a run. It covers every dispatched event, recorded or not, so two runs have the same digest only if they did
+//! the same things in the same order at the same times. Intermediate digests ("rungs") narrow a mismatch down to 1,024 events.
 
 use crate::base::rng::mix;
 
-/// Version of the model. It must change whenever runs give different results than before. Otherwise `tests/lab/model.rs`
-/// fails, and its message names the command that increases the version.
+/// Version of the simulation model. Bump it whenever a change affects the results of runs. Otherwise `tests/lab/model.rs`
+/// fails, and prints the command that bumps it.
 pub const MODEL: u32 = 7;
 
 /// Number of events between two intermediate digests.
@@ -37,7 +36,7 @@ impl Digest {
         }
     }
 
-    /// Adds a detail of the last event.
+    /// Mixes additional data about the last event into the digest.
     pub fn detail(&mut self, what: u64) {
         self.state = mix(self.state ^ what);
     }

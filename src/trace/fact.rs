@@ -1,5 +1,5 @@
-//! Everything that can happen in a run, or that the log of a real server can report. The texts are in `table`. "This node"
-//! is always the host of the event.
+//! Everything that can happen in a run or appear in a real server's log. The wording is in `table`. "This node" always means
+//! the host on which the event occurred.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -18,9 +18,9 @@ fn is_none(number: &u64) -> bool {
 pub enum Level {
     /// The main events of the run: faults, detection, votes, promotions, cluster states.
     Headline,
-    /// Redis log lines at notice and warning.
+    /// Lines that Redis logs at the notice and warning levels.
     Notice,
-    /// Redis log lines at verbose and debug, except packets.
+    /// Lines that Redis logs at the verbose and debug levels, except those about packets.
     Debug,
     /// Every packet.
     Packet,
@@ -53,9 +53,9 @@ pub enum DenyReason {
     OldEpoch { requested: u64, current: u64 },
     /// The node has already voted in this epoch.
     AlreadyVoted { epoch: u64 },
-    /// The node that asks is a master.
+    /// The requesting node is a master.
     IsMaster,
-    /// The master of the replica that asks for the vote is unknown.
+    /// The requesting replica's master is unknown.
     UnknownMaster,
     /// The master is not marked as failed.
     MasterIsUp,
@@ -83,7 +83,7 @@ pub enum FailClearReason {
     NobodyServesItsSlots,
 }
 
-/// The reason why a configEpoch changed.
+/// Why a configEpoch changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum EpochCause {
     Failover,
@@ -99,11 +99,11 @@ pub enum EpochCause {
 pub enum Job {
     /// Writes a dump file.
     Disk,
-    /// Writes a dump into the sockets of replicas.
+    /// Streams a dump directly to the replicas' sockets.
     Sockets,
     /// Writes a new append-only file.
     Aof,
-    /// Sends the keys of migrating slots to their new node.
+    /// Sends the keys in migrating slots to the target node.
     Slots,
 }
 
@@ -121,38 +121,38 @@ pub enum Fact {
     // ---- the world: faults, processes, the plan ------------------------------------------------
     /// All nodes agree and all replicas are in sync. The times of the scenario's steps count from this event.
     Formed,
-    /// The nodes are running but not connected (`form = "none"`). The times of the scenario's steps count from this event.
+    /// The nodes are running but not connected (`form = "none"`). The scenario's step times are relative to this event.
     Begun,
-    /// The process was launched. [`Fact::Ready`] follows after its start-up. `boot` counts the launches. It is 0 if the log
-    /// begins after the launch.
+    /// The process was launched. [`Fact::Ready`] follows once it has started up. `boot` is the launch count, or 0 if the log
+    /// starts after the launch.
     Started { boot: u32, pid: u32 },
-    /// The server accepts connections.
+    /// The server is ready to accept connections.
     Ready { port: u16 },
-    /// kill -9.
+    /// The process was killed with SIGKILL.
     Killed,
     /// The process exited by itself, after SHUTDOWN or a fatal error.
     Exited { code: i32 },
-    /// The host lost power, so its connections stay open without a FIN or RST.
+    /// The host lost power, so its peers see neither a FIN nor an RST and their connections stay open.
     Crashed,
     /// The machine's address changed.
     Moved { ip: Ipv4Addr },
     /// The node was restarted with another version of the server.
     Upgraded { release: Arc<str> },
-    /// SIGSTOP or a stalled virtual machine.
+    /// The process received SIGSTOP, or its virtual machine stalled.
     Paused,
-    /// The process received SIGCONT, or its virtual machine runs again.
+    /// The process received SIGCONT, or its virtual machine resumed.
     Resumed,
-    /// One long task blocks the event loop.
+    /// A long-running task is blocking the event loop.
     Busy { what: &'static str, time: Dur },
     /// From now on, packets from `from` to `to` are dropped.
     LinkCut { from: HostId, to: HostId },
-    /// Packets from `from` to `to` arrive again.
+    /// Packets from `from` to `to` are delivered again.
     LinkHealed { from: HostId, to: HostId },
     /// The host's wall clock was changed.
     ClockJumped { by_ms: i64 },
     /// A node executed an operator's command.
     Command { text: Arc<str>, reply: Arc<str> },
-    /// The scenario shows a text to the reader (`say`).
+    /// The scenario shows a caption to the reader (`say`).
     Say { text: Arc<str> },
 
     // ---- start ---------------------------------------------------------------------------------
@@ -200,7 +200,7 @@ pub enum Fact {
     LinkDropped { node: NodeId },
     /// Another node connected to this node's bus port.
     LinkAccepted { ip: Ipv4Addr, port: u16 },
-    /// This node sent its PING of this second. Of five random nodes, it chose the node with the oldest PONG.
+    /// This node sent its once-per-second PING, to whichever of five random nodes had the oldest PONG.
     Pinged { node: NodeId },
     /// A packet was sent. `kind` is its type on the bus, `len` its size in bytes.
     PacketSent { to: NodeId, kind: u16, len: u32 },
@@ -218,8 +218,7 @@ pub enum Fact {
     Reported { by: NodeId, node: NodeId },
     /// The master `by` reported the node as reachable again.
     ReportedBack { by: NodeId, node: NodeId },
-    /// A majority of masters agree that the node has failed. `reports` includes this node's own opinion only if this node is
-    /// a master.
+    /// A majority of masters agree that the node has failed. `reports` counts this node only if it is itself a master.
     FailQuorum { node: NodeId, reports: u32, needed: u32 },
     /// `from` announced that the node has failed.
     FailMessage { from: NodeId, node: NodeId },
@@ -231,8 +230,8 @@ pub enum Fact {
     FailCleared { node: NodeId, why: FailClearReason },
     /// `cluster_state` changed in this node's view.
     StateChanged { ok: bool },
-    /// Why `cluster_state` is fail: this node reaches no majority of the masters, or a slot has no working master. Occurs only in
-    /// logs of real servers.
+    /// Why `cluster_state` is fail: this node cannot reach a majority of the masters, or a slot has no working master. Occurs
+    /// only in logs of real servers.
     DownBecause { minority: bool },
 
     // ---- failover ------------------------------------------------------------------------------
@@ -245,7 +244,7 @@ pub enum Fact {
         #[serde(skip_serializing_if = "is_none")]
         shard_rank: u64,
     },
-    /// This replica's rank changed, which moved its election by `added_ms`.
+    /// This replica's rank changed, which shifted its election time by `added_ms` (negative if earlier).
     RankUpdated { rank: u32, added_ms: i64 },
     /// The number of failed shards whose elections precede this one has changed, so this election moved by `added_ms`.
     ShardRankUpdated { rank: u32, added_ms: i64 },
@@ -261,11 +260,11 @@ pub enum Fact {
         #[serde(skip_serializing_if = "is_none")]
         config_epoch: u64,
     },
-    /// This master gave its vote.
+    /// This master granted its vote.
     VoteGranted { to: NodeId, epoch: u64 },
     /// This master refused to vote.
     VoteDenied { to: NodeId, why: DenyReason },
-    /// This replica received a vote. `needed` is the majority.
+    /// This replica received a vote. `needed` is the number of votes required to win.
     VoteReceived { from: NodeId, votes: u32, needed: u32 },
     /// The votes that this replica has received so far. Occurs only in logs of real servers, which do not name the voters.
     VotesCounted { votes: u32, needed: u32 },
@@ -291,13 +290,13 @@ pub enum Fact {
     // ---- slots and roles -----------------------------------------------------------------------
     /// This replica became a master and took all slots of its old master.
     Promoted { from: NodeId },
-    /// A master that was replaced is back, as a replica of the node that took over. Occurs only in logs of real servers.
+    /// A master that was failed over has rejoined as a replica of its successor. Occurs only in logs of real servers.
     ReplacedReturned { node: NodeId, by: NodeId, epoch: u64 },
-    /// This node now follows the master that took the last slots of its old master, or its own last slots if it was a master.
+    /// This node lost its last slots, or its master did, so it now replicates the node that took them.
     Reconfigured { master: NodeId },
     /// This replica's master is itself a replica, so this node now follows its master's master.
     SubReplica { master: NodeId },
-    /// This replica's master says that it follows this replica.
+    /// This replica's master claims to be a replica of this node.
     FollowedByMaster { master: NodeId },
     /// Replica migration: this replica moves to a master that has no replicas left.
     MigratingTo { master: NodeId },
@@ -315,7 +314,7 @@ pub enum Fact {
     // ---- atomic slot migration -----------------------------------------------------------------
     /// This node starts to migrate slots to another.
     SlotMoveBegun { slots: Arc<str>, to: NodeId },
-    /// A forked child sends a snapshot of the keys.
+    /// A forked child is sending a snapshot of the keys.
     SlotMoveCopies { keys: u64, to: NodeId },
     /// The snapshot is complete. This node now sends the writes made since the snapshot.
     SlotMoveStreams { to: NodeId },
@@ -334,11 +333,11 @@ pub enum Fact {
     // ---- replication ---------------------------------------------------------------------------
     /// The replication link to the master broke.
     MasterLinkLost,
-    /// This replica kept the state of the broken link for a partial resynchronisation.
+    /// This replica cached its master's state after the link broke, so that it can attempt a partial resynchronisation.
     MasterCached,
     /// This replica will connect to its master.
     ConnectingToMaster { ip: Ipv4Addr, port: u16, again: bool },
-    /// This replica opens the connection to its master.
+    /// This replica started connecting to its master.
     SyncStarted,
     /// The connection to the master is up.
     SyncConnected,
@@ -350,26 +349,26 @@ pub enum Fact {
     MasterPingError { error: Arc<str> },
     /// This replica asked for a partial resynchronisation from this offset.
     PsyncTry { replid: [u8; 20], offset: i64 },
-    /// This replica has no history to continue from.
+    /// This replica has no cached master, so a partial resynchronisation is not possible.
     PsyncNoCache,
-    /// The master sends all data.
+    /// The master replied with a full resynchronisation.
     FullResync { replid: [u8; 20], offset: i64 },
-    /// The master sends only the missing part.
+    /// The master accepted a partial resynchronisation.
     PartialResync { new_replid: Option<[u8; 20]> },
-    /// The master refused the password.
+    /// The master rejected this replica's password.
     MasterAuthError { error: Arc<str> },
     /// The master refused to synchronise.
     MasterRefused { error: Arc<str> },
-    /// The transfer of the dump begins.
+    /// This replica started receiving the dump.
     SyncTransfer {
         eof: bool,
         bytes: u64,
-        /// Whether the dump is loaded while it arrives, without a temporary file.
+        /// Whether the dump is loaded straight from the socket, without a temporary file.
         to_parser: bool,
     },
-    /// This replica drops its old data.
+    /// This replica is flushing its old data.
     SyncFlushing,
-    /// This replica loads the dump it received.
+    /// This replica is loading the dump it received.
     SyncLoading,
     /// This replica has the master's data and follows its replication stream.
     SyncDone,
@@ -383,17 +382,17 @@ pub enum Fact {
     ReplicaPartial { addr: Arc<str>, bytes: i64, offset: i64 },
     /// This master refused a partial resynchronisation, so the replica needs a full one.
     ReplicaFull { addr: Arc<str>, why: Arc<str> },
-    /// The transfer starts after a short delay, so that other replicas can join.
+    /// The transfer is delayed briefly so that other replicas can join it.
     ReplicaDelayed,
-    /// The replica has to wait for a running save.
+    /// The replica has to wait for a save that is already in progress.
     ReplicaWaits,
     /// This node created its replication backlog.
     BacklogCreated { replid: [u8; 20] },
-    /// The backlog was freed after this time without replicas.
+    /// The backlog was freed after `secs` seconds without any replicas.
     BacklogFreed { secs: u64 },
     /// A child was forked to write a dump for replicas.
     BgsaveStarted { sockets: bool },
-    /// The child that wrote a dump for replicas exited.
+    /// The child writing a dump for replicas exited.
     BgsaveDone {
         sockets: bool,
         ok: bool,
@@ -406,13 +405,13 @@ pub enum Fact {
     PipeDone { up: u32 },
     /// The dump for the replica has to wait because another child is running.
     BgsaveDelayed,
-    /// The replica can use the dump that is being written.
+    /// The replica can share the dump that is already being written.
     ReplicaJoins,
-    /// The replica cannot use the dump that is being written.
+    /// The replica cannot share the dump that is already being written.
     ReplicaCannotJoin,
     /// The replica asked for an offset that this master has not reached yet.
     ReplicaAhead { addr: Arc<str> },
-    /// The child that wrote a dump for a replica failed.
+    /// The child writing a dump for a replica failed.
     SyncChildFailed,
     /// The replica was disconnected because its output buffer exceeded a limit.
     ReplicaOverfull { addr: Arc<str> },
@@ -422,7 +421,7 @@ pub enum Fact {
     SyncBroken { error: &'static str },
     /// The connection broke during the handshake.
     HandshakeBroken,
-    /// The replica has all data and follows the replication stream.
+    /// The replica is fully synchronised and is following the replication stream.
     ReplicaSynced { addr: Arc<str> },
     /// The connection to a replica broke.
     ReplicaLost { addr: Arc<str> },
@@ -434,11 +433,11 @@ pub enum Fact {
     ReplicaofEnabled { ip: Ipv4Addr, port: u16, by: Arc<str> },
     /// An operator, a sentinel, or the old master's FAILOVER made this node a master.
     MasterModeEnabled { request: &'static str, by: Arc<str> },
-    /// FAILOVER: writes are paused until the given replica, or any, has caught up.
+    /// FAILOVER: writes are paused until the given replica (or any replica, if none is given) has caught up.
     FailoverRequested { to: Option<Arc<str>> },
     /// The replica has caught up, and this node now follows it.
     FailoverSynced { to: Arc<str> },
-    /// FAILOVER timed out with FORCE, so this node now follows the replica even though data may be missing there.
+    /// FAILOVER with FORCE timed out, so this node now follows the target replica even though it may not have caught up.
     FailoverForced { to: Arc<str> },
     /// FAILOVER was aborted, and this node stays a master.
     FailoverAborted { to: Option<Arc<str>>, why: &'static str },
@@ -446,15 +445,16 @@ pub enum Fact {
     FailoverAsked { replid: Arc<str> },
     /// REPLICAOF named the master that this node already follows.
     AlreadyFollowing,
-    /// The state kept from the broken link was discarded.
+    /// The cached master was discarded.
     CachedMasterDropped,
-    /// This former master kept its own history, so that it can ask its new master for a partial resynchronisation.
+    /// This former master turned its own replication state into a cached master, so that it can attempt a partial
+    /// resynchronisation.
     CachedMasterMade,
 
     // ---- shutdown and saving -------------------------------------------------------------------
     /// The process was asked to shut down.
     ShutdownRequested,
-    /// Shutdown waits for replicas that lag behind.
+    /// Shutdown is waiting for lagging replicas to catch up.
     ShutdownWaiting,
     /// The number of replicas that were in sync at shutdown.
     ShutdownReplicas { in_sync: u32, of: u32 },
@@ -470,15 +470,15 @@ pub enum Fact {
     ShutdownFailed,
     /// An empty append-only file was created.
     AofCreated,
-    /// The append-only file has grown by this percentage since its last rewrite.
+    /// An AOF rewrite was triggered because the file has grown by `percent` per cent since the last one.
     AofRewriteTriggered { percent: u64 },
-    /// The child that writes a new append-only file exited.
+    /// The AOF rewrite child exited.
     AofRewritten { ok: bool },
-    /// fsync takes too long, so this node writes to the append-only file without waiting for it.
+    /// fsync is taking too long, so this node writes to the append-only file without waiting for it.
     AofFsyncSlow,
     /// The append-only file could not be written. With `appendfsync always` the process exits.
     AofWriteFailed { always: bool },
-    /// After an error, the append-only file can be written again.
+    /// Writes to the append-only file are succeeding again after an error.
     AofWritesAgain,
     /// This replica cannot write a replicated command to its disk. If `fatal`, it exits.
     ReplicaCannotWrite { fatal: bool },
@@ -486,7 +486,7 @@ pub enum Fact {
     DiskFull,
     /// The scenario freed space on the disk.
     DiskFreed,
-    /// An operator copied a file. `found` is false if there was none.
+    /// An operator copied a file. `found` is false if the source did not exist.
     FileCopied { from: Arc<str>, to: Arc<str>, found: bool },
     /// Each fsync now takes this much longer.
     DiskSlowed { by: Dur },
@@ -494,7 +494,7 @@ pub enum Fact {
     ErrorSet { command: Arc<str>, error: Arc<str> },
     /// This node replies to the command normally again.
     ErrorUnset { command: Arc<str> },
-    /// The power loss destroyed the end of the append-only file, which had not been synced to disk.
+    /// The unsynced tail of the append-only file was lost when the host lost power.
     AofTailLost { bytes: u64 },
     /// The process is about to exit.
     ByeBye,
@@ -509,13 +509,13 @@ pub enum Fact {
     Sentinel(Box<SentinelEvent>),
     /// Any other log line of a sentinel.
     SentinelNote(SentinelNote),
-    /// The state of a sentinel when it made a decision. Sentinels do not log it.
+    /// The state behind a sentinel's decision. Real sentinels do not log this.
     SentinelThought(Box<SentinelThought>),
 
     // ---- clients -------------------------------------------------------------------------------
     /// This node accepted a client's write, for the first time or after it had refused others.
     WriteAccepted { by: HostId, slot: u16 },
-    /// Clients' writes started to fail. Recorded by clients and by nodes, but a node does not know the client (`by`).
+    /// A client's writes started to fail. Recorded by both clients and nodes, but nodes do not know the client (`by`).
     WriteRefused { by: HostId, slot: u16, error: Arc<str> },
     /// A client's write was acknowledged. `version` counts the client's writes to this key.
     WriteAcked { by: HostId, key: u32, version: u32, slot: u16 },

@@ -1,11 +1,11 @@
 //! A process's log file as Redis writes it: `pid:R dd Mon yyyy HH:MM:SS.mmm L text`.
 //!
-//! [`Logger`] walks a trace and tracks what each line needs besides its text, such as the process id and the role. Log
-//! texts that differ from those of 7.0.15 are in `wording`.
+//! [`Logger`] walks a trace and tracks the context for each line, such as the process id and the role. Messages that differ
+//! from those in 7.0.15 are in `wording`.
 //!
 //! redis: serverLogRaw @7.0.15
-//! deviates: memory figures and the amount of data that a child wrote are not modelled, so lines that only report those
-//! are missing; the time zone is UTC.
+//! deviates: memory figures and the amount of data that a child wrote are not modelled, so lines that only report those are
+//! missing; the time zone is UTC.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -49,8 +49,8 @@ impl fmt::Display for Date {
     }
 }
 
-/// Converts days since 1 January 1970 to year, month (1 to 12) and day of the month. Years start in March here, so that
-/// the leap day comes last, and 400 of them have 146,097 days.
+/// Converts days since 1 January 1970 to (year, month, day), with months from 1 to 12. Internally, years start in March so that
+/// the leap day comes last, and a 400-year era has 146,097 days.
 fn civil(days: u64) -> (u64, u64, u64) {
     let z = days + 719_468;
     let era = z / 146_097;
@@ -72,7 +72,7 @@ pub fn ctime(secs: u64) -> String {
     format!("{day} {month} {d:>2} {:02}:{:02}:{:02} {year}", s / 3600, s / 60 % 60, s % 60)
 }
 
-/// The start-up log lines that a process has printed so far.
+/// How far a process has got through its start-up log lines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 enum Stage {
     #[default]
@@ -81,7 +81,7 @@ enum Stage {
     ModeTold,
 }
 
-/// The state of a process that affects its log lines.
+/// The per-process state needed to format log lines.
 #[derive(Clone, Debug, Default)]
 struct Process {
     pid: u32,
@@ -101,7 +101,7 @@ struct Process {
 #[derive(Clone, Debug, Default)]
 pub struct Logger {
     processes: BTreeMap<HostId, Process>,
-    /// Votes needed for a majority. `None` until an event contains this number.
+    /// Votes needed for a majority, or `None` until an event reveals the number.
     needed: Option<u32>,
 }
 
@@ -166,7 +166,7 @@ impl Logger {
             out.push(LogLine { pid, role, clock: e.clock, level, text });
         };
         if let Fact::ChildForked { job } = e.fact {
-            // Process ids are made up. A child's id lies between its parent's and the next host's.
+            // Process ids are synthetic. A child's pid falls between its parent's and the next host's.
             let child = pid + 50 + p.children % 50;
             let what = match job {
                 Job::Sockets => "Background RDB transfer",

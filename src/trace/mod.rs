@@ -41,7 +41,7 @@ use crate::base::SimTime;
 use crate::id_type;
 
 id_type! {
-    /// A process with an event loop of its own: a server, a client, an admin tool.
+    /// A process with its own event loop: a server, a client or an admin tool.
     HostId, "host"
 }
 id_type! {
@@ -112,8 +112,8 @@ impl Trace {
         level <= self.level
     }
 
-    /// Records the event and returns its id. If its level is not recorded, returns its cause instead, so that chains of
-    /// causes stay connected in a coarse trace.
+    /// Records the event and returns its id. If its level is filtered out, returns its cause instead, so that causal chains
+    /// stay intact in a coarse trace.
     pub fn emit(&mut self, event: Event) -> FactId {
         if !self.keeps(event.fact.level()) {
             return event.cause;

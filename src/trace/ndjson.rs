@@ -20,7 +20,7 @@ use serde_json::Value;
 use super::{Event, FactId, HostId, NodeId, Trace, text::Names};
 use crate::base::{Dur, SimTime, address};
 
-/// Key of the temporary object that holds an id until a name replaces it. No field name can start with `$`.
+/// Key of the temporary object that wraps an id until it is replaced with a name. No real field name starts with `$`.
 const NODE: &str = "$node";
 const HOST: &str = "$host";
 
@@ -77,7 +77,8 @@ impl<N: Names> Serialize for Line<'_, N> {
     }
 }
 
-/// Replaces marked ids by names, 20-byte arrays by hex digits, and placeholders by the IPv6 address or host name.
+/// Replaces tagged ids with names, 20-byte arrays with hex strings, and placeholder addresses with the real IPv6 address or
+/// host name.
 fn named(value: Value, names: &impl Names) -> Value {
     match value {
         Value::Object(mut map) => {
@@ -106,7 +107,7 @@ fn named(value: Value, names: &impl Names) -> Value {
 /// Writes all events of a trace.
 ///
 /// # Errors
-/// Returns the writer's errors.
+/// Propagates any I/O error from `out`.
 pub fn write(trace: &Trace, names: &impl Names, out: &mut impl Write) -> io::Result<()> {
     let (formed, out): (_, &mut dyn Write) = (trace.time_zero(), out);
     for event in &trace.events {

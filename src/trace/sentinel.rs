@@ -49,7 +49,7 @@ pub struct Subject {
     pub group: Arc<str>,
     /// The address of the monitored master.
     pub master: Place,
-    /// The host as the event names it, if it is not an IPv4 address. `at` has no address in that case.
+    /// The host as written in the event, if it is not an IPv4 address. In that case, the IP in `at` is unset.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<Arc<str>>,
 }
@@ -75,7 +75,7 @@ impl fmt::Display for Subject {
     }
 }
 
-/// The details of an event. In the log, they follow the instance that the event is about.
+/// An event's details, which the log prints after the instance description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Detail {
     None,
@@ -84,11 +84,11 @@ pub enum Detail {
         count: u32,
         quorum: i64,
     },
-    /// The quorum of a master.
+    /// The quorum configured for a master.
     Quorum(i64),
     /// The new epoch.
     Epoch(u64),
-    /// The sentinel that gets the vote, and the epoch of the election.
+    /// The sentinel voted for, and the election's epoch.
     Vote {
         leader: Arc<str>,
         epoch: u64,
@@ -108,12 +108,12 @@ pub enum Detail {
         port: i64,
         id: Arc<str>,
     },
-    /// Number of other entries for the same sentinel that were changed, too.
+    /// Number of other entries for the same sentinel that were also updated.
     Matching(usize),
-    /// A script that was ended by a signal or returned an error.
+    /// A script that was killed by a signal or exited with an error.
     Script {
         name: Arc<str>,
-        /// The signal that ended the script, or 0.
+        /// The signal that killed the script, or 0.
         signal: i32,
         code: i32,
     },
@@ -132,7 +132,7 @@ macro_rules! kinds {
         }
         impl Kind {
             pub const ALL: &[Kind] = &[$(Kind::$name,)*];
-            /// Returns the name in the log, which is also the channel.
+            /// Returns the event name as logged, which is also its Pub/Sub channel.
             pub fn name(self) -> &'static str {
                 match self { $(Kind::$name => $text,)* }
             }
@@ -266,7 +266,7 @@ pub struct SentinelEvent {
 }
 
 impl SentinelEvent {
-    /// Returns the text that is published, and logged after the event's name.
+    /// Returns the payload, which is published on the channel and logged after the event's name.
     pub fn payload(&self) -> String {
         self.to_string()
     }
@@ -288,7 +288,7 @@ pub(super) fn called(id: &str, names: &dyn Names) -> String {
 }
 
 impl SentinelEvent {
-    /// Describes the event in a few words that follow the name of the sentinel.
+    /// Returns a short description of the event, phrased to follow the sentinel's name.
     pub fn headline(&self, names: &impl Names) -> String {
         self.localized(names, Lang::En)
     }
@@ -359,10 +359,10 @@ sentences! { SentinelNote, lang names;
     SaveFailed => "cannot save its configuration", "无法保存配置";
 }
 
-/// A sentinel's log line that is not about a Sentinel event such as `+sdown`.
+/// A sentinel log line other than an event such as `+sdown`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum SentinelNote {
-    /// The sentinel accepts connections.
+    /// The sentinel is ready to accept connections.
     Running { port: u16 },
     /// The sentinel logged its id.
     Id(Arc<str>),
@@ -370,7 +370,7 @@ pub enum SentinelNote {
     Saved,
     /// Another sentinel's reply contained its vote.
     VoteHeard { by: Arc<str>, leader: Arc<str>, epoch: u64 },
-    /// The last failover attempt was too recent to start another before `until`, in Unix seconds.
+    /// The last failover attempt was too recent, so the next cannot start before `until` (Unix seconds).
     Delay { group: Arc<str>, until: u64 },
     /// SENTINEL FAILOVER was accepted.
     Manual { group: Arc<str> },

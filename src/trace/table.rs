@@ -9,8 +9,8 @@ use super::text::{Topic, brief, cannot_log, cannot_said, denied_in, denied_log, 
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
 use crate::base::{Dur, Hex, Lang, Localized, address::shown, localized};
 
-/// `Pattern => Level Topic, log Severity "log line" [arguments], "sentence", "句子" [arguments];` Facts that Redis does not
-/// log have no `log`, and `log_by` calculates both severity and line.
+/// `Pattern => Level Topic, log Severity "log line" [arguments], "sentence", "句子" [arguments];` Omit `log` for facts that Redis
+/// does not log, or use `log_by` to compute both the severity and the line.
 macro_rules! facts {
     ($names:ident, $lang:ident; $(
         $pattern:pat $(if $when:expr)? => $level:ident $topic:ident,
@@ -70,7 +70,7 @@ macro_rules! facts {
     };
 }
 
-/// Singular and plural.
+/// The singular and plural templates for a count.
 type Count = [Localized; 2];
 const KEYS: Count = [localized("{0} key", "{0} 个键"), localized("{0} keys", "{0} 个键")];
 const SLOTS: Count = [localized("{0} slot", "{0} 个槽"), localized("{0} slots", "{0} 个槽")];
@@ -93,7 +93,7 @@ fn busy_with(what: &str, lang: Lang) -> String {
     if what == "slow command" { localized("slow command", "慢命令").get(lang).into() } else { what.into() }
 }
 
-/// Returns the name of a child process's job, as in the log line about its exit.
+/// Returns the name of a child process's job, as Redis logs it when the child exits.
 fn saving(sockets: bool) -> &'static str {
     if sockets { "RDB transfer" } else { "saving" }
 }

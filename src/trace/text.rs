@@ -26,7 +26,7 @@ macro_rules! sentences {
 }
 pub(super) use sentences;
 
-/// Names of nodes and hosts. The registry of a run implements this.
+/// Resolves node and host ids to names. Implemented by a run's registry.
 pub trait Names {
     /// Returns the 40 hex digits of a node id.
     fn node_hex(&self, node: NodeId) -> String;
@@ -35,11 +35,11 @@ pub trait Names {
     fn host(&self, host: HostId) -> &str;
     /// Returns the host with this node id.
     fn owner(&self, node: NodeId) -> Option<HostId>;
-    /// Returns the name of the host whose node id has these 40 hex digits.
+    /// Looks up a host's name by its node id, given as 40 hex digits.
     fn called_by(&self, _id: &str) -> Option<String> {
         None
     }
-    /// Returns the node whose id has these 40 hex digits.
+    /// Looks up a node by its id, given as 40 hex digits.
     fn node_of(&self, _id: &str) -> Option<NodeId> {
         None
     }
@@ -92,7 +92,7 @@ impl Topic {
         Topic::Client,
     ];
 
-    /// Returns an ASCII character that represents the topic where there is no colour.
+    /// Returns an ASCII character that identifies the topic in monochrome output.
     pub fn mark(self) -> char {
         self.mark_and_name().0
     }
@@ -119,7 +119,7 @@ impl Topic {
     }
 }
 
-/// Names of packet types by number. redis: cluster.c clusterGetMessageTypeString @7.0.15
+/// Packet type names, indexed by type number. redis: cluster.c clusterGetMessageTypeString @7.0.15
 pub const PACKET_KINDS: [&str; 11] = [
     "ping",
     "pong",
@@ -145,8 +145,8 @@ pub fn log_line(fact: &Fact, names: &impl Names) -> Option<(LogLevel, String)> {
     fact.logged(names)
 }
 
-/// Describes the fact in a few words that follow the name of the host, as in "n3 votes for n5 in epoch 7". Facts without a
-/// host (`HostId(u32::MAX)`) are complete sentences.
+/// Returns a short description of the fact, phrased to follow the host's name, as in "n3 votes for n5 in epoch 7". Facts
+/// without a host (`HostId(u32::MAX)`) get a complete sentence.
 pub fn headline(fact: &Fact, names: &impl Names) -> String {
     fact.localized(names, Lang::En)
 }
@@ -215,7 +215,7 @@ sentences! { DenyReason, lang;
     JustStarted => "it was started a moment ago", "它刚刚启动，暂时不投票";
 }
 
-/// Describes why a replica does not fail over.
+/// Describes why a replica cannot fail over.
 pub fn cannot(why: CantFailover) -> &'static str {
     cannot_said(why).en
 }

@@ -64,21 +64,21 @@ pub struct Eligible {
     pub unfit: Option<Unfit>,
 }
 
-/// The basis of a decision that a sentinel made.
+/// The reasoning behind one of a sentinel's decisions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum SentinelThought {
-    /// The instance is now considered down because `why` was true for longer than the limit.
+    /// The instance is now considered down, because the condition `why` has held for longer than `limit_ms`.
     Down { about: Subject, for_ms: i64, limit_ms: i64, why: DownWhy },
-    /// The opinions of the other sentinels that consider the master down. With this sentinel, they reach the quorum.
+    /// The reports from other sentinels that consider the master down. Together with this sentinel, they make up the quorum.
     Opinions { group: Arc<str>, yes: Vec<Opinion> },
-    /// The sentinel asks for votes, and needs `needed` of `voters` votes. The election times out after `start_in_ms`, a
-    /// random delay, plus `election_ms`.
+    /// The sentinel is requesting votes, and needs `needed` out of `voters`. The election times out after `start_in_ms` (a
+    /// random delay) plus `election_ms`.
     Candidate { group: Arc<str>, epoch: u64, voters: u32, needed: u32, start_in_ms: i64, election_ms: i64 },
-    /// The sentinel was asked for its vote but had already given it.
+    /// The sentinel was asked for its vote but had already voted.
     VoteKept { group: Arc<str>, by: Arc<str>, epoch: u64, given: Option<Arc<str>>, given_epoch: u64 },
-    /// The sentinel voted for another sentinel, so it starts no failover of its own for `ms` milliseconds.
+    /// The sentinel voted for another sentinel, so it will not start a failover of its own for `ms` milliseconds.
     HoldsBack { group: Arc<str>, ms: i64 },
-    /// The replicas that the sentinel chooses from.
+    /// The candidate replicas that the sentinel considered for promotion.
     Choice { group: Arc<str>, replicas: Vec<Eligible> },
 }
 
@@ -91,7 +91,7 @@ impl SentinelThought {
         }
     }
 
-    /// Describes the fact in a few words that follow the name of the sentinel.
+    /// Returns a short description of the fact, phrased to follow the sentinel's name.
     pub fn headline(&self, names: &impl Names) -> String {
         self.localized(names, Lang::En)
     }

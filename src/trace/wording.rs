@@ -1,8 +1,8 @@
-//! Log texts of releases other than Redis 7.0.15. [`LINES`] has lines that changed, [`WORDS`] words that changed
-//! everywhere, and [`LEVELS`] lines with another log level. Events of sentinels are the same in all releases.
+//! Log messages in releases other than Redis 7.0.15. [`LINES`] has the lines that changed, [`WORDS`] the words that were
+//! replaced everywhere, and [`LEVELS`] the lines whose log level changed. Sentinel events are the same in all releases.
 //!
-//! The texts come from the source of Redis 7.2.6, 7.4.1 and Valkey 8.0.1, and from logs of Valkey 9.1.2. Details that only
-//! newer servers add to a line are missing, such as who asked for a failover or the epoch of a refused vote.
+//! The messages come from the source of Redis 7.2.6, 7.4.1 and Valkey 8.0.1, and from Valkey 9.1.2 logs. Details that only
+//! newer servers add to a line, such as who requested a failover or the epoch of a denied vote, are omitted.
 
 use super::{CantFailover, Fact, LogLevel, Names, NodeId, log::LogLine, read::is_id};
 use crate::base::{Release, address::shown};
@@ -57,7 +57,7 @@ lines! {
     }
 }
 
-/// First release with the change, the old words, and the new ones.
+/// Global word replacements, as (first release with the change, old text, new text).
 const WORDS: &[(&str, &str, &str)] = &[
     ("Redis 7.2", "REPLCONF ACK from slave", "REPLCONF ACK from replica"),
     ("Valkey 8.0", "MASTER", "PRIMARY"),
@@ -67,7 +67,7 @@ const WORDS: &[(&str, &str, &str)] = &[
     ("Valkey 8.0", "> reqEpoch", "> reqConfigEpoch"),
 ];
 
-/// First release with the change, start of the line in 7.0.15, and the new level. The first matching row applies.
+/// Log level changes, as (first release with the change, line prefix in 7.0.15, new level). The first matching row applies.
 const LEVELS: &[(&str, &str, LogLevel)] = &[
     ("Valkey 9.0", "Node @ reported", LogLevel::Verbose),
     ("Valkey 8.0", "Node @ reported", LogLevel::Notice),
@@ -75,7 +75,7 @@ const LEVELS: &[(&str, &str, LogLevel)] = &[
     ("Valkey 8.0", "WARNING: configEpoch collision", LogLevel::Notice),
 ];
 
-/// Prefixes of the log lines that are still warnings in Redis 7.2, which logs all other former warnings as notices.
+/// Prefixes of the log lines that are still warnings in Redis 7.2, which demoted all other warnings to notices.
 const WARNINGS: &[&str] = &[
     "Background ",
     "Client ",
@@ -98,7 +98,7 @@ const WARNINGS: &[&str] = &[
     "You can't have keys",
 ];
 
-/// The server that writes a log line, with the data about other nodes that the line may contain.
+/// The server writing a log line, with the information about other nodes that the line may need.
 pub(super) struct Writer<'a, N> {
     pub release: Release,
     pub is_master: bool,
@@ -108,7 +108,7 @@ pub(super) struct Writer<'a, N> {
 }
 
 impl<N: Names> Writer<'_, N> {
-    /// Returns the log line if this release logs more details of the event than 7.0.15 does.
+    /// Returns this release's log line for the event, if it is more detailed than the one in 7.0.15.
     fn own(&self, fact: &Fact) -> Option<String> {
         match fact {
             Fact::ElectionScheduled { delay_ms, rank, offset, shard_rank }
@@ -126,7 +126,7 @@ impl<N: Names> Writer<'_, N> {
 
     /// Changes a log line of 7.0.15 to the wording of this release. Returns false if this release does not log the line.
     pub fn reword(&self, fact: &Fact, line: &mut LogLine) -> bool {
-        // Since Valkey 8.1, masters that can vote do not log that a node is possibly failing. Instead, they check whether a
+        // Since Valkey 8.1, voting masters no longer log that a node is possibly failing. Instead, they check whether a
         // majority agrees.
         if self.is_master && self.release.has("Valkey 8.1") && line.text.starts_with("*** NODE") {
             return false;
@@ -171,8 +171,8 @@ impl<N: Names> Writer<'_, N> {
         Some(out + rest)
     }
 
-    /// Returns the text that newer servers print in parentheses after a node id, which is the node's name if it has one.
-    /// Nodes have no names here, so the text is empty, or the node's address since Valkey 9.1.
+    /// Returns what newer servers print in parentheses after a node id, which is normally the node's name. Simulated nodes have
+    /// no names, so this is empty or, since Valkey 9.1, the node's address.
     fn name(&self, id: &str) -> String {
         let known = self.names.node_of(id).filter(|_| self.release.has("Valkey 9.1"));
         let address = known.and_then(|node| {
@@ -186,8 +186,7 @@ impl<N: Names> Writer<'_, N> {
         self.names.node_of(id).and_then(|node| self.names.shard_hex(node)).unwrap_or_else(|| "0".repeat(40))
     }
 
-    /// Returns the line that this release logs in addition to those of 7.0.15, if any. `votes` is the number of votes
-    /// received and needed, if known.
+    /// Returns the extra line, if any, that this release logs but 7.0.15 does not. `votes` is (received, needed), if known.
     pub fn adds(&self, fact: &Fact, votes: Option<(u32, u32)>) -> Option<String> {
         match *fact {
             Fact::Promoted { from } if self.release.has("Valkey 8.1") => {
@@ -206,8 +205,8 @@ impl<N: Names> Writer<'_, N> {
     }
 }
 
-/// Matches the start of the text with a phrase in which each `@` is a placeholder for a node id. Returns the ids and the
-/// rest of the text.
+/// Matches the start of `text` against `phrase`, in which each `@` is a placeholder for a node id. Returns the ids and the rest
+/// of the text.
 fn after<'a>(phrase: &str, text: &'a str) -> Option<(Vec<&'a str>, &'a str)> {
     let mut parts = phrase.split('@');
     let (mut ids, mut rest) = (Vec::new(), text.strip_prefix(parts.next()?)?);

@@ -1,4 +1,4 @@
-//! Records a run in the asciicast format of asciinema, version 2. The output is the same on every machine.
+//! Records a run in asciinema's asciicast v2 format. The output is identical on every machine.
 //!
 //! <https://docs.asciinema.org/manual/asciicast/v2/>
 
@@ -10,10 +10,10 @@ use ratatui::{Terminal, buffer::Buffer};
 use super::{Model, Msg, update, view};
 use crate::base::{Dur, SimTime};
 
-/// Events to process per call to [`update`]. Nobody is waiting for a frame here.
+/// Events to process per call to [`update`]. This can be large, because recording is not interactive.
 const SLICE: u64 = 100_000;
 
-/// The part of a run to record, and its speed.
+/// The time range to record, and the playback speed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Recording {
     pub from: SimTime,
@@ -38,7 +38,7 @@ impl Recording {
     }
 }
 
-/// Records the model as it plays. Returns `None` if the recording would have more than [`MAX_FRAMES`].
+/// Records the model's playback. Returns `None` if the recording would exceed [`MAX_FRAMES`] frames.
 pub fn cast(m: &mut Model, r: Recording) -> Option<String> {
     if r.pictures() > MAX_FRAMES {
         return None;
@@ -53,7 +53,7 @@ pub fn cast(m: &mut Model, r: Recording) -> Option<String> {
 /// # Errors
 /// Fails if `out` cannot be written.
 pub fn record(m: &mut Model, r: Recording, out: &mut impl Write) -> io::Result<()> {
-    // Write colours even if NO_COLOR is set, because it applies to this terminal and not to the recording.
+    // Force colour output: NO_COLOR applies to the current terminal, not to the recording.
     crossterm::style::force_color_output(true);
     let (w, h) = m.size;
     let title = serde_json::Value::from(m.title());
@@ -79,7 +79,7 @@ pub fn record(m: &mut Model, r: Recording, out: &mut impl Write) -> io::Result<(
     Ok(())
 }
 
-/// Runs the simulation until everything that the model has to show is computed.
+/// Runs the simulation until the model has no pending work.
 pub fn settle(m: &mut Model) {
     while m.is_working() {
         update(m, Msg::Work(SLICE));

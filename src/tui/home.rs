@@ -1,5 +1,5 @@
-//! The home screen. It shows a running cluster for the user to experiment with, and suggests a lesson: the next one or,
-//! after a failover, the one about failovers.
+//! The home screen. It shows a running cluster to experiment with, and suggests the learner's next lesson or, after a failover,
+//! the failover lesson.
 
 use super::model::{Model, scene::Scene};
 use super::picker::Entry;
@@ -7,7 +7,7 @@ use super::picker::Entry;
 /// Name of the lesson about automatic failover.
 const EXPLAINS: &str = "lessons/18-automatic-failover";
 
-/// A lesson that the Enter key opens.
+/// A suggested lesson, which the user can open with Enter.
 #[derive(Clone, Debug)]
 pub(crate) struct Offer {
     /// Index in the catalog.
@@ -24,7 +24,7 @@ pub(crate) struct Offers {
     explains: Option<Offer>,
     /// Whether the learner has started any lesson.
     pub begun: bool,
-    /// The number of finished lessons and of all lessons.
+    /// Lesson counts, as (finished, total).
     pub finished: (usize, usize),
 }
 
@@ -61,7 +61,7 @@ pub struct Home {
 }
 
 impl Home {
-    /// Creates the screen for a cluster. `entries` contains the lessons.
+    /// Creates the home screen for a cluster. Lessons are suggested from `entries`.
     pub fn new(model: Model, entries: &[Entry]) -> Home {
         let mut model = model.with_picture();
         model.offers = Offers::new(entries);

@@ -1,10 +1,10 @@
-//! Saves a run as one HTML file, which contains the page of [`web`](crate::web).
+//! Exports a run as a single HTML file containing the [`web`](crate::web) page.
 
 use super::Model;
 use crate::base::Dur;
 use crate::web::page;
 
-/// Maximum size of a page in bytes. Browsers don't open larger ones.
+/// Maximum page size in bytes. Browsers fail to open anything larger.
 pub const MAX_PAGE: usize = 256 << 20;
 
 /// Returns the page for a whole run.
@@ -12,7 +12,7 @@ pub fn page(m: &mut Model) -> String {
     page_within(m, usize::MAX).expect("no page is too large")
 }
 
-/// Like [`page()`], but returns `None` as soon as the page would have more than `most` bytes.
+/// Like [`page()`], but gives up and returns `None` as soon as the page exceeds `most` bytes.
 pub fn page_within(m: &mut Model, most: usize) -> Option<String> {
     let end = Dur(m.relative(m.end()).max(0) as u64);
     let session = page::plain(m.timeline().plan(), m.seed, end, m.lang);

@@ -1,4 +1,4 @@
-//! The keys of the player. Dispatch, footer, help screen and the book's page about keys all use [`KEYMAP`].
+//! The player's key bindings. Key dispatch, the footer, the help screen and the book's key reference all use [`KEYMAP`].
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -14,7 +14,7 @@ pub enum Action {
     RealTime,
     NextEvent,
     PrevEvent,
-    /// Go forward by this number of milliseconds, or back if it is negative.
+    /// Skip forward by this many milliseconds, or backward if negative.
     Skip(i64),
     NextLandmark,
     PrevLandmark,
@@ -46,7 +46,7 @@ pub enum Action {
     ObserveTruth,
     NodeUp,
     NodeDown,
-    /// Select the node whose number is the pressed digit.
+    /// Select a node by pressing its number.
     NodeByNumber,
     Slot,
     NextPanel,
@@ -79,7 +79,7 @@ pub enum Action {
     Palette,
     /// Open the command palette.
     Everything,
-    /// Switch between the picture of the cluster and the tables.
+    /// Toggle between the cluster picture and the tables.
     Picture,
     /// Open the list of lessons and scenarios.
     Lessons,
@@ -129,13 +129,13 @@ impl Group {
             Group::Program => localized("Program", "程序"),
         }
     }
-    /// Returns whether the keys of the group leave the time and the run unchanged.
+    /// Returns whether the group's keys are view-only, changing neither the current time nor the run.
     pub fn looks(self) -> bool {
         matches!(self, Group::Look | Group::Panels | Group::Log | Group::Program)
     }
 }
 
-/// A key with its modifiers. For characters, shift is not a modifier.
+/// A key with its modifiers. For character keys, Shift is folded into the character.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Key(pub KeyCode, pub KeyModifiers);
 
@@ -147,7 +147,7 @@ impl Key {
             code => Key(code, held),
         }
     }
-    /// Returns the name of the key, as the screen shows it.
+    /// Returns the key's display name.
     pub fn name(&self, lang: Lang) -> String {
         match self.0 {
             KeyCode::Char(' ') => words::SPACE.get(lang).into(),
@@ -189,7 +189,7 @@ pub struct Binding {
     pub action: Action,
     pub keys: &'static [Key],
     pub group: Group,
-    /// Rank and short name for the footer. Lower ranks are more important.
+    /// Priority and short label in the footer. Lower numbers take precedence.
     pub footer: Option<(u8, Localized)>,
     pub help: Localized,
 }
@@ -335,7 +335,7 @@ pub const KEYMAP: &[Binding] = keymap! {
     }
 };
 
-/// The most useful keys for the picture of the cluster.
+/// The most useful keys while the cluster picture is shown.
 pub(crate) const PICTURE_KEYS: [Action; 11] = [
     Action::KillOrStart,
     Action::NodeDown,
@@ -350,7 +350,7 @@ pub(crate) const PICTURE_KEYS: [Action; 11] = [
     Action::Quit,
 ];
 
-/// Returns the action of a key press.
+/// Returns the action bound to a key press, if any.
 pub fn action(event: KeyEvent) -> Option<Action> {
     let key = Key::of(event);
     KEYMAP.iter().find(|b| b.keys.contains(&key)).map(|b| b.action)
@@ -361,7 +361,7 @@ impl Binding {
     pub fn keys_text(&self) -> String {
         self.keys_in(Lang::En)
     }
-    /// Like [`Binding::keys_text`], in any language.
+    /// Like [`Binding::keys_text`], but in the given language.
     pub fn keys_in(&self, lang: Lang) -> String {
         match self.keys {
             [first, .., last] if self.keys.len() > 3 => format!("{first}-{last}"),
@@ -373,7 +373,7 @@ impl Binding {
     }
 }
 
-/// Returns the book's page about keys as Markdown.
+/// Returns the book's key reference page as Markdown.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
         "# Keys of the player\n\n\

@@ -1,4 +1,4 @@
-//! The layout of the screen, for drawing and for the mouse.
+//! The screen layout, used for both drawing and mouse hit-testing.
 
 use ratatui::layout::{Position, Rect};
 use ratatui::text::Span;
@@ -9,7 +9,7 @@ use crate::world::probe::view::Observer;
 
 /// Minimum size of the screen, in columns and rows.
 pub const SMALLEST: (u16, u16) = (60, 18);
-/// Minimum number of rows that the panel of a lesson leaves for the player. They are enough for nodes, lanes and a few events.
+/// Minimum number of rows that the lesson panel leaves for the player: enough for the nodes, the lanes and a few events.
 pub const LEAST_ROWS: u16 = 12;
 
 /// A column of the node table.
@@ -67,7 +67,7 @@ pub struct Areas {
     pub columns: Vec<(Column, u16)>,
     /// Time axis and lanes.
     pub chart: Rect,
-    /// One row per failover, over the whole width.
+    /// One full-width row per failover.
     pub phases: Rect,
     /// Title of the event list, or of the panel that replaces it.
     pub log_title: Rect,
@@ -75,7 +75,7 @@ pub struct Areas {
     pub log_rows: Rect,
     /// Title and content of the panel next to the events, on wide screens.
     pub panel_rows: Option<(Rect, Rect)>,
-    /// The position of each panel's name.
+    /// The area of each panel's tab.
     pub tabs: Vec<(Panel, Rect)>,
     /// Row of the first visible event in the list.
     pub first_event: usize,
@@ -85,7 +85,7 @@ pub struct Areas {
     pub(crate) picture: Option<Picture>,
 }
 
-/// The parts of the picture of the cluster.
+/// The layout of the cluster picture.
 #[derive(Clone, Debug)]
 pub(crate) struct Picture {
     /// Heading, nodes and writes of each shard.
@@ -94,7 +94,7 @@ pub(crate) struct Picture {
     pub boxed: bool,
     /// The middle row of each gap between rows of nodes. If there is only one row of nodes, the gap is below it.
     pub gaps: Vec<u16>,
-    /// The row that explains the bars. Its height is zero if there are no bars, or no space for it.
+    /// The legend row for the bars. Its height is zero if there are no bars or it doesn't fit.
     pub label: Rect,
     /// The steps of the last failover.
     pub steps: Rect,
@@ -122,12 +122,12 @@ impl Areas {
 
 /// Minimum width of the screen for showing a panel next to the events.
 const WIDE: u16 = 140;
-/// If the screen has fewer rows than this, any panel except the events replaces the slots, the nodes and the chart.
+/// Below this screen height, opening any panel other than the event list hides the slots, nodes and chart.
 const LOW: u16 = 34;
 
-/// Maximum width of the picture of the cluster.
+/// Maximum width of the cluster picture.
 const PAGE: u16 = 156;
-/// Number of rows above the picture that explain the situation. Lessons omit them, because their own text explains it.
+/// Rows above the picture for explaining the situation. Lessons omit them, because they have their own captions.
 const GUIDE: u16 = 3;
 /// Number of steps of a failover.
 const STEPS: u16 = 6;
@@ -138,7 +138,7 @@ const PANEL: u16 = 10;
 /// Minimum width at which the events are shown next to the steps of a failover.
 const BESIDE: u16 = 110;
 
-/// Returns the layout with the picture of the cluster, or `None` if it is not selected or doesn't fit.
+/// Returns the layout for the cluster picture, or `None` if the picture is turned off or doesn't fit.
 fn picture(m: &Model) -> Option<Areas> {
     if !m.wants_picture() {
         return None;
@@ -149,8 +149,8 @@ fn picture(m: &Model) -> Option<Areas> {
     let has_panel = m.panel != Panel::Events;
     let deep = m.shards.iter().map(|s| s.nodes.len()).max().unwrap_or(1) as u16;
     let gaps = (deep - 1).max(1);
-    // The picture needs at least one row for each node of the largest shard, for each gap between these nodes, for the
-    // heading, and for the clients' writes.
+    // At minimum, the picture needs a row for each node in the largest shard, one for each gap between them, one for the
+    // heading and one for client writes.
     let writes = u16::from(m.has_writers());
     let room = h.checked_sub(2 + guide)?.checked_sub(deep + gaps + 1 + writes)?;
     let lower = match has_panel {
@@ -166,8 +166,8 @@ fn picture(m: &Model) -> Option<Areas> {
     if column < 9 {
         return None;
     }
-    // Distribute the spare rows among the parts of the picture, in the order of the following calls. The area below the
-    // picture gets the rest.
+    // Hand out the spare rows in priority order, which is the order of the calls below. Any left over go to the area under the
+    // picture.
     let mut take = |each: u16, rows: u16| {
         let n = (spare / each).min(rows);
         spare -= n * each;
@@ -229,7 +229,7 @@ fn picture(m: &Model) -> Option<Areas> {
         log_rows,
         panel_rows: None,
         tabs: if has_panel { tabs(m, log_title) } else { Vec::new() },
-        // The current event comes last, because later ones would reveal the result of a vote that is still being shown.
+        // End the list at the current event, so that later ones don't give away the result of a vote that is still on screen.
         first_event: (m.current_row() + 1).saturating_sub(usize::from(log_rows.height)),
         inspector: none,
         footer: Rect { y: h - 1, height: 1, ..screen },
@@ -243,7 +243,7 @@ fn picture(m: &Model) -> Option<Areas> {
     })
 }
 
-/// Returns the layout of the screen. It contains the picture of the cluster if that is selected and fits, otherwise tables.
+/// Returns the screen layout: the cluster picture if it is turned on and fits, otherwise the tables.
 pub fn areas(m: &Model) -> Areas {
     picture(m).unwrap_or_else(|| tables(m))
 }
@@ -285,8 +285,8 @@ fn tables(m: &Model) -> Areas {
     let upper = if alone { 0 } else { u16::from(cluster) + slot_rows + 2 + phase_rows };
     let fixed = 1 + voice_rows + upper + 1 + inspector_rows + 1;
     let room = h.saturating_sub(fixed);
-    // Reserve a third of the space for the list of events, and no less than three rows. On a very low screen, reserve one
-    // row. The list also gets all rows that the nodes don't need.
+    // Reserve a third of the space for the event list, and at least three rows (one on a very short screen). The list also gets
+    // any rows that the nodes don't need.
     let events = if low { 1 } else { (room / 3).max(3) };
     let node_count = if alone { 0 } else { wanted.min(room.saturating_sub(events).max(1)) };
     let log_count = room.saturating_sub(node_count);
@@ -345,17 +345,17 @@ fn tables(m: &Model) -> Areas {
     }
 }
 
-/// Space at the right end of the title for the position in the list of events, in columns.
+/// Columns reserved at the right of the title bar for the position in the event list.
 const COUNT: u16 = 26;
 
-/// Returns the positions of the panel names. If there is no space for all, the current one and its neighbours are shown.
+/// Lays out the panel tabs. If they don't all fit, only the current one and its neighbours are shown.
 fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     let all = Panel::of(m);
     let width = |p: &Panel| Span::raw(m.say(p.title())).width() as u16 + 3;
     let right = match (m.panel, m.observer) {
         (Panel::Events, _) => COUNT,
         (_, Observer::Truth) => 3,
-        // The name of the observer needs this space.
+        // Leave room for the observer's label.
         _ => Span::raw(m.observer_text()).width() as u16 + 7,
     };
     let room = title.width.saturating_sub(right);
@@ -382,8 +382,8 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     out
 }
 
-/// Returns the row of the first visible event in the list. The current event is at two thirds of the height, except near the
-/// start and the end of the list.
+/// Returns the index of the first visible row in the event list. The current event is kept two thirds of the way down, except
+/// near either end of the list.
 fn first_event(m: &Model, rows: usize) -> usize {
     let last = m.listed.len().saturating_sub(rows);
     (m.current_row() + 1).saturating_sub((rows * 2 / 3).max(1)).min(last)
@@ -411,7 +411,7 @@ fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
         (Column::Lag, 5),
         (Column::Flags, 18),
     ];
-    // The first columns are the most useful ones, except that the epoch is less useful than the column after it.
+    // Columns are prioritised from left to right, except that the epoch ranks below the column after it.
     let mut wanted = all;
     wanted.swap(4, 5);
     // Leave more than half of the width to the chart, except on narrow screens.

@@ -1,5 +1,5 @@
-//! The screen of a run that continues in another process, such as a server. It fetches the run regularly and shows its
-//! latest moment. Nothing is fetched while the user looks at an earlier moment, a changed run or a popup.
+//! A live view of a run in another process, such as a server. It polls the run and shows its latest state. Polling is suspended
+//! while the user is viewing an earlier time, a modified run or a popup.
 
 use ratatui::Frame;
 
@@ -11,17 +11,17 @@ use crate::scenario::lesson::Lang;
 
 /// Minimum time between two fetches.
 const INTERVAL: Dur = Dur::secs(1);
-/// Minimum time for which a fetched run is shown before the next fetch, as a multiple of the time it took to compute.
+/// Minimum time to show a fetched run before fetching again, as a multiple of the time it took to simulate.
 const RATIO: u64 = 10;
 const ENDED: Localized = localized("No more updates: {0}", "不再更新：{0}");
 
 /// Fetches the current state of the run. The error is a message for the user.
 pub type Fetch = Box<dyn FnMut() -> Result<Model, String>>;
 
-/// The screen of a run in another process.
+/// A screen that follows a run in another process.
 pub struct Live {
     shown: Model,
-    /// A newly fetched run. It replaces `shown` as soon as it has been simulated up to its latest moment.
+    /// A newly fetched run, which replaces `shown` once its simulation has caught up.
     coming: Option<Box<Model>>,
     fetch: Fetch,
     /// How long `shown` has been on the screen.
@@ -58,8 +58,8 @@ impl Live {
         }
     }
 
-    /// Once the fetched run is ready, shows it with the same view settings. If the user has gone back in time or changed
-    /// something in the meantime, drops it instead.
+    /// Swaps in the fetched run once it is ready, keeping the view settings. Discards it instead if the user has since gone
+    /// back in time or changed the run.
     fn swap(&mut self) {
         let is_ready = |next: &mut Box<Model>| !next.is_waiting();
         if let Some(mut next) = self.coming.take_if(is_ready)

@@ -25,11 +25,11 @@ pub(super) enum Command {
 }
 
 pub(super) struct Item {
-    /// The equivalent key, or the kind of the item.
+    /// The item's keyboard shortcut or, if it has none, a label for its kind.
     pub key: String,
     pub name: String,
     pub what: String,
-    /// Additional text that the search matches.
+    /// Extra keywords to match when searching.
     also: String,
     does: Command,
 }
@@ -40,7 +40,7 @@ impl Item {
     }
 }
 
-/// The effect of a key in the palette.
+/// The result of handling a key press in the palette.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Stay,
@@ -50,7 +50,7 @@ pub(super) enum Outcome {
 
 pub(super) struct Palette {
     pub query: String,
-    /// Index in `found`.
+    /// The selected item, as an index into `found`.
     pub chosen: usize,
     items: Vec<Item>,
     /// Matching items, best first.
@@ -63,7 +63,7 @@ pub(super) struct Palette {
 /// In deployments with more nodes than this, actions are listed only for the selected node.
 const MANY: usize = 12;
 
-// Labels for items without a keyboard shortcut. They are shown in its place.
+// Labels shown in the shortcut column for items that have no shortcut.
 const PANEL: Localized = localized("panel", "面板");
 const NODE: Localized = localized("node", "节点");
 const CONSOLE: Localized = localized("console", "控制台");
@@ -71,7 +71,7 @@ const LESSON: Localized = localized("lesson", "课程");
 const SCENARIO: Localized = localized("scenario", "场景");
 
 impl Palette {
-    /// Lists the player's actions, if there is a player, and the entries of the catalog.
+    /// Builds a palette from the player's actions (if there is a player) and the catalog entries.
     pub fn new(player: Option<&Model>, entries: &[Entry], lang: Lang) -> Palette {
         let mut items = Vec::new();
         if let Some(m) = player {
@@ -117,7 +117,7 @@ impl Palette {
         // The console may understand the query even if no item matches.
         let query = self.query.trim();
         if self.console && !query.is_empty() {
-            // Redis commands are in capitals or start with `n3> `.
+            // Redis commands are upper case or have a node prefix such as `n3> `.
             let first = query.split(' ').next().unwrap_or(query);
             let command =
                 query.contains('>') || (first.len() > 1 && first.bytes().all(|b| b.is_ascii_uppercase()));
@@ -206,18 +206,18 @@ fn verbs(lang: Lang, items: &mut Vec<Item>) {
     }
 }
 
-/// Minimum rank of a match whose letters are scattered over the name. Better matches have lower ranks.
+/// The rank at which fuzzy (subsequence) matches start. Lower ranks are better.
 const LOOSE: usize = 40;
 
-/// Sorts (rank, index) pairs and returns the indices. Omits matches with scattered letters if there is a better one.
+/// Sorts (rank, index) pairs and returns the indices. Drops fuzzy matches if there is a substring match.
 pub(super) fn best_first(mut found: Vec<(usize, usize)>) -> Vec<usize> {
     found.sort();
     let exact = found.first().is_some_and(|(rank, _)| *rank < LOOSE);
     found.into_iter().filter(|(rank, _)| !exact || *rank < LOOSE).map(|(_, place)| place).collect()
 }
 
-/// Returns how well an item matches a query, or `None` if it does not match. Lower is better. Each word of the query must
-/// occur in the name or the description, or its letters must occur in the name in the same order.
+/// Ranks an item against a query (lower is better), or returns `None` if it does not match. Each query word must be a substring
+/// of the name or description, or a subsequence of the name.
 pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
     let (name, what) = (name.to_lowercase(), what.to_lowercase());
     let one = |word: &str| {
@@ -232,8 +232,7 @@ pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
     query.to_lowercase().split_whitespace().map(one).sum()
 }
 
-/// Finds the letters of `word` in `text`, in the same order and starting at the beginning of a word. Returns the number of
-/// letters between them.
+/// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of characters skipped.
 fn scattered(word: &str, text: &str) -> Option<usize> {
     let first = word.chars().next().filter(|_| word.chars().count() > 1)?;
     let starts = text.char_indices().filter(|(at, c)| {

@@ -18,7 +18,7 @@ pub struct Entry {
     /// Folder and file name, such as `lessons/01-one-node`.
     pub name: String,
     pub title: Text,
-    /// A description. Empty in languages that have none.
+    /// The description, which is empty in languages it has not been written in.
     pub about: Text,
     /// The lesson's number. `None` for scenarios.
     pub number: Option<u32>,
@@ -36,14 +36,14 @@ impl Entry {
         self.number.is_some() && !self.mark.is_some_and(|m| m.passed)
     }
 
-    /// Returns the text for the search: number, titles in all languages, and name.
+    /// Returns the searchable text: the number, the title in every language, and the name.
     pub(super) fn search_text(&self) -> String {
         let number = self.number.map_or(String::new(), |n| n.to_string());
         format!("{number} {} {} {}", self.title.en, self.title.zh, self.name)
     }
 }
 
-/// A simple list to select from.
+/// A simple selection list.
 #[derive(Clone)]
 pub struct Picker {
     pub theme: Theme,
@@ -51,7 +51,7 @@ pub struct Picker {
     /// Name and title of each item.
     pub items: Vec<(String, String)>,
     pub chosen: usize,
-    /// A line above the list.
+    /// A line of text shown above the list.
     pub banner: String,
 }
 
@@ -90,14 +90,14 @@ pub struct List {
     pub(super) theme: Theme,
     pub(super) lang: Lang,
     pub(super) entries: Vec<Entry>,
-    /// The line above the list. If it is `None`, the line shows how many lessons are finished.
+    /// The line shown above the list. If `None`, the number of finished lessons is shown instead.
     pub(super) banner: Option<String>,
-    /// The folder that the user has opened, identified by its first entry. The folder at the top is always open, too.
+    /// The folder that the user has expanded, identified by its first entry. The top folder is always expanded as well.
     open: Option<usize>,
     pub(super) rows: Vec<Row>,
-    /// Index in `rows`.
+    /// The selected row, as an index into `rows`.
     pub(super) chosen: usize,
-    /// The text of the current search.
+    /// The search query, while a search is active.
     pub(super) query: Option<String>,
     /// The lesson number typed so far.
     digits: u32,
@@ -108,7 +108,7 @@ pub struct List {
 }
 
 impl List {
-    /// Creates the list, with the first uncompleted lesson selected.
+    /// Creates the list and selects the first unfinished lesson.
     pub fn new(entries: Vec<Entry>, theme: Theme, lang: Lang) -> List {
         let first = entries.iter().position(Entry::is_open).unwrap_or(0);
         let mut list = List {
@@ -228,7 +228,7 @@ impl List {
         usize::from(height.saturating_sub(3 + self.about_rows(height).max(1)))
     }
 
-    /// Returns the first visible row. The selected row is in the middle if possible.
+    /// Returns the first visible row, keeping the selection centred where possible.
     pub(super) fn first_visible(&self, height: u16) -> usize {
         let count = self.visible_rows(height);
         self.chosen.saturating_sub(count / 2).min(self.rows.len().saturating_sub(count))
@@ -251,14 +251,15 @@ impl List {
         }
     }
 
-    /// Opens a folder, or closes it.
+    /// Toggles a folder open or closed.
     fn unfold(&mut self, first: usize) {
         self.open = if self.open == Some(first) { None } else { Some(first) };
         self.update_rows();
         self.chosen = self.rows.iter().position(|r| *r == Row::Folder(first)).unwrap_or(0);
     }
 
-    /// Selects a lesson by its number. A second digit may complete the first or start a new number.
+    /// Selects a lesson by number. The digit extends the number typed so far if such a lesson exists, and otherwise starts a
+    /// new one.
     fn digit(&mut self, digit: u32) {
         let of = |n: u32| self.entries.iter().position(|e| e.number == Some(n));
         let longer = self.digits.saturating_mul(10).saturating_add(digit);

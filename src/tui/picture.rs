@@ -57,8 +57,7 @@ fn look(cell: &Cell) -> Look {
     Look { fg, bg, bold: has(Modifier::BOLD), dim: has(Modifier::DIM), underlined: has(Modifier::UNDERLINED) }
 }
 
-/// Returns a colour as hex code, or `None` for the default colour. Pictures use the 24-bit colours of the palette. Other colours are
-/// approximated.
+/// Returns a colour as a hex code, or `None` for the default colour. 24-bit colours are exact; others are approximated.
 fn color(c: Color) -> Option<String> {
     match c {
         Color::Rgb(r, g, b) => Some(format!("#{r:02x}{g:02x}{b:02x}")),
@@ -89,7 +88,7 @@ fn row(out: &mut String, buffer: &Buffer, y: u16) {
     }
 }
 
-/// Draws the pattern of a square glyph such as `▤`, as lines in the background colour.
+/// Draws the hatching of a square glyph such as `▤`, as lines in the background colour.
 fn filling(out: &mut String, symbol: &str, x: u32, y: u32) {
     let d = match symbol {
         "□" => format!("M{} {}h3v7h-3z", x + 2, y + 2),

@@ -18,12 +18,12 @@ use crate::base::Dur;
 const FRAME: Duration = Duration::from_micros(16_600);
 /// Maximum time that the simulation may take per frame.
 const WORK: Duration = Duration::from_micros(10_000);
-/// Number of events to simulate before the clock is checked again. This takes well under a millisecond.
+/// Number of events to simulate between clock checks. A batch takes well under a millisecond.
 const SLICE: u64 = 500;
-/// Maximum time to wait for input while nothing on the screen moves.
+/// Input poll timeout when nothing on the screen is animating.
 const IDLE: Duration = Duration::from_millis(500);
 
-/// Shows the model until the user quits. Always restores the terminal.
+/// Runs the player until the user quits. Always restores the terminal.
 ///
 /// # Errors
 /// Fails if the terminal cannot be read or written.
@@ -72,7 +72,7 @@ pub fn show(session: &mut Session) -> io::Result<()> {
     result
 }
 
-/// Waits for terminal input. Signals don't count as input.
+/// Waits up to `wait` for terminal input. Returns false if interrupted by a signal.
 fn poll(wait: Duration) -> io::Result<bool> {
     match event::poll(wait) {
         Err(e) if e.kind() == io::ErrorKind::Interrupted => Ok(false),
@@ -80,14 +80,14 @@ fn poll(wait: Duration) -> io::Result<bool> {
     }
 }
 
-/// Returns a flag that SIGTERM and SIGINT set. The program can then restore the terminal before it exits.
+/// Returns a flag that is set on SIGTERM or SIGINT, so that the program can restore the terminal before exiting.
 fn end_flag() -> &'static AtomicBool {
     static FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
     FLAG.get_or_init(|| {
         let flag = Arc::new(AtomicBool::new(false));
-        // After SIGHUP there is no terminal to restore.
+        // SIGHUP is left unhandled, because there is no terminal left to restore.
         for signal in [SIGTERM, SIGINT] {
-            // If this fails, the signal ends the process directly.
+            // If registration fails, the signal just terminates the process as usual.
             let _ = signal_hook::flag::register(signal, Arc::clone(&flag));
         }
         std::thread::spawn(end_with_terminal);
@@ -95,12 +95,12 @@ fn end_flag() -> &'static AtomicBool {
     })
 }
 
-/// Ends the process when its terminal is gone, even if SIGHUP is ignored. Without this, crossterm would read from the terminal forever.
+/// Exits the process once its terminal is gone, even if SIGHUP is ignored. Otherwise crossterm would keep reading forever.
 fn end_with_terminal() {
     use rustix::event::{PollFd, PollFlags, poll};
     let stdin = io::stdin();
     loop {
-        // Without flags, this only waits for a hang-up or an error.
+        // With no events requested, `poll` only returns on hang-up or error.
         let mut terminal = [PollFd::new(&stdin, PollFlags::empty())];
         match poll(&mut terminal, None) {
             Err(rustix::io::Errno::INTR) => {}
@@ -124,12 +124,13 @@ fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::R
         }
         session.update(Msg::Present);
         terminal.draw(|frame| session.draw(frame))?;
-        // Background work continues with the next frame, even if nothing moves.
+        // Keep the frame rate up while there is background work, even if nothing is animating.
         let moving = session.is_moving() || session.is_working();
         let mut wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
         while !session.has_quit() && poll(wait)? {
             let event = event::read()?;
-            // In raw mode ctrl-c is a key and not a signal. It ends the whole program, not only the current screen.
+            // In raw mode, Ctrl-C arrives as a key rather than a signal. It quits the whole program, not just the current
+            // screen.
             end_flag().fetch_or(is_ctrl_c(&event), Ordering::Relaxed);
             let received = Instant::now();
             session.update(Msg::Term(event));
@@ -140,7 +141,7 @@ fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::R
             }
         }
         if !moving {
-            // The wait for a key doesn't count as playing time.
+            // Time spent idle waiting for a key doesn't count as playback time.
             last = Instant::now();
         }
     }

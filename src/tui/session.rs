@@ -1,7 +1,7 @@
 //! Navigation between screens.
 //!
-//! A [`Session`] is a stack of [`AnyScreen`]s. Leaving a screen returns to the one below, which has kept its state. Lessons
-//! and scenarios come from a [`Catalog`]. ctrl-p opens the command `palette` over any screen.
+//! A [`Session`] is a stack of [`AnyScreen`]s. Leaving a screen returns to the one below, with its state intact. Lessons and
+//! scenarios come from a [`Catalog`]. Ctrl-P opens the command `palette` over any screen.
 
 #[doc(hidden)]
 pub use crate::deprecated::tui::session::*;
@@ -24,13 +24,13 @@ pub(super) trait Screen {
     fn view(&self, frame: &mut Frame<'_>);
     /// Whether the screen changes as time passes.
     fn is_moving(&self) -> bool;
-    /// Whether [`Msg::Work`] messages still have something to compute.
+    /// Whether there is pending work for [`Msg::Work`] to do.
     fn is_working(&self) -> bool;
     fn has_quit(&self) -> bool;
-    /// Returns the player if it accepts actions now.
+    /// Returns the player, if it is currently accepting actions.
     fn player(&mut self) -> Option<&mut Model>;
     fn look(&self) -> (Theme, Lang);
-    /// Takes a request that only the session can fulfil.
+    /// Takes the screen's pending request to the session, if any.
     fn take_request(&mut self) -> Option<Request> {
         None
     }
@@ -51,7 +51,7 @@ pub enum AnyScreen {
     Home(Box<Home>),
     /// The list of lessons and scenarios.
     List(Box<List>),
-    /// A scenario.
+    /// The player, running a scenario.
     Run(Box<Model>),
     Lesson(Box<LessonPlayer>),
     /// A run in another process.
@@ -110,7 +110,7 @@ impl Screen for Model {
 pub trait Catalog {
     /// Returns all entries with the learner's progress. Their order never changes.
     fn entries(&self) -> Vec<Entry>;
-    /// Returns the screen for an entry. `None` ends the session, and the session's caller opens the entry.
+    /// Returns the screen for an entry, or `None` to end the session and leave it to the caller to open the entry.
     fn open(&self, entry: usize) -> Option<AnyScreen>;
 }
 
@@ -132,9 +132,9 @@ pub struct Session {
     palette: Option<Palette>,
     /// Size of the terminal in cells.
     size: (u16, u16),
-    /// The entry that the user has selected, if the caller of the session has to open it.
+    /// The entry that the user picked, if it is left to the session's caller to open.
     pub chosen: Option<usize>,
-    /// Why the learner's progress could not be saved.
+    /// The error message, if the learner's progress could not be saved.
     pub unkept: Option<String>,
     quit: bool,
 }
@@ -175,7 +175,7 @@ impl Session {
         }
     }
 
-    /// Handles a message, and then the current screen's request to the session.
+    /// Handles a message, then any request that the current screen has made to the session.
     pub fn update(&mut self, msg: Msg) {
         match &msg {
             Msg::Term(Event::Resize(w, h)) => self.size = (*w, *h),

@@ -1,5 +1,5 @@
-//! Colours and text styles. The default palette is Okabe-Ito, which people with any colour vision can distinguish. There is
-//! also a palette of greys. No meaning depends on colour alone: glyphs or words differ, too.
+//! Colours and text styles. The default palette is Okabe-Ito, which is colour-blind safe, and there is also a greyscale
+//! palette. Colour is never the only cue: the glyphs or words differ too.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 
 use super::words::{Localized, localized};
 
-/// The colours that the terminal supports.
+/// The terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Depth {
     /// 24-bit colours.
@@ -39,7 +39,7 @@ impl Depth {
 /// A set of colours.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Palette {
-    /// Seven hues that people with any colour vision can distinguish.
+    /// Seven colour-blind-safe hues.
     #[default]
     OkabeIto,
     /// White and greys.
@@ -51,7 +51,7 @@ pub enum Palette {
 impl Palette {
     pub const ALL: [Palette; 3] = [Palette::OkabeIto, Palette::Brightness, Palette::Plain];
 
-    /// Returns the name for `--palette` and `SLOTSCOPE_PALETTE`.
+    /// Returns the name used in `--palette` and `SLOTSCOPE_PALETTE`.
     pub fn name(self) -> &'static str {
         match self {
             Palette::OkabeIto => "okabe-ito",
@@ -78,10 +78,11 @@ impl Palette {
 
 pub use crate::player::panels::Ink;
 
-/// Glyphs of slot owners. Owner `i` has glyph `i % 8` and, in the default palette, colour `i % 6`, so 24 owners look different.
+/// Glyphs for slot owners. Owner `i` gets glyph `i % 8` and, in the default palette, colour `i % 6`, giving 24 distinct
+/// combinations.
 pub const OWNER_GLYPHS: [char; 8] = ['■', '▤', '▦', '▥', '▧', '▨', '▩', '□'];
 
-/// The palette, and the colours that the terminal supports.
+/// A palette combined with the terminal's colour depth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Theme {
     pub depth: Depth,

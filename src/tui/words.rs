@@ -79,7 +79,7 @@ mod tests {
     use crate::tui::keys::{Group, KEYMAP};
     use crate::tui::panel::Panel;
 
-    /// Returns every localized string of this file, the key bindings and the panels.
+    /// Returns every localised string from this file, the key bindings and the panels.
     fn all() -> Vec<Localized> {
         let keys = KEYMAP.iter().flat_map(|b| [Some(b.help), b.footer.map(|(_, s)| s)]).flatten();
         let panels = Panel::ALL.iter().flat_map(|p| [p.title(), p.what()]);

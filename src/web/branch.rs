@@ -1,4 +1,4 @@
-//! A branch of a run. It is computed to its end in the background, while the user can already view any moment.
+//! A branch of a run. It is simulated to the end in the background, and the user can seek to any time in the meantime.
 
 use std::sync::Arc;
 
@@ -15,19 +15,19 @@ use crate::world::plan::{Action, Plan};
 use crate::world::probe::view::{Observer, Role};
 use crate::world::{probe::lanes::Lanes, timeline::Timeline};
 
-/// Packets are recorded in deployments of up to this many nodes.
+/// Maximum deployment size, in nodes, for which packets are recorded.
 const MAX_NODES_WITH_PACKETS: usize = 16;
 
 pub struct Branch {
-    /// Empty for the original run.
+    /// The branch name, which is empty for the original run.
     pub name: String,
     /// When the branch diverged from its parent.
     pub parted: Option<SimTime>,
     /// The index of the parent branch.
     pub parent: Option<usize>,
-    /// The timeline that computes the run to its end. Once it has done so, it can show any moment.
+    /// The timeline that simulates the run to its end. Once finished, it also handles seeks.
     ahead: Timeline,
-    /// A second timeline, which shows any moment while `ahead` is still computing the run.
+    /// A second timeline that handles seeks while `ahead` is still simulating.
     near: Option<Timeline>,
     lanes: Lanes,
     /// The roles of the nodes when the deployment was formed.
@@ -85,8 +85,8 @@ impl Branch {
         self.is_formed() && self.reached() >= end
     }
 
-    /// Simulates about `events` more events, up to `end`. If the run has already reached `end`, counts the clients' writes
-    /// in about `events` events instead.
+    /// Simulates about `events` more events, up to `end`. Once the run has reached `end`, spends that budget on counting client
+    /// writes instead.
     pub fn work(&mut self, end: SimTime, events: u64) -> Result<(), String> {
         if !self.is_formed() {
             return self.form(events);
@@ -125,7 +125,7 @@ impl Branch {
         }
     }
 
-    /// Returns whether all writes that have been simulated so far are counted.
+    /// Returns whether the write counts have caught up with the simulation.
     pub fn is_counted(&self) -> bool {
         self.accounts.are_ready(&self.ahead)
     }
@@ -143,7 +143,7 @@ impl Branch {
         picture::picture(line.world(), by, self.accounts.at(t), lang)
     }
 
-    /// Returns the lines of a panel at time `t`. Each line is a list of texts with their roles, such as `warn`.
+    /// Returns a panel's lines at time `t`. Each line is a list of text spans with their styles, such as `warn`.
     pub fn panel(&mut self, t: SimTime, panel: Panel, (by, node): (Observer, usize), lang: Lang) -> Value {
         self.seek(t);
         let timeline = self.near.as_ref().unwrap_or(&self.ahead);
@@ -186,8 +186,8 @@ impl Branch {
         let writes = self.accounts.at(t).map(picture::writes);
         let takeovers = self.accounts.takeovers(t).iter();
         let gap = self.accounts.outage(t);
-        // Prefer the outage of the failover, because the chart shows the same value. `gap` differs slightly, because it is
-        // measured between two writes of a client.
+        // Prefer the failover's outage so that the value matches the chart. `gap` differs slightly, because it is measured
+        // between two client writes.
         let outage = takeovers.clone().filter_map(|o| o.outage).max();
         let outage = outage.filter(|outage| gap.is_none_or(|gap| gap < *outage + Dur::secs(1))).or(gap);
         let takeovers = takeovers.map(|o| json!({"t": self.relative(o.at), "from": o.from, "by": o.by}));
@@ -200,7 +200,7 @@ impl Branch {
     }
 }
 
-/// Describes the user's actions in a branch as lines of the console.
+/// Formats the user's actions in a branch as console commands.
 pub fn actions(b: &Branch) -> Value {
     b.actions().iter().map(|(at, action)| json!([b.relative(*at), steps::line(action)])).collect()
 }

@@ -11,8 +11,8 @@ use crate::trace::{Event, Fact, HostId, Level, Trace};
 use crate::world::probe::lanes::{LaneState, MarkKind};
 use crate::world::probe::messages;
 
-/// Maximum number of packets, and of writes, in the chart. If a run has at least this many events up to [`Level::Notice`],
-/// the chart lists only headlines.
+/// Limit on the number of packets, and separately of writes, in the chart. If a run has at least this many events up to
+/// [`Level::Notice`], the chart lists only headlines.
 const MAX_ITEMS: usize = 60_000;
 
 pub fn chart(b: &Branch, end: SimTime, lang: Lang) -> Value {

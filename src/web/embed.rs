@@ -1,5 +1,5 @@
-//! The build script of the package. It collects the scripts of the web page and checks whether `book/engine.sh` has built the
-//! page's engine.
+//! The crate's build script. It collects the web page's scripts and checks whether `book/engine.sh` has built the page's
+//! engine.
 
 #![allow(clippy::disallowed_methods)] // cargo passes its settings in the environment
 

@@ -1,4 +1,4 @@
-//! Lessons in the web page. Returns their texts and questions, and checks the learner's answers and exercise.
+//! Lessons in the web page: provides their text and questions, and checks the learner's answers and exercise.
 
 use serde_json::{Value, json};
 
@@ -9,7 +9,7 @@ use crate::player::steps;
 use crate::scenario::lesson::exam::{Truth, changes, replay};
 use crate::scenario::lesson::{Answer, Lesson, panel::Panel, shown::SPEEDS, text::reading_time};
 
-/// Returns the texts and questions of a lesson. The right answers are measured later, in [`answer`].
+/// Returns a lesson's text and questions. The correct answers are measured later, in [`answer`].
 pub fn lesson(l: &Lesson, lang: Lang) -> Value {
     let says = l.says.iter().map(|s| {
         let text = s.text.get(lang);
@@ -84,7 +84,7 @@ pub fn check(session: &Session, now: SimTime) -> Reply {
     Ok(json!({"ok": ok, "verdicts": verdicts.collect::<Vec<_>>(), "changed": changed.collect::<Vec<_>>()}))
 }
 
-/// Applies a step of the solution at its time.
+/// Applies one step of the solution at its scheduled time.
 pub fn solve(session: &mut Session, step: usize) -> Reply {
     let Some(step) = session.lesson()?.exercise.solution.get(step).cloned() else { return Ok(Value::Null) };
     // A step never runs before the previous action.

@@ -1,8 +1,8 @@
-//! L6: the engine behind the page in a browser.
+//! L6: the engine behind the browser UI.
 //!
-//! The page itself is in `book/src/web`. It draws and knows nothing about Redis. It gets all its data as JSON, by sending
-//! requests to [`Session::ask`]. `book/src/web/types.d.ts` declares requests and replies. `wasm` exports a session to a
-//! browser, and [`page`] writes a run into a page that needs no engine.
+//! The page itself is in `book/src/web`. It only draws, and knows nothing about Redis. It gets all its data as JSON by sending
+//! requests to [`Session::ask`]; `book/src/web/types.d.ts` declares the requests and replies. `wasm` exposes a session to the
+//! browser, and [`page`] exports a run as a page that needs no engine.
 //!
 //! This module reads timelines and their probes, never the internal state of the world.
 
@@ -60,7 +60,7 @@ impl Session {
     /// Opens a scenario.
     ///
     /// # Errors
-    /// If the scenario has errors. The message lists them for the user.
+    /// Returns a user-facing message listing the scenario's errors, if there are any.
     pub fn open(source: Source, seed: Option<u64>, lang: Lang) -> Result<Session, String> {
         let scenario = scenario::parse(&source.name, &source.text, &source.dir)
             .map_err(|mistakes| mistakes.to_string())?;
@@ -75,10 +75,10 @@ impl Session {
         Session { scenario, source, lang, seed, plan, is_exercise: false, end, branches, current: 0 }
     }
 
-    /// Answers a request of the page.
+    /// Handles a request from the page.
     ///
     /// # Errors
-    /// Returns an error message for the user.
+    /// Returns a user-facing error message.
     pub fn ask(&mut self, request: &Value) -> Reply {
         self.lang = request["lang"].as_str().and_then(Lang::of).unwrap_or(self.lang);
         let lang = self.lang;
@@ -166,14 +166,14 @@ impl Session {
         })
     }
 
-    /// Returns the name, title and description of each text panel that suits the deployment.
+    /// Returns the name, title and description of each text panel that applies to the deployment.
     fn panels(&self) -> Value {
         let text = |p: &&Panel| panels::content(**p).is_some() && p.suits(&self.plan);
         let one = |p: &Panel| json!([p.name(), p.title().get(self.lang), p.what().get(self.lang)]);
         Panel::ALL.iter().filter(text).map(one).collect()
     }
 
-    /// Computes about this many events of the current branch. Once it is complete, does the same for another branch.
+    /// Simulates about `events` events of the current branch or, once that is complete, of another branch.
     fn work(&mut self, events: u64) -> Reply {
         let end = self.end_time();
         let b = self.branch_mut();
@@ -251,14 +251,14 @@ impl Session {
         Ok(())
     }
 
-    /// Returns the current branch as the text of a scenario.
+    /// Serialises the current branch as a scenario file.
     fn save(&self) -> Reply {
         let b = self.branch();
         let mut actions: Vec<(Dur, Action)> =
             b.actions().iter().map(|(at, a)| (at.since(b.formed()), a.clone())).collect();
         actions.sort_by_key(|(at, _)| *at);
         let run = Run { source: &self.source, named: &[], seed: self.seed, actions: &actions, end: self.end };
-        // If the scenario refers to other files, include their content, because they aren't saved with it.
+        // Inline any files that the scenario refers to, because they are not saved with it.
         let names = scenario::named(&self.source).is_ok_and(|files| !files.is_empty());
         let whole = if names { scenario::write(&self.scenario).ok() } else { None };
         let text = whole.unwrap_or_else(|| self.source.text.clone());
@@ -266,7 +266,7 @@ impl Session {
         Ok(json!({"text": text, "file": format!("{}.toml", self.source.name)}))
     }
 
-    /// Starts the exercise of the lesson. Its run replaces the lesson's.
+    /// Starts the lesson's exercise, replacing the lesson's run.
     fn exercise(&mut self) -> Reply {
         let exercise = &self.lesson()?.exercise;
         (self.plan, self.end) = (exercise.plan(&self.scenario.plan), exercise.end);
@@ -275,7 +275,7 @@ impl Session {
         Ok(self.info())
     }
 
-    /// Runs the scenario like the command line does. Returns the digest, the number of events, and whether the run passed.
+    /// Runs the scenario as the command line would. Returns the digest, the number of events, and whether the run passed.
     fn digest(&self) -> Value {
         let outcome = self.scenario.run(self.seed, Level::Headline);
         json!({"digest": outcome.world.trace.digest.to_string(), "events": outcome.world.dispatched(), "ok": outcome.ok()})
@@ -297,11 +297,11 @@ fn misuse(what: &str) -> String {
     what.to_string()
 }
 
-/// Reads the scenario that a request names or contains, and applies the settings of the request. In a request from a saved
-/// link, `model` is the version of the model when the link was saved.
+/// Loads the scenario named in or embedded in a request, and applies the request's settings. For a saved link, `model` is the
+/// model version at the time it was saved.
 ///
 /// # Errors
-/// There is no scenario of this name, or a setting is wrong.
+/// Fails if there is no scenario with that name, or a setting is invalid.
 pub fn source(request: &Value) -> Result<Source, String> {
     let name = request["name"].as_str().unwrap_or("scenario");
     let mut source = match request["text"].as_str() {

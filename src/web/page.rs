@@ -20,7 +20,7 @@ const PAGE: &str = include_str!("../../book/src/web/index.html");
 const STYLE: (&str, &str) =
     (r#"<link rel="stylesheet" href="style.css">"#, include_str!("../../book/src/web/style.css"));
 
-/// The scripts of the page. Each has the HTML line that loads it, and its content.
+/// The page's scripts, as (HTML line that loads the script, its contents).
 const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
 
 /// The simulator as a script for browsers, which `book/engine.sh` builds. `None` in debug builds, or if the script was
@@ -30,12 +30,12 @@ pub(crate) const ENGINE: Option<&str> = Some(include_str!("../../book/src/web/en
 #[cfg(not(has_engine))]
 pub(crate) const ENGINE: Option<&str> = None;
 
-/// Maximum number of nodes for which the page contains each node's view of the cluster.
+/// Maximum deployment size, in nodes, for which the page includes each node's view of the cluster.
 const MAX_OBSERVERS: usize = 12;
-/// Minimum interval between regular pictures of the cluster. They mostly show new counts of the clients' writes, because
-/// each headline event has a picture of its own.
+/// Minimum interval between periodic snapshots of the cluster. They mainly update the client write counts, because every
+/// headline event already gets its own snapshot.
 const PERIOD: Dur = Dur::ms(500);
-/// Maximum number of regular pictures. In long runs, the interval between them is therefore longer than [`PERIOD`].
+/// Maximum number of periodic snapshots. In long runs, this stretches the interval beyond [`PERIOD`].
 const MOMENTS: u64 = 240;
 
 /// Opens a plan that has no scenario file.
@@ -57,11 +57,11 @@ pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
     Session::of(scenario, source, None, lang)
 }
 
-/// Returns a web page that replays a whole run, or `None` if its data would have more than `most` bytes before compression.
-/// With `can_run`, the page also includes the `ENGINE`, so that readers can change the run.
+/// Returns a web page that replays a whole run, or `None` if its uncompressed data would exceed `most` bytes. If `can_run` is
+/// set, the page also includes the `ENGINE`, so that readers can change the run.
 ///
 /// # Errors
-/// The deployment does not form.
+/// Fails if the deployment does not form.
 pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<String>, String> {
     while session.ask(&json!({"do": "work", "events": 1_000_000}))?["counted"] != true {}
     let mut data = json!({
@@ -83,11 +83,11 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     Ok(Some(with_scripts(&format!("<script type=\"text/plain\" id=\"recording\">{data}</script>\n{engine}"))))
 }
 
-/// Returns the files of a web site that can run all built-in scenarios and opens this run first. `None` if this program was
-/// built without the [`ENGINE`].
+/// Returns the files for a web site that opens with this run and can run every built-in scenario. Returns `None` if this
+/// program was built without the [`ENGINE`].
 ///
 /// # Errors
-/// The deployment does not form.
+/// Fails if the deployment does not form.
 pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, String); 2]>, String> {
     let Some(engine) = ENGINE else { return Ok(None) };
     // Escape each `<`, so that no text in the scenario can close the script element.
@@ -98,7 +98,7 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
     ]))
 }
 
-/// Returns a script with the first picture of a run in all languages. The page shows it until the engine has started.
+/// Returns a script containing the run's first snapshot in every language. The page shows it until the engine has started.
 fn first(session: &mut Session) -> Result<String, String> {
     while session.ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
     let one = |lang: Lang| {
@@ -116,7 +116,7 @@ fn text(session: &Session) -> Option<String> {
     (!library::has(&session.source.shown)).then(|| session.source.text.clone())
 }
 
-/// Returns the page with its style and scripts inserted, and `more` before the first script.
+/// Returns the page with its stylesheet and scripts inlined, and `more` inserted before the first script.
 fn with_scripts(more: &str) -> String {
     let page = PAGE.replace(STYLE.0, &format!("<style>\n{}</style>", STYLE.1));
     let inside = |page: String, (place, script): &(&str, &str)| {
@@ -138,8 +138,7 @@ fn base64(bytes: &[u8]) -> String {
     digits.collect()
 }
 
-/// Returns the pictures that each observer sees during the run, each with the time from which it applies. Returns `None` if
-/// they take more than `most` bytes.
+/// Returns each observer's timestamped snapshots of the run, or `None` if they would exceed `most` bytes.
 fn pictures(session: &mut Session, most: usize) -> Option<String> {
     let lang = session.lang;
     let end = session.end_time();
@@ -157,7 +156,7 @@ fn pictures(session: &mut Session, most: usize) -> Option<String> {
     let observers = if plan.nodes.len() <= MAX_OBSERVERS { plan.nodes.len() } else { 0 };
     let names = plan.nodes.iter().take(observers).enumerate();
     let nodes = names.map(|(i, n)| (n.name.clone(), Observer::Node(HostId::new(i))));
-    // Name, observer, list of pictures, and the last picture.
+    // Per observer: (name, observer, snapshots so far, latest snapshot).
     let mut lists: Vec<(String, Observer, String, String)> =
         std::iter::once((String::new(), Observer::Truth))
             .chain(nodes)
@@ -169,8 +168,8 @@ fn pictures(session: &mut Session, most: usize) -> Option<String> {
         for (_, by, list, last) in lists.iter_mut().filter(|l| is_change || l.1 == Observer::Truth) {
             let mut picture = f.see(t, *by, lang);
             if *by != Observer::Truth {
-                // Leave these values out. They change constantly, so otherwise each node's view would have to be stored
-                // again after every important event.
+                // Omit these values. They change constantly, so each node's view would otherwise have to be stored again after
+                // every headline event.
                 picture["clients"] = Value::Array(Vec::new());
                 let nodes = picture["nodes"].as_array_mut().into_iter().flatten();
                 nodes.for_each(|n| n["lag"] = Value::Null);

@@ -1,4 +1,4 @@
-//! The deployment at one moment, as the page draws it.
+//! A snapshot of the deployment, in the form that the page draws.
 
 use serde_json::{Value, json};
 
@@ -63,7 +63,7 @@ pub fn role(r: Role) -> &'static str {
     }
 }
 
-/// Returns the first and the last slot of a range, the index of their owner, and their state.
+/// Returns a slot range's first and last slot, owner index and state.
 fn slots(r: &SlotRun) -> Value {
     let state = match r.state {
         SlotState::Served => "served",

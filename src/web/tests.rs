@@ -1,4 +1,4 @@
-//! Tests that send the same requests as the page in a browser.
+//! Tests that send the same requests as the browser page.
 
 use serde_json::{Value, json};
 

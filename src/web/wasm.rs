@@ -1,7 +1,7 @@
-//! The exports of the WebAssembly module. Requests and replies are JSON in the memory of the module.
+//! The WebAssembly module's exports. Requests and replies are passed as JSON in the module's memory.
 //!
-//! The page calls [`room`] for a buffer, writes a request into it and calls [`ask`]. The upper half of the result is the
-//! address of the reply, the lower half its length. The reply stays valid until the next call.
+//! The page calls [`room`] to get a buffer, writes a request into it and calls [`ask`]. The result holds the reply's address in
+//! its upper half and its length in the lower half. The reply stays valid until the next call.
 
 use std::cell::RefCell;
 
@@ -26,7 +26,7 @@ pub extern "C" fn room(len: usize) -> *mut u8 {
     })
 }
 
-/// Answers the request in the buffer. The upper 32 bits of the result are the reply's address, the lower ones its length.
+/// Handles the request in the buffer. Returns the reply's address in the upper 32 bits and its length in the lower 32.
 #[unsafe(no_mangle)]
 pub extern "C" fn ask() -> u64 {
     let request: Value = REQUEST.with_borrow(|r| serde_json::from_slice(r)).unwrap_or_default();

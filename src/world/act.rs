@@ -1,4 +1,4 @@
-//! Carries out faults and operators' commands.
+//! Applies faults and operator commands.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use crate::trace::{Fact, FactId, HostId};
 impl World {
     /// Adds a future step to the plan of a formed deployment.
     ///
-    /// No other event may be due at `at`. The run is then identical, event for event, to a run whose plan contained the step from the
-    /// beginning.
+    /// There must be no other event due at `at`. The run is then identical, event for event, to one whose plan contained the step
+    /// from the beginning.
     pub fn add_step(&mut self, at: SimTime, action: Action) {
         let Some(formed) = self.formed_at else { return };
         debug_assert!(at > self.now, "a step is in the future");
@@ -121,8 +121,8 @@ impl World {
                     let (reads, replies) = (self.hosts[h].is_reading(self.now), self.replies.len());
                     self.operate(h, &words);
                     if reads && self.replies.len() == replies {
-                        // The command blocks, and later commands on this connection would have to wait for it. Forget the connection, so
-                        // that the next command opens a new one.
+                        // The command is blocking, and would hold up later commands on this connection. Forget the connection so that
+                        // the next command opens a new one.
                         self.operator_conns.remove(&h);
                     }
                 }
@@ -137,7 +137,7 @@ impl World {
                     let until = self.now + *time;
                     let host = &mut self.hosts[h];
                     host.busy_until = host.busy_until.max(until);
-                    // A command is a file event. Time events follow it, before the next poll.
+                    // A command is a file event, so time events run after it and before the next poll.
                     host.timers_first = true;
                     host.fault = fact;
                     let (life, at) = (host.life, host.busy_until);
@@ -208,8 +208,8 @@ impl World {
         }
     }
 
-    /// Returns a file of a node, such as `n1:dump.rdb` or `n1:nodes.conf`, or an operator's file. Returns `None` if there is no such file,
-    /// or if a glob pattern matches several.
+    /// Looks up a node's file, such as `n1:dump.rdb` or `n1:nodes.conf`, or an operator's file. Returns `None` if there is no such file,
+    /// or if a glob pattern matches more than one.
     fn file(&self, name: &str) -> Option<File> {
         let Some((h, name)) = self.on_a_node(name) else {
             let mut fitting =
@@ -224,7 +224,7 @@ impl World {
         }
     }
 
-    /// Writes a file. A running process does not notice that its files are replaced.
+    /// Writes a file. A running process does not notice when its files are replaced.
     fn put_file(&mut self, name: &str, file: File) {
         let Some((h, name)) = self.on_a_node(name) else {
             self.files.insert(name.to_string(), file);
@@ -243,7 +243,7 @@ impl World {
         Some((self.host(node)?, name))
     }
 
-    /// Starts redis-cli on the machine of the first node, in the same version.
+    /// Starts redis-cli on the first node's machine, using the same version as that node.
     pub fn run_redis_cli(&mut self, words: &[String], answers: &[String]) -> HostId {
         let ip = self.plan.nodes.first().map_or(std::net::Ipv4Addr::LOCALHOST, |n| n.ip);
         let is_tool = |h: &&Host| matches!(h.program, Some(Program::Admin(_)));
@@ -336,7 +336,7 @@ impl World {
         self.input(host, Input::Message { conn, tag, message }, fact);
     }
 
-    /// Records a reply, and adds it to its command in the trace.
+    /// Records a reply and attaches it to the corresponding command in the trace.
     pub(super) fn operator_reply(&mut self, host: HostId, cause: FactId, value: crate::resp::Value) {
         let shown: Arc<str> = value.to_string().into();
         if let Some(e) = self.trace.events.get_mut(cause.0 as usize)

@@ -4,11 +4,11 @@ use crate::base::rng::mix;
 use crate::redis::Addr;
 use crate::trace::HostId;
 
-/// A host, and whether the address belongs to its cluster bus.
+/// A host, and whether the address is its cluster bus port.
 type Who = (HostId, bool);
 
-/// A hash table that maps addresses to hosts. It is at most half full, to keep lookups fast. They are frequent, because
-/// every node tries ten times a second to reconnect to each node that is down.
+/// A hash table from addresses to hosts, kept at most half full. Lookups must be fast, because every node tries to reconnect to
+/// each down node ten times a second.
 #[derive(Clone, Debug, Default)]
 pub struct Addresses {
     places: Vec<Option<(Addr, Who)>>,

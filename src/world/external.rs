@@ -10,9 +10,10 @@ use crate::redis::{DiskWrite, Timer};
 use crate::trace::{FactId, HostId};
 
 impl World {
-    /// Returns the first moment after now, and not before `from`, at which no event is due. Runs until just before that moment.
+    /// Finds the earliest future time, no earlier than `from`, at which no event is due. Runs up to just before it and returns
+    /// it.
     ///
-    /// Input that arrives at such a moment gives the same run as if the plan had contained it from the beginning.
+    /// Input injected at such a time gives the same run as if it had been in the plan from the beginning.
     pub fn free_moment(&mut self, from: SimTime) -> SimTime {
         let mut at = from.max(SimTime(self.now().0 + 1));
         loop {
@@ -24,7 +25,7 @@ impl World {
         }
     }
 
-    /// Returns the real programs that this host represents, if any.
+    /// Returns the proxy for real clients that runs on this host, if there is one.
     pub fn outside(&mut self, host: HostId) -> Option<&mut Outside> {
         match &mut self.hosts.get_mut(host)?.program {
             Some(Program::Outside(outside)) => Some(outside),
@@ -32,7 +33,7 @@ impl World {
         }
     }
 
-    /// Schedules actions of real programs on their connections. No other event may be due at `at`.
+    /// Schedules real clients' actions on their connections. There must be no other event due at `at`.
     pub fn schedule_input(&mut self, host: HostId, at: SimTime, actions: Vec<(u32, ClientAction)>) {
         if let Some(outside) = self.outside(host) {
             outside.schedule(actions);
@@ -53,12 +54,12 @@ impl World {
         }
     }
 
-    /// Returns the messages for the real programs since the last call, and the connections that were closed.
+    /// Drains the messages and connection closures queued for the real clients since the last call.
     pub fn take_output(&mut self, host: HostId) -> Vec<(u32, Received)> {
         self.outside(host).map(Outside::take).unwrap_or_default()
     }
 
-    /// Starts to collect disk writes for [`World::written`].
+    /// Starts collecting disk writes for [`World::written`].
     pub fn copy_disks(&mut self) {
         self.copies = Some(Vec::new());
     }

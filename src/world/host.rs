@@ -1,4 +1,4 @@
-//! One host: a process with its program, timers, clock and disk, and the input that waits for it.
+//! One host: a process with its program, timers, clock, disk and pending input.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -63,7 +63,7 @@ impl Program {
             s.before_sleep(cx);
         }
     }
-    /// Returns the connection that a blocking call of the process waits for. All other input waits until the call returns.
+    /// Returns the connection that the process is blocked on, if any. All other input waits until the blocking call returns.
     pub(super) fn waits_for(&self) -> Option<ConnId> {
         match self {
             Program::Server(s) => s.waits_for(),
@@ -79,7 +79,7 @@ pub enum Power {
     Off,
     /// The process is not running. Connections are refused.
     Stopped,
-    /// The process is starting and does not listen yet.
+    /// The process is starting and is not listening yet.
     Starting,
     Up,
 }
@@ -101,7 +101,7 @@ impl TimerSlot {
         self.generation += 1;
         self.generation
     }
-    /// Cancels the timer. Its event stays in the queue, but is void.
+    /// Cancels the timer. Its event stays in the queue but will be ignored.
     pub fn disarm(&mut self) {
         self.armed = false;
         self.generation += 1;
@@ -116,14 +116,14 @@ pub struct CronTimer {
     pub generation: u32,
     /// When the next run of the cron is due.
     pub at: SimTime,
-    /// How late the kernel wakes the process.
+    /// The kernel's wake-up latency for the next run.
     wake: Dur,
     period: Dur,
     /// The earliest time at which the timer wakes the process for the next run. Other input can wake it before that.
     pub(super) look: SimTime,
-    /// When the timer's event in the queue is due. Earlier runs of the cron have nothing to do, so they need no event.
+    /// When the timer's queued event is due. Any cron runs before that are idle, so they need no event.
     pub(super) event: SimTime,
-    /// Number of upcoming runs that have nothing to do. Only valid until `idle_until`.
+    /// Number of upcoming cron runs known to be idle. Only valid until `idle_until`.
     pub(super) idle_runs: u32,
     idle_until: SimTime,
     /// Number of times that the timer has been set.
@@ -142,7 +142,7 @@ impl CronTimer {
     }
 }
 
-/// A host's wall clock, which can be wrong and can drift.
+/// A host's wall clock, which may be offset and may drift.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     base: SimTime,
@@ -158,7 +158,7 @@ impl Clock {
             drift_ppm: spec.drift_ppm,
         }
     }
-    /// Returns a moment at which the clock shows at most `t`.
+    /// Returns a lower bound on the simulation time at which this clock reaches `t`.
     fn before(&self, t: NodeTime) -> SimTime {
         let left = t.0.saturating_sub(self.base_clock);
         let drift = (left / 1_000_000 + 1).saturating_mul(self.drift_ppm.max(0) as u64);
@@ -178,28 +178,28 @@ impl Clock {
     }
 }
 
-/// One host. The fields that every event reads come first, to share cache lines.
+/// One host. The fields read on every event come first, so that they share cache lines.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Host {
     pub power: Power,
     pub paused: bool,
-    /// Whether the process, when it continues, runs its timers before it reads input.
+    /// Whether the process runs its timers before reading input when it resumes.
     pub timers_first: bool,
     pub disk_full: bool,
     pub refused: Refused,
     /// Whether an [`Ev::Writeback`](super::Ev) is in the queue.
     pub writeback_due: bool,
     pub busy_until: SimTime,
-    /// When the process last began to wait in `epoll_wait`.
+    /// When the process last entered `epoll_wait`.
     pub last_poll: SimTime,
     pub cron: CronTimer,
     pub timers: Vec<TimerSlot>,
     pub program: Option<Program>,
     pub clock: Clock,
-    /// The rules of the program's version.
+    /// The version-specific rules that the program follows.
     pub rules: Arc<Rules>,
-    /// The connection that a blocking call of the process waits for. All other input waits until the call returns.
+    /// The connection that the process is blocked on, if any. All other input waits until the blocking call returns.
     pub waits_for: Option<ConnId>,
     /// Inputs that arrived while the process could not read.
     pub inbox: Inbox,
@@ -211,18 +211,18 @@ pub struct Host {
     pub life: u32,
     /// The trace event that stopped, paused or delayed the process.
     pub fault: FactId,
-    /// Timers that may fire only after all data queued on the given connections has been sent.
+    /// Timers that cannot fire until all data queued on the listed connections has been sent.
     pub gates: Vec<(Timer, Vec<ConnId>)>,
-    /// Effects of the current turn that are applied when its blocking call returns.
+    /// Effects of the current turn that are deferred until its blocking call returns.
     pub held: Vec<Effect>,
     pub name: String,
     pub place: Place,
     pub disk: Disk,
-    /// Added to the duration of each fsync.
+    /// Extra latency added to each fsync.
     pub slow_disk: Dur,
-    /// Whether each cron run is a separate event. Otherwise, runs that have nothing to do are combined.
+    /// Whether every cron run gets its own event. If not, idle runs are coalesced.
     pub(super) shows_ticks: bool,
-    /// The process exits with this code when its current work is done.
+    /// The exit code, if the process is going to exit once its current work is done.
     pub exiting: Option<i32>,
 }
 
@@ -273,7 +273,7 @@ impl Host {
     /// redis: ae.c processTimeEvents @7.0.15
     #[inline(always)] // in the loop of `rest`
     pub fn set_cron(&mut self, from: SimTime, period: Dur, model: &HostModel) {
-        // The timer is set again when the handler returns, so the handler's duration is added.
+        // The timer is re-armed when the handler returns, so add the handler's run time.
         let random = self.rng.u64();
         self.last_poll = from + model.cron.at(random as u32);
         let wake = model.wake.at((random >> 32) as u32);
@@ -289,7 +289,7 @@ impl Host {
         self.cron.look.max(self.cron.due(self.last_poll))
     }
 
-    /// Accounts for the cron runs up to `now` that were skipped because they had nothing to do.
+    /// Catches up on the idle cron runs that were skipped, up to `now`.
     #[inline(never)]
     pub(super) fn rest(&mut self, now: SimTime, model: &HostModel) {
         let (mut at, mut last, mut runs) = (self.next_run(), now, 0);
@@ -306,7 +306,7 @@ impl Host {
         }
     }
 
-    /// Returns when the cron may have something to do, if nothing else happens until then.
+    /// Returns the earliest time at which the cron could have work to do, assuming nothing else happens first.
     #[inline]
     pub(super) fn next_duty(&mut self) -> SimTime {
         let (runs, until) = match &mut self.program {
@@ -318,7 +318,7 @@ impl Host {
         self.next_run().max(after.min(self.cron.idle_until))
     }
 
-    /// Returns the index of a timer in `timers`. Adds the timer if it is missing.
+    /// Returns the index of a timer in `timers`, adding it if necessary.
     pub fn timer_index(&mut self, timer: Timer) -> usize {
         self.timers.iter().position(|t| t.timer == timer).unwrap_or_else(|| {
             self.timers.push(TimerSlot { timer, at: SimTime::MAX, generation: 0, armed: false });

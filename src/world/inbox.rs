@@ -1,9 +1,9 @@
 //! The order in which an event loop reads input that piled up while the process was paused or busy.
 //!
-//! The process then finds many sockets readable. Each iteration of its event loop reads every readable socket once, in the
-//! order in which they became readable. One read takes all packets of a bus link, but only a buffer's worth of a client's
-//! requests. A new connection is accepted in one iteration and read in the next. So a process may run many requests of one
-//! client before it reads another client's.
+//! When the process resumes, many sockets are readable. Each iteration of its event loop reads every readable socket once, in
+//! the order in which they became readable. One read drains a bus link, but takes only a buffer's worth of a client's requests.
+//! A new connection is accepted in one iteration and read in the next. A process may therefore run many requests from one
+//! client before it reads any from another.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,10 +11,10 @@ use crate::base::Dur;
 use crate::redis::{Input, Message};
 use crate::trace::{ConnId, FactId};
 
-/// Size of the first read of a client's socket. redis: server.h PROTO_IOBUF_LEN @7.0.15
+/// Size of the first read from a client socket. redis: server.h PROTO_IOBUF_LEN @7.0.15
 const FIRST_READ: u32 = 16 * 1024;
-/// Capacity of the query buffer. A later read fills the space that a partial request leaves free. The allocator rounds the buffer of the
-/// first read up to 20 KiB, of which the sds header takes 6 bytes.
+/// Capacity of the query buffer. Later reads fill whatever space a partial request leaves free. The allocator rounds the initial buffer
+/// up to 20 KiB, of which the sds header takes 6 bytes.
 /// redis: sds.c sdsMakeRoomForNonGreedy @7.0.15; jemalloc: size classes
 const BUFFER: u32 = 20 * 1024 - 6;
 
@@ -31,7 +31,8 @@ pub fn conn_of(input: &Input) -> Option<ConnId> {
     }
 }
 
-/// Removes and returns the next input. If the process waits for a certain connection, this is the first input on it.
+/// Removes and returns the next input. If the process is blocked on a connection, only input from that connection is
+/// considered.
 pub fn next_input(inbox: &mut Inbox, waits_for: Option<ConnId>) -> Option<(Input, FactId)> {
     match waits_for {
         None => inbox.pop_front(),
@@ -49,7 +50,7 @@ struct Socket {
     place: (bool, usize),
     /// The event loop iteration in which the socket was last read.
     round: u32,
-    /// Bytes that the client has sent. `taken` is the number of bytes that all reads so far had room for.
+    /// Total bytes sent by the client. `taken` is the combined capacity of all reads so far.
     sent: u32,
     taken: u32,
 }
@@ -73,8 +74,8 @@ impl Socket {
     }
 }
 
-/// Counts unread inputs. A round is one iteration of the event loop. `left` has the number of unread inputs in each round,
-/// the last round first, and `work_ns` is the CPU time of the current round.
+/// Tracks unread inputs per round, where a round is one event loop iteration. `left` holds the count for each round in reverse
+/// order, and `work_ns` is the CPU time of the current round.
 #[derive(Default)]
 pub struct Rounds {
     left: Vec<usize>,
@@ -139,7 +140,7 @@ pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
                         Input::Message { message: message @ Message::Request(_), .. } => {
                             s.read(message.wire_len(), if reuses_buffer { BUFFER } else { FIRST_READ });
                         }
-                        // After data, the end of the stream needs a separate read.
+                        // If there was data first, it takes a separate read to see the EOF.
                         Input::Closed { .. } if s.sent > 0 => s.round += 1,
                         _ => {}
                     }
@@ -204,7 +205,7 @@ mod tests {
 
     #[test]
     fn reads_a_new_connection_after_the_second_read_of_the_others() {
-        // Each request has 36 bytes. So the first read ends within the 456th request, and the second within the 1024th.
+        // Each request is 36 bytes long, so the first read ends within the 456th request and the second within the 1024th.
         assert_eq!(Message::Request(request(&["SET", "1000", "xxxxxxx"])).wire_len(), 36);
         let mut list: Vec<_> = (1000..2400).map(|n| sent(1, n, 7)).collect();
         list.splice(1..1, [accepted(7), sent(7, 0, 1)]);

@@ -1,4 +1,4 @@
-//! Simulates TCP with events of the world: connecting, sending, delivering, closing and retransmitting.
+//! Simulates TCP as world events: connecting, sending, delivering, closing and retransmitting.
 
 use super::host::{Power, Program};
 use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waiting};
@@ -17,8 +17,7 @@ impl World {
         if self.hosts[host].server().is_some()
             && let Some(time) = address::name(addr.ip).and_then(|name| self.names.lost_lookup(&name))
         {
-            // The name does not resolve, and a server is blocked until the lookup fails. Sentinels have done the lookup
-            // before.
+            // The name does not resolve, so a server blocks until the lookup fails. Sentinels have already done the lookup.
             self.hold(host, time);
         }
         // The process may be down, but its machine is still at that address.
@@ -100,7 +99,7 @@ impl World {
         let (host, tag) = (c.hosts[CLIENT], c.tags[CLIENT]);
         self.net.conn_mut(id).establish();
         self.input(host, Input::Connected { conn: id, tag }, FactId::NONE);
-        // Send the data that was queued while the connection was opening, before the data from this turn.
+        // Send any data queued during the handshake first, ahead of this turn's data.
         if self.net.current(id, generation).is_some()
             && let Some(w) = self.net.take_waiting(id, CLIENT)
         {
@@ -155,7 +154,7 @@ impl World {
     #[cold]
     fn tell_operator(&mut self, host: HostId, id: ConnId, message: Message, cause: FactId) {
         let (value, asked) = match message {
-            // Replies on a connection come in the order of its commands.
+            // Replies on a connection arrive in the same order as the commands.
             Message::Reply(value) => (value, self.asked.iter().position(|(_, conn, _)| *conn == id)),
             Message::Published(words) => (published(&words), None),
             _ => return,
@@ -167,8 +166,9 @@ impl World {
         self.operator_reply(host, command, value);
     }
 
-    /// Queues a message that cannot be sent now, because the connection is cut or not open yet, earlier messages wait, or
-    /// Nagle's algorithm waits for an acknowledgement. If the same write has already sent a segment, adds the message to it.
+    /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier messages are queued, or
+    /// Nagle's algorithm is waiting for an ACK. If the same write has already sent a segment, appends the message to that
+    /// instead.
     #[cold]
     fn hold_back(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
@@ -222,7 +222,7 @@ impl World {
         self.queue.push(arrival, Ev::Deliver { conn: id, generation, side: side as u8, flight });
     }
 
-    /// Sends a message in the same segment as the one before, so both arrive together.
+    /// Appends a message to the previous segment, so that both arrive together.
     fn add_to_segment(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, arrival: SimTime) {
         let c = self.net.conn_mut(id);
         c.sent(side, bytes, self.write, arrival);
@@ -231,7 +231,7 @@ impl World {
         self.queue.push(arrival, ev);
     }
 
-    /// Sends the messages that waited at `side`. Data that Nagle's algorithm held back is sent as one segment.
+    /// Sends the messages queued at `side`. Data held back by Nagle's algorithm goes out as one segment.
     fn send_waiting(&mut self, id: ConnId, side: usize, w: Waiting) {
         self.begin_write();
         for flight in w.messages {
@@ -246,12 +246,12 @@ impl World {
         }
     }
 
-    /// Starts a new write. Messages sent from now on go into another segment.
+    /// Starts a new write, so that subsequent messages go into a new segment.
     pub(super) fn begin_write(&mut self) {
         self.write = self.write.wrapping_add(1);
     }
 
-    /// If data waits for an acknowledgement whose time is known, schedules the data to be sent then.
+    /// If data is waiting for an ACK whose arrival time is known, schedules a flush for that time.
     fn flush_when_acked(&mut self, id: ConnId) {
         let c = self.net.conn(id);
         let (when, generation) = (c.acked_at(), c.generation);
@@ -355,7 +355,7 @@ impl World {
             let fault = self.hosts[self.net.conn(id).hosts[side]].fault;
             self.input(to, Input::Closed { conn: id, tag }, fault);
         }
-        // A process that cannot read now finds the close event in its inbox later. Until then, the id stays in use.
+        // If the process cannot read now, it will find the close event in its inbox later. Keep the id reserved until then.
         let held = self.hosts[to].inbox.iter().any(|(i, _)| refers_to(i, id));
         if self.net.current(id, generation).is_some() && !held {
             self.release(id);
@@ -385,8 +385,8 @@ impl World {
         }
     }
 
-    /// Estimates how long the other end delays the acknowledgement of a message. Normally, the reply carries it. Messages of
-    /// a replication stream get no reply, so the acknowledgement waits for the next segment or the delayed-ACK timer.
+    /// Estimates how long the peer delays its ACK for a message. Normally, the ACK is piggybacked on the reply. Replication
+    /// stream messages get no reply, so the ACK waits for the next segment or the delayed-ACK timer.
     /// linux: tcp_cleanup_rbuf
     fn acknowledged_after(&self, id: ConnId, side: usize, flight: Flight, at: SimTime) -> Dur {
         match self.net.flight(flight).message {
@@ -405,7 +405,7 @@ impl World {
         w.messages.push(flight);
         let Some(resend) = w.resend.as_mut().filter(|r| r.sends() && !nagle) else { return };
         if through {
-            // The link works again. This message arrives out of order, and the duplicate ACK triggers a retransmission.
+            // The link is back up. This message arrives out of order, and the duplicate ACK triggers a retransmission.
             return self.resume(id, side);
         }
         let before = resend.due;
@@ -432,7 +432,7 @@ impl World {
         let cut = self.net.is_cut(from, to) || self.hosts[to].power == Power::Off;
         let now = self.now;
         let Some(resend) = self.net.find_waiting(id, side).and_then(|w| w.resend.as_mut()) else { return };
-        // The timer may have been set again since this event was scheduled.
+        // The timer may have been re-armed since this event was scheduled.
         let early = now < resend.due;
         if early || !resend.fire(now) || cut {
             let due = resend.due;
@@ -442,14 +442,14 @@ impl World {
         self.resume(id, side);
     }
 
-    /// Retransmits everything that waited for the link to work again.
+    /// Retransmits everything that was queued while the link was down.
     fn resume(&mut self, id: ConnId, side: usize) {
         self.net.conn_mut(id).set_stuck(side, false);
         let Some(w) = self.net.take_waiting(id, side) else { return };
         let c = self.net.conn(id);
         let (to, generation, open) = (c.hosts[1 - side], c.generation, c.open(1 - side));
         if !open && self.hosts[to].power != Power::Off {
-            // The other end has lost the connection, so its kernel answers with a reset.
+            // The peer no longer knows this connection, so its kernel replies with an RST.
             w.messages.into_iter().for_each(|flight| drop(self.net.take(flight)));
             let d = self.net.latency(id, 1 - side, 60, self.now);
             self.queue.push(self.now + d, Ev::Fin { conn: id, generation, side: (1 - side) as u8 });

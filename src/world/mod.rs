@@ -77,9 +77,9 @@ pub enum Ev {
     Flush { conn: ConnId, generation: u16 },
     /// A retransmission timer expires.
     Retry { conn: ConnId, generation: u16, side: u8 },
-    /// A timer of a process expires. The event is void if the timer has been set again or cancelled since.
+    /// A process timer expires. Ignored if the timer has since been re-armed or cancelled.
     Timer { host: HostId, index: u8, generation: u32 },
-    /// The cron timer of a process may be due. The event is void if a newer one has replaced it.
+    /// A process's cron timer may be due. Ignored if a newer event has superseded this one.
     Cron { host: HostId, generation: u32 },
     /// The event loop is no longer busy.
     Free { host: HostId, life: u32 },
@@ -95,12 +95,12 @@ pub enum Ev {
     Writeback { host: HostId, life: u32 },
 }
 
-/// A simulated deployment at one moment of its run.
+/// The complete state of a simulated deployment at one point in its run.
 #[derive(Clone, Debug)]
 pub struct World {
     pub plan: Arc<Plan>,
     pub seed: u64,
-    /// Seed of new random streams. It differs from `seed` only during a formation that several runs share. See
+    /// Seed for new random streams. It differs from `seed` only while forming a deployment that several runs share. See
     /// [`Plan::formations`].
     key: u64,
     pub trace: Trace,
@@ -108,16 +108,16 @@ pub struct World {
     pub hosts: IdVec<HostId, Host>,
     pub net: Network,
     now: SimTime,
-    /// [`Ev::Cron`] may move the clock ahead if nothing else is due, but only to times before this one.
+    /// Exclusive upper bound on how far [`Ev::Cron`] may fast-forward the clock when nothing else is due.
     limit: SimTime,
     /// The host whose cron event is being handled, or `u32::MAX` during other events.
     ticking: HostId,
     queue: Queue,
-    /// The host that listens at each address, and whether the port belongs to its cluster bus.
+    /// The host listening on each address, and whether it is that host's cluster bus port.
     listeners: Addresses,
-    /// Like `listeners`, but for every address of the plan, whether or not its process runs.
+    /// Like `listeners`, but covers every address in the plan, whether or not its process is running.
     machines: Arc<Addresses>,
-    /// The last node that moved away from each address.
+    /// For each vacated address, the last node that moved away from it.
     former: BTreeMap<Addr, HostId>,
     /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
     unsettled: Option<HostId>,
@@ -126,21 +126,21 @@ pub struct World {
     pub(crate) waiting: Vec<trigger::Waiting>,
     admin: Option<HostId>,
     operator_conns: BTreeMap<HostId, ConnId>,
-    /// Operators' commands that still wait for a reply: the node, the connection, and the event in the trace.
+    /// Operator commands still awaiting a reply, as (node, connection, trace event).
     asked: Vec<(HostId, ConnId, FactId)>,
     outbox: Vec<Effect>,
     /// Sequence number of the current write. On an outgoing bus link, all messages of a write share a TCP segment.
     write: u32,
     /// Allocates ids for new connections.
     conns: ConnIds,
-    /// Replies to operators' commands: the time, the node, and the reply as text and as a value.
+    /// Replies to operator commands, as (time, node, reply text, reply value).
     pub replies: Vec<(SimTime, HostId, String, crate::resp::Value)>,
-    /// Operators' files, by path.
+    /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
     /// Disk writes that [`World::written`] has not returned yet. `None` if disk writes are not collected.
     copies: Option<Vec<(HostId, DiskWrite)>>,
     boot_model: Quantiles,
-    /// How long another process occupies the processor after the current turn.
+    /// How long another process holds the CPU after the current turn.
     gives_way: Dur,
 }
 
@@ -149,7 +149,7 @@ pub const DUMP: &str = "dump.rdb";
 pub const NODES_CONF: &str = "nodes.conf";
 /// How often to check whether the deployment is formed.
 const WATCH: Dur = Dur::ms(10);
-/// A deployment that has not formed by this time is considered unable to form.
+/// Timeout for forming a deployment, in simulated time.
 pub const FORMATION_LIMIT: Dur = Dur::secs(600);
 
 impl World {
@@ -199,12 +199,12 @@ impl World {
         self.now
     }
 
-    /// Returns the microseconds from the formation to `t`, or from the start of the run if the deployment is not formed yet.
+    /// Converts `t` to microseconds since the deployment was formed, or since the start of the run if it has not formed yet.
     pub fn since_formed(&self, t: SimTime) -> i64 {
         t.0 as i64 - self.formed_at.unwrap_or_default().0 as i64
     }
 
-    /// Returns the number of events dispatched so far, without [`Ev::Cron`].
+    /// Returns the number of events dispatched so far, excluding [`Ev::Cron`].
     pub fn dispatched(&self) -> u64 {
         self.trace.digest.events()
     }
@@ -217,7 +217,7 @@ impl World {
         self.names.find_host(name)
     }
 
-    /// Returns how often the host's cron timer has been set. It is set at startup and after each run of the cron.
+    /// Returns how many times the host's cron timer has been armed: once at start-up, and once after each cron run.
     pub fn cron_generation(&self, host: HostId) -> u32 {
         self.hosts[host].cron.runs
     }
@@ -324,7 +324,7 @@ impl World {
         id
     }
 
-    /// Makes a client send no more requests. Replies to earlier ones still count.
+    /// Stops a client from sending further requests. Replies to outstanding ones are still counted.
     pub fn stop_client(&mut self, host: HostId) {
         match &mut self.hosts[host].program {
             Some(Program::Client(c)) => c.stop(),
@@ -396,8 +396,8 @@ impl World {
         }
     }
 
-    /// Reseeds all randomness from here on: latencies, delays, election jitter, clients' keys. Messages in flight and timers that are set
-    /// stay as they are. The same salt at the same moment leads to the same future.
+    /// Reseeds all randomness from here on: latencies, delays, election jitter and clients' keys. In-flight messages and armed timers are
+    /// unaffected. Branching at the same time with the same salt always gives the same run.
     pub fn branch(&mut self, salt: u64) {
         self.all_rest();
         self.seed = crate::base::rng::mix(self.seed ^ crate::base::rng::mix(salt));
@@ -411,7 +411,7 @@ impl World {
         }
     }
 
-    /// Turns a newly formed deployment, which several runs can share, into the run with this seed. See [`Plan::formations`].
+    /// Continues from a shared, newly formed deployment as the run for `seed`. See [`Plan::formations`].
     pub(crate) fn continue_as(&mut self, seed: u64) {
         if seed != self.key {
             self.branch(seed);
@@ -462,7 +462,7 @@ impl World {
     }
 }
 
-/// Maps every address of the plan to its node. If two nodes share an address, the first one gets it.
+/// Maps every address in the plan to its node. If two nodes share an address, the first one wins.
 fn machines(plan: &Plan) -> Addresses {
     let mut out = Addresses::default();
     let mut add = |i: usize, port| {
@@ -480,7 +480,7 @@ fn machines(plan: &Plan) -> Addresses {
     out
 }
 
-/// Encodes an event for the digest of the run. `None` if the digest leaves it out.
+/// Encodes an event for the run's digest, or returns `None` if the digest excludes it.
 #[inline]
 fn digest_of(ev: Ev) -> Option<u64> {
     let pack = |kind: u64, a: u32, b: u32| kind << 56 ^ u64::from(a) << 24 ^ u64::from(b);

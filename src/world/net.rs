@@ -21,23 +21,23 @@ use crate::trace::{ConnId, FactId, HostId};
 pub use self::conn::{Conn, ConnState};
 pub use self::model::NetModel;
 
-/// Linux's delayed acknowledgement. linux: TCP_ATO_MIN, TCP_DELACK_MIN
+/// Linux's delayed-ACK timeout. linux: TCP_ATO_MIN, TCP_DELACK_MIN
 pub const DELAYED_ACK: Dur = Dur::ms(40);
-/// The kernel's timer tick (250 Hz). Timers fire on the first tick after their time.
+/// The kernel's timer tick (250 Hz). Timers fire on the first tick after their deadline.
 const JIFFY_US: u64 = 4000;
 /// Additional delay of a message when one of its packets is lost: 200 ms plus one timer tick. linux: TCP_RTO_MIN
 const RTO: Dur = Dur::ms(204);
 
-/// Percentage of the loopback latency that applies if the reader has slept for at most this long. The longer a processor
-/// idles, the longer it takes to wake up. Measured round trips of PING with Redis 7.0.15: 14 us back to back, 58 us every
-/// 1 ms, 75 us every 10 ms, 140 us every 100 ms.
+/// Loopback latency scaling, as (maximum reader idle time, percentage of the latency). The longer a processor idles, the longer
+/// it takes to wake up. Measured PING round trips with Redis 7.0.15: 14 us back to back, 58 us every 1 ms, 75 us every 10 ms,
+/// 140 us every 100 ms.
 const WAKE: [(Dur, u64); 3] = [(Dur::us(200), 10), (Dur::ms(2), 40), (Dur::ms(20), 55)];
 
 /// Indexes of the two ends of a connection.
 pub const CLIENT: usize = 0;
 pub const SERVER: usize = 1;
 
-/// A message that has been sent but not read yet. [`Network`] stores it under a number, its [`Flight`].
+/// A message that has been sent but not yet read. [`Network`] stores it under a [`Flight`] id.
 #[derive(Clone, Debug)]
 pub struct InFlight {
     pub message: Message,
@@ -47,7 +47,7 @@ pub struct InFlight {
 /// Identifies a message in flight.
 pub type Flight = u32;
 
-/// Messages that wait at the sender: for an acknowledgement, for the connection to open, or for a cut link to heal.
+/// Messages queued at the sender, waiting for an ACK, for the connection to open, or for a cut link to heal.
 #[derive(Clone, Debug, Default)]
 pub struct Waiting {
     pub messages: Vec<Flight>,
@@ -67,7 +67,7 @@ pub struct Network {
     pub conns: Vec<Conn>,
     flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
-    /// Messages that wait to be sent or retransmitted, by connection and side.
+    /// Messages waiting to be sent or retransmitted, keyed by connection and side.
     waiting: BTreeMap<(ConnId, usize), Waiting>,
     /// Host pairs `(from, to)` between which packets are dropped, with the trace event of the cut.
     pub cuts: BTreeMap<(HostId, HostId), FactId>,
@@ -113,7 +113,7 @@ impl Network {
         self.conns.reserve(nodes * nodes);
     }
 
-    /// Starts a connection attempt under a free id.
+    /// Starts a connection attempt using `id`, which must be free.
     pub fn open(&mut self, id: ConnId, a: Attempt) {
         let i = id.0 as usize;
         let name = u64::from(a.client.0) << 32 | u64::from(a.server.0);
@@ -142,7 +142,7 @@ impl Network {
         }
     }
 
-    /// Reseeds the latencies of present and future connections.
+    /// Reseeds the latencies of existing and future connections.
     pub fn branch(&mut self, salt: u64) {
         self.key = mix(self.key ^ mix(salt));
         self.conns.iter_mut().for_each(|c| c.rng.branch(salt));
@@ -155,7 +155,7 @@ impl Network {
         &mut self.conns[id.0 as usize]
     }
 
-    /// Returns the connection if its id still has this generation.
+    /// Returns the connection, unless its id has been freed since `generation`.
     pub fn current(&self, id: ConnId, generation: u16) -> Option<&Conn> {
         self.conns.get(id.0 as usize).filter(|c| c.generation == generation && c.is(bit::USED))
     }
@@ -179,7 +179,7 @@ impl Network {
         match self.free_flights.pop() {
             Some(i) => {
                 let flight = &mut self.flights[i as usize];
-                // A free entry holds `Message::Newline`, which needs no drop.
+                // A free entry holds `Message::Newline`, which doesn't need dropping.
                 std::mem::forget(std::mem::replace(&mut flight.message, message));
                 flight.cause = cause;
                 i
@@ -198,7 +198,7 @@ impl Network {
         &mut self.flights[i as usize]
     }
 
-    /// Removes a message that was read or discarded, and frees its number.
+    /// Removes a message that was read or discarded, and frees its id.
     pub fn take(&mut self, i: Flight) -> Message {
         self.free_flights.push(i);
         std::mem::replace(&mut self.flights[i as usize].message, Message::Newline)
@@ -255,7 +255,7 @@ impl Network {
                 + self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
         }
         let q = if c.is(bit::ZONES) { &model.latency_zones } else { &model.latency };
-        // The upper half of the random number decides the latency, the lower half whether the packet is lost.
+        // The upper half of the random number determines the latency, and the lower half determines whether the packet is lost.
         let draw = c.rng.u64();
         let mut d = q.at((draw >> 32) as u32);
         if model.wakes {
@@ -298,7 +298,7 @@ impl Network {
 
     // ---- acknowledgements -----------------------------------------------------------------------
 
-    /// Returns the latency of an acknowledgement without data.
+    /// Returns the latency of a pure ACK.
     fn ack_latency(&self) -> Dur {
         if self.model.wakes { LOCAL_ACK } else { self.model.latency.p50() }
     }
@@ -310,15 +310,15 @@ impl Network {
         (c.has_nagle(side) && c.acks.on_way > 0 && c.write == write).then_some(c.last_arrival[CLIENT])
     }
 
-    /// Notes that data from `side` is lost and has to be retransmitted.
+    /// Records that data from `side` was lost and must be retransmitted.
     pub fn lost(&mut self, id: ConnId, side: usize) {
         if side == CLIENT {
             self.conn_mut(id).acks.on_way = 0;
         }
     }
 
-    /// Notes that data from `side` reached the other kernel, which acknowledges it immediately or after a delay. More than
-    /// one full segment is acknowledged immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
+    /// Records that data from `side` has reached the peer's kernel, which acknowledges it either immediately or after a delay.
+    /// Anything more than one full segment is acknowledged immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
     pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
         let (latency, mss) = (self.ack_latency(), self.model.mss);
         let c = self.conn_mut(id);
@@ -351,9 +351,9 @@ impl Network {
         c.set_count(quick);
     }
 
-    /// Notes that the server end read data of the client end. The server's kernel acknowledges the data immediately, unless
-    /// it is in interactive mode or expects more data. In these two cases, it waits until the server sends data or the
-    /// delayed-ACK timer fires. Returns whether an immediate acknowledgement lets the client send waiting data.
+    /// Records that the server has read data from the client. The server's kernel acknowledges it immediately, unless it is in
+    /// interactive mode or expects more data, in which case it waits until the server sends data or the delayed-ACK timer
+    /// fires. Returns whether an immediate ACK lets the client send queued data.
     /// linux: tcp_cleanup_rbuf
     pub fn read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
         let latency = self.ack_latency();
@@ -373,7 +373,7 @@ impl Network {
         at_once && c.waiting(CLIENT)
     }
 
-    /// Notes that the server process cannot read now, so its kernel acknowledges only when the delayed-ACK timer fires.
+    /// Records that the server process cannot read now, so its kernel sends no ACK until the delayed-ACK timer fires.
     pub fn not_read(&mut self, id: ConnId) {
         let a = &mut self.conn_mut(id).acks;
         if let Some(delayed) = a.delayed() {
@@ -381,11 +381,10 @@ impl Network {
         }
     }
 
-    /// Returns a random delay for the acknowledgement of retransmitted data. In half of the cases, it is zero.
+    /// Returns a random delay for the ACK of retransmitted data. The delay is zero half of the time.
     ///
-    /// The reader sometimes replies, so its kernel is in interactive mode, which delays acknowledgements. It leaves that
-    /// mode when the delayed-ACK timer fires for an earlier acknowledgement, which happens if the number of segments is
-    /// odd.
+    /// The reader sometimes replies, so its kernel is in interactive mode, which delays ACKs. It leaves that mode when the
+    /// delayed-ACK timer fires for an earlier ACK, which happens if the number of segments is odd.
     /// linux: tcp_cleanup_rbuf, tcp_delack_timer_handler
     pub fn late_ack(&mut self, id: ConnId) -> Dur {
         let bits = self.conn_mut(id).rng.u32();
@@ -402,7 +401,7 @@ mod tests {
 
     const PACKET: u32 = 2568;
 
-    /// A bus link whose reader reads immediately.
+    /// A bus link whose receiver reads all data as soon as it arrives.
     struct Link {
         net: Network,
         now: SimTime,
@@ -487,7 +486,7 @@ mod tests {
         let calm = held.iter().skip(8).all(|h| !h);
         assert!(calm, "later packets are acknowledged immediately: {held:?}");
 
-        // A request and its reply during the stream, when no quick acknowledgements are left.
+        // A request and reply in mid-stream, after the quick ACKs have been used up.
         l.send(PACKET);
         l.reply();
         l.pass(Dur::ms(6));

@@ -15,13 +15,13 @@ pub use crate::deprecated::world::plan::*;
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub title: String,
-    /// Chinese translations of the title and of [`Action::Say`], as pairs of English and Chinese.
+    /// Translations of the title and of [`Action::Say`] captions, as (English, Chinese) pairs.
     pub translations: Vec<[String; 2]>,
     pub nodes: Vec<NodeSpec>,
     pub clients: Vec<ClientPlan>,
     pub formation: Formation,
-    /// Number of different deployments that the runs share, or 0 if every run forms its own. The formation uses the run's
-    /// seed modulo this number, and the rest of the run uses the seed itself.
+    /// Number of distinct formed deployments shared between runs, or 0 if every run forms its own. Formation uses the run's
+    /// seed modulo this number, and the rest of the run uses the full seed.
     pub formations: u64,
     pub network: NetModel,
     pub host: HostModel,
@@ -46,7 +46,7 @@ impl Plan {
             epoch_us: 1_800_000_000_000_000,
         }
     }
-    /// Returns the translation of a string of the plan, or the string itself if it has none.
+    /// Translates one of the plan's strings, falling back to the original if there is no translation.
     pub fn text_in<'a>(&'a self, text: &'a str, lang: Lang) -> &'a str {
         let translation = || self.translations.iter().find(|[en, _]| en == text);
         match lang {
@@ -59,18 +59,18 @@ impl Plan {
         let all = self.nodes.iter().map(|n| &n.conf.requirepass);
         all.into_iter().find(|password| !password.is_empty()).cloned()
     }
-    /// Makes all nodes run this version. Rules that were set individually are kept.
+    /// Switches all nodes to `version`, keeping any individually overridden rules.
     pub fn follow(&mut self, version: Version) {
         self.nodes.iter_mut().for_each(|node| node.rules = Arc::new(node.rules.in_version(version)));
     }
-    /// Gives all nodes the rules of the first node of another plan.
+    /// Copies the rules of the first node in `of` to all nodes in this plan.
     pub fn take_rules(&mut self, of: &Plan) {
         if let Some(first) = of.nodes.first() {
             self.nodes.iter_mut().for_each(|node| node.rules.clone_from(&first.rules));
         }
     }
-    /// Returns whether the run may depend on how `redis-cli` randomly assigns replicas to masters. This requires that nodes
-    /// share an IP address, and that steps disturb both masters and replicas, but not all nodes.
+    /// Returns whether the run may depend on how `redis-cli` randomly assigns replicas to masters. That is the case only if
+    /// nodes share an IP address and the steps affect both masters and replicas, but not all nodes.
     ///
     /// redis: redis-cli.c clusterManagerOptimizeAntiAffinity @7.0.15
     pub fn has_random_pairs(&self) -> bool {
@@ -176,14 +176,15 @@ impl NodeSpec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
     At(Dur),
-    /// The node starts at a random time between the start of the run and this time.
+    /// The node starts at a random time within this duration from the start of the run.
     Random(Dur),
     /// The node starts only when a step starts it. The deployment is formed without this node.
     Never,
 }
 
 impl Start {
-    /// Returns whether the node starts without a scenario step. Only such nodes take part when the deployment is formed.
+    /// Returns whether the node starts automatically, without a scenario step. Only such nodes take part in forming the
+    /// deployment.
     pub fn is_by_itself(self) -> bool {
         self != Start::Never
     }
@@ -197,7 +198,7 @@ pub struct Place {
     pub zone: Option<String>,
 }
 
-/// The error of a host's clock.
+/// The offset and drift of a host's clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockSpec {
     pub offset_us: i64,
@@ -205,7 +206,7 @@ pub struct ClockSpec {
     pub drift_ppm: i32,
 }
 
-/// A client of the deployment, on a host of the same name.
+/// A client of the deployment. It runs on its own host, which is named after it.
 #[derive(Clone, Debug)]
 pub struct ClientPlan {
     pub name: String,
@@ -225,10 +226,10 @@ pub enum Formation {
     RedisCli { replicas: u32 },
     /// Sentinels discover the data nodes and each other.
     Sentinel,
-    /// The nodes start with the nodes.conf of an existing cluster. The first `masters` nodes share the slots, and the others are assigned
-    /// to them in turn as replicas.
+    /// The nodes start with the nodes.conf of an existing cluster. The first `masters` nodes share the slots, and the rest are assigned
+    /// to them round-robin as replicas.
     NodesConf { masters: u32 },
-    /// Like `NodesConf`, but the slots and master of each node are given. Nodes that are started by a step have no entry.
+    /// Like `NodesConf`, but with explicit slots and master for each node. Nodes that are started by a step have no entry.
     Seats(Vec<NodeLayout>),
 }
 
@@ -240,25 +241,25 @@ pub struct NodeLayout {
     pub master: Option<u32>,
 }
 
-/// How long the operations of a machine take.
+/// How long various operations take on a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HostModel {
-    /// Starting `redis-server` without data.
+    /// Time to start `redis-server` with an empty dataset.
     pub boot: Quantiles,
     /// Delay until the kernel wakes a process whose poll timed out.
     pub wake: Quantiles,
-    /// One run of `serverCron`.
+    /// Duration of one `serverCron` run.
     pub cron: Quantiles,
     /// Overwriting nodes.conf and syncing it. Packets of the same event loop iteration are sent afterwards.
     pub save: Quantiles,
-    /// Writing nodes.conf without fsync.
+    /// Time to write nodes.conf without an fsync.
     pub write: Quantiles,
-    /// Rewriting sentinel.conf. Takes about ten times as long as `save`, because a sentinel reads the old file, writes a new
-    /// one, renames it, and syncs the file twice and the directory once.
+    /// Time to rewrite sentinel.conf. This is about ten times `save`, because a sentinel reads the old file, writes a new one,
+    /// renames it, and syncs the file twice and the directory once.
     pub rewrite: Quantiles,
     /// Cost of forks, dumps, loading and disk access.
     pub machine: Machine,
-    /// From power-on to the start of the server. Currently ignored: [`Action::Start`] starts the server immediately.
+    /// Time from power-on until the server starts. Currently ignored: [`Action::Start`] starts the server immediately.
     pub reboot: Dur,
 }
 
@@ -278,7 +279,7 @@ impl Default for HostModel {
     }
 }
 
-/// An action with its time, counted from the formation of the deployment.
+/// An action and its time, relative to when the deployment was formed.
 #[derive(Clone, Debug)]
 pub struct Step {
     pub at: Dur,
@@ -294,7 +295,7 @@ pub enum Action {
     Start { node: String, wipe: bool },
     /// Sends SIGTERM.
     Terminate { node: String },
-    /// Cuts the power of the machine. The node stays down until it is started.
+    /// Cuts power to the machine. The node stays down until it is started again.
     Crash { node: String },
     /// Sends SIGSTOP.
     Pause { node: String },
@@ -302,7 +303,7 @@ pub enum Action {
     Resume { node: String },
     /// Drops all packets from the first group to the second, or in both directions.
     Cut { from: Vec<String>, to: Vec<String>, both: bool },
-    /// Lets packets pass again between the groups, or between all hosts if both groups are empty.
+    /// Restores connectivity between the groups, or between all hosts if both groups are empty.
     Heal { from: Vec<String>, to: Vec<String> },
     /// Adds latency between the groups, in both directions. Zero restores the normal latency.
     Slow { from: Vec<String>, to: Vec<String>, extra: Dur },
@@ -322,15 +323,15 @@ pub enum Action {
     SlowDisk { node: String, extra: Dur },
     /// Makes the node reply to a command with an error. `None` restores the normal replies.
     Error { node: String, command: String, error: Option<String> },
-    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` are files of a node. Any other path is a file of the operator.
+    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files, and any other path to one of the operator's.
     /// `{n3.id}` in a path is replaced with the current cluster id of n3.
     Copy { from: String, to: String },
     /// Kills the process and starts it again immediately.
     Restart { node: String, wipe: bool },
-    /// Kills the process and starts it on a machine with another address, which takes over its host names and disk.
+    /// Kills the process and restarts it on a machine with a different address, which takes over its host names and disk.
     Move { node: String, ip: Ipv4Addr, wipe: bool },
-    /// Kills the process and starts another version of the server.
+    /// Kills the process and restarts it with a different server version.
     Upgrade { node: String, version: Version, wipe: bool },
-    /// Adds a remark to the trace.
+    /// Adds a narration caption to the trace.
     Say { text: String },
 }

@@ -96,8 +96,8 @@ impl World {
         }
     }
 
-    /// Cuts the power of a host. Its peers are not told that their connections are gone, and data that its kernel had not
-    /// sent yet is lost.
+    /// Cuts power to a host. Its peers are not told that their connections are gone, and any data that its kernel had not yet
+    /// sent is lost.
     pub(super) fn lose_power(&mut self, host: HostId, fact: FactId) {
         self.forget_process(host, fact, Power::Off);
         self.lose_page_cache(host);
@@ -198,7 +198,7 @@ impl World {
         }
     }
 
-    /// Drops the end of the append-only file that was not synced to disk.
+    /// Discards the unsynced tail of the append-only file.
     fn lose_page_cache(&mut self, host: HostId) {
         let Some(aof) = &mut self.hosts[host].disk.aof else { return };
         let bytes = aof.bytes - aof.synced_bytes;

@@ -1,7 +1,7 @@
 //! The event queue.
 //!
-//! Events pop by time. At equal times, cron ticks come first, in order of their hosts; the others follow in the order in
-//! which they were pushed.
+//! Events are popped in time order. At equal times, cron ticks come first, ordered by host, followed by the other events in the
+//! order they were pushed.
 
 use std::{cmp::Ordering, collections::BinaryHeap};
 
@@ -15,13 +15,13 @@ const AFTER_TICKS: u64 = 1 << 32;
 #[derive(Clone, Copy, Debug)]
 struct Item {
     at: SimTime,
-    /// Orders events of the same time.
+    /// Tie-breaker for events with the same time.
     rank: u64,
     ev: Ev,
 }
 
 impl Item {
-    /// Returns the time and the rank as one number, which can be compared without a branch.
+    /// Packs the time and rank into one integer, so that they can be compared without branching.
     fn key(&self) -> u128 {
         u128::from(self.at.0) << 64 | u128::from(self.rank)
     }
@@ -59,8 +59,8 @@ impl Queue {
         self.heap.push(Item { at, rank: AFTER_TICKS + self.pushed, ev });
     }
 
-    /// Pushes a tick of the host's cron. Simultaneous ticks are ordered by host id, so the order does not depend on how
-    /// often a cron timer was set again.
+    /// Pushes a tick of the host's cron. Simultaneous ticks are ordered by host id, so the order does not depend on how often a
+    /// cron timer was re-armed.
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
         self.heap.push(Item { at, rank: host.0.into(), ev });
     }
@@ -127,7 +127,7 @@ mod tests {
         }
     }
 
-    /// Compares the queue with a `BTreeMap`, in a random mix of pushes and pops.
+    /// Checks the queue against a `BTreeMap` over a random mix of pushes and pops.
     #[test]
     fn pops_in_the_order_of_a_sorted_map() {
         let mut rng = Rng::named(4, "queue");

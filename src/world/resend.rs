@@ -1,7 +1,7 @@
-//! TCP retransmission timers of Linux.
+//! Linux's TCP retransmission timers.
 //!
-//! Measured on Linux 6.18 between two servers, while all packets were dropped. Kernels before 6.5 double the interval
-//! between SYNs from the first one on.
+//! Measured on Linux 6.18 between two servers, with all packets dropped. Kernels before 6.5 double the SYN interval from the
+//! very first retry.
 
 use crate::base::{Dur, SimTime};
 
@@ -14,7 +14,7 @@ const RTO_MAX: Dur = Dur::secs(120);
 const TIMEOUT_MIN: Dur = Dur(2 * JIFFY.0);
 /// linux: TCP_TIMEOUT_INIT
 const SYN_RTO: Dur = Dur::secs(1);
-/// Number of SYN timeouts that stay at 1 s. After them, exponential backoff begins with another timeout of 1 s.
+/// Number of SYN timeouts that stay at 1 s. After that, exponential backoff begins, again starting from 1 s.
 /// linux: tcp_syn_linear_timeouts
 const SYN_LINEAR: u8 = 4;
 /// Number of retransmitted SYNs before a connection attempt fails. linux: tcp_syn_retries + tcp_syn_linear_timeouts
@@ -23,9 +23,10 @@ const SYN_TRIES: u8 = 6 + SYN_LINEAR;
 /// 20, and packet captures show 19 or 21 segments after the last acknowledgement.
 const WINDOW: u32 = 19;
 
-/// Returns the time at which a kernel timer fires if it is set now, with a delay of `after`.
+/// Returns when a kernel timer fires if it is armed at `now` with a delay of `after`.
 ///
-/// Timers are never early. Their granularity is 4 ms up to a quarter of a second, then 32 ms, 256 ms, 2 s and 16 s.
+/// Timers never fire early. Their granularity is 4 ms for delays of up to a quarter of a second, then 32 ms, 256 ms, 2 s and 16
+/// s.
 ///
 /// linux: kernel/time/timer.c calc_wheel_index
 pub fn timer(now: SimTime, after: Dur) -> SimTime {
@@ -52,12 +53,12 @@ pub fn next_syn(now: SimTime, tries: u8) -> SimTime {
     timer(now, Dur(SYN_RTO.0 << tries.saturating_sub(SYN_LINEAR)))
 }
 
-/// Returns whether the connection attempt fails instead of retransmitting the SYN for the `tries`th time.
+/// Returns whether SYN retransmission number `tries` would exceed the limit, so that the connection attempt fails instead.
 pub fn gives_up(tries: u8) -> bool {
     tries > SYN_TRIES
 }
 
-/// The retransmission timer of a sender whose data is lost.
+/// The retransmission timer of a sender whose data has been lost.
 #[derive(Clone, Copy, Debug)]
 pub struct Resend {
     /// When the first lost segment was sent.
@@ -67,7 +68,7 @@ pub struct Resend {
     sent: u32,
     /// Whether a tail loss probe was sent.
     probed: bool,
-    /// Whether `due` is for a tail loss probe, not a retransmission.
+    /// Whether the timer is currently armed for a tail loss probe rather than a retransmission.
     probes: bool,
     /// The current retransmission timeout. It doubles with each retransmission.
     rto: Dur,
@@ -99,7 +100,7 @@ impl Resend {
         self.lost.then_some(self.sent as usize)
     }
 
-    /// Counts another segment sent after the first lost one, and sets the timer for the tail loss probe. The probe is due no
+    /// Records another segment sent after the first lost one, and arms the timer for the tail loss probe. The probe is due no
     /// later than the retransmission.
     /// linux: tcp_event_new_data_sent, tcp_schedule_loss_probe
     pub fn sent(&mut self, now: SimTime) {
@@ -111,7 +112,7 @@ impl Resend {
         self.due = timer(now, wait);
     }
 
-    /// Handles the expired timer and sets it again. Returns whether the sender now sends a probe or a retransmission.
+    /// Handles timer expiry and re-arms the timer. Returns true if a probe or retransmission is sent now.
     /// linux: tcp_send_loss_probe, tcp_rearm_rto, tcp_retransmit_timer
     pub fn fire(&mut self, now: SimTime) -> bool {
         if !self.probes {
@@ -140,7 +141,8 @@ mod tests {
 
     const START: SimTime = SimTime(10_001_000);
 
-    /// Returns when a sender of one message per `gap` retransmits, in milliseconds after the first loss.
+    /// Returns the retransmission times, in milliseconds after the first loss, for a sender that writes one message every
+    /// `gap`.
     fn attempts(gap: Dur, rtt: Dur, count: usize) -> Vec<u64> {
         let mut r = Resend::begin(START, rtt);
         let mut next = START + gap;
@@ -169,9 +171,9 @@ mod tests {
 
     #[test]
     fn retransmits_at_the_measured_times() {
-        // 200 writes per second fill the window in 90 ms. Then follow the tail loss probe, and retransmissions at doubling
-        // intervals. Two measurements on real servers, in ms after the last acknowledgement: 114, 322, 758, 1618, 3314 and
-        // 118, 330, 770, 1634, 3334.
+        // At 200 writes per second, the window fills in 90 ms. The tail loss probe comes next, then retransmissions at doubling
+        // intervals. Two measurements on real servers, in ms after the last ACK: 114, 322, 758, 1618, 3314 and 118, 330, 770,
+        // 1634, 3334.
         assert_eq!(attempts(Dur::ms(5), Dur::ms(5), 5), [111, 323, 751, 1615, 3311]);
         // If only one message was sent, the tail loss probe replaces the first retransmission.
         assert_eq!(attempts(Dur::secs(100), Dur::us(200), 4), [207, 415, 847, 1679]);

@@ -1,9 +1,9 @@
-//! Time travel: a run with checkpoints, which can seek to any moment.
+//! Time travel: a checkpointed run that can seek to any point in time.
 //!
 //! Checkpoints are a fixed number of events apart, so seeking back replays at most that many. When checkpoints take too much
-//! memory, every other one is dropped and the distance doubles.
+//! memory, every other one is dropped and the spacing doubles.
 //!
-//! Beyond [`MAX_DEBUG_FACTS`], facts at debug level are no longer recorded.
+//! Beyond [`MAX_DEBUG_FACTS`], debug-level facts are no longer recorded.
 
 use std::{collections::VecDeque, sync::Arc};
 
@@ -19,19 +19,19 @@ const SPACING: u64 = 4_000;
 const OPEN: usize = 64;
 /// Approximate memory limit for checkpoints, in bytes.
 const BUDGET: u64 = 192 << 20;
-/// After this number of facts, those at debug level are no longer recorded. With 500 writes a second, this takes an hour.
+/// Debug-level facts stop being recorded once the trace has this many facts. At 500 writes a second, that takes an hour.
 pub const MAX_DEBUG_FACTS: usize = 2_000_000;
 
-/// A run that can be viewed at any moment. Seeking back restores a checkpoint and replays the events after it.
+/// A run that can be viewed at any point in time. Seeking back restores a checkpoint and replays the events after it.
 #[derive(Clone, Debug)]
 pub struct Timeline {
-    /// Sorted by time. The first one is at the start of the run.
+    /// The checkpoints, sorted by time. The first is at the start of the run.
     checkpoints: Vec<Arc<Checkpoint>>,
     spacing: u64,
     now: World,
     /// Number of `actions` that have been added to the plan of `now`.
     actions_done: usize,
-    /// Actions of the user, in order of time.
+    /// The user's actions, in chronological order.
     actions: Vec<(SimTime, Action)>,
     /// All facts up to the latest time that this run has reached.
     record: Vec<Event>,
@@ -44,11 +44,11 @@ pub struct Timeline {
     most: usize,
 }
 
-/// A copy of the world that replays a period of the run, to show details that are not in the record.
+/// A copy of the world that replays part of the run, to show details that were not recorded.
 #[derive(Clone, Debug)]
 pub struct Replay {
     world: World,
-    /// Actions that are still to come.
+    /// Actions that have yet to be applied.
     actions: VecDeque<(SimTime, Action)>,
     from: SimTime,
     to: SimTime,
@@ -63,8 +63,8 @@ impl Replay {
         &self.world
     }
 
-    /// Processes at most `events` events. Calls `step` for each event within the replayed period, and `step` must dispatch
-    /// the event. Returns true when the end of the period is reached.
+    /// Processes at most `events` events. Within the replayed period, `step` is called for each event and must dispatch it.
+    /// Returns true once the end of the period is reached.
     pub fn go_on(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
         let mut left = events;
         if !self.has_begun {
@@ -129,7 +129,7 @@ impl Timeline {
         Timeline::of(World::new(plan, seed, level), spacing)
     }
 
-    /// Creates a timeline from a world that may have run already. The timeline cannot seek to earlier times.
+    /// Creates a timeline from a world that may already have run. It cannot seek to before the world's current time.
     pub fn of(world: World, spacing: u64) -> Timeline {
         let mut t = Timeline {
             checkpoints: Vec::new(),
@@ -173,7 +173,7 @@ impl Timeline {
         self.formed_at
     }
 
-    /// Moves to the time `t`. Events that are due at `t` are dispatched.
+    /// Seeks to `t`, dispatching all events up to and including that time.
     pub fn seek(&mut self, t: SimTime) {
         while !self.approach(t, u64::MAX) {}
     }
@@ -209,8 +209,8 @@ impl Timeline {
         }
     }
 
-    /// Dispatches an event. Once the trace has `most` entries, debug entries are no longer recorded. This is decided here,
-    /// so that every replay records the same.
+    /// Dispatches an event, and stops recording debug events once the trace has `most` entries. Checking this on every step
+    /// ensures that all replays record the same events.
     fn step(&mut self) {
         self.now.step();
         if self.now.trace.events.len() >= self.most {
@@ -218,10 +218,10 @@ impl Timeline {
         }
     }
 
-    /// Carries out an action at the next moment without other events, a few microseconds from now, and moves to that moment.
+    /// Applies an action at the next time when no other event is due, a few microseconds from now, and advances to that time.
     ///
-    /// The action becomes a step of the run's plan. The recorded future and its actions are dropped. Does nothing before the
-    /// deployment is formed.
+    /// The action becomes a step in the run's plan. Everything recorded after the current time, including later actions, is
+    /// discarded. Does nothing before the deployment is formed.
     pub fn act(&mut self, action: Action) {
         if self.now.formed_at.is_none() {
             return;
@@ -244,7 +244,7 @@ impl Timeline {
         self.seek(at);
     }
 
-    /// Prepares a replay of a period, to look at details that are not in the record.
+    /// Prepares a replay from `from` to `to`, for inspecting details that were not recorded.
     pub fn replay(&self, from: SimTime, to: SimTime, level: Level) -> Replay {
         let c = self.checkpoint_before(from);
         let actions = self.actions[c.actions_done..].iter().filter(|(at, _)| *at <= to).cloned().collect();
@@ -299,7 +299,7 @@ impl Timeline {
             return;
         }
         let mut world = c.world.clone();
-        // Facts that both worlds share are not copied, because the record can be long.
+        // Reuse the facts that both worlds share instead of copying them, because the record can be long.
         let mut events = std::mem::take(&mut self.now.trace.events);
         events.truncate(c.facts);
         events.extend_from_slice(&self.record[events.len()..c.facts]);
@@ -346,8 +346,8 @@ impl Timeline {
         first + self.checkpoints.windows(2).map(|pair| pair[1].weight.after(pair[0].weight)).sum::<u64>()
     }
 
-    /// Returns the indices in `facts` of commands without a reply. Only checks the latest `OPEN` commands, because a node
-    /// that died never replies.
+    /// Returns the indices in `facts` of unanswered commands. Only the latest `OPEN` commands are checked, because a dead node
+    /// never replies.
     fn unanswered(&self, facts: &[Event]) -> Vec<usize> {
         let open = |i: &usize| match &facts[*i].fact {
             Fact::Command { reply, .. } => reply.is_empty(),

@@ -1,4 +1,4 @@
-//! Event loops: when a process reads its input, and when its output leaves.
+//! Event loops: when a process reads its input, and when its output is sent.
 //!
 //! Start with [`World::turn_of`], then read [`World::apply`].
 
@@ -10,7 +10,7 @@ use crate::base::{Dur, SimTime};
 use crate::redis::{Cx, DiskWrite, Effect, Input, Message, Timer};
 use crate::trace::{ConnId, Fact, FactId, HostId};
 
-/// The input that a turn of the event loop handles first, before all waiting inputs.
+/// The input that a turn of the event loop handles first, ahead of any queued input.
 pub enum First {
     Nothing,
     /// A message that has just arrived.
@@ -52,7 +52,7 @@ pub(super) use context;
 const GATE_POLL: Dur = Dur::ms(10);
 
 impl World {
-    /// Keeps the process from running for `time`, for example because another one uses the processor. Input waits.
+    /// Stalls the process for `time`, for example because another process has the CPU. Input is queued in the meantime.
     pub fn hold(&mut self, host: HostId, time: Dur) {
         let until = self.now + time;
         let h = &mut self.hosts[host];
@@ -81,7 +81,7 @@ impl World {
         answered
     }
 
-    /// Passes an input to the process, or keeps it until the process reads again. If no process is up, drops it.
+    /// Passes an input to the process, or queues it until the process can read again. Drops it if the process is not up.
     pub(super) fn input(&mut self, host: HostId, input: Input, cause: FactId) {
         let h = &mut self.hosts[host];
         if h.power != Power::Up {
@@ -107,7 +107,7 @@ impl World {
         }
     }
 
-    /// Ends the process if it is exiting. Returns false if it is not.
+    /// Ends the process if it has a pending exit code. Returns whether it did.
     pub(super) fn exit(&mut self, host: HostId) -> bool {
         let Some(code) = self.hosts[host].exiting.take() else { return false };
         let fact = self.emit(host, FactId::NONE, Fact::Exited { code });
@@ -115,7 +115,7 @@ impl World {
         true
     }
 
-    /// Lets a process that was paused or busy continue, and passes it the input that arrived in the meantime.
+    /// Resumes a process that was paused or busy, and passes it the input that arrived in the meantime.
     pub(super) fn wake(&mut self, host: HostId) {
         let now = self.now;
         if self.hosts[host].is_running(now) && self.exit(host) {
@@ -124,7 +124,7 @@ impl World {
         if self.hosts[host].is_reading(now) {
             if std::mem::take(&mut self.hosts[host].timers_first) {
                 self.turn_of(host, First::Nothing, false);
-                // The process reads its input after the timer handlers, which take time.
+                // The timer handlers take time, and the process only reads its input once they are done.
                 let takes = self.hosts[host].last_poll.since(now);
                 if takes > Dur::ZERO {
                     return self.hold(host, takes);
@@ -135,7 +135,7 @@ impl World {
             }
             return;
         }
-        // In a blocking call, the process only reads the connection that it waits for.
+        // During a blocking call, the process reads only from the connection it is blocked on.
         let h = &mut self.hosts[host];
         let Some(conn) = h.waits_for.filter(|_| h.is_running(now)) else { return };
         if let Some((input, cause)) = next_input(&mut h.inbox, Some(conn)) {
@@ -145,7 +145,7 @@ impl World {
         }
     }
 
-    /// Lets the process's blocking call return, because its timeout has expired.
+    /// Ends the process's blocking call with a timeout.
     fn blocking_call_timed_out(&mut self, host: HostId) {
         self.hosts[host].timer_mut(Timer::SyncIo).disarm();
         self.turn(host, First::Input(Input::Timer(Timer::SyncIo), FactId::NONE));
@@ -158,7 +158,7 @@ impl World {
         self.turn_of(host, first, true);
     }
 
-    /// Like [`World::turn`], but if `reads` is false, it reads no waiting input, as after an interrupted poll.
+    /// Like [`World::turn`], but skips queued input if `reads` is false, as happens after an interrupted poll.
     fn turn_of(&mut self, host: HostId, first: First, reads: bool) {
         let now = self.now;
         self.rest(host);
@@ -221,14 +221,14 @@ impl World {
     /// Carries out the effects of a turn.
     pub(super) fn apply(&mut self, host: HostId) {
         self.begin_write();
-        // The output of a round of reads is sent at the end of that round, and all other output at the end of the turn.
+        // Output from a round of reads is sent at the end of that round, and all other output at the end of the turn.
         let takes_time = self.outbox.iter().any(Effect::takes_time);
         let spent = takes_time.then(|| self.spend(host));
         let (rounds, end) = spent.as_ref().map_or((&[][..], self.now), |(rounds, end)| (rounds, *end));
         let mut rounds = rounds.iter().copied();
         let mut leave = rounds.next().unwrap_or(end);
         let mut exit = None;
-        // Popping from the end moves the effects out without another pass to drop them.
+        // Popping moves each effect out, which avoids a second pass to drop them.
         self.outbox.reverse();
         while let Some(effect) = self.outbox.pop() {
             match effect {
@@ -342,12 +342,12 @@ impl World {
         gates.push((timer, conns));
     }
 
-    /// Catches up on the host's cron runs that are due but have nothing to do. Must be called before anything else reads or
-    /// changes the state of the host.
+    /// Catches up on the host's idle cron runs that are due. Must be called before anything else reads or changes the host's
+    /// state.
     #[inline(always)] // nearly always returns immediately
     pub(super) fn rest(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
-        // If the crons of several hosts are due at the same time, they run in the order of the hosts.
+        // When several hosts' crons are due at the same time, they run in host order.
         let is_due = h.cron.look < self.now || h.cron.look == self.now && host <= self.ticking;
         if is_due && h.cron.idle_runs > 0 {
             h.rest(self.now, &self.plan.host);
@@ -367,7 +367,7 @@ impl World {
         }
     }
 
-    /// Schedules the next run of a host's cron that may have something to do.
+    /// Schedules the host's next cron run that could have work to do.
     pub(super) fn await_cron(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
         // If the process is in a blocking call, its cron may be overdue. Schedule it for now, not for a time in the past.
@@ -389,7 +389,7 @@ impl World {
         self.rest(host);
         let at = self.hosts[host].next_run();
         if at > self.now && at < self.queue.next_time().unwrap_or(SimTime::MAX).min(self.limit) {
-            // No other event is due before the next cron run, so advance the time to it without using the queue.
+            // No other event is due before the next cron run, so skip straight to it, bypassing the queue.
             self.now = at;
             self.rest(host);
         }
@@ -403,7 +403,7 @@ impl World {
         }
     }
 
-    /// Runs a timer of a host, unless it was set again or cancelled.
+    /// Fires a host's timer, unless it has been re-armed or cancelled.
     pub(super) fn timer(&mut self, host: HostId, index: u8, generation: u32) {
         let h = &self.hosts[host];
         let t = &h.timers[usize::from(index)];
@@ -425,7 +425,7 @@ impl World {
         }
     }
 
-    /// Returns whether the timer still waits for a connection to send its data.
+    /// Returns whether the timer is still waiting for a connection to flush its queued data.
     fn is_held_back(&mut self, host: HostId, timer: Timer) -> bool {
         let gates = &mut self.hosts[host].gates;
         let Some(i) = gates.iter().position(|(t, _)| *t == timer) else { return false };
@@ -476,8 +476,8 @@ fn read_all(
     ended
 }
 
-/// Returns whether the connection of an input is still open. The program may have closed it while the input waited, even
-/// earlier in this turn. Also updates the tag of the input, which may have changed in the meantime.
+/// Returns whether an input's connection is still open. The program may have closed it while the input was queued, even earlier
+/// in this turn. Also refreshes the input's tag, which may have changed in the meantime.
 fn still_open(net: &Network, out: &[Effect], input: &mut Input, host: HostId) -> bool {
     let (id, tag) = match input {
         Input::Message { conn, tag, .. } | Input::Closed { conn, tag } | Input::Connected { conn, tag } => {
@@ -520,7 +520,7 @@ fn is_of(effect: &Effect, waits_for: ConnId) -> bool {
     }
 }
 
-/// Notes that the process has read a message. If the sender has data waiting for the acknowledgement, schedules sending it.
+/// Records that the process has read a message. If the sender has data waiting for the ACK, schedules it to be sent.
 fn read(net: &mut Network, queue: &mut Queue, input: &Input, host: HostId, now: SimTime) {
     if let Input::Message { conn, .. } = *input
         && net.read(conn, host, now)

@@ -3,12 +3,12 @@
 use super::{World, host::Program};
 use crate::redis::server::Server;
 
-/// Estimated memory for each host without its data, in bytes.
+/// Estimated memory per host, excluding its dataset, in bytes.
 const HOST: u64 = 8 << 10;
-/// Bytes per key. In addition, `VALUE` bytes are counted for each byte that the keys and values take in a dump file.
+/// Estimated overhead per key, in bytes. On top of that, each byte of keys and values in a dump file counts as `VALUE` bytes.
 const KEY: u64 = 96;
 const VALUE: u64 = 4;
-/// Estimated number of bytes that two checkpoints cannot share, for each command executed between them.
+/// Estimated bytes that become unshared between two checkpoints for each command executed in between.
 const CHANGE: u64 = 4 << 10;
 
 /// The estimated memory use of one checkpoint. Sizes are in bytes.
@@ -49,7 +49,7 @@ impl Weight {
         self.changes += s.stats.commands;
     }
 
-    /// Returns how many bytes of memory this checkpoint takes in addition to an earlier one.
+    /// Returns the extra memory, in bytes, that this checkpoint needs on top of the earlier checkpoint `before`.
     pub fn after(self, before: Weight) -> u64 {
         self.own + self.shared.min(self.changes.saturating_sub(before.changes) * CHANGE)
     }

@@ -1,8 +1,8 @@
-//! Finds lost writes during a run. It looks for them whenever a slot gets another owner or keys may have been deleted.
+//! Detects lost writes during a run, checking whenever a slot changes owner or keys may have been deleted.
 //!
-//! A client numbers its writes to each key, and the value contains the number ([`crate::redis::tools::clients::history`]).
-//! So the value on a node shows the last write it has, and all later ones are lost. Between two such checks, a write is safe
-//! if the owner of its slot acknowledged it.
+//! A client numbers its writes to each key, and the value contains the number ([`crate::redis::tools::clients::history`]). So
+//! the value on a node identifies the last write it has, and all later ones are lost. Between checks, a write is safe if the
+//! owner of its slot acknowledged it.
 
 use std::collections::BTreeMap;
 
@@ -22,13 +22,13 @@ use crate::world::{World, host::Program};
 /// The writes to a key that are already settled, that is, known to be kept or lost.
 #[derive(Clone, Copy, Debug, Default)]
 struct Settled {
-    /// Acknowledged writes up to this one are settled.
+    /// Acknowledged writes up to this write number are settled.
     upto: u32,
-    /// The last write that the current owner's data contained when it became the owner.
+    /// The number of the last write that the current owner had when it took over the slot.
     base: u32,
 }
 
-/// The writes of a client.
+/// Bookkeeping for one client's writes.
 #[derive(Clone, Debug, Default)]
 struct Page {
     keys: Vec<Settled>,
@@ -76,10 +76,10 @@ pub struct Book {
     shards: Shards,
     pages: BTreeMap<HostId, Page>,
     cuts: Vec<Cut>,
-    /// For each write of a client without a [`History`], how many changes of owner it survived, counted from the start of
-    /// `cuts`.
+    /// For each write by a client without a [`History`], the number of leading entries in `cuts` that it is known to have
+    /// survived.
     survived: BTreeMap<HostId, Vec<usize>>,
-    /// The number of dispatched events and the number of recorded events when [`Book::close`] last settled all writes.
+    /// The dispatched and recorded event counts at the time [`Book::close`] last settled all writes.
     closed: Option<(u64, usize)>,
     /// Number of applications' writes lost by [`Cause::DiedFirst`] that a replica had which was not promoted.
     pub(crate) on_other_replica: u64,
@@ -152,7 +152,7 @@ impl Book {
         self.closed = Some((w.dispatched(), w.trace.events.len()));
     }
 
-    /// Handles slots that changed their owner. Writes that the new owner does not have are lost.
+    /// Handles slots that changed owner. Writes that the new owner does not have are lost.
     fn cut(&mut self, w: &World, moves: &[Move]) {
         let mut groups: Vec<Cut> = Vec::new();
         for m in moves {
@@ -199,7 +199,7 @@ impl Book {
         self.forced.retain(|h| !taken.contains(h));
     }
 
-    /// Notes which writes survived this change of owners. If they are lost later, the cause is a different one.
+    /// Records which writes survived this ownership change, so that a later loss is not blamed on it.
     fn note_survivors(&mut self, w: &World) {
         let upto = self.cuts.len();
         for (host, h) in w.hosts.enumerate() {
@@ -310,7 +310,7 @@ impl Book {
         }
     }
 
-    /// Adds the writes of a client that does not use sentinels.
+    /// Adds the write counts of a client that does not use sentinels to `out`.
     pub(super) fn count(&self, w: &World, host: HostId, c: &Client, out: &mut Ledger) {
         if let Some(app) = c.app() {
             out.add(&app.history.counts);
@@ -343,7 +343,7 @@ impl Book {
         }
     }
 
-    /// Adds the writes of a client that finds its master through sentinels.
+    /// Adds the write counts of a client that finds its master through sentinels to `out`.
     pub(super) fn count_sentinels(&self, w: &World, host: HostId, c: &SentinelClient, out: &mut Ledger) {
         let acked = c.acks.len() as u64;
         let unknown = c.unacked.len() as u64;
@@ -370,12 +370,12 @@ impl Book {
         self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
     }
 
-    /// Returns why a write was lost. The node `by` acknowledged it at `at`. The first `survived` changes in `cuts` did not
-    /// affect it.
+    /// Returns why a write that `by` acknowledged at time `at` was lost. The write is known to have survived the first
+    /// `survived` ownership changes in `cuts`.
     fn killer(&self, by: Option<HostId>, slot: u16, at: SimTime, survived: usize) -> Cause {
         let of_slot = |c: &&Cut| c.slots.binary_search(&slot).is_ok();
         let (by, at) = match self.cuts[..survived].iter().rfind(of_slot) {
-            // The write survived this change of owners, so the new owner had it.
+            // The write survived this ownership change, so the new owner had it.
             Some(c) => (Some(c.to.host), SimTime(c.at.0 + 1)),
             None => (by, at),
         };
@@ -420,8 +420,8 @@ impl Page {
         out
     }
 
-    /// Marks the acknowledged writes that a key loses when its slot gets a new owner. The owner's data contains the writes
-    /// up to `has`. `back` tells whether a former owner got the slot back without an orderly handover.
+    /// Marks as lost the acknowledged writes to a key that do not survive an ownership change. The new owner has the writes up
+    /// to `has`. `back` is set if a former owner got the slot back without an orderly handover.
     fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
         let acked = h.registers[key as usize].acked;
         let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);

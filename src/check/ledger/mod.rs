@@ -42,9 +42,9 @@ pub enum Cause {
     OldFile,
     /// A command deleted the written data.
     Deleted,
-    /// An older write to the same key overwrote this one. The client had given up on the older write, but the client's kernel retransmitted it.
+    /// An older write to the same key overwrote this one. The client had given up on it, but its kernel retransmitted it.
     Overtaken,
-    /// No known cause explains the loss of the write.
+    /// The loss matches none of the known causes.
     Unexplained,
 }
 
@@ -64,7 +64,7 @@ impl Cause {
         Cause::Unexplained,
     ];
 
-    /// Returns the name in JSON and tables.
+    /// Returns the name used in JSON output and tables.
     pub fn name(self) -> &'static str {
         self.text().en
     }
@@ -87,7 +87,7 @@ impl Cause {
         }
     }
 
-    /// Returns how to prevent the loss of the write, or how the client could have noticed it.
+    /// Returns advice on how to prevent this kind of loss, or how the client could have detected it.
     pub fn remedy(self) -> &'static str {
         self.advice().en
     }
@@ -148,7 +148,7 @@ impl Cause {
 /// `kept`, `lost` and `unserved`.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Ledger {
-    /// Writes that clients began, not counting retries.
+    /// Writes that clients issued, not counting retries.
     pub sent: u64,
     /// Writes that a node acknowledged.
     pub acked: u64,
@@ -225,9 +225,8 @@ pub fn clients(w: &World) -> impl Iterator<Item = (HostId, &Client)> {
     })
 }
 
-/// Returns each client with its longest time without a successful write so far. An application measures this time for each
-/// shard separately, and the longest one counts. If no write ever succeeded, the time is zero for an application and `None`
-/// for other clients.
+/// Returns each client and its longest gap between successful writes so far. An application tracks gaps per shard and reports
+/// the longest. If no write has ever succeeded, the gap is zero for an application and `None` for other clients.
 pub fn longest_gaps(w: &World) -> impl Iterator<Item = (HostId, Option<Dur>)> {
     w.hosts.enumerate().filter_map(|(host, h)| {
         let now = h.clock.read(w.now());

@@ -1,4 +1,4 @@
-//! Determines which node's data counts for each slot.
+//! Determines which node's data is authoritative for each slot.
 
 use std::ops::RangeInclusive;
 
@@ -7,7 +7,7 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// A process, identified by its host and the number of boots.
+/// A process, identified by its host and that host's boot count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Process {
     pub host: HostId,

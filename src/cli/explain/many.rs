@@ -7,12 +7,12 @@ use crate::explain::{Failover, lengths};
 use crate::lab::stats::{quantile, sorted};
 use crate::world::World;
 
-/// Above this number, failovers are summarised instead of explained one by one.
+/// Maximum number of failovers to explain one by one. If there are more, they are summarised.
 pub const MOST_IN_DETAIL: usize = 20;
 /// Maximum number of names in a list.
 const MOST_NAMES: usize = 10;
 
-/// Lists the first few names, and the number of the others.
+/// Lists the first few names, followed by a count of the rest.
 pub fn names<T: AsRef<str>>(all: &[T]) -> String {
     let first: Vec<&str> = all.iter().take(MOST_NAMES).map(AsRef::as_ref).collect();
     match all.len() - first.len() {

@@ -96,7 +96,7 @@ fn report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<ExitCode, Stri
     Ok(ExitCode::from(if stop.load(Ordering::Relaxed) { 130 } else { 0 }))
 }
 
-/// Prints the scenario's title, seed and notes. Also prints the versions, unless all nodes have the default one.
+/// Prints the scenario's title, seed and notes, and the server versions unless every node runs the default.
 pub(super) fn heading(
     out: &mut impl Write,
     scenario: &Scenario,
@@ -153,7 +153,7 @@ fn text(out: &mut impl Write, scenario: &Scenario, (seed, lang): (u64, Lang), w:
     Ok(())
 }
 
-/// Returns all completed and attempted failovers, then the lost masters that nobody tried to replace.
+/// Returns all completed and attempted failovers, followed by the lost masters for which none was attempted.
 pub(super) fn failovers(w: &World) -> Vec<Failover> {
     let mut all = explain::failovers(&w.trace, &w.names, &w.plan);
     all.extend(explain::unreplaced(&w.trace, &w.names, &w.plan, &all));
@@ -183,7 +183,7 @@ fn causes_and_advice(lost: &LostMaster<'_>) -> Vec<String> {
 /// An outage that lasts until the end of the run and that the reported failovers do not explain.
 pub(super) struct Unserved {
     masters: Vec<String>,
-    /// When the first of these masters stopped running. `None` if all of them are running.
+    /// When the first of these masters went down. `None` if they are all running.
     since: Option<SimTime>,
     hindrances: Vec<String>,
 }
@@ -239,7 +239,7 @@ pub(super) fn absences(w: &World, told: &[Failover]) -> Vec<String> {
     back.chain(lasting).chain(unowned).collect()
 }
 
-/// Prints the master of each replica, if `redis-cli` assigned them at random and this may affect the run.
+/// Prints each replica's master, if `redis-cli` assigned replicas at random and the assignment may affect the run.
 fn pairs(out: &mut impl Write, plan: &Arc<Plan>, seed: u64) -> io::Result<()> {
     if !plan.has_random_pairs() {
         return Ok(());
@@ -342,7 +342,7 @@ fn failover_json(f: &Failover, w: &World) -> Value {
     })
 }
 
-/// Explains the timing of an event by the rules of its node's version.
+/// Explains an event's timing in terms of the rules of the version that its node runs.
 fn why(w: &World, e: &Event) -> Option<String> {
     let node = w.plan.nodes.get(e.host.index())?;
     let rules = explain::rules_at(&w.trace, &w.plan, e.host, e.at);

@@ -9,7 +9,7 @@ pub const MAX_TIME: Dur = Dur::secs(7 * 86_400);
 /// Maximum number of client commands in an exported run.
 pub const MAX_COMMANDS: u64 = 100_000_000;
 
-/// Rejects a run that lasts too long or has too many client commands. `advice` says how to shorten it.
+/// Rejects a run that lasts too long or has too many client commands. `advice` tells the user how to shorten it.
 pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
     if to > MAX_TIME {
         let days = MAX_TIME.0 / Dur::secs(86_400).0;
@@ -24,9 +24,9 @@ pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Estimates how many commands a client sends in this time.
+/// Estimates how many commands a client sends during `time`.
 fn commands(spec: &ClientSpec, time: Dur) -> u64 {
-    /// Approximate round trip of a command.
+    /// Approximate round-trip time of a command.
     const ROUND_TRIP: Dur = Dur::ms(1);
     let every = |interval: Dur| time.0 / interval.0.max(1);
     match spec {

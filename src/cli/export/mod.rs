@@ -21,8 +21,8 @@ pub mod picture;
 
 /// Save a run as a web page, a picture or files for real servers
 ///
-/// A page or picture covers at most 7 days of the run and 100 million client commands. A page has at most 256 MiB, a
-/// recording at most 20,000 frames.
+/// A page or picture covers at most 7 days of the run and 100 million client commands. A page is limited to 256 MiB, and a
+/// recording to 20,000 frames.
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("output").required(true).multiple(true).args(["html", "site", "deploy", "svg", "cast"])))]
 pub struct ExportArgs {
@@ -34,11 +34,13 @@ pub struct ExportArgs {
     /// Write a web page that replays the run offline (`-` for standard output)
     #[arg(long, value_name = "OUT.html")]
     html: Option<PathBuf>,
-    /// Write a web site for any static host, with the page and all built-in scenarios. It opens FILE first
+    /// Write a static web site with all built-in scenarios, opening on FILE
     #[arg(long, value_name = "DIR")]
     site: Option<PathBuf>,
-    /// Write a folder per node with its redis.conf or sentinel.conf, and a script that starts real servers on
-    /// loopback, forms the cluster and stops them
+    /// Write configuration files and a script for running real servers
+    ///
+    /// Each node gets a folder with its redis.conf or sentinel.conf. The script starts the servers on loopback, forms the
+    /// cluster and stops them
     #[arg(long, value_name = "DIR")]
     deploy: Option<PathBuf>,
     /// Language of the page or picture: en or zh
@@ -67,7 +69,7 @@ fn export(args: &ExportArgs) -> Result<(), String> {
     args.deploy.as_deref().map_or(Ok(()), |dir| deploy(dir, &s, seed))
 }
 
-/// Returns whether a browser can run the scenario. A browser only has the files that are built into the program.
+/// Returns whether the scenario can run in a browser, where only built-in files are available.
 fn can_run(source: &Source) -> bool {
     scenario::library::has(&source.shown) || scenario::named(source).is_ok_and(|files| files.is_empty())
 }
@@ -132,7 +134,7 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
     })
 }
 
-/// Checks that an output file can be written, before a long computation begins. `-` is standard output.
+/// Checks that an output file is writable, so that a long computation can fail early. `-` is standard output.
 pub(super) fn check_out(out: &Path) -> Result<(), String> {
     if out == Path::new("-") { Ok(()) } else { check_writable(out) }
 }

@@ -17,7 +17,7 @@ use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{Model, Msg, panel::Panel, picture, text, update};
 use crate::world::probe::view::Observer;
 
-/// Draw the player's screen at a moment, or record it: same as `slotscope export --svg` and `--cast`
+/// Capture or record the player's screen (same as `export --svg` and `--cast`)
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("output").required(true).multiple(true).args(["svg", "cast"])))]
 pub struct ShotArgs {
@@ -42,7 +42,9 @@ pub(super) struct PictureArgs {
     /// Write a recording for asciinema (`-` for standard output)
     #[arg(long, value_name = "OUT.cast")]
     cast: Option<PathBuf>,
-    /// Moment of the picture, or start of the recording: seconds since the deployment was formed, or e.g. 250ms
+    /// Time of the picture, or start of the recording
+    ///
+    /// In seconds since the deployment was formed, or with a unit, such as 250ms
     #[arg(long, value_name = "TIME", default_value = "0", allow_hyphen_values = true)]
     at: String,
     /// Panel in the lower half, such as votes. An unknown name lists all panels
@@ -54,10 +56,10 @@ pub(super) struct PictureArgs {
     /// Select this node
     #[arg(long, value_name = "NODE")]
     node: Option<String>,
-    /// Show the panel on the whole screen
+    /// Show the panel full-screen
     #[arg(long)]
     zoom: bool,
-    /// Console command to run at the moment of --at. Can be repeated
+    /// Console command to run at the time given by --at. Can be repeated
     #[arg(long = "do", value_name = "LINE")]
     lines: Vec<String>,
     /// Time between the console commands and the picture
@@ -141,7 +143,7 @@ impl PictureArgs {
         files::write_by(out, |out| cast::record(m, recording, out))
     }
 
-    /// Brings the player to the requested moment and view.
+    /// Seeks the player to the requested time and sets up the requested view.
     fn prepare(&self, m: &mut Model) -> Result<(), String> {
         let t = moment(m, &self.at).map_err(|e| format!("--at: {e}"))?;
         m.seek(t);

@@ -15,19 +15,19 @@ use crate::scenario::vary::{Setting, varied_text};
 
 /// Choose a timeout that balances outages and unnecessary failovers
 ///
-/// For each cluster-node-timeout, or down-after-milliseconds of sentinels, this measures the phases of the scenario's
-/// failover, the outage, and the number of unnecessary failovers per week that are caused by paused masters. Then it
-/// recommends a timeout.
+/// For each value of cluster-node-timeout (or Sentinel's down-after-milliseconds), this measures the phases of the scenario's
+/// failover, the outage, and how many unnecessary failovers per week are caused by paused masters. It then recommends a
+/// timeout.
 #[derive(clap::Args, Debug)]
 pub struct BudgetArgs {
-    /// Scenario in which a master of a cluster or of sentinels is lost
+    /// Cluster or Sentinel scenario in which a master fails
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Timeouts to try, in milliseconds
     #[arg(long, value_name = "MS,...", value_delimiter = ',', default_value = "1000,2000,5000,10000,15000,30000",
           value_parser = clap::value_parser!(u64).range(100..=600_000))]
     timeouts: Vec<u64>,
-    /// Pauses of a master: number per week, and quantiles of their length
+    /// How often a master pauses per week, and quantiles of the pause duration
     #[arg(long, value_name = "PAUSES", default_value = "100 p50=50ms p90=300ms p99=2s max=12s")]
     pauses: Pauses,
     /// Acceptable number of unnecessary failovers per week

@@ -19,9 +19,11 @@ use crate::scenario::{Source, vary::Setting};
 
 #[derive(clap::Args, Debug)]
 pub struct ExperimentArgs {
-    /// Change a setting of the scenario: a directive of redis.conf, a key of [cluster] or [network], a path such as
-    /// client.rate, the version of all servers (version=valkey-9.1) or of one (node.n4.version=valkey-9.1), or a rule
-    /// in which versions differ (election.delay=scaled). Can be repeated
+    /// Override a scenario setting. Can be repeated
+    ///
+    /// KEY is a redis.conf directive, a key of [cluster] or [network], a path such as client.rate, the version of all servers
+    /// (version=valkey-9.1) or of one (node.n4.version=valkey-9.1), or a rule that differs between versions
+    /// (election.delay=scaled)
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<Setting>,
     /// Run the trials at each of these values, with the same seeds. Several sweeps form a grid
@@ -30,8 +32,9 @@ pub struct ExperimentArgs {
     /// Show this metric instead of the main ones. Can be repeated
     #[arg(long, value_name = "NAME")]
     metric: Vec<String>,
-    /// Finish a point early, once the 95% confidence interval of its median is within this share of the median, such as 2%.
-    /// Uses the first --metric, or slots_served. --trials is the maximum
+    /// Stop a sweep point early once its median is this precise, such as 2%
+    ///
+    /// Compares the 95% confidence interval with the median of the first --metric, or of slots_served. --trials is the maximum
     #[arg(long, value_name = "SHARE", conflicts_with = "shard")]
     precision: Option<String>,
     /// Run part I of N of the trials. `auto` or `auto/N` reads the part from a Slurm array or a Kubernetes indexed
@@ -41,7 +44,7 @@ pub struct ExperimentArgs {
     /// Store finished trials and the reports in this folder
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Continue the experiment in that folder
+    /// Resume the experiment in the --out folder
     #[arg(long, requires = "out")]
     resume: bool,
     /// Write the report as a web page
@@ -55,7 +58,7 @@ impl ExperimentArgs {
         self.set.is_empty() && self.sweep.is_empty()
     }
 
-    /// Returns the first given option that does not work with scenarios that repeat recordings, if any.
+    /// Returns the first option given that is incompatible with scenarios that reproduce a recording, if any.
     pub(super) fn given(&self) -> Option<&'static str> {
         [
             (!self.set.is_empty(), "--set"),
@@ -71,7 +74,7 @@ impl ExperimentArgs {
     }
 }
 
-/// Join the parts of an experiment that ran on several machines
+/// Merge the parts of an experiment that ran on several machines
 #[derive(clap::Args, Debug)]
 pub struct MergeArgs {
     /// Folders written by `slotscope lab --shard ... --out DIR`
@@ -109,7 +112,7 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
     report(&r, args.format, &args.metric, html, None)
 }
 
-/// Returns the experiment and the shard to run, or the first mistake in the options that describe them.
+/// Returns the experiment and the shard to run, or the first error in the options.
 fn prepare(args: &LabArgs, source: Source) -> Result<(Experiment, Shard), String> {
     let a = &args.experiment;
     let metric = a.metric.first().cloned().unwrap_or_else(|| "slots_served".into());
@@ -134,7 +137,7 @@ fn prepare(args: &LabArgs, source: Source) -> Result<(Experiment, Shard), String
 /// File names of the reports in an experiment's folder.
 const REPORTS: [&str; 4] = ["report.json", "trials.csv", "report.txt", "report.html"];
 
-/// Checks before the trials that all outputs can be written.
+/// Checks that all outputs are writable before any trial runs.
 fn check_outputs(a: &ExperimentArgs, shard: Shard) -> Result<(), String> {
     a.html.as_deref().map_or(Ok(()), files::check_writable)?;
     let reports = a.out.iter().filter(|_| shard.of == 1).flat_map(|dir| REPORTS.map(|name| dir.join(name)));

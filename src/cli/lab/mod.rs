@@ -20,7 +20,7 @@ pub struct LabArgs {
     /// Scenario file, or name of a built-in scenario
     #[arg(value_name = "FILE", required = true)]
     file: Option<PathBuf>,
-    /// Number of trials at each point of the sweeps
+    /// Number of trials per sweep point
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     trials: u64,
     /// Random seed of the first trial
@@ -50,7 +50,7 @@ enum LabCommand {
     Merge(experiment::MergeArgs),
 }
 
-/// Output format of trials.
+/// Output format for trial results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(super) enum Format {
     Text,
@@ -98,7 +98,7 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
     }
 }
 
-/// Returns the characters for charts in this terminal.
+/// Returns the chart glyphs that this terminal supports.
 pub(in crate::cli) fn glyphs() -> Glyphs {
     if std::env::var("TERM").is_ok_and(|t| t == "dumb") { Glyphs::Ascii } else { Glyphs::Unicode }
 }

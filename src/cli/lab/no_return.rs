@@ -1,4 +1,4 @@
-//! `slotscope lab no-return`: the moment from which a run was bound to end the way it did.
+//! `slotscope lab no-return`: finds the point at which a run's outcome became inevitable.
 
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
@@ -10,26 +10,28 @@ use crate::lab::no_return::{Answer, Ending, Moment, Named, Question, examine};
 use crate::lab::report::{charts, spark::bar};
 use crate::scenario;
 
-/// Find the point of no return of a run
+/// Find a run's point of no return
 ///
-/// This restarts the run from many moments with new random seeds, shows how many of these futures end the same way,
-/// and names the events that changed the odds.
+/// Branches the run at many points in time with new random seeds, shows how many branches reach the same outcome, and names the
+/// events that changed the odds.
 #[derive(clap::Args, Debug)]
 pub struct NoReturnArgs {
     /// Scenario file, or name of a built-in scenario
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// How the run ends: a comparison with a metric of `slotscope lab` (`n_writes_lost > 0`), an event that never
-    /// happens (`won never`) or a violated check (`breaks views-converge`)
+    /// The outcome to explain
+    ///
+    /// A condition on a `slotscope lab` metric (`n_writes_lost > 0`), an event that never happens (`won never`) or a violated
+    /// check (`breaks views-converge`)
     #[arg(value_name = "ENDING")]
     ending: Ending,
     /// Random seed of the run [default: the scenario's]
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Number of futures from each moment
+    /// Number of branches to simulate from each point in time
     #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(2..=100_000))]
     futures: u32,
-    /// Number of moments to start with, evenly spread over the run
+    /// Initial number of branch points, spread evenly over the run
     #[arg(long, value_name = "N", default_value_t = 31, value_parser = clap::value_parser!(u32).range(2..=10_000))]
     moments: u32,
     /// Write a chart of the odds over time
@@ -80,7 +82,7 @@ fn text(out: &mut impl Write, (title, seed): (&str, u64), args: &NoReturnArgs, a
     writeln!(out, "{}: {}\n", args.ending, a.seen)?;
     let heading = format!("of {} futures", a.stopped.map_or(args.futures, |s| s.futures_run));
     writeln!(out, "{:>10}  {heading:<BAR$}  {:>4} {:>10}  latest event", "from", "", "95%")?;
-    // Of consecutive moments with equal odds, only the first and the last are shown.
+    // Where consecutive branch points have equal odds, show only the first and the last.
     let same = |i: usize| {
         i > 0 && a.moments.get(i - 1..=i + 1).is_some_and(|three| three.iter().all(|m| m.so == three[0].so))
     };

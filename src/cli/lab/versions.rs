@@ -1,5 +1,4 @@
-//! `slotscope lab versions`: a failover in each version of Redis and Valkey, and the rules that cause the
-//! differences.
+//! `slotscope lab versions`: compares a failover across Redis and Valkey versions, and finds the rules behind the differences.
 
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
@@ -49,10 +48,10 @@ pub fn run(args: &VersionsArgs) -> ExitCode {
     finish("lab versions", try_run(args))
 }
 
-/// A version, the results of its runs, and the rules that make it differ from the version in the row above.
+/// A version, its results, and the rules that account for its difference from the previous row.
 type Row = (Version, Figures, Vec<Cause>);
 
-/// The results for one value of `--killed`, or for the scenario as it is.
+/// The results for one value of `--killed`, or for the unmodified scenario.
 struct Case {
     killed: Option<usize>,
     rows: Vec<Row>,
@@ -65,7 +64,7 @@ impl Case {
     }
 }
 
-/// Rules that change the median outage by less than this share are not reported.
+/// Rules that change the median outage by less than this fraction are not reported.
 const NOTICEABLE: f64 = 0.03;
 
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {

@@ -50,7 +50,7 @@ impl Threshold {
     }
 }
 
-/// Writes a log file per node. The files replace those of an earlier run only after all of them have been written.
+/// Writes one log file per node. Files from an earlier run are replaced only once all the new ones are written.
 pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     let fail = |e: io::Error| format!("{}: cannot be written: {e}", dir.display());
     let mut logger = Logger::default();

@@ -1,4 +1,4 @@
-//! `slotscope run`: a scenario from start to end, printed as text.
+//! `slotscope run`: runs a scenario to the end and prints the result as text.
 
 mod logs;
 mod timeline;
@@ -49,7 +49,7 @@ pub fn run(args: &RunArgs) -> ExitCode {
         Err(d) => {
             let colour = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
             let text = if colour { d.fancy(true, 100) } else { d.to_string() };
-            // Escaping this text would remove its colours. The parts of the scenario that it quotes are already escaped.
+            // Escaping this text would strip its colours. Its excerpts from the scenario are already escaped.
             let _ = writeln!(io::stderr(), "{}", text.trim_end());
             return ExitCode::from(2);
         }
@@ -131,8 +131,8 @@ fn write_text(out: &mut impl Write, scenario: &Scenario, lang: Lang, outcome: &O
     writeln!(out, "digest {digest:016x}  {events} events to {end}s  model {MODEL}")
 }
 
-/// Prints the health of the cluster at the end of the run, as each node reports it in CLUSTER INFO. Leaves out nodes that
-/// report a healthy cluster. If many nodes agree, they share one line.
+/// Prints the final cluster health as each node reports it in CLUSTER INFO, omitting nodes that report a healthy cluster. If
+/// many nodes agree, they share one line.
 fn write_health(out: &mut impl Write, w: &World) -> io::Result<()> {
     let seen = w.node_hosts().filter_map(|host| {
         let health = w.health(host).filter(|h| h.overall != Overall::Healthy)?;
@@ -154,12 +154,12 @@ fn write_health(out: &mut impl Write, w: &World) -> io::Result<()> {
     Ok(())
 }
 
-/// Prints a line for each invariant that was violated or should have been, and only the names of the others.
+/// Prints a line for each invariant that was violated or was expected to be. The rest are listed by name only.
 fn write_findings(out: &mut impl Write, findings: &[Finding]) -> io::Result<()> {
     let (violated, rest): (Vec<&Finding>, Vec<&Finding>) =
         findings.iter().partition(|f| f.expected || f.is_broken());
     violated.iter().try_for_each(|f| writeln!(out, "{f}"))?;
-    // Groups of invariants with the same result, in the order of the first one in each group.
+    // Group the invariants by result, in order of first appearance.
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for f in rest {
         let title = match (&f.held, f.invariant.kind) {

@@ -15,7 +15,7 @@ const TOGETHER: Dur = Dur::secs(1);
 const MOST_LINES: usize = 5_000;
 
 pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
-    // Events before the formation are only in the output of --trace and --log.
+    // Events from before the deployment was formed appear only in the --trace and --log output.
     let is_shown = |e: &&Event| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline;
     let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
     let moves = moves(&shown);
@@ -28,7 +28,7 @@ pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
         let (host, text) = match (move_of(&moves, e), &e.fact) {
             (Some(i), _) if std::mem::replace(&mut printed[i], true) => continue,
             (Some(i), _) => ("nodes", moves[i].text(w)),
-            // The output of tools is not shortened.
+            // Tool output is never abbreviated.
             (_, Fact::Printed { text, .. }) => (w.names.host_name(e.host), format!("| {text}")),
             (_, fact) => (w.names.host_name(e.host), headline(fact, &w.names)),
         };
@@ -37,7 +37,7 @@ pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
     Ok(())
 }
 
-/// Prints events. If similar ones follow within a second, prints only the first one and how many followed.
+/// Prints events, collapsing similar ones that follow within a second into the first one and a count.
 fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Result<()> {
     let mut groups: Vec<(&Event, usize, SimTime)> = Vec::new();
     let mut latest: Vec<usize> = Vec::new();
@@ -69,7 +69,7 @@ struct Move {
     pair: (NodeId, NodeId),
     first: SimTime,
     last: SimTime,
-    /// For each node, the number of slots that moved in its slot table, and the number of events that reported this.
+    /// For each node, how many slots moved in its slot table, and how many events reported those moves.
     seen: BTreeMap<HostId, (u32, u32)>,
 }
 

@@ -1,4 +1,4 @@
-//! `slotscope serve --install-shims`: links to this program that are named `redis-server` and `redis-sentinel`.
+//! `slotscope serve --install-shims`: creates links named `redis-server` and `redis-sentinel` that point to this program.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -8,15 +8,15 @@ use super::shim::NAMES;
 use crate::cli::{finish, output};
 use crate::files::shell_quote;
 
-/// Install simulated `redis-server` and `redis-sentinel` programs: same as `slotscope serve --install-shims`
+/// Install simulated `redis-server` and `redis-sentinel` programs
 ///
-/// The programs read the same configuration files and options as Redis's, write the same files and handle the same
-/// signals. With their folder first in PATH, scripts that start servers work unchanged. All programs of a user join
-/// one simulated deployment. Set SLOTSCOPE_UNIVERSE to another folder to start a separate one, and SLOTSCOPE_VERSION to
-/// simulate another version of Redis or Valkey.
+/// Same as `slotscope serve --install-shims`. The programs accept the same configuration files and options as Redis, write the
+/// same files and handle the same signals. With their folder first in PATH, scripts that start servers work unchanged. All of a
+/// user's programs join one simulated deployment. Set SLOTSCOPE_UNIVERSE to another folder to start a separate one, and
+/// SLOTSCOPE_VERSION to simulate another version of Redis or Valkey.
 #[derive(clap::Args, Debug)]
 pub struct InstallShimsArgs {
-    /// Folder for the programs. It is created if necessary
+    /// Folder to install the programs in, created if necessary
     #[arg(value_name = "DIR")]
     dir: PathBuf,
 }

@@ -34,7 +34,7 @@ pub struct ServeArgs {
     /// Number of replicas per master [default: 1 in a cluster, 2 with --sentinels, else 0]
     #[arg(long, value_name = "N", conflicts_with = "file")]
     replicas: Option<u32>,
-    /// Number of sentinels. They watch one master
+    /// Number of sentinels, all monitoring one master
     #[arg(long, value_name = "N", conflicts_with = "file")]
     sentinels: Option<u32>,
     /// Port of the first node. The other nodes and then the sentinels use the ports after it; 0 finds free ports
@@ -44,19 +44,19 @@ pub struct ServeArgs {
     /// Redis or Valkey version to simulate, such as redis-7.2.5 or valkey-9.1 [default: redis-7.0]
     #[arg(long, value_name = "VERSION", value_parser = output::read_version, conflicts_with = "file")]
     version: Option<Version>,
-    /// Directive of redis.conf for all nodes, such as maxmemory=100mb. Can be repeated
+    /// redis.conf directive for all nodes, such as maxmemory=100mb. Can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = directive, conflicts_with = "file")]
     config: Vec<(String, String)>,
-    /// Password of all nodes
+    /// Password for all nodes
     #[arg(long, value_name = "PASSWORD", conflicts_with = "file")]
     password: Option<String>,
     /// Clock: real (real time), leap (real time, but skips ahead while all clients wait), stop, or a multiple of real time
     #[arg(long, value_name = "SPEED", default_value = "real", value_parser = Pace::read)]
     speed: Pace,
-    /// Port for commands to the simulator, such as `kill n1`; 0 finds a free port
+    /// Port for simulator commands such as `kill n1`; 0 picks a free port
     #[arg(long, value_name = "PORT", default_value_t = 7999)]
     control: u16,
-    /// Let clients ask for messages of planned maintenance, such as MOVING, as Redis Cloud sends them
+    /// Let clients opt in to Redis Cloud maintenance notifications such as MOVING
     #[arg(long)]
     maintenance: bool,
     /// Random seed [default: the scenario's]
@@ -65,10 +65,10 @@ pub struct ServeArgs {
     /// Put simulated `redis-server` and `redis-sentinel` programs into DIR, for scripts that start servers themselves
     #[arg(long, value_name = "DIR", conflicts_with_all = ["file", "masters", "replicas", "sentinels", "port", "password", "version", "config"])]
     install_shims: Option<PathBuf>,
-    /// Start without nodes. The programs of --install-shims join the deployment
+    /// Start with no nodes, and let the programs from --install-shims join
     #[arg(long, conflicts_with_all = ["maintenance", "file", "masters", "replicas", "sentinels", "port", "password", "version", "config"])]
     programs: bool,
-    /// Exit when the last program has ended
+    /// Exit when the last program has exited
     #[arg(long, requires = "programs", hide = true)]
     while_used: bool,
 }
@@ -160,7 +160,7 @@ fn with_current_time(scenario: &Scenario, mut source: Source) -> Source {
     source
 }
 
-/// Writes a scenario for the deployment that the options describe.
+/// Generates a scenario for the deployment that the options describe.
 fn from_options(args: &ServeArgs) -> Result<Source, String> {
     let masters = args.masters.unwrap_or(if args.sentinels.is_some() { 1 } else { 3 });
     if args.sentinels.is_some() && masters != 1 {
@@ -184,7 +184,7 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
     };
     let mut config = BTreeMap::from([("save".to_string(), String::new())]);
     if args.version.is_none_or(|version| version.release().has("Redis 7.0")) {
-        // Test suites of client libraries use DEBUG.
+        // Client library test suites rely on DEBUG.
         config.insert("enable-debug-command".into(), "yes".into());
     }
     if let Some(word) = &args.password {

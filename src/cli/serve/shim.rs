@@ -1,6 +1,6 @@
 //! The simulated `redis-server` and `redis-sentinel` programs. Each process represents a node of a simulated deployment: it
 //! reads its command line and configuration like Redis, joins the deployment, writes the node's log, and exits when the node
-//! ends.
+//! stops.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -25,19 +25,18 @@ use crate::serve::universe::{Address, find};
 
 /// The names under which this program acts as a node of a simulated deployment.
 pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];
-/// Environment variable with the original command line. The process sets it before it executes itself again to change its title.
+/// Environment variable that preserves the original command line when the process re-executes to change its title.
 const WORDS: &str = "SLOTSCOPE_PROGRAM";
-/// Environment variable that passes on the text from standard input when the process executes itself again, because standard
-/// input can be read only once.
+/// Environment variable that preserves standard input across the re-exec, since it can be read only once.
 const INPUT: &str = "SLOTSCOPE_PROGRAM_INPUT";
 /// Environment variable with the version to simulate.
 const VERSION: &str = "SLOTSCOPE_VERSION";
-/// How long a program tries to join the deployment. The previous deployment may still be shutting down.
+/// How long to keep retrying to join, in case the previous deployment is still shutting down.
 const ENDS_WITHIN: Duration = Duration::from_secs(10);
 /// Default PID file with `daemonize`. redis: server.h CONFIG_DEFAULT_PID_FILE @7.0.15
 const PID_FILE: &str = "/var/run/redis.pid";
 
-/// If this process was started as one of Redis's programs, returns the name of that program.
+/// Returns the name of the Redis program that this process was invoked as, if any.
 pub fn called_as() -> Option<&'static str> {
     let word = std::env::args_os().next()?.to_string_lossy().into_owned();
     // `argv[0]` may contain the process title after the name.
@@ -143,10 +142,10 @@ struct Settings {
     sentinel: bool,
     /// Absolute path of the configuration file.
     file: Option<PathBuf>,
-    /// Text of the configuration file with its includes, and the options of the command line.
+    /// The configuration file with its includes expanded, followed by the command-line options.
     text: String,
     conf: Config,
-    /// Lists directives that have no effect in the simulation.
+    /// A note that lists the directives that have no effect in the simulation.
     note: Option<String>,
 }
 
@@ -174,13 +173,13 @@ impl Settings {
         let name = line.file.as_deref().unwrap_or("command line");
         let mut read = read_conf(line.sentinel, name, &text)
             .map_err(|all| format!("\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n{all}"))?;
-        // Users have an effect in programs, but not in scenarios.
+        // ACL users take effect in simulated programs, unlike in scenarios, so don't report them as ignored.
         read.unmodelled.retain(|directive| !["user", "aclfile"].contains(&&*directive.name));
         let note = without_effect(name, &read.unmodelled, &mut Vec::new());
         Ok(Settings { sentinel: line.sentinel, file, text, conf: read.config, note })
     }
 
-    /// Returns the title of the process in `ps`. redis: server.c redisSetProcTitle @7.0.15
+    /// Returns the process title shown by `ps`. redis: server.c redisSetProcTitle @7.0.15
     fn title(&self) -> String {
         let at = self.conf.bind.first().map_or("*", String::as_str);
         let mode = match (self.conf.cluster_enabled, self.sentinel) {
@@ -194,7 +193,7 @@ impl Settings {
 
 // ---- the process --------------------------------------------------------------------------------
 
-/// Starts the node. The process first executes itself again, because a process can only set its title that way.
+/// Starts the node. The process first re-executes itself, because that is the only way it can set its title.
 fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     let line = read_line(name, words);
     let mut input = std::env::var(INPUT).unwrap_or_default();
@@ -217,7 +216,7 @@ fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     again.spawn().map(drop).map_err(|e| format!("{}: {e}", own.to_string_lossy()))
 }
 
-/// Joins the deployment and exits when the node ends.
+/// Joins the deployment and exits when the node stops.
 fn run_node(settings: &Settings) -> Result<(), String> {
     let conf = &settings.conf;
     if conf.daemonize {
@@ -250,7 +249,7 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     std::process::exit(code as i32)
 }
 
-/// The log file, or standard output. The file is opened for each line, so that it can be rotated.
+/// The log file, or standard output. The file is reopened for each line, so that it can be rotated.
 struct Log {
     file: Option<String>,
 }
@@ -269,7 +268,7 @@ impl Log {
     }
 }
 
-/// Joins the deployment of this user. Starts one if necessary.
+/// Joins this user's deployment, starting one if necessary.
 fn join(settings: &Settings) -> Result<TcpStream, String> {
     let dir = universe()?;
     let text = |path: &Path| path.to_string_lossy().into_owned();
@@ -321,7 +320,7 @@ fn forward_signals(mut signals: Signals, stream: &TcpStream) -> Result<(), Strin
     Ok(())
 }
 
-/// Writes the log until the node ends. Returns its exit code.
+/// Writes the log until the node stops. Returns the node's exit code.
 fn write_log(stream: &mut TcpStream, log: &Log) -> Result<i64, String> {
     let mut reader = ReplyReader::default();
     let mut buffer = vec![0; 16 << 10];

@@ -28,7 +28,7 @@ impl Workload {
             .expect("the offsets were made from the keys")
     }
 
-    /// Splits the keys into small parts, so that a disturbance affects few measurements.
+    /// Splits the keys into small parts, so that a burst of noise spoils only a few measurements.
     fn parts(&self) -> Vec<Range<usize>> {
         const PART: usize = 8192;
         (0..self.len()).step_by(PART).map(|first| first..self.len().min(first + PART)).collect()
@@ -62,7 +62,7 @@ impl Draw {
     }
 }
 
-/// Returns keys of one length. They fit into the L1 cache.
+/// Returns keys of a fixed length, few enough to fit in the L1 cache.
 pub fn of_length(len: usize) -> Workload {
     let mut draw = Draw(len as u64 + 1);
     let count = (24 * 1024 / len).clamp(16, 1000);
@@ -81,8 +81,8 @@ pub fn tagged() -> Workload {
     Workload::new("tagged", keys.collect::<Vec<_>>())
 }
 
-/// Returns keys as applications name them: counters, sessions, UUIDs, tags and a few long ones. Their mean length is
-/// 26.7 bytes.
+/// Returns realistic application keys: counters, sessions, UUIDs, tagged keys and a few long ones. Their mean length is 26.7
+/// bytes.
 pub fn mixed(count: usize) -> Workload {
     let mut draw = Draw(4711);
     let mut key = || {
@@ -250,8 +250,8 @@ pub struct Effort {
     pub slice: Duration,
     /// Required number of undisturbed measurements of each function on each part of the workload.
     pub rounds: usize,
-    /// Time limit. At least five rounds are measured, even if they take longer. If fewer than a quarter of the measurements
-    /// are undisturbed by then, the least disturbed quarter is used.
+    /// Time limit, although at least five rounds always run. If fewer than a quarter of the measurements are undisturbed when
+    /// it expires, the least disturbed quarter is used.
     pub patience: Duration,
 }
 
@@ -275,7 +275,7 @@ fn canary() -> f64 {
     start.elapsed().as_nanos() as f64
 }
 
-/// Returns the shortest [`canary`] time within 100 ms. By then, the processor has reached its full speed.
+/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest [`canary`] time seen.
 fn warm_up() -> f64 {
     let start = Instant::now();
     let mut calmest = f64::INFINITY;
@@ -391,7 +391,7 @@ pub fn table(rows: &[Measured]) -> String {
 mod tests {
     use super::*;
 
-    /// Results of different versions are only comparable for the same keys.
+    /// Benchmark results are only comparable across versions if the keys stay the same.
     #[test]
     fn the_mixed_workload_does_not_change() {
         let w = mixed(100_000);

@@ -3,7 +3,7 @@
 use super::shown;
 use crate::slot::key_slot;
 
-/// Keys with braces around a common part, so that they share a slot.
+/// Keys rewritten with a common hash tag, so that they share a slot.
 pub struct Proposal {
     keys: Vec<Vec<u8>>,
     tag: Vec<u8>,
@@ -49,7 +49,7 @@ impl Proposal {
     }
 }
 
-/// Returns advice for keys in different slots.
+/// Returns advice on how to handle keys that are in different slots.
 pub fn advice(keys: &[&[u8]]) -> String {
     let Some(p) = Proposal::of(keys) else {
         return "Their names have nothing in common. Use a separate command for each, or rename them with a common hash tag, \
@@ -89,7 +89,7 @@ fn is_word(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || byte >= 0x80
 }
 
-/// Returns the position of a part in a key, if the key contains it as whole words.
+/// Returns the position of `part` in `key`, matching only at word boundaries.
 fn find(key: &[u8], part: &[u8]) -> Option<usize> {
     let alone = |at: usize| {
         let before = at.checked_sub(1).and_then(|i| key.get(i));

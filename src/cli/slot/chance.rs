@@ -1,4 +1,4 @@
-//! Statistics of keys that fall into slots at random, for comparison with a real list of keys.
+//! Statistics for randomly distributed keys, as a baseline for a real key list.
 
 /// Compares the counts with a uniform distribution. Returns Pearson's chi-square statistic and its p-value, or `None` if
 /// there is nothing to compare.
@@ -38,8 +38,8 @@ fn upper_tail(m: f64, mean: f64) -> f64 {
     1.0 - upper_gamma(m + 1.0, mean)
 }
 
-/// Computes the regularized upper incomplete gamma function Q(a, x). Uses a series if x < a + 1, otherwise a continued
-/// fraction (Press et al., "Numerical Recipes", third edition, section 6.2).
+/// Computes the regularised upper incomplete gamma function Q(a, x). Uses a series if x < a + 1, otherwise a continued fraction
+/// (Press et al., "Numerical Recipes", third edition, section 6.2).
 pub fn upper_gamma(a: f64, x: f64) -> f64 {
     if x <= 0.0 {
         return 1.0;

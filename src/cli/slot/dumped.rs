@@ -1,4 +1,4 @@
-//! Counts the keys of an RDB file, or of the base of an append-only file.
+//! Counts the keys in an RDB file or an AOF base file.
 
 use std::io::Read;
 
@@ -9,17 +9,17 @@ use crate::slot::Load;
 
 /// Minimum number of bytes per read. The buffer doubles if a value does not fit.
 const BLOCK_BYTES: usize = 1 << 20;
-/// Maximum size of a value. A longer one means that the file is damaged.
+/// Maximum size of a value. Anything larger indicates a corrupt file.
 const LONGEST_VALUE: usize = 4 << 30;
 
-/// Returns whether a file with this start is an RDB file.
+/// Returns whether `start` looks like the beginning of an RDB file.
 pub fn is_dump(start: &[u8]) -> bool {
     // The byte after the version is an opcode, which never occurs in UTF-8 text.
     start.starts_with(b"REDIS00") && start.get(9).is_some_and(|&b| b >= 0xf5)
 }
 
-/// Counts the keys of an RDB file and the bytes that keys and values take up in it. Reads the file in parts, so only the
-/// largest value has to fit into memory.
+/// Counts the keys in an RDB file and the bytes that keys and values take up. Streams the file, so only the largest value has
+/// to fit in memory.
 pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
     let mut counted = Counted::default();
     let (mut part, mut done, mut ended) = (Vec::new(), 0, false);

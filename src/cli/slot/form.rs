@@ -1,5 +1,5 @@
-//! Detects the format of a list of keys from its first 64 KiB, and counts the keys. If the rest of the list may turn out to have a
-//! different format, both interpretations are counted until the end.
+//! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is ambiguous, the whole list is
+//! counted under both interpretations.
 
 use std::num::NonZeroUsize;
 
@@ -114,7 +114,7 @@ fn is_resp(sample: &[u8]) -> bool {
     match head {
         [b'*' | b'~' | b'%', number @ ..] => counts(number) && b"*~%$:+_".contains(&next),
         [b'$', number @ ..] => {
-            // The string must end where its length says.
+            // The string must end where its length prefix says it does.
             let len = std::str::from_utf8(number).ok().and_then(|n| n.parse::<usize>().ok());
             let after = len.and_then(|len| sample.get(end + 2 + len..)?.get(..2));
             counts(number) && after == Some(b"\r\n")

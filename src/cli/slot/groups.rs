@@ -1,5 +1,5 @@
-//! `slotscope slot --groups`: finds groups of keys that one command cannot use together. Only one group is in memory
-//! at a time.
+//! `slotscope slot --groups`: finds groups of keys that cannot be used in a single command. Only one group is in memory at a
+//! time.
 
 use std::cell::{Cell, RefCell};
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -13,8 +13,7 @@ use crate::slot::key_slot;
 /// Maximum length of a group of keys, in bytes.
 pub const MAX_GROUP_BYTES: usize = 4 << 20;
 
-/// Groups of keys in a file. Each line is a group, with spaces between the keys. The file is read while the report is
-/// written.
+/// Groups of keys in a file, one space-separated group per line. The file is streamed as the report is written.
 pub struct Groups<'a, R> {
     input: RefCell<BufReader<R>>,
     layout: &'a Layout,

@@ -1,4 +1,4 @@
-//! Heat maps of the load of all slots, as text and as SVG.
+//! Heat maps of the load per slot, as text and as SVG.
 
 use std::fmt::Write as _;
 
@@ -7,7 +7,7 @@ use plotters::prelude::*;
 use crate::lab::report::charts;
 use crate::slot::{Measure, Tally};
 
-/// Characters from low to high load.
+/// Shading characters, from lowest to highest load.
 const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];
 const COLUMNS: usize = 64;
 const SLOTS_PER_CELL: usize = 16;
@@ -38,7 +38,7 @@ fn shade(here: f64, mean: f64) -> usize {
     if here <= 0.0 { 0 } else { ((here / mean / 0.2) as usize).clamp(1, 9) }
 }
 
-/// Five colours of the viridis scale. It works for colour-blind readers and in greyscale prints.
+/// Five colours from the viridis scale, which works for colour-blind readers and in greyscale print.
 const SCALE: [(u8, u8, u8); 5] = [(68, 1, 84), (59, 82, 139), (33, 145, 140), (94, 201, 98), (253, 231, 37)];
 
 fn colour(x: f64) -> RGBColor {

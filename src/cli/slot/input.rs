@@ -12,10 +12,10 @@ use crate::slot::{Keys, Load, Tally, key_slot, key_slots};
 /// Maximum length of a key in Redis.
 pub const MAX_KEY_BYTES: usize = 512 << 20;
 
-/// Number of bytes that a thread handles at a time. They fit into the L2 cache.
+/// Number of bytes that a thread handles at a time, chosen to fit in the L2 cache.
 const BLOCK_BYTES: usize = 512 << 10;
 
-/// Number of keys per batch. Their offsets and slots fit into the L1 cache.
+/// Number of keys per batch, chosen so that their offsets and slots fit in the L1 cache.
 const BATCH: usize = 1024;
 
 /// The load of each slot and tag, and statistics about unusual lines in the list.
@@ -40,7 +40,7 @@ pub struct Counted {
 /// The delimiter after each key in a list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum End {
-    /// A NUL byte. Two NUL bytes in a row have an empty key between them.
+    /// A NUL byte. Two consecutive NUL bytes delimit an empty key.
     Null,
     /// A newline, or the end of the list.
     #[default]
@@ -115,7 +115,7 @@ impl<R: Read> Source<R> {
         used
     }
 
-    /// Reads some bytes. Returns 0 at the end.
+    /// Reads into `out` and returns the number of bytes read, or 0 at the end of the input.
     fn read(&mut self, out: &mut [u8]) -> Result<usize, InputError> {
         loop {
             match self.input.read(out) {

@@ -1,5 +1,4 @@
-//! The owners of the slots, from an even split over N masters, or from CLUSTER NODES, `redis-cli --cluster check` or a
-//! nodes.conf.
+//! Slot ownership, taken from an even split over N masters, CLUSTER NODES, `redis-cli --cluster check` or a nodes.conf.
 
 use std::io::{self, Read as _};
 use std::path::Path;
@@ -17,7 +16,7 @@ pub struct Layout {
 
 /// A master and its slots.
 pub struct Master {
-    /// Address of the node or, if that is unknown, the start of its id. In an even split, `master 1` and so on.
+    /// The node's address or, if that is unknown, a prefix of its id. In an even split, `master 1` and so on.
     pub name: String,
     /// Id of the node, if it is known.
     pub id: Option<String>,

@@ -1,4 +1,4 @@
-//! Hashes keys that do not fit into one block of the list. The keys are hashed block by block, not kept in memory.
+//! Hashes keys that are larger than one input block incrementally, without keeping them in memory.
 
 use crc::{CRC_16_XMODEM, Crc, Digest, Table};
 use memchr::memchr;

@@ -46,13 +46,13 @@ use layout::Layout;
 use report::{Options, report};
 use source::{List, Metered};
 
-/// Compute hash slots, and show how keys spread over the masters
+/// Compute hash slots, and show how keys are distributed across masters
 ///
-/// With keys as arguments, this prints the slot, hash tag and owner of each, and whether one command can use them
-/// all. With --keys, it prints a report on a list of any length.
+/// With keys as arguments, this prints the slot, hash tag and owner of each, and whether one command can use them all. With
+/// --keys, it prints a report on a list of any length.
 #[derive(clap::Args, Debug)]
 pub struct SlotArgs {
-    /// Keys. They may contain any bytes
+    /// Keys to hash, which may contain arbitrary bytes
     #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
     key: Vec<OsString>,
     /// Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` prints them, any
@@ -62,7 +62,7 @@ pub struct SlotArgs {
     /// Keys end with a NUL byte instead of a newline
     #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv", "raw"])]
     null: bool,
-    /// Each line is a key exactly as it is, including any quotes, prefixes such as `1)` and a CR at its end
+    /// Read each line verbatim, including quotes, prefixes like `1)` and a trailing CR
     #[arg(long, requires = "keys", conflicts_with_all = ["resp", "csv"])]
     raw: bool,
     /// The list consists of RESP replies to KEYS or SCAN
@@ -71,7 +71,7 @@ pub struct SlotArgs {
     /// The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are key, count and bytes
     #[arg(long, requires = "keys")]
     csv: bool,
-    /// Check for each line of FILE (`-` for standard input) whether one command can use all its keys
+    /// Check that the keys on each line of FILE share a slot (`-` for standard input)
     #[arg(long, value_name = "FILE", conflicts_with = "bench")]
     groups: Option<PathBuf>,
     /// Number of masters. The slots are split as by `redis-cli --cluster create`
@@ -85,7 +85,7 @@ pub struct SlotArgs {
     /// What to balance between the masters
     #[arg(long, value_enum, default_value_t = By::Keys)]
     by: By,
-    /// Accepted difference between a master's load and the mean, in percent
+    /// Allowed deviation of a master's load from the mean, in percent
     #[arg(long, value_name = "PERCENT", default_value_t = 2.0, value_parser = percent)]
     threshold: f64,
     /// Number of hash tags to list
@@ -175,7 +175,7 @@ pub(crate) fn shown(bytes: &[u8]) -> String {
 struct KeyRow {
     /// The part of the key that is hashed.
     hashed: String,
-    /// The key.
+    /// The full key.
     key: String,
     /// The master that owns the slot, if any.
     owner: Option<String>,
@@ -188,7 +188,7 @@ struct KeyRow {
 /// Keys of one command that are in different slots. The fields are in the order of the JSON output.
 #[derive(Serialize)]
 struct GroupRow {
-    /// The keys.
+    /// The keys in the group.
     keys: Vec<KeyRow>,
     /// The line number in the file, starting at 1.
     line: u64,
@@ -269,7 +269,7 @@ fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<u8, Stri
     Ok(if crossing == 0 { 0 } else { FAILED })
 }
 
-/// Prints how a file was interpreted.
+/// Prints the notes on how a file was interpreted to stderr.
 fn print_notes(path: &Path, notes: &[String]) {
     notes.iter().for_each(|note| complain!("note: {}: {note}", path.display()));
 }
@@ -317,7 +317,7 @@ fn count(input: Metered<'_>, args: &SlotArgs) -> Result<Counted, InputError> {
     }
 }
 
-/// Runs `work`. If stderr is a terminal, shows a progress bar meanwhile.
+/// Runs `work`, showing a progress bar if stderr is a terminal.
 fn with_progress<T: Send>(done: &AtomicU64, len: Option<u64>, work: impl FnOnce() -> T + Send) -> T {
     if !io::stderr().is_terminal() {
         return work();

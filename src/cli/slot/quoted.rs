@@ -37,8 +37,8 @@ pub fn unquoted(text: &[u8]) -> Option<Cow<'_, [u8]>> {
     Some(bytes.into())
 }
 
-/// Decodes the escapes that JSON has but Redis does not: `\f`, `\uXXXX` and surrogate pairs. Returns the length after
-/// the backslash.
+/// Decodes the escapes that JSON has but Redis does not: `\f`, `\uXXXX` and surrogate pairs. Returns the number of bytes
+/// consumed after the backslash.
 fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
     let unit = |at: usize| {
         let hex = after.get(at..at + 5)?.strip_prefix(b"u")?;
@@ -56,11 +56,10 @@ fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
     Some(if c.len_utf16() == 2 { 11 } else { 5 })
 }
 
-/// Returns whether a list of keys is written as arrays of strings. This is the output of `redis-cli --csv` (all keys in one
-/// line) or `redis-cli --json`, or quoted strings followed by commas, as in source code. `whole` means that `sample` is the
-/// whole list.
+/// Returns whether a key list is written as arrays of strings: the output of `redis-cli --csv` (all keys on one line) or
+/// `redis-cli --json`, or comma-separated string literals as in source code. `whole` means that `sample` is the whole list.
 ///
-/// A table with quotes around all cells does not count. It has many lines with two or three cells each.
+/// A CSV table with every cell quoted does not match. It is recognised by having many lines of two or three cells.
 pub fn is_array(sample: &[u8], whole: bool) -> bool {
     let mut rest = sample.trim_ascii_start();
     let json = rest.starts_with(b"[");

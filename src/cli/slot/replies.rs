@@ -7,8 +7,8 @@ use super::input::{Counted, InputError, check_length};
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
 
-/// Counts the keys in a series of RESP replies. Reads replies to KEYS and SCAN, sets, and single bulk strings. Does not
-/// count the cursor of SCAN. Skips maps, because the reply to HELLO 3 is one.
+/// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk strings. Skips SCAN cursors, and
+/// also maps, because HELLO 3 replies with one.
 pub fn count(input: impl Read) -> Result<Counted, InputError> {
     let mut reader = Resp { input: BufReader::with_capacity(1 << 18, input), at: 0 };
     let mut counted = Counted::default();
@@ -18,7 +18,7 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
         let is_list = matches!(kind, b'*' | b'~' | b'>' | b'%' | b'|');
         let skipped = open.last().is_some_and(|l| l.skipped);
         if let Some(list) = open.last_mut() {
-            // If an array follows, the first element is the cursor of a reply to SCAN.
+            // If an array follows, the first element is a SCAN cursor.
             let first = list.first.take().filter(|_| !(is_list && list.left == 1));
             first.iter().for_each(|first| counted.add_key(first));
             // Attributes do not count as elements of the array.
@@ -57,7 +57,7 @@ pub fn count(input: impl Read) -> Result<Counted, InputError> {
 
 /// An array that is being read.
 struct List {
-    /// Number of elements that are still to come.
+    /// Number of elements left to read.
     left: u64,
     /// Whether to skip the elements because they are not keys.
     skipped: bool,
@@ -109,7 +109,7 @@ impl<R: Read> Resp<R> {
         let len = usize::try_from(len).unwrap_or(usize::MAX);
         check_length(len, at)?;
         key.clear();
-        // Do not allocate `len` bytes in advance, because the length may be wrong.
+        // Don't preallocate `len` bytes, because the length may be bogus.
         let got = (&mut self.input).take(len as u64).read_to_end(key)?;
         let mut end = [0; 2];
         let ended = got == len && self.input.read_exact(&mut end).is_ok() && end == *b"\r\n";

@@ -12,11 +12,11 @@ use crate::slot::{Choice, Load, Measure, MovePlan, SLOTS, SlotSet, even_split, p
 
 pub struct Options {
     pub measure: Measure,
-    /// Accepted difference between a master's load and the mean, in thousandths of the mean.
+    /// Allowed deviation of a master's load from the mean, in thousandths of the mean.
     pub permille: u64,
     /// Number of hash tags to list.
     pub top: usize,
-    /// Address of a node for the suggested commands.
+    /// Node address to use in the suggested commands.
     pub address: String,
 }
 
@@ -42,9 +42,9 @@ pub struct Report {
     pub masters_more_or_less: Vec<Resize>,
     /// Slot migrations that would balance the load of the masters.
     pub balance: Balance,
-    /// Number of keys in each slot, from slot 0.
+    /// Number of keys in each slot, indexed by slot.
     pub keys_per_slot: Vec<u64>,
-    /// Number of bytes in each slot, from slot 0.
+    /// Number of bytes in each slot, indexed by slot.
     pub bytes_per_slot: Vec<u64>,
     #[serde(skip)]
     pub heat: String,
@@ -78,7 +78,7 @@ pub struct Row {
 
 #[derive(Serialize)]
 pub struct MasterRow {
-    /// Address of the master if known, else a name.
+    /// The master's address, or a name if the address is unknown.
     pub name: String,
     /// Number of slots that the master owns.
     pub slots: u16,
@@ -96,7 +96,7 @@ pub struct TagsReport {
     pub keys_with_tag: u64,
     /// Share of all keys that have a hash tag, from 0 to 1.
     pub share: f64,
-    /// Maximum amount by which the count of a tag may be too low.
+    /// Upper bound on how much any tag is undercounted.
     pub count_may_miss: u64,
     /// The tags with the most keys.
     pub top: Vec<TagRow>,
@@ -104,13 +104,13 @@ pub struct TagsReport {
 
 #[derive(Serialize)]
 pub struct TagRow {
-    /// The hash tag without its braces, escaped. Only the first 62 bytes of a longer tag are kept.
+    /// The hash tag without its braces, escaped and truncated to 61 bytes.
     pub tag: String,
     /// The slot of all keys with this tag.
     pub slot: u16,
     /// Number of keys with this tag.
     pub keys: u64,
-    /// Number of bytes of the keys with this tag.
+    /// Total size of the keys with this tag, in bytes.
     pub bytes: u64,
     /// Share of all keys that have this tag, from 0 to 1.
     pub share: f64,
@@ -132,14 +132,13 @@ pub struct Resize {
 
 #[derive(Serialize)]
 pub struct Balance {
-    /// Accepted difference between a master's load and the mean, in percent.
+    /// Allowed deviation of a master's load from the mean, in percent.
     pub threshold_percent: f64,
     /// The cheapest moves found.
     pub plan: Plan,
-    /// The moves with redis-cli, which always takes the lowest slots of a master.
+    /// The moves that redis-cli would make. It always takes a master's lowest slots.
     pub redis_cli: Plan,
-    /// The commands that carry out the moves of the field `redis_cli`. They balance the masters only if `redis_cli.reached`
-    /// is true.
+    /// The commands that carry out the `redis_cli` plan. They balance the masters only if `redis_cli.reached` is true.
     pub commands: Vec<String>,
 }
 
@@ -151,7 +150,7 @@ pub struct Plan {
     pub slots: usize,
     /// Total load of the slots that move.
     pub moved: u64,
-    /// Lower bound of the load that any plan has to move.
+    /// Lower bound on the load that any plan has to move.
     pub at_least: u64,
     /// The slots to move, with their old and new masters.
     pub moves: Vec<PlanRow>,
@@ -159,7 +158,7 @@ pub struct Plan {
 
 #[derive(Serialize)]
 pub struct PlanRow {
-    /// The master that gives slots away.
+    /// The master that gives up the slots.
     pub from: String,
     /// The master that receives the slots.
     pub to: String,
@@ -251,7 +250,7 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
     }
 }
 
-/// Returns how the load would be spread, and how much of it would move, with two fewer to three more masters than now.
+/// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to three more masters.
 fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
     let (now, mut all) = (sets.len() as u16, Vec::new());
     for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
@@ -422,7 +421,7 @@ impl fmt::Display for Report {
 }
 
 impl Report {
-    /// Describes the fullest slot if its load alone exceeds the accepted load of a master.
+    /// Describes the fullest slot if its load alone is more than one master is allowed to carry.
     fn heavy_slot(&self) -> Option<String> {
         let loads = if self.measure == "keys" { &self.keys_per_slot } else { &self.bytes_per_slot };
         let (slot, load) = (0_u16..).zip(loads).max_by_key(|(_, load)| **load)?;

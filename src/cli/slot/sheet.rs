@@ -6,7 +6,7 @@ use super::input::{Counted, InputError};
 use crate::files::table::{Row, Shape, TableError, whole_number};
 use crate::slot::Load;
 
-/// Known column names: key, count and bytes, then columns by which the tables of RDB tools are recognised.
+/// Known column names: key, count and bytes, followed by the columns that identify the output of RDB tools.
 const COLUMNS: [&[&str]; 8] = [
     &["key", "name", "key name", "keyname", "键", "键名"],
     &["count", "keys", "数量", "个数"],

@@ -1,4 +1,4 @@
-//! Opens a list of keys, and detects its encoding and line ends.
+//! Opens a key list and detects its encoding and line endings.
 
 use std::io::{self, Cursor, Read};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,7 +25,7 @@ pub fn open(path: &Path) -> Result<(Input, Option<u64>), String> {
     Ok((Box::new(file), meta.is_file().then_some(meta.len())))
 }
 
-/// A reader that counts the bytes for a progress bar.
+/// A reader that counts the bytes read, for a progress bar.
 pub struct Metered<'a> {
     pub input: Input,
     pub read: &'a AtomicU64,
@@ -39,8 +39,8 @@ impl Read for Metered<'_> {
     }
 }
 
-/// A list of keys, with any byte-order mark removed. Text that starts with the mark of UTF-16 is decoded. Anything else is
-/// kept byte for byte, because keys may contain any bytes.
+/// A key list with any byte-order mark removed. Input with a UTF-16 byte-order mark is decoded. Anything else is kept byte for
+/// byte, because keys may contain arbitrary bytes.
 pub struct List<'a> {
     /// The first [`SAMPLE_BYTES`] bytes, or the whole list if it is shorter.
     start: Vec<u8>,
@@ -95,7 +95,7 @@ impl<'a> List<'a> {
         let whole = self.whole;
         let text = match std::str::from_utf8(&self.start) {
             Err(_) if whole => return,
-            // The sample may end within a character.
+            // The sample may end in the middle of a multi-byte character.
             Err(e) => std::str::from_utf8(&self.start[..e.valid_up_to()]).unwrap_or_default(),
             Ok(text) => text,
         };

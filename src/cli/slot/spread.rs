@@ -21,8 +21,8 @@ impl<'a> Master<'a> {
 }
 
 /// Returns text that compares the fullest master with the mean. It starts with a full stop, because it is appended to a
-/// sentence. `None` if the output names fewer than two masters or no keys, or if the masters' numbers of slots differ by
-/// more than 1 %.
+/// sentence. `None` if the output lists fewer than two masters or no keys, or if the masters' slot counts differ by more than
+/// 1%.
 pub fn judgement(text: &str) -> Option<String> {
     let masters: Vec<Master<'_>> = text.lines().filter_map(Master::read).collect();
     let fullest = masters.iter().max_by_key(|m| m.keys)?;

@@ -2,7 +2,7 @@
 
 use crate::slot::Load;
 
-/// Number of sets in the hash table of tags. Each set holds eight tags. The table fits into the L2 cache.
+/// Number of sets in the tag table, each holding eight tags. Sized so that the table fits in the L2 cache.
 const SETS: usize = 512;
 const WAYS: usize = 8;
 
@@ -26,14 +26,14 @@ struct Set {
     hashes: [u64; WAYS],
     keys: [u64; WAYS],
     bytes: [u64; WAYS],
-    /// Sum of the amounts by which the counts of this set were lowered.
+    /// Total amount subtracted from this set's counts so far.
     taken_off: u64,
     tags: [Tag; WAYS],
 }
 
 #[derive(Clone, Copy, PartialEq)]
 struct Tag {
-    /// The slot of the complete tag.
+    /// The slot of the untruncated tag.
     slot: u16,
     len: u8,
     bytes: [u8; MAX_TAG_BYTES],
@@ -74,7 +74,7 @@ fn hash(tag: &[u8]) -> u64 {
 }
 
 impl TopTags {
-    /// Counts keys with this tag. `slot` is the slot of the complete tag.
+    /// Counts keys with this tag. `slot` is the slot of the untruncated tag.
     pub fn add(&mut self, tag: &[u8], slot: u16, load: Load) {
         self.total.add(load);
         self.count(&tag[..tag.len().min(MAX_TAG_BYTES)], slot, load);
@@ -120,7 +120,7 @@ impl TopTags {
         }
     }
 
-    /// Returns the maximum number of keys by which the count of a tag may be too low.
+    /// Returns an upper bound on how much any tag is undercounted.
     pub fn missed(&self) -> u64 {
         self.sets.iter().map(|s| s.taken_off).max().unwrap_or(0)
     }
@@ -130,8 +130,8 @@ impl TopTags {
         self.total
     }
 
-    /// Returns the `n` tags with the most keys, and their slots. If a tag was dropped and added again, its bytes are only
-    /// counted since then.
+    /// Returns the `n` tags with the most keys, and their slots. If a tag was evicted and later re-added, its byte count only
+    /// covers the keys seen since.
     pub fn top(&self, n: usize) -> Vec<(&[u8], u16, Load)> {
         let mut all = Vec::new();
         for set in &self.sets {

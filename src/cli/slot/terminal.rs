@@ -1,5 +1,5 @@
-//! Counts keys in the terminal output of redis-cli: numbered lists of quoted keys, and the keys that --bigkeys,
-//! --memkeys and --hotkeys name.
+//! Counts keys in redis-cli's terminal output: numbered lists of quoted keys, and the keys reported by --bigkeys, --memkeys and
+//! --hotkeys.
 
 use std::io::{BufRead, BufReader, Cursor, Read};
 use std::{borrow::Cow, collections::BTreeMap, num::NonZeroUsize};

@@ -1,4 +1,4 @@
-//! Tests of reading and reporting lists of keys.
+//! Tests for reading key lists and reporting on them.
 
 use super::input::*;
 use super::sheet::count_csv;
@@ -132,7 +132,7 @@ fn reports_on_empty_and_uneven_lists() {
     assert!(heat::svg(&lines(text.as_bytes()).tally, Measure::Keys).contains("<svg"));
 }
 
-/// Returns the decoded bytes of a list, its line end and the number of notes.
+/// Returns a list's decoded bytes, its line ending and the number of notes.
 fn decoded(bytes: &[u8]) -> (Vec<u8>, End, usize) {
     let list = List::new(Drip(bytes, 7001)).unwrap();
     let (end, notes) = (list.end(), list.notes.len());

@@ -33,13 +33,13 @@ pub struct VerifyArgs {
     /// Random seed of the first trial
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Number of real trials that run in parallel. Too many disturb each other
+    /// Number of real trials to run in parallel. Too many will skew the timings
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=64))]
     jobs: u64,
     /// Store finished real trials in this folder
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Continue with the trials in that folder
+    /// Resume from the trials in the --out folder
     #[arg(long, requires = "out")]
     resume: bool,
     /// Server to run, such as another redis-server or a valkey-server [default: redis-server from PATH]
@@ -54,7 +54,7 @@ pub struct VerifyArgs {
     /// Compare with this recording instead of real servers. The scenario must be one of scenarios/oracle
     #[arg(long, value_name = "RECORDING", conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "redis_version"])]
     compare: Option<PathBuf>,
-    /// Write the comparison with the recording as JSON, and a chart of each metric beside it
+    /// Write the --compare result as JSON, with a chart of each metric next to it
     #[arg(long, value_name = "FILE", requires = "compare")]
     report: Option<PathBuf>,
     /// Output format
@@ -152,8 +152,8 @@ fn head(out: &mut impl Write, title: &str, s: &Subject, program: &Program) -> io
     s.left_out.iter().try_for_each(|what| writeln!(out, "left out on both sides: {what}"))
 }
 
-/// Runs the missing trials on real servers, `--jobs` at a time. Failed trials are reported and left out. Ends early if `stop`
-/// is set, or if at least three trials have failed and failures outnumber successes.
+/// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and discarded. Stops early if
+/// `stop` is set, or if at least three trials have failed and failures outnumber successes.
 fn real_trials(
     args: &VerifyArgs,
     subject: &Subject,

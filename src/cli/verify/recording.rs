@@ -1,4 +1,4 @@
-//! Trials that repeat a recording of real Redis, and the comparison with it: `slotscope verify --compare`.
+//! `slotscope verify --compare`: reproduces a recording of real Redis in the simulator and compares the results.
 
 use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
@@ -16,8 +16,8 @@ use crate::lab::{experiment::samples, samples::Samples, stats::Bootstrap};
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 
-/// Number of trials on each cluster. The phase of each node's cron is fixed when its cluster forms, so trials on only a few
-/// clusters would cover only a few phases. Recordings have more trials per cluster, because real clusters take long to form.
+/// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using only a few clusters would
+/// cover only a few phases. Recordings have more trials per cluster, because real clusters are slow to form.
 const TRIALS_PER_CLUSTER: u64 = 5;
 
 /// Options for repeating the trials of a recording in the simulator.
@@ -51,7 +51,7 @@ impl Repeat<'_> {
         self.print(&rows, &samples(&rows), recording.as_ref())
     }
 
-    /// Runs the trials. In cluster scenarios, several trials share a cluster, as in a job of the recorder.
+    /// Runs the trials. In cluster scenarios, several trials share a cluster, as they do in a recorder job.
     fn trials(
         &self,
         scenario: &Scenario,

@@ -7,9 +7,9 @@ use super::shown;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Gate {
-    /// Maximum number of single points of failure, which are nodes, hosts, racks or zones whose loss alone is fatal.
+    /// Maximum number of single points of failure: nodes, hosts, racks or zones whose loss alone is fatal.
     Fatal(usize),
-    /// Quantile of the outage, its limit in ms, and the text of the condition.
+    /// The outage quantile, its limit in ms, and the condition as the user wrote it.
     Outage(f64, f64, String),
 }
 

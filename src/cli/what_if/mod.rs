@@ -1,4 +1,5 @@
-//! `slotscope what-if`: which nodes, hosts, racks and zones a real cluster can lose, and commands that remove single points of failure.
+//! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and suggests commands that remove
+//! single points of failure.
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -20,10 +21,10 @@ mod gate;
 mod report;
 mod sentinels;
 
-/// Find the losses that your cluster would not survive
+/// Find the failures that your cluster would not survive
 ///
-/// Tries every single and double loss of nodes, hosts, racks and zones. Reports which of them are harmless, cause an
-/// outage or are fatal, and suggests commands that prevent the fatal ones.
+/// Examines every single and double failure of nodes, hosts, racks and zones. Reports which are harmless, which cause an outage
+/// and which are fatal, and suggests commands that prevent the fatal ones.
 #[derive(clap::Args, Debug)]
 pub struct WhatIfArgs {
     /// File with the output of CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the outputs of SENTINEL
@@ -34,16 +35,16 @@ pub struct WhatIfArgs {
     /// sentinel whose output you pass, write `asked` as NODE [default: nodes with the same address share a host]
     #[arg(long, value_name = "FILE")]
     hosts: Option<PathBuf>,
-    /// cluster-node-timeout of the cluster in milliseconds
+    /// The cluster's cluster-node-timeout in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 15_000, value_parser = clap::value_parser!(u64).range(100..=600_000))]
     node_timeout: u64,
-    /// Number of simulated outages for each kind of loss
+    /// Number of outages to simulate for each kind of failure
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     trials: u64,
-    /// Try only the loss of one node, host, rack or zone at a time, not of two
+    /// Examine only single node, host, rack or zone failures, not pairs
     #[arg(long)]
     single: bool,
-    /// Maximum number of losses to print per category
+    /// Maximum number of failures to print per category
     #[arg(long, value_name = "N", default_value_t = 10)]
     show: usize,
     /// Exit with 1 if the loss of any single node, host, rack or zone violates this condition: `fatal = 0`, or
@@ -59,7 +60,7 @@ pub struct WhatIfArgs {
 }
 
 impl WhatIfArgs {
-    /// Returns the version to simulate: from `--version`, the input or the default.
+    /// Returns the version to simulate: `--version` if given, else the one detected in the input, else the default.
     fn version_of(&self, text: &str) -> Version {
         self.version.or_else(|| Version::detect(text)).unwrap_or_default()
     }
@@ -139,7 +140,7 @@ impl Observer for Job {
     }
 }
 
-/// Finds commands that remove single points of failure, and simulates the losses that are then no longer fatal.
+/// Finds commands that remove single points of failure, then simulates the previously fatal failures to verify them.
 fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
     let fatal = |l: &Layout| {
         let shards = Shards::of(l);

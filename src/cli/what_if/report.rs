@@ -19,7 +19,7 @@ pub(super) struct Report<'a> {
     pub survey: &'a Survey<'a>,
     pub present: Present,
     pub advice: Advice,
-    /// Whether Ctrl-C was pressed before all losses were tried.
+    /// Whether Ctrl-C interrupted the run before all node and host failures had been simulated.
     pub stopped: bool,
 }
 
@@ -27,7 +27,7 @@ pub(super) struct Report<'a> {
 #[derive(Default)]
 pub(super) struct Advice {
     pub commands: Vec<String>,
-    /// Whether a third host is needed, because one of only two hosts always has the majority of the masters.
+    /// Whether a third host is needed. With only two, one of them always holds at least half of the masters.
     pub needs_host: bool,
     /// Masters that own slots but are down. The commands only work once these masters are back.
     pub down: Vec<String>,
@@ -35,11 +35,11 @@ pub(super) struct Advice {
     pub now: usize,
     /// Number of single points of failure before and after the commands, assuming that all masters are up.
     pub fatal: (usize, usize),
-    /// Number of former single points of failure whose loss was simulated after the commands, and how many of these simulations ended with
-    /// all slots served.
+    /// How many former single points of failure were simulated after applying the commands, and how many of those runs ended with all
+    /// slots served.
     pub proof: (usize, usize),
-    /// The node, host, rack or zone whose temporary failure creates the most new single points of failure, the first
-    /// of these, and their number.
+    /// The node, host, rack or zone whose temporary failure creates the most new single points of failure, followed by the
+    /// first of those and their count.
     pub relapse: Option<(Unit, Unit, usize)>,
 }
 
@@ -91,8 +91,8 @@ pub(super) fn outage_json(outages: &[f64]) -> Value {
 }
 
 impl Report<'_> {
-    /// Returns up to `most` cases of a severity class, with the worst first. They are sorted by the number of permanently
-    /// lost slots, then interrupted slots, then masters without a replica, then by name.
+    /// Returns up to `most` cases of a severity class, worst first. Ranks by the number of permanently lost slots, then
+    /// interrupted slots, then masters without a replica, then by name.
     fn ranked<'c>(&self, cases: &'c [Case], class: Class, most: usize) -> Vec<&'c Case> {
         let mut by_name: Vec<usize> = (0..self.survey.units.len()).collect();
         by_name.sort_by_cached_key(|&u| named(&self.survey.units[u]));
@@ -257,7 +257,7 @@ struct Page<'a> {
     already_failing: Vec<&'a str>,
     commands: &'a [String],
     double: Cases<'a>,
-    /// Set if simulations leave out the replicas of unaffected shards.
+    /// Set if the simulations omit the replicas of unaffected shards.
     #[serde(skip_serializing_if = "Option::is_none")]
     extract: Option<bool>,
     node_timeout_ms: u64,

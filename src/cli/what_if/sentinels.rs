@@ -37,11 +37,10 @@ struct Advice {
     fatal: usize,
     /// Number of single points of failure after a failover, in the worst case.
     next: usize,
-    /// Number of losses that were fatal before the changes and no longer are, and how many of them leave a master that
-    /// accepts writes, according to simulations.
+    /// How many fatal failures the changes fix, and how many of those left a writable master when simulated.
     proof: (usize, usize),
-    /// Number of simulations in which the new master's host, rack or zone is lost after a failover, and how many of them
-    /// ended with a master that accepts writes.
+    /// How many simulations took down the new master's host, rack or zone after a failover, and how many of those ended with a
+    /// writable master.
     next_proof: (usize, usize),
 }
 
@@ -60,7 +59,7 @@ pub(super) fn run(args: &WhatIfArgs, name: &str, text: &str, map: HostMap) -> Re
         let others = units[i + 1..].iter().filter(|b| are_two(a, b, &unplaced));
         doubles.extend(others.map(|b| case(vec![a.clone(), b.clone()])));
     }
-    // Cases in which two nodes, hosts, racks or zones are lost together are judged by rules and not simulated.
+    // Double failures are classified analytically rather than simulated.
     let run = Job::new(0, "simulated losses");
     let failovers = singles.iter().filter(|c| c.judged.class == Class::Degraded).count();
     run.expects(failovers as u64 * args.trials);
@@ -118,7 +117,7 @@ struct Report<'a> {
     singles: Vec<Case>,
     doubles: Vec<Case>,
     advice: Advice,
-    /// Set if Ctrl-C was pressed: the number of losses that had been tried, and the total.
+    /// If Ctrl-C interrupted the run, how many failures had been simulated, and the total.
     stopped: Option<(u64, u64)>,
 }
 

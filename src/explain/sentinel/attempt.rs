@@ -11,7 +11,7 @@ use crate::trace::{Event, Fact, FactId, HostId, Trace};
 use crate::world::plan::{NodeSpec, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Finds every failover that a sentinel tried, in order of time. The trace must contain all events up to `Level::Notice`.
+/// Returns every Sentinel failover attempt, in chronological order. The trace must contain all events up to `Level::Notice`.
 pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
     attempts_in(trace, names, plan, Lang::En)
 }
@@ -24,7 +24,7 @@ pub(crate) fn attempts_in(trace: &Trace, names: &Registry, plan: &Plan, lang: La
     s.between(SimTime::ZERO, s.end()).filter(is_try).filter_map(|(id, e)| attempt(s, id, e)).collect()
 }
 
-/// Returns the sentinel event in a trace event.
+/// Extracts the sentinel event from a trace event, if it is one.
 pub(super) fn event(e: &Event) -> Option<&SentinelEvent> {
     if let Fact::Sentinel(event) = &e.fact { Some(event) } else { None }
 }
@@ -55,7 +55,7 @@ pub(super) fn called(s: Story<'_>, at: Place) -> String {
     name.unwrap_or_else(|| format!("{}:{}", address::shown(at.ip), at.port))
 }
 
-/// The data that is collected to analyse one attempt.
+/// The context needed to analyse one failover attempt.
 pub(super) struct Scene<'a> {
     pub s: Story<'a>,
     pub group: &'a str,
@@ -186,8 +186,8 @@ fn course(s: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
     (Outcome::Unfinished, s.end(), steps, chosen)
 }
 
-/// Returns when each sentinel marked the master at this address as down, and for how many ms the master had been silent by
-/// then. Ignores marks that the sentinel cleared before the attempt began.
+/// Returns when each sentinel marked the master at this address as down, and how long the master had been silent by then, in
+/// ms. Ignores down states that were cleared before the attempt began.
 fn seen_down(
     s: Story<'_>,
     group: &str,
@@ -211,7 +211,7 @@ fn seen_down(
                 seen.entry(e.host).or_insert((e.at, silent.get(&e.host).copied().unwrap_or(0)));
             }
             Kind::SdownCleared if about && e.at < began => _ = seen.remove(&e.host),
-            // When a sentinel switches to another master, its earlier opinion no longer counts.
+            // When a sentinel switches to another master, its down state for the old one no longer counts.
             Kind::Switch if e.at < began => _ = seen.remove(&e.host),
             _ => {}
         }
@@ -343,7 +343,7 @@ pub(super) fn says_replica(c: &Scene<'_>, by: HostId) -> Option<i64> {
     c.s.between(SimTime::ZERO, c.began).rev().find_map(|(_, e)| of(e)).flatten()
 }
 
-/// Returns when the candidate last found that a quorum of sentinels considered the master down, with the numbers of both.
+/// Returns the time of the candidate's last `+odown` for the master, and the event's vote count and quorum.
 fn last_odown<'a>(c: &Scene<'a>) -> Option<(SimTime, &'a Detail)> {
     let own = c.s.events(SimTime::ZERO, c.began).rev().filter(|e| e.host == c.by);
     own.filter_map(|e| Some((e.at, c.event(e, Kind::Odown)?))).map(|(at, x)| (at, &x.detail)).next()
@@ -358,7 +358,7 @@ fn switches(c: &Scene<'_>) -> (At, At) {
         let detail = event(e).filter(|x| x.group() == Some(c.group)).map(|x| &x.detail);
         matches!(detail, Some(Detail::Switch { to, .. }) if Some(*to) == c.promoted)
     };
-    // Sentinels that are down during the failover learn of the new address later. These switches are not part of the failover.
+    // Sentinels that are down during the failover learn of the new address later. Exclude those late switches.
     let until = c.step(Kind::End).map_or(c.ended, |end| end.max(c.ended));
     let all = || c.s.events(promoted, until).filter(is_new).map(|e| (e.host, e.at));
     (all().next(), all().next_back())
@@ -368,7 +368,7 @@ fn switches(c: &Scene<'_>) -> (At, At) {
 /// write.
 fn first_write(c: &Scene<'_>) -> (Option<SimTime>, Option<SimTime>) {
     let Some(host) = c.promoted.and_then(|p| node_at(c.s, p)) else { return (None, None) };
-    // If this attempt did not promote the replica, a later one may have made it a master, which does not count here.
+    // If this attempt did not promote the replica, don't credit it with a promotion by a later attempt.
     let Some(sent) = c.step(Kind::Promoted).and(c.step(Kind::WaitPromotion)) else { return (None, None) };
     let mut is_master = None;
     for (_, e) in c.s.between(sent, c.s.end()).filter(|(_, e)| e.host == host) {

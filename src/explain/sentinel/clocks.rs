@@ -11,7 +11,7 @@ use crate::trace::{Event, FactId, HostId};
 ///
 /// redis: sentinelFailoverReconfNextSlave, sentinelCheckTiltCondition @7.0.15
 const RECONF_TIMEOUT: Dur = Dur::secs(10);
-/// Length of TILT mode.
+/// Duration of TILT mode.
 const TILT: Dur = Dur::secs(30);
 /// Once a replica has reported itself as a master for this long (4 x SENTINEL_PUBLISH_PERIOD), a sentinel demotes it.
 const CONVERT: Dur = Dur::secs(8);
@@ -28,7 +28,7 @@ fn clock(host: HostId, name: &'static str, [from, due, ended]: [SimTime; 3], wha
     Clock { host, name, from, due, ended, what: what.into() }
 }
 
-/// Returns all timers in order of their start.
+/// Returns all timers, ordered by start time.
 pub(super) fn clocks(c: &Scene<'_>) -> Vec<Clock> {
     let mut out = Vec::new();
     silences(c, &mut out);
@@ -95,7 +95,7 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
     }
 }
 
-/// Adds the timeouts with which the leading sentinel limits the steps of its failover.
+/// Adds the timeouts that the leader applies to each step of its failover.
 fn own_steps(c: &Scene<'_>, out: &mut Vec<Clock>) {
     let limit = ms(failover_timeout(c, c.by));
     let mut put = |from: Option<SimTime>, ended: Option<SimTime>, what: &str| {

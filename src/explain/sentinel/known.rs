@@ -1,4 +1,4 @@
-//! Reads from a simulated world what the sentinels know about each master.
+//! Extracts the sentinels' view of each master from a simulated world.
 
 use super::attempt::event;
 use crate::base::{Id as _, address};
@@ -8,12 +8,12 @@ use crate::redis::{Addr, sentinel::state::flag::S_DOWN};
 use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent};
 use crate::world::World;
 
-/// Selects the obstacles to a failover that are taken into account.
+/// Which obstacles to a failover to take into account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum When {
-    /// All current obstacles, including temporary ones such as TILT, an old INFO reply or a broken connection.
+    /// All current obstacles, including transient ones such as TILT, a stale INFO reply or a broken connection.
     Now,
-    /// Only obstacles that are not temporary.
+    /// Only persistent obstacles.
     Later,
 }
 
@@ -103,7 +103,7 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
     }
 }
 
-/// Returns the name of the node at an address, or the address.
+/// Returns the name of the node at an address, falling back to the address itself.
 fn called(w: &World, host: &str, port: u16) -> String {
     let node = w.host_at(Addr { ip: address::host(host), port });
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
@@ -140,7 +140,8 @@ pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
     down.map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
 }
 
-/// Describes each running master that no sentinel knows. Empty unless the sentinels monitor exactly one master and it is up.
+/// Describes each running master that no sentinel knows about. Empty unless the sentinels monitor exactly one master and it is
+/// up.
 pub(crate) fn strays(w: &World) -> Vec<String> {
     let all = watches(w, When::Now);
     let [watch] = &all[..] else { return Vec::new() };

@@ -1,4 +1,4 @@
-//! Explains unusual failover attempts of sentinels, for example with rival candidates, too few votes or TILT mode.
+//! Explains unusual Sentinel failover attempts, such as those with rival candidates, too few votes or TILT mode.
 
 use super::Vote;
 use super::attempt::{
@@ -12,7 +12,7 @@ use crate::trace::{Event, Fact, HostId, thought::SentinelThought};
 /// Events less than this far apart count as simultaneous. For example, if two sentinels start attempts within this time,
 /// neither knew of the other's attempt.
 const NEARLY: Dur = Dur::ms(200);
-/// How long the reply of another sentinel is valid. redis: sentinelAskMasterStateToOtherSentinels @7.0.15
+/// How long another sentinel's reply remains valid. redis: sentinelAskMasterStateToOtherSentinels @7.0.15
 const REMEMBERED_MS: i64 = 5000;
 
 pub(super) fn mechanisms(c: &Scene<'_>, votes: &[Vote], master: Option<HostId>) -> Vec<String> {
@@ -44,7 +44,7 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
     let mut text = format!(
         "needless: {name} was running and could be reached. {by} had no answer from it for {silent} ms"
     );
-    // The sentinel's last switch to a new master. It shows how long the sentinel had known this node as the master.
+    // Find the sentinel's last master switch, which shows how long it had regarded this node as the master.
     let taken = c.s.events(SimTime::ZERO, at).rfind(|e| e.host == c.by && c.event(e, Kind::Switch).is_some());
     if let Some(when) = taken.map(|e| e.at).filter(|&t| at.since(t) < Dur::ms(silent.max(0) as u64) + NEARLY)
     {
@@ -134,7 +134,7 @@ fn loading(c: &Scene<'_>) -> Option<String> {
     matches!(last.fact, Fact::Started { .. }).then(|| format!("{} {what}", c.name(host)))
 }
 
-/// Describes the other sentinels that tried a failover of the same master at almost the same time. Returns `None` if there were none.
+/// Describes any other sentinels that attempted a failover of the same master at almost the same time.
 fn rivals(c: &Scene<'_>, votes: &[Vote]) -> Option<String> {
     let from = SimTime(c.began.0.saturating_sub(NEARLY.0));
     let is_rival = |e: &&Event| e.host != c.by && c.event(e, Kind::TryFailover).is_some();
@@ -188,7 +188,7 @@ fn tilted(c: &Scene<'_>) -> Option<String> {
     (!names.is_empty()).then(|| format!("TILT: {} {what}", names.join(", ")))
 }
 
-/// Explains why a failover never ends if its promoted replica went down. Returns `None` for any other failover.
+/// Explains a failover that hangs because its promoted replica went down. Returns `None` for any other failover.
 fn hangs(c: &Scene<'_>) -> Option<String> {
     let promoted = c.step(Kind::Promoted).filter(|_| c.step(Kind::End).is_none())?;
     let host = node_at(c.s, c.promoted?)?;

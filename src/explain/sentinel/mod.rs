@@ -1,8 +1,8 @@
-//! Explanations of failovers by sentinels: phases, votes and timers of each attempt, and which losses of hosts the deployment survives.
+//! Explains Sentinel failovers: the phases, votes and timers of each attempt, and which host failures the deployment survives.
 //!
 //! [`attempts`] needs a trace with all events up to `Level::Notice`, because these include the [reasons](crate::trace::thought) for a
-//! sentinel's decisions. `attempt` finds the attempts, `votes` has the votes, `clocks` the timers, `mechanism` the special mechanisms, and
-//! `placement` the table of possible losses.
+//! sentinel's decisions. `attempt` finds the attempts, `votes` collects the votes, `clocks` the timers, `mechanism` the unusual
+//! circumstances, and `placement` builds the table of host failures.
 
 mod attempt;
 mod clocks;
@@ -20,7 +20,7 @@ pub(crate) use known::{strays, stuck};
 pub(crate) use placement::placements_now;
 pub use placement::{Placement, Row, placements, watched_replicas};
 
-/// A failover attempt of one sentinel.
+/// One sentinel's attempt at a failover.
 #[derive(Clone, Debug)]
 pub struct Attempt {
     /// The name of the monitored master.
@@ -28,7 +28,7 @@ pub struct Attempt {
     /// The sentinel that leads the attempt.
     pub by: HostId,
     pub epoch: u64,
-    /// Whether the command SENTINEL FAILOVER triggered the attempt. It then needs no votes, except with COORDINATED.
+    /// Whether SENTINEL FAILOVER triggered the attempt. A manual failover needs no votes unless it is COORDINATED.
     pub manual: bool,
     /// The master to replace.
     pub master: String,
@@ -45,7 +45,7 @@ pub struct Attempt {
     /// Number of sentinels that the candidate knows, including itself. The candidate needs votes from at least a majority of
     /// them, even if some are down.
     pub known: usize,
-    /// The replicas at the moment of the choice, with the chosen one first.
+    /// The replicas as they were at selection time, with the selected one first.
     pub choice: Vec<Eligible>,
     pub clocks: Vec<Clock>,
     /// Sentences that explain unusual circumstances of the attempt, such as rival candidates, too few votes or TILT mode.
@@ -84,12 +84,12 @@ pub enum Outcome {
     Unfinished,
 }
 
-/// The vote of a sentinel.
+/// One sentinel's vote in a leader election.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vote {
     pub of: HostId,
-    /// Time of the sentinel's vote in this epoch, for any candidate. If it did not vote, the time when it refused to vote
-    /// for this candidate. `None` if it did neither.
+    /// When the sentinel voted in this epoch, for any candidate, or else when it refused to vote for this candidate. `None` if
+    /// it did neither.
     pub at: Option<SimTime>,
     /// Whether the sentinel voted for the candidate.
     pub granted: bool,
@@ -99,7 +99,7 @@ pub struct Vote {
     pub why: String,
 }
 
-/// A timer of a sentinel.
+/// A timer that ran on a sentinel during a failover attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clock {
     pub host: HostId,
@@ -132,7 +132,7 @@ impl Outcome {
             Outcome::Unfinished => "not over when the run ended".into(),
         }
     }
-    /// Returns the outcome as a word for JSON.
+    /// Returns the outcome's name in JSON output.
     pub fn word(&self) -> &'static str {
         match self {
             Outcome::Promoted(_) => "promoted",

@@ -12,7 +12,8 @@ use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
 
-/// With more hosts than this, the table only shows the loss of one or two hosts, not of every combination.
+/// Maximum number of hosts for which the table covers every combination of failures. Above it, only single and double failures
+/// are shown.
 const ALL_SUBSETS: usize = 5;
 
 /// The hosts of a monitored master, its replicas and its sentinels, and the effects of losing these hosts.
@@ -21,12 +22,12 @@ pub struct Placement {
     pub group: String,
     /// Number of known sentinels, including those that no longer exist.
     pub sentinels: usize,
-    /// Addresses of known sentinels that no longer exist. They count until SENTINEL RESET.
+    /// Addresses of known sentinels that no longer exist. They count towards the majority until SENTINEL RESET.
     pub gone: Vec<String>,
     pub quorum: usize,
     /// Votes needed to elect a leader: the majority of all known sentinels, or the quorum if that is larger.
     pub needed: usize,
-    /// Hosts with their processes.
+    /// Each host and the processes that run on it.
     pub hosts: Vec<(String, Vec<String>)>,
     /// Ordered by the number of lost hosts, starting with none.
     pub rows: Vec<Row>,
@@ -84,7 +85,7 @@ fn is_at(n: &NodeSpec, host: &str, port: u16) -> bool {
     n.is_at(address::host(host), port)
 }
 
-/// Returns sentinels that monitor a replica by mistake, each with the replica and its master.
+/// Returns the sentinels that monitor a replica by mistake, as triples of sentinel, replica and the replica's master.
 pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     let data = || nodes.iter().filter(|n| n.sentinel.is_none());
     let mut out = Vec::new();

@@ -1,4 +1,4 @@
-//! S5 to S7: too few masters for a majority, an isolated master, and a replica with old data.
+//! S5 to S7: too few masters for a majority, an isolated master, and a replica with stale data.
 
 use super::*;
 

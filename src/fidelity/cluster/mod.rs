@@ -1,9 +1,9 @@
-//! Repeats the trials of the cluster recorder in the simulator.
+//! Reproduces the cluster recorder's trials in the simulator.
 //!
-//! The recorder is a script that starts real servers, injects a fault and watches. The way it watches affects the
+//! The recorder is a script that starts real servers, injects a fault and observes the effects. Its method affects the
 //! measurements: log times are whole milliseconds, and the script tests every 10 ms whether a replica accepts writes, polls
-//! CLUSTER NODES every 50 ms, and restarts a node one second after the failover. So a trial here runs the same script, step
-//! by step, on a simulated world.
+//! CLUSTER NODES every 50 ms, and restarts a node one second after the failover. So a trial here runs the same script, step by
+//! step, on a simulated world.
 
 mod creation;
 mod failover;
@@ -41,28 +41,27 @@ const REQUEST: Quantiles = Quantiles::new(70, 125, 280, 1200, 4000);
 const REQUEST_AFTER_SLEEP: Quantiles = Quantiles::new(115, 285, 485, 750, 2000);
 /// Half of [`REQUEST_AFTER_SLEEP`]: the time for either the command or its reply.
 const HALF_AFTER_SLEEP: Quantiles = Quantiles::new(57, 142, 242, 375, 1000);
-/// Additional delay of a reply if the server does not sleep after it, but writes to the bus. Measured with 33 commands,
-/// compared with 18 commands after which the server wrote nothing to the bus. The values are two thirds of the measured
-/// times, because the measurements were made on a slower machine.
+/// Extra reply latency when the server goes on to write to the bus instead of sleeping. Measured over 33 commands, against a
+/// baseline of 18 that caused no bus writes. Scaled to two thirds, because the measurements were made on a slower machine.
 const SERVER_GOES_ON: Quantiles = Quantiles::new(0, 290, 600, 1150, 1200);
-/// Time for CLUSTER NODES and for parsing the reply.
+/// Time to run CLUSTER NODES and parse the reply.
 const VIEW: Quantiles = Quantiles::new(120, 190, 400, 1500, 5000);
-/// Time for reading the new lines of all logs.
+/// Time to read the new lines from all logs.
 const LOGS: Quantiles = Quantiles::new(100, 150, 240, 600, 1500);
 /// A predicate for trace events.
 type Test = fn(&Fact) -> bool;
 
-/// Time for reading the logs for the first time in a trial.
+/// Time to read the logs for the first time in a trial.
 const FIRST_LOGS: Quantiles = Quantiles::new(600, 870, 1300, 1800, 2500);
-/// Time for reading the logs while five servers on two processors save and log the new owner of slots. Measured in
-/// 24 takeovers.
+/// Time to read the logs while five servers on two processors are saving and logging the new slot owner. Measured over 24
+/// takeovers.
 const LOGS_BESIDE_TAKEOVER: Quantiles = Quantiles::new(900, 2480, 3580, 4200, 4300);
-/// How late the script wakes up from a sleep if it has nothing else to do.
+/// How much the script oversleeps when it has nothing else to do.
 const LATE: Quantiles = Quantiles::new(150, 210, 400, 1400, 6000);
-/// Delay after a sleep if writers and probers share the script's event loop. Whenever they wake the loop, the rest of the
+/// How much the script oversleeps when writers and probers share its event loop. Whenever they wake the loop, the remaining
 /// sleep is rounded up to a whole millisecond.
 const LATE_BESIDE_CLIENTS: Quantiles = Quantiles::new(200, 790, 1200, 2900, 7000);
-/// Number of processors of the recording machines.
+/// Number of processors on the recording machines.
 const PROCESSORS: u32 = 2;
 /// Time to kill a process and wait for it to exit.
 const KILL: Quantiles = Quantiles::new(800, 1100, 1500, 2500, 4000);
@@ -85,13 +84,12 @@ struct Recorder<'a> {
     t0: f64,
     /// Index of the trial's first event.
     first_event: usize,
-    /// When each node first reported in CLUSTER NODES that the new master owns slots, in ms of the wall clock.
+    /// When each node's CLUSTER NODES first showed the new master owning slots, in wall-clock ms.
     view_ok: BTreeMap<HostId, f64>,
-    /// Duration of the next read of the logs, if it differs from `LOGS`, as for the first read in a trial and during a
-    /// takeover.
+    /// Overrides `LOGS` as the duration of the next log read. Used for a trial's first read and during a takeover.
     fresh_logs: Option<Dur>,
-    /// For one server, whether the script's next computation blocks it, because both use the same processor. For all other
-    /// servers, this is random.
+    /// Fixes, for one server, whether it shares the script's processor and so is blocked by the script's next computation. For
+    /// all other servers, this is decided at random.
     beside: Option<(HostId, bool)>,
     /// The script has read the log lines of all events before this index.
     read_until: usize,
@@ -104,8 +102,8 @@ script!(Recorder<'_>);
 impl<'a> Recorder<'a> {
     fn new(o: &'a Setup, seed: u64) -> Recorder<'a> {
         let mut plan = o.plan();
-        // Start at a random fraction of a second. This matters because servers count whole seconds, for example during the
-        // five-second delay before a diskless synchronisation.
+        // Start at a random offset within the second. This matters because servers count in whole seconds, for example during
+        // the five-second delay before a diskless synchronisation.
         plan.epoch_us += u64::from(Rng::named(seed, "second").below(1_000_000));
         let mut rng = Rng::named(seed, "recorder");
         let forming = plan.nodes.iter_mut().filter(|n| n.start.is_by_itself());
@@ -120,7 +118,7 @@ impl<'a> Recorder<'a> {
                 n.start = Start::At(up);
             }
         } else {
-            // The script starts one process after the other without waiting.
+            // The script launches the processes back to back, without waiting for them.
             let mut at = Dur::ZERO;
             for n in forming {
                 at += Dur::us(1000 + u64::from(rng.below(2000)));
@@ -161,7 +159,7 @@ impl<'a> Recorder<'a> {
         self.m = Metrics::new();
     }
 
-    /// Runs a trial. Returns false if the cluster doesn't become stable before it.
+    /// Runs a trial. Returns false if the cluster fails to stabilise beforehand.
     fn run(&mut self, variant: &str, first: bool) -> bool {
         if self.o.scenario == "S11" {
             self.creation(variant);
@@ -186,7 +184,7 @@ impl<'a> Recorder<'a> {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    /// Sleeps for `ms`, plus the delay with which a script wakes up.
+    /// Sleeps for `ms`, plus the script's wake-up latency.
     fn sleep(&mut self, ms: f64) {
         let busy = self.writer.is_some() || !self.probers.is_empty();
         let late = (if busy { LATE_BESIDE_CLIENTS } else { LATE }).draw(&mut self.rng);
@@ -196,14 +194,14 @@ impl<'a> Recorder<'a> {
         let time = time.draw(&mut self.rng);
         self.w.run_for(time);
     }
-    /// Reads the new lines of all logs. Lines written in the meantime are read the next time.
+    /// Reads the new lines from all logs. Lines written during the read are picked up next time.
     fn read_logs(&mut self) {
         self.read_until = self.w.trace.events.len();
         let time = self.fresh_logs.take().unwrap_or_else(|| LOGS.draw(&mut self.rng));
         self.computes(time);
     }
-    /// Advances the world by `time`, during which the script computes. Servers on the script's processor cannot run then,
-    /// because the kernel does not move them to another processor in such a short time.
+    /// Advances the world by `time` while the script is busy computing. Servers that share its processor are blocked, because
+    /// the kernel does not migrate them that quickly.
     fn computes(&mut self, time: Dur) {
         let known = self.beside.take();
         self.hold_clients(time);
@@ -291,7 +289,7 @@ impl<'a> Recorder<'a> {
         let admin = Program::Admin(Box::new(Admin::create(addrs, self.o.replicas)));
         self.w.add_client("redis-cli", Ipv4Addr::LOCALHOST, admin)
     }
-    /// Returns whether this redis-cli has finished.
+    /// Returns whether the redis-cli process on host `cli` has finished.
     fn is_done(&self, cli: HostId) -> bool {
         matches!(&self.w.hosts[cli].program, Some(Program::Admin(a)) if a.is_done())
     }
@@ -376,7 +374,7 @@ impl<'a> Recorder<'a> {
         v
     }
 
-    /// Returns a short hash tag for one of the node's slots.
+    /// Returns a short hash tag that maps to one of the node's slots.
     fn tag(&self, h: HostId) -> String {
         let bus = self.w.bus(h).expect("a master runs");
         let is_owned = |tag: &String| bus.owners.get(key_slot(tag.as_bytes())) == Some(bus.me().id);
@@ -532,8 +530,8 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Returns the first time after `base` at which the node logged that it accepts connections, in ms of the wall clock.
-    /// `None` if it didn't, or if the recorder doesn't recognise that line.
+    /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock ms. `None` if it never did,
+    /// or if the recorder doesn't recognise that line.
     fn ready(&self, node: HostId, base: f64) -> Option<f64> {
         let ready = self.first(base, |h, f| h == node && matches!(f, Fact::Ready { .. }));
         ready.filter(|_| !self.o.unread.ready)
@@ -612,7 +610,7 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Advances the world by the time that three commands to every node take.
+    /// Advances the world by the time it takes to send three commands to every node.
     fn look_at_all(&mut self) {
         for _ in 0..self.nodes.len() {
             self.takes(REQUEST);

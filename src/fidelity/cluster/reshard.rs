@@ -18,8 +18,8 @@ pub struct Load {
     pub slots: u32,
     pub keys_per_slot: u32,
     pub value_size: u32,
-    /// Whether a second client writes to the slot that is being moved. The first recordings have no such client, and some of
-    /// their metrics have other names.
+    /// Whether a second client writes to the slot that is being moved. Early recordings have no such client, and name some of
+    /// their metrics differently.
     pub chaser: bool,
 }
 
@@ -29,7 +29,7 @@ impl Default for Load {
     }
 }
 
-/// Overhead of Python's asyncio for starting a process and noticing its end.
+/// Overhead of Python's asyncio for spawning a process and noticing that it has exited.
 const SPAWN: Dur = Dur::ms(4);
 
 impl Recorder<'_> {

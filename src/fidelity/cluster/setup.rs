@@ -31,8 +31,7 @@ pub struct Setup {
     pub idle_s: u64,
     /// Data and clients of the resharding scenario, S10.
     pub load: reshard::Load,
-    /// The number in the writer's key starts at 0 again when it reaches this limit. The length of the key affects the size
-    /// of writes.
+    /// The counter in the writer's key wraps to 0 at this limit. This matters because key length affects the size of a write.
     pub numbers: u64,
     /// Log lines that the recorder doesn't recognise.
     pub unread: Unread,
@@ -43,11 +42,11 @@ pub struct Setup {
 /// How long the script takes from reading the clock to executing a server, in ms.
 const SCRIPT_EXEC_MS: f64 = 0.3;
 
-/// Time from accepting connections until an old master learns of the new owner of its slots, in ms. The median of 105 restarts in
-/// recordings of Redis 7.0.15.
+/// Time in ms from when a restarted master accepts connections until it learns of the new owner of its slots. This is the median
+/// of 105 restarts in recordings of Redis 7.0.15.
 const HEARS_MS: f64 = 2.0;
 
-/// The recorder's scenarios that the simulator can repeat.
+/// The recorder scenarios that the simulator can reproduce.
 pub const SCENARIOS: &[&str] = &["S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11"];
 
 impl Setup {
@@ -86,7 +85,7 @@ impl Setup {
         }
     }
 
-    /// Uses the parameters of a recording.
+    /// Overrides the defaults with a recording's parameters.
     pub fn adopt(&mut self, p: &Params) {
         self.node_timeout = p.node_timeout.unwrap_or(self.node_timeout);
         self.masters = p.masters.map_or(self.masters, |v| v as u32);
@@ -111,9 +110,9 @@ impl Setup {
         self.unread = Unread::by(recording);
     }
 
-    /// Makes servers start as fast as on the recording machine. The start-up time ends when a server logs that it accepts
-    /// connections. If the recorder didn't recognise that line, the time is estimated from the next event. Returns false if the
-    /// recording has neither.
+    /// Calibrates server start-up time to the recording machine. Start-up ends when a server logs "Ready to accept
+    /// connections". If the recorder didn't recognise that line, the time is estimated from the next event. Returns false if
+    /// the recording has neither.
     pub fn adopt_machine(&mut self, recorded: &Samples) -> bool {
         let mut ms: Vec<f64> = Vec::new();
         let (said, later) =
@@ -128,7 +127,7 @@ impl Setup {
             return false;
         }
         let ms = sorted(&ms);
-        // Subtract the time that the script itself needs.
+        // Subtract the script's own overhead.
         let at = |q: f64| {
             let v = quantile(&ms, q).unwrap_or_default() - SCRIPT_EXEC_MS;
             (v.max(0.1) * 1000.0) as u64
@@ -139,7 +138,7 @@ impl Setup {
         true
     }
 
-    /// Returns the variant of trial `k`. Trials alternate between the variants.
+    /// Returns the variant of trial `k`. Trials cycle through the variants.
     pub fn variant(&self, k: u64) -> &str {
         &self.variants[(k % self.variants.len().max(1) as u64) as usize]
     }

@@ -23,7 +23,7 @@ const TURN: i64 = 1400;
 /// Time step of the simulation in microseconds.
 const STEP: i64 = 100;
 
-/// A task of the scheduler. `server` is the number of a server, or `None` for the script. All times are in microseconds.
+/// A scheduler task. `server` is the server's index, or `None` for the script. All times are in microseconds.
 #[derive(Clone, Copy)]
 struct Task {
     server: Option<usize>,
@@ -66,7 +66,7 @@ impl Processor {
     }
 }
 
-/// The result of starting servers.
+/// Start-up timings for a group of servers.
 pub struct Started {
     /// When each server is ready.
     pub up: Vec<Dur>,
@@ -88,7 +88,7 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
     let mut now = 0;
     while left.iter().any(|&us| us > 0) {
         for i in 0..cpus.len() {
-            // An idle processor takes over a waiting task.
+            // An idle processor steals a waiting task from another one.
             if cpus[i].load() == 0
                 && let Some(other) = cpus.iter().position(|c| !c.ready.is_empty())
             {
@@ -168,8 +168,8 @@ mod tests {
             first += u32::from(up[0] == *up.iter().min().expect("six"));
             sum += up[0].as_ms();
         }
-        // In 40 starts of real clusters, the server that was started first was also ready first 17 times. It was ready
-        // after 26 ms (median).
+        // In 17 of 40 real cluster starts, the first server to be started was also the first to be ready. Its median start-up
+        // time was 26 ms.
         assert!((60..130).contains(&first), "{first}");
         assert!((17..28).contains(&(sum / 200)), "{}", sum / 200);
     }

@@ -1,4 +1,4 @@
-//! S8 and S9: a replica migrates to an orphaned master, and a rolling restart.
+//! S8 and S9: replica migration to an orphaned master, and a rolling restart.
 
 use super::*;
 use crate::lab::stats::{quantile, sorted};

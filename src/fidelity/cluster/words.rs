@@ -8,13 +8,12 @@ use crate::fidelity::recording::Recording;
 /// The kinds of log lines that the recorder didn't recognise.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Unread {
-    /// Whether the recorder missed the lines about nodes that are marked as PFAIL. Valkey writes them without the three
-    /// asterisks.
+    /// Whether the recorder missed the PFAIL log lines because Valkey writes them without the three asterisks.
     pub suspicions: bool,
-    /// Whether the recorder missed the line about accepting connections. The line is longer since Redis 7.2.
+    /// Whether the recorder missed "Ready to accept connections" because Redis 7.2 added a suffix to it.
     pub ready: bool,
-    /// Whether the recorder missed the line about a successful partial resynchronisation, because Valkey writes "primary" in
-    /// it instead of "master".
+    /// Whether the recorder missed the log line for a successful partial resynchronisation because Valkey writes "primary"
+    /// instead of "master".
     pub resumed: bool,
 }
 
@@ -31,7 +30,7 @@ struct Rejoin {
 }
 
 impl Unread {
-    /// Returns which lines the recorder didn't recognise. These are missing in all trials, although other values in the trials
+    /// Infers which log lines the recorder didn't recognise: those that are missing from every trial even though other values
     /// show that the events happened.
     pub fn by(r: &Recording) -> Unread {
         if r.release.is_none_or(|r| !r.valkey && r.number < [7, 2, 0]) {

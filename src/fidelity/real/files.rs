@@ -23,7 +23,7 @@ pub struct Home {
 /// File name of the script that starts and stops the servers.
 pub const SCRIPT: &str = "deploy.sh";
 
-/// Directives that this module sets or omits itself, whatever the scenario says.
+/// Directives that this module sets or omits itself, overriding the scenario.
 const DECIDED: [&str; 13] = [
     "port",
     "cluster-port",
@@ -90,7 +90,7 @@ pub(super) fn directives(n: &NodeSpec) -> String {
     out
 }
 
-/// Returns the arguments of redis-cli that create the cluster. `None` if redis-cli doesn't create it.
+/// Returns the redis-cli arguments that create the cluster. `None` if the plan forms it some other way.
 pub fn create_words(plan: &Plan) -> Option<Vec<String>> {
     let Formation::RedisCli { replicas } = plan.formation else { return None };
     let forming = plan.nodes.iter().filter(|n| n.start.is_by_itself() && n.sentinel.is_none());
@@ -154,8 +154,8 @@ pub fn are_secret(plan: &Plan) -> bool {
     plan.nodes.iter().any(has_one)
 }
 
-/// Returns the sentinels that can start only once. Redis rewrites sentinel.conf, but doesn't quote passwords with spaces or
-/// quotes, so it can't read the file again.
+/// Returns the sentinels that cannot be restarted. When Redis rewrites sentinel.conf, it doesn't quote passwords that contain
+/// spaces or quotes, so it can no longer parse the file.
 ///
 /// redis: rewriteConfigSentinelOption @7.0.15
 pub fn starts_once(plan: &Plan) -> Vec<&str> {

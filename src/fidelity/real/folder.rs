@@ -1,4 +1,4 @@
-//! Writes the folder of a defect: its scenario, a script that repeats it on real servers, and a report.
+//! Writes the folder for a defect: its scenario, a script that reproduces it on real servers, and a report.
 
 use std::{fs, path::Path, sync::atomic::AtomicBool};
 
@@ -8,8 +8,8 @@ use crate::files::{printable, write_whole};
 use crate::lab::hunt::report;
 use crate::scenario::{self, Scenario};
 
-/// Writes the folder, and runs its script `trials` times with each server in `programs`. Returns whether the script repeats
-/// all steps.
+/// Writes the folder, and runs its script `trials` times with each server in `programs`. Returns whether the script covers
+/// every step of the scenario.
 pub(crate) fn write(
     folder: &Path,
     s: &Scenario,

@@ -1,4 +1,4 @@
-//! Moves a deployment to 127.0.0.1.
+//! Remaps a deployment's addresses to 127.0.0.1.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -29,7 +29,7 @@ pub fn own_ports(plan: &Plan) -> Vec<u16> {
     (first..).take(own.len()).collect()
 }
 
-/// Returns the plan with node `i` at 127.0.0.1 and `ports[i]`, with the latency of loopback and without clients.
+/// Returns a copy of the plan with node `i` at 127.0.0.1:`ports[i]`, loopback latency and no clients.
 pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
     Plan { clients: Vec::new(), ..placed_with_writers(plan, ports) }
 }

@@ -34,7 +34,7 @@ pub struct TimedAction {
 /// # Errors
 /// If the scenario has no steps or the logs are invalid.
 pub fn measure(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metrics, String> {
-    // Log times are whole milliseconds, so round the times of actions down too. Otherwise, an action could seem to come after its
+    // Log times are whole milliseconds, so round action times down too. Otherwise, an action could appear to come after its
     // effects.
     let whole = |d: &TimedAction| TimedAction { clock: d.clock / 1000 * 1000, action: d.action.clone() };
     let actions: &[TimedAction] = &actions.iter().map(whole).collect::<Vec<_>>();

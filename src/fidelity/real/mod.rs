@@ -36,7 +36,7 @@ pub struct Subject {
 }
 
 impl Subject {
-    /// Sets the server program, and the version that the simulator follows.
+    /// Sets the server executable and the version to simulate.
     #[must_use]
     pub fn on(mut self, server: &Path, version: Version) -> Subject {
         self.server = server.to_path_buf();

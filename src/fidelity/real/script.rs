@@ -1,5 +1,5 @@
-//! Writes a shell script that reproduces a defect with real servers on loopback. Besides the server, the script needs only a
-//! POSIX shell with the usual tools, and redis-cli.
+//! Generates a shell script that reproduces a defect with real servers on loopback. Besides the server, the script needs only
+//! redis-cli and a POSIX shell with the usual tools.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -26,7 +26,7 @@ use crate::world::plan::{Action, ClockSpec, Formation, NodeSpec, Plan, Step};
 /// Number of trials that run at the same time. They mostly wait.
 const AT_ONCE: u64 = 5;
 
-/// A script, and descriptions of the steps and clock errors that it cannot repeat.
+/// A reproduction script, with descriptions of the steps and clock errors that it cannot reproduce.
 #[derive(Debug)]
 pub(crate) struct Script {
     pub text: String,
@@ -167,7 +167,7 @@ pub(crate) fn repeat(
                 };
             }
             if let Err(e) = sleep_until(Instant::now() + Duration::from_millis(50), stop) {
-                // The script stops its servers before it ends.
+                // On SIGTERM, the script stops its servers before it exits.
                 let _ = kill_process_group(Pid::from_child(&shell), Signal::TERM);
                 let _ = shell.wait();
                 return Err(e);
@@ -236,7 +236,7 @@ impl Steps<'_> {
         is_leading.then(|| (wait, format!("ask \"$who\" {}", self.words(words))))
     }
 
-    /// Returns the shell command for an action. `None` if there is none.
+    /// Returns the shell command for an action, or `None` if it has no equivalent.
     fn command(&mut self, action: &Action) -> Option<String> {
         let empty = |port: u16, wipe: &bool| if *wipe { format!("empty {port}; ") } else { String::new() };
         Some(match action {
@@ -293,7 +293,8 @@ impl Steps<'_> {
     }
 }
 
-/// Returns the `case` branches of the shell function that prints a server's configuration. Equal ones share a branch.
+/// Returns the `case` branches of the shell function that prints a server's configuration. Identical configurations share a
+/// branch.
 fn configurations(plan: &Plan) -> String {
     let mut known: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for n in &plan.nodes {

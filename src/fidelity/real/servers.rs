@@ -1,4 +1,5 @@
-//! Starts and stops real redis-server and redis-sentinel processes on loopback. They end with this process, even if it is killed.
+//! Starts and stops real redis-server and redis-sentinel processes on loopback. They never outlive this process, even if it is
+//! killed.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -23,12 +24,12 @@ use crate::world::plan::Plan;
 pub const VERSION: &str = "7.0.15";
 /// Timeout for a reply.
 const REPLY: Duration = Duration::from_secs(5);
-/// Timeout for the start of a server, and for redis-cli.
+/// Timeout for server start-up and for redis-cli.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Maximum size of a log. The rest is ignored.
+/// Maximum number of bytes to read from a log. The rest is ignored.
 const MAX_LOG_BYTES: u64 = 256 << 20;
 
-/// A server program, and the version whose rules the simulator follows.
+/// A server executable, and the version to simulate for it.
 #[derive(Clone, Debug)]
 pub struct Program {
     pub path: PathBuf,
@@ -81,7 +82,7 @@ impl std::fmt::Display for Program {
     }
 }
 
-/// Returns why the default servers can't run, or `None` if they can.
+/// Returns why the default redis-server and redis-cli can't be used, or `None` if they can.
 pub fn missing() -> Option<String> {
     for program in ["redis-server", "redis-cli"] {
         let Ok(out) = Command::new(program).arg("--version").output() else {
@@ -97,12 +98,12 @@ pub fn missing() -> Option<String> {
     None
 }
 
-/// Returns the wall clock in microseconds since the epoch.
+/// Returns the wall-clock time in microseconds since the epoch.
 pub fn clock() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |d| d.as_micros() as u64)
 }
 
-/// Sleeps until this moment.
+/// Sleeps until `moment`.
 ///
 /// # Errors
 /// If `stop` is set in the meantime.
@@ -136,10 +137,10 @@ impl Ports {
         ALLOWED.get_or_init(|| range);
     }
 
-    /// Reserves free ports.
+    /// Reserves `count` free ports.
     ///
     /// # Errors
-    /// If there are fewer than `count`.
+    /// If not enough ports are free.
     pub fn free(count: usize) -> Result<Ports, String> {
         let (first, last) = ALLOWED.get().cloned().unwrap_or(12_000..=21_999).into_inner();
         // Processes begin at different ports, so that they rarely choose the same ones at the same time.
@@ -163,8 +164,8 @@ impl Drop for Ports {
     }
 }
 
-/// Returns a command whose process is killed by the kernel when the thread that started it ends, even if this program was killed
-/// with SIGKILL. This needs `setpriv` from util-linux. Without it, returns an ordinary command.
+/// Returns a command whose process the kernel kills when the spawning thread exits, even if this program dies from SIGKILL.
+/// Needs `setpriv` from util-linux, and falls back to an ordinary command without it.
 pub fn tied(program: &str) -> Command {
     tied_path(Path::new(program))
 }
@@ -180,8 +181,8 @@ fn tied_path(program: &Path) -> Command {
     if !*TIES.get_or_init(works) {
         return Command::new(program);
     }
-    // `setpriv` asks the kernel to kill the server when this process ends. If this process has already ended by then, that
-    // never happens. So the shell first checks that its parent is still this process.
+    // `setpriv` asks the kernel to kill the server when this process exits, but that has no effect if this process is already
+    // gone. So the shell first checks that its parent is still this process.
     const IF_PARENT_LIVES: &str = r#"[ "$PPID" = "$0" ] && exec "$@""#;
     let mut command = Command::new("setpriv");
     command.args(TIE).args(["sh", "-c", IF_PARENT_LIVES, &std::process::id().to_string()]).arg(program);
@@ -194,13 +195,13 @@ struct Process(Child);
 
 impl Process {
     fn end(&mut self) {
-        // The process may have ended already.
+        // Ignore errors, since the process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 
     fn signal(&self, signal: Signal) -> Result<(), String> {
-        // The pid can't be reused yet, because nobody has waited for the process.
+        // The pid can't have been reused, because the process has not been reaped.
         let pid = Pid::from_raw(self.0.id() as i32).ok_or("a process without a pid")?;
         kill_process(pid, signal).map_err(|e| e.to_string())
     }
@@ -218,14 +219,14 @@ struct Node {
     name: String,
     port: u16,
     file: &'static str,
-    /// The initial content of `file`, to restore it for a restart with an empty disk. Redis rewrites the file.
+    /// The initial contents of `file`, which Redis rewrites. Restored when the node restarts with an empty disk.
     conf: String,
     home: PathBuf,
     conn: Option<Conn>,
     process: Option<Process>,
 }
 
-/// The servers of a plan, in the order of its nodes.
+/// The real servers for a plan, in the same order as its nodes.
 #[derive(Debug)]
 pub struct Servers {
     // Must be dropped before `dir`, because the processes write there.
@@ -284,7 +285,7 @@ impl Servers {
         if node.file == "sentinel.conf" {
             command.arg("--sentinel");
         }
-        // With its own process group, the server doesn't receive Ctrl-C. We stop it ourselves.
+        // Give the server its own process group, so that Ctrl-C doesn't reach it. We stop it ourselves.
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let err = said.try_clone().map_err(|e| e.to_string())?;
         command.stdin(Stdio::null()).stdout(said).stderr(err);
@@ -296,7 +297,7 @@ impl Servers {
     /// Waits until the nodes reply to PING.
     ///
     /// # Errors
-    /// If a node ends or doesn't reply in time, or if `stop` is set.
+    /// If a node exits or doesn't reply in time, or if `stop` is set.
     pub fn wait_ready(&mut self, nodes: &[usize], stop: &AtomicBool) -> Result<(), String> {
         let deadline = Instant::now() + PATIENCE;
         for &i in nodes {
@@ -441,7 +442,7 @@ impl Conn {
         Ok(Conn { stream, reader: ReplyReader::default() })
     }
 
-    /// Sends a command. Returns the reply and the connection, which cannot be reused after an error.
+    /// Sends a command and returns the connection with the reply. On error, the connection is dropped as unusable.
     fn ask(mut self, words: &[&str]) -> Result<(Conn, Value), String> {
         let fail = |e: &dyn std::fmt::Display| format!("{}: {e}", words.join(" "));
         let mut request = Vec::new();
@@ -465,7 +466,7 @@ impl Conn {
 mod tests {
     use super::*;
 
-    /// Starts the command through a shell. Its parent is then not this process, just as if this process had ended.
+    /// Simulates a dead parent by starting the command through a shell, so that its parent is no longer this process.
     #[test]
     fn a_server_does_not_start_after_its_parent_ended() {
         let dir = tempfile::tempdir().expect("a folder");

@@ -26,7 +26,7 @@ use crate::world::plan::{Action, Formation, Plan, Start};
 
 /// Timeout for forming the deployment.
 const FORMATION: Duration = Duration::from_secs(90);
-/// Interval for checking whether the deployment is formed.
+/// How often to check whether the deployment has formed.
 const WATCH: Duration = Duration::from_millis(20);
 
 /// Runs a trial in the simulator.
@@ -36,8 +36,8 @@ const WATCH: Duration = Duration::from_millis(20);
 pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String> {
     let mut rng = Rng::named(seed, "clock of the trial");
     let mut plan = s.plan.clone();
-    // Start at a random fraction of a millisecond, like real servers. Log times are whole milliseconds, so otherwise anything
-    // shorter would always seem to take no time.
+    // Start at a random offset within the millisecond, like real servers. Log times are whole milliseconds, so sub-millisecond
+    // intervals would otherwise always measure as zero.
     plan.epoch_us += rng.below64(1000);
     let epoch = plan.epoch_us;
     let mut w = World::new(Arc::new(plan), seed, Level::Notice);
@@ -148,8 +148,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. Like `probe::is_stable` for the
-    /// simulator.
+    /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The real-server equivalent of
+    /// `probe::is_stable`.
     fn is_stable(&mut self, nodes: &[usize]) -> bool {
         let (mut views, mut groups): (Vec<View>, Vec<Group>) = (Vec::new(), Vec::new());
         for &i in nodes {
@@ -272,7 +272,7 @@ impl Run<'_> {
         })
     }
 
-    /// Executes the steps at their times, counted from now, and waits for the end.
+    /// Executes the steps on schedule, starting now, then waits until `end`.
     fn act(&mut self, end: Dur) -> Result<(), String> {
         let formed = Instant::now();
         let moment = |at: Dur| formed + Duration::from_micros(at.0);

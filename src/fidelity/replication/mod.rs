@@ -1,7 +1,7 @@
-//! Repeats the replication trials (R1) of `sentinel_recorder.py` in the simulator.
+//! Reproduces the replication trials (R1) of `sentinel_recorder.py` in the simulator.
 //!
-//! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world. `steps` reads the times from the
-//! logs and the network.
+//! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world. `steps` extracts the timings
+//! from the logs and the network traffic.
 
 mod script;
 mod steps;
@@ -12,7 +12,7 @@ use super::recording::Recording;
 use super::script::{Script as _, Trial};
 use crate::world::plan::Plan;
 
-/// Supported scenarios with their variants. Trials alternate between the variants in this order.
+/// Supported scenarios and their variants. Trials cycle through the variants in this order.
 pub const SCENARIOS: &[(&str, &[&str])] = &[
     ("R1handshake", &["disk", "diskless0", "default"]),
     ("R1lag", &["idle", "rate100", "rate1000"]),
@@ -38,7 +38,7 @@ pub fn variants(scenario: &str) -> Option<&'static [&'static str]> {
     SCENARIOS.iter().find(|(name, _)| *name == scenario).map(|(_, variants)| *variants)
 }
 
-/// A scenario of the recorder.
+/// The settings for one of the recorder's scenarios.
 #[derive(Clone, Debug)]
 pub struct Setup {
     pub scenario: String,
@@ -53,7 +53,7 @@ impl Setup {
         Setup { scenario: scenario.into(), variants, base }
     }
 
-    /// Uses the variants of a recording, with the same frequencies.
+    /// Adopts a recording's sequence of variants, so that each occurs equally often in the simulation and the recording.
     pub fn adopt(&mut self, recording: &Recording) {
         self.variants = recording.trials.iter().map(|t| t.variant.clone()).collect();
     }

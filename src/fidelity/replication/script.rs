@@ -15,7 +15,7 @@ use crate::world::World;
 use crate::world::plan::{Action, NodeSpec, Plan};
 
 const PORT: u16 = 24_000;
-/// Maximum time until a node replies, a replica is connected or the deployment is in sync, in seconds.
+/// Timeout in seconds for a node to reply, a replica to connect or the deployment to sync.
 const LIMIT: f64 = 120.0;
 const M1: HostId = HostId(0);
 const R1: HostId = HostId(1);
@@ -32,13 +32,13 @@ pub struct Recorder {
     writer: Option<Writer>,
 }
 
-/// Steps per second of the recorder's clock, which is a floating-point number of seconds since 1970.
+/// Resolution of the recorder's clock, in ticks per second. The clock is a Unix time in floating-point seconds.
 const CLOCK_STEPS: u64 = 1 << 22;
 
-/// The recorder's writer. Its interval is rounded to steps of the clock, so 1,000 writes per second are actually 1,000.07.
+/// The recorder's writer. Its interval is rounded to clock ticks, so 1,000 writes per second are actually 1,000.07.
 struct Writer {
     first: SimTime,
-    /// Interval between writes, in steps of the recorder's clock.
+    /// Interval between writes, in ticks of the recorder's clock.
     interval: u64,
     written: u64,
 }
@@ -54,9 +54,9 @@ script!(Recorder);
 impl Recorder {
     pub fn new(scenario: &str, variant: &str, base: &Plan, seed: u64) -> Recorder {
         let mut plan = plan(scenario, variant, base);
-        // Start at a random fraction of a second. This matters because replication counts whole seconds.
+        // Start at a random offset within the second, because replication timers count in whole seconds.
         plan.epoch_us += u64::from(Rng::named(seed, "recorder's clock").below(1_000_000));
-        // The handshake's metrics need the commands that the master reads, which are traced only at this level.
+        // The handshake metrics depend on the commands that the master reads, which are traced only at `Level::Packet`.
         let level = if scenario == "R1handshake" { Level::Packet } else { Level::Notice };
         Recorder {
             scenario: scenario.into(),
@@ -81,7 +81,7 @@ impl Recorder {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    /// Advances the simulation by this duration, and sends the writes that are due in that time.
+    /// Advances the simulation by `d`, sending the writes that fall due along the way.
     fn pass(&mut self, d: Dur) {
         let end = self.w.now() + d;
         while let Some(w) = self.writer.as_mut().filter(|w| w.next() <= end) {
@@ -124,9 +124,9 @@ impl Recorder {
         self.pass(Dur::us(u64::from(us / 2)));
         answer
     }
-    /// Changes the firewall as the recorder does, with the program nft. The change takes effect after 2 to 8 ms. The program ends
-    /// about 1 ms later, or 9 to 15 ms later after deleting rules, because the kernel waits until no processor uses them.
-    /// Measured with the recorder's own call.
+    /// Changes the firewall with `nft`, as the recorder does. The change takes effect after 2 to 8 ms. `nft` exits about 1 ms
+    /// later, or 9 to 15 ms later when deleting rules, because the kernel waits until no processor is using them. Measured with
+    /// the recorder's own invocation.
     fn nft(&mut self, action: Action) {
         let ends = match action {
             Action::Heal { .. } => 9000 + self.rng.below(6000),
@@ -244,7 +244,7 @@ impl Recorder {
         self.t0 = self.now();
         // The script first opens three connections.
         self.takes(500..1400);
-        // Time, the master's offset, acknowledged offset, lag, the replica's offset.
+        // Columns: time, master offset, acknowledged offset, lag, replica offset.
         let mut rows: Vec<[f64; 5]> = Vec::new();
         let mut next = self.since();
         while self.since() < 24_000.0 {

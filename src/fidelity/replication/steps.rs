@@ -1,4 +1,4 @@
-//! Times of the steps of a synchronisation, from the logs and from the network.
+//! Extracts the time of each synchronisation step from the logs and the network traffic.
 
 use std::collections::BTreeMap;
 
@@ -39,8 +39,8 @@ pub const MASTER: &Steps = &[
     ("replica_lost", "Connection with replica"),
 ];
 
-/// Returns when each step was first logged, in ms since `t0` (ms of the wall clock). Ignores lines from more than 2 ms
-/// before `t0`.
+/// Returns when each step was first logged, in ms since the wall-clock time `t0`. Ignores lines from more than 2 ms before
+/// `t0`.
 pub fn logged(w: &World, host: HostId, steps: &Steps, t0: f64) -> BTreeMap<&'static str, f64> {
     let mut out = BTreeMap::new();
     for (_, line) in log::all(&w.trace.events, &w.names).filter(|(e, _)| e.host == host) {
@@ -52,7 +52,7 @@ pub fn logged(w: &World, host: HostId, steps: &Steps, t0: f64) -> BTreeMap<&'sta
     out
 }
 
-/// Returns when each kind of message between a replica and its master was first sent after `since`, in ms of the wall clock.
+/// Returns when each kind of message between a replica and its master was first sent after `since`, in wall-clock ms.
 pub fn wire(w: &World, master: HostId, replica: HostId, since: f64) -> BTreeMap<&'static str, f64> {
     let mut out: BTreeMap<&'static str, f64> = BTreeMap::new();
     let ip = w.hosts[replica].ip;

@@ -1,4 +1,4 @@
-//! Reports of a comparison as text, JSON and charts.
+//! Renders a comparison as text, JSON and charts.
 
 pub mod svg;
 pub mod text;

@@ -136,7 +136,7 @@ fn draw_panel(area: &Area<'_>, panel: &Panel<'_>) -> Drawn {
     Ok(())
 }
 
-/// Returns the corners of the cumulative distribution from `low` to `high`. Expects sorted values.
+/// Returns the vertices of the empirical CDF from `low` to `high`. `values` must be sorted.
 fn steps(values: &[f64], low: f64, high: f64) -> Vec<(f64, f64)> {
     let n = values.len();
     let mut corners = vec![(low, 0.0)];

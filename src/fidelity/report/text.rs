@@ -1,4 +1,4 @@
-//! A comparison as text for a terminal with 120 columns.
+//! Formats a comparison as text for a 120-column terminal.
 
 use std::fmt::Write as _;
 
@@ -102,7 +102,7 @@ pub(crate) fn p_value(p: f64) -> String {
     }
 }
 
-/// Returns the name of the metric. It starts with `has` if the row compares how many trials have a value.
+/// Returns the metric's name, prefixed with `has` if the row compares how many trials have a value.
 pub(crate) fn label(row: &Row) -> String {
     let has = if row.kind == Kind::Share { "has " } else { "" };
     name(&format!("{has}{}", row.metric), 32)
@@ -142,7 +142,7 @@ fn write_row(t: &mut String, row: &Row, glyphs: Glyphs) {
     let _ = writeln!(t, "{}", second.trim_end());
 }
 
-/// Like [`number`], but rounds numbers of 1000 or more to whole ones.
+/// Like [`number`], but drops the decimals from 1000 upwards.
 fn coarse(x: f64) -> String {
     if x.abs() >= 1000.0 { format!("{x:.0}") } else { number(x) }
 }
@@ -173,7 +173,7 @@ mod tests {
         }
     }
 
-    /// The comparison contains every kind of row.
+    /// Renders a comparison that contains every kind of row.
     #[test]
     fn table() {
         let mut sim = Samples::default();

@@ -1,4 +1,4 @@
-//! The log lines of a simulated trial, without the lines that the recorder leaves out.
+//! The log lines of a simulated trial, filtered the same way as by the recorder.
 
 use std::collections::BTreeMap;
 
@@ -10,15 +10,15 @@ use crate::trace::{
 };
 use crate::world::World;
 
-/// Lines that contain one of these texts are left out.
+/// Lines that contain any of these strings are dropped.
 const NOISE: [&str; 6] =
     ["oO0OoO", "Redis version=", "Configuration loaded", "monotonic clock", "Running mode=", "WARNING"];
 /// A log line that is left out because it is frequent and says nothing about the failover.
 const QUIET: &str = "Sentinel new configuration saved on disk";
-/// If several log lines of a data node differ only in their numbers, this many are kept.
+/// Maximum number of a data node's log lines to keep when they differ only in their numbers.
 const REPEATS: u32 = 3;
 
-/// Returns the log lines of all nodes since `t0` (ms of the wall clock), sorted by time.
+/// Returns the log lines of all nodes since `t0` (wall-clock ms), sorted by time.
 pub fn events(w: &World, t0: f64) -> Vec<Line> {
     let id_and_name = |h: HostId| {
         // The id of a stopped sentinel is on its disk.
@@ -58,8 +58,8 @@ pub fn events(w: &World, t0: f64) -> Vec<Line> {
     out
 }
 
-/// Replaces each 40-digit id with the name of its sentinel. If it is not a sentinel's id, shortens it to eight digits and
-/// `~`. Removes the address from `(user request from '...')`.
+/// Replaces each 40-digit id with its sentinel's name, and shortens any other id to eight digits plus `~`. Removes the address
+/// from `(user request from '...')`.
 fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
     let mut words: Vec<String> = Vec::new();
     for word in text.split(' ') {

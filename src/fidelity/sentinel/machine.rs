@@ -12,12 +12,12 @@ const GAPS: [&str; 2] = ["longest_ack_gap:w", "longest_ack_gap:sticky"];
 /// Metric for the longest gap between acknowledgements to the client that is isolated together with the old master and
 /// continues to write to it.
 const CUT_OFF: [&str; 1] = ["longest_ack_gap:minority"];
-/// Gaps between acknowledgements that exceed this number of ms are due to the machine, because clients write every 10 ms and
+/// Gaps between acknowledgements longer than this, in ms, are attributed to the machine, because clients write every 10 ms and
 /// reconnect about as fast.
 const STALL: f64 = 60.0;
 
-/// Returns the metrics whose values are due to the recording machine, each with an explanation. They measure the longest gap
-/// between acknowledgements, in trials where neither the fault nor the failover explains it.
+/// Returns the metrics that are artefacts of the recording machine, each with an explanation. These are the longest gaps
+/// between acknowledgements in trials where neither the fault nor the failover explains the gap.
 pub fn machines_own(recording: &Recording) -> Exceptions {
     let mut out = Exceptions::new();
     for variant in recording.variants() {
@@ -37,7 +37,7 @@ pub fn machines_own(recording: &Recording) -> Exceptions {
     out
 }
 
-/// Minimum number of values for a distribution.
+/// Minimum number of samples needed to estimate a distribution.
 const FEW: usize = 5;
 
 /// Returns the distribution of the time that a sentinel takes to save its state. When it votes, it saves once between the
@@ -74,7 +74,7 @@ pub fn starts(recording: &Recording) -> Option<Quantiles> {
     quantiles(&ms)
 }
 
-/// Returns the quantiles of times between log lines. As these are in whole ms, equal values are spread evenly over 1 ms.
+/// Returns the quantiles of intervals between log lines. Log times are whole ms, so ties are spread evenly over 1 ms.
 fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     if ms.len() < FEW {
         return None;

@@ -1,7 +1,7 @@
-//! Repeats the trials of `sentinel_recorder.py` in the simulator.
+//! Reproduces the trials of `sentinel_recorder.py` in the simulator.
 //!
 //! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world. [`events`] reads the logs, and
-//! `writers` the results of the clients.
+//! `writers` collects the clients' results.
 
 pub mod events;
 mod machine;
@@ -15,7 +15,7 @@ pub use machine::machines_own;
 pub use script::Recorder;
 pub use setup::{Knobs, Setup};
 
-/// Supported scenarios with their variants. Trials alternate between the variants in this order.
+/// Supported scenarios and their variants. Trials cycle through the variants in this order.
 pub const SCENARIOS: &[(&str, &[&str])] = &[
     ("T1", &["return", "noreturn"]),
     ("T2", &["quorum3", "nomajority"]),

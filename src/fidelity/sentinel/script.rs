@@ -78,7 +78,7 @@ impl<'a> Recorder<'a> {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    /// Sleeps for `s` seconds, plus a random delay of less than half a millisecond until the script wakes up.
+    /// Sleeps for `s` seconds, plus a random wake-up latency of under half a millisecond.
     fn sleep(&mut self, s: f64) {
         let late = Dur::us(60 + u64::from(self.rng.below(300)));
         self.w.run_for(secs(s.max(0.0)) + late);
@@ -103,7 +103,7 @@ impl<'a> Recorder<'a> {
 
     // ---- set-up ---------------------------------------------------------------------------------
 
-    /// Waits for the end of a killed process like Python's `Popen.wait`, which polls after pauses of 1, 2, 4, ... ms.
+    /// Waits for a killed process to exit, like Python's `Popen.wait`, which polls at intervals of 1, 2, 4, ... ms.
     fn reap(&mut self) {
         let buried = self.w.now() + Quantiles::new(800, 1100, 1500, 2500, 4000).draw(&mut self.rng);
         let mut pause = 0.001;
@@ -127,7 +127,7 @@ impl<'a> Recorder<'a> {
     }
 
     fn deploy(&mut self) -> Option<()> {
-        // Start at a random fraction of a second. This matters because servers count whole seconds.
+        // Start at a random offset within the second, because servers count in whole seconds.
         let phase = self.uniform(0.0, 1.0);
         self.sleep(phase);
         let data: Vec<HostId> = [self.master].into_iter().chain(self.replicas.clone()).collect();
@@ -139,7 +139,7 @@ impl<'a> Recorder<'a> {
             r.w.server(r.master).is_some_and(|m| m.online_replicas() == r.replicas.len())
                 && r.replicas.iter().all(|&h| r.in_sync(h))
         })?;
-        // Sentinels should see a replication offset above zero.
+        // Write some keys, so that the sentinels see a non-zero replication offset.
         for i in 0..10 {
             self.w.ask(self.master, &["SET", &format!("seed:{i}"), &i.to_string()]);
         }
@@ -203,15 +203,15 @@ impl<'a> Recorder<'a> {
 
     // ---- injection and observation --------------------------------------------------------------
 
-    /// Simulates the time in which the recorder sends two commands to each sentinel, then records the time of the fault.
-    /// Called right before the fault.
+    /// Lets time pass for the two commands that the recorder sends to each sentinel, then records the time of the fault. Call
+    /// this right before injecting the fault.
     fn inject(&mut self) {
         self.questions(2 * self.sentinels.len());
         self.t0 = self.now();
         self.seen = self.w.trace.events.len();
     }
 
-    /// Returns the events of sentinels since the fault.
+    /// Returns the sentinel events since the fault.
     fn sentinel_events(&self) -> impl Iterator<Item = (HostId, &SentinelEvent)> {
         self.w.trace.events[self.seen..].iter().filter_map(|e| match &e.fact {
             Fact::Sentinel(event) => Some((e.host, &**event)),
@@ -281,7 +281,7 @@ impl<'a> Recorder<'a> {
         self.finish(None);
     }
 
-    /// Returns the master according to most running sentinels.
+    /// Returns the master that the largest number of running sentinels report.
     fn current_master(&self) -> Option<HostId> {
         let named = self.sentinels.iter().filter_map(|&s| {
             let s = self.w.sentinel(s)?;
@@ -298,7 +298,7 @@ impl<'a> Recorder<'a> {
         events(&self.w, self.t0)
     }
 
-    /// Stops the clients and computes the metrics. `fin` is the final master.
+    /// Stops the clients and computes the metrics. `fin` is the master at the end of the trial.
     fn finish(&mut self, fin: Option<HostId>) -> Extract {
         for &c in &self.writers {
             self.w.stop_client(c);

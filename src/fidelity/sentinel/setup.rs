@@ -23,13 +23,13 @@ pub struct Knobs {
     pub down_after: i64,
     pub failover_timeout: i64,
     pub parallel_syncs: i64,
-    /// `none`, `aof` or `rdb`
+    /// Persistence mode: `none`, `aof` or `rdb`.
     pub persist: String,
     pub min_replicas: u32,
     pub max_lag: u32,
     /// Writes per second.
     pub rate: f64,
-    /// Range of the random quiet time before the fault, in seconds.
+    /// Bounds of the random quiet period before the fault, in seconds.
     pub settle: (f64, f64),
 }
 
@@ -51,15 +51,15 @@ impl Default for Knobs {
     }
 }
 
-/// A scenario of the recorder with its parameters.
+/// One of the recorder's scenarios, with its parameters.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The recorder's name for the scenario, `T1` to `T10`.
     pub scenario: String,
     pub variants: Vec<String>,
     pub knobs: Knobs,
-    /// Metrics of the recording that a trial may lack, as (variant, metric). If the event of such a metric does not occur in
-    /// a simulated trial, the trial lists the metric without a value.
+    /// The recording's optional metrics, as (variant, metric). If the measured event does not occur in a simulated trial, the
+    /// metric is still listed, but without a value.
     pub looked_for: BTreeSet<(String, String)>,
     /// Network and host model.
     pub base: Arc<Plan>,
@@ -121,7 +121,7 @@ impl Setup {
         self.base = Arc::new(base);
     }
 
-    /// Returns the variant of trial `k`. Trials alternate between the variants.
+    /// Returns the variant of trial `k`. Trials cycle through the variants.
     pub fn variant(&self, k: u64) -> &str {
         &self.variants[(k % self.variants.len().max(1) as u64) as usize]
     }

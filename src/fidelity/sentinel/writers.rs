@@ -5,7 +5,7 @@ use crate::redis::{Addr, tools::clients::sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// Adds the metrics of one writer. `fin` is the final master, which should have all writes that were acknowledged to the writer.
+/// Adds one writer's metrics. `fin` is the final master, which should have all of the writer's acknowledged writes.
 pub fn report(w: &World, writer: HostId, fin: Option<HostId>, m: &mut Metrics) {
     let Some(c) = w.sentinel_client(writer) else { return };
     let name = &c.spec.prefix;

@@ -21,7 +21,7 @@ use crate::trace::Level;
 
 use swarm::Fault;
 
-/// A scenario and the kinds of faults to inject into it.
+/// A scenario and the fault kinds to inject into it.
 #[derive(Clone, Debug)]
 pub struct Hunt {
     base: Scenario,
@@ -46,7 +46,7 @@ pub struct Verdict {
     pub findings: Vec<Finding>,
 }
 
-/// The results of one invariant over all seeds.
+/// The results for one invariant across all seeds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tally {
     pub invariant: &'static str,
@@ -66,11 +66,11 @@ pub const WINDOW: Dur = Dur::secs(30);
 const CALM: Dur = Dur::secs(1);
 
 impl Hunt {
-    /// Uses the deployment, clients and steps of a scenario, without its expectations and questions. `names` selects the
-    /// kinds of faults. If it is empty, all kinds that suit the deployment are used.
+    /// Creates a hunt from a scenario's deployment, clients and steps, ignoring its expectations and questions. `names` selects
+    /// the fault kinds. If it is empty, every kind that applies to the deployment is used.
     ///
     /// # Errors
-    /// If a fault is unknown or doesn't suit the deployment, or if none does.
+    /// If a named fault is unknown or doesn't apply to the deployment, or if no fault applies.
     pub fn new(base: &Scenario, names: &[String]) -> Result<Hunt, String> {
         let faults = swarm::fitting(&base.plan, names)?;
         let mut base = base.clone();
@@ -112,7 +112,7 @@ impl Hunt {
         &self.faults
     }
 
-    /// Returns the scenario with the random faults of this seed, followed by their repair and time to recover.
+    /// Returns the scenario with this seed's random faults added, followed by steps that heal them and time to recover.
     pub fn scenario(&self, seed: u64) -> Scenario {
         match self.aim {
             Some(_) => self.search(seed).0,
@@ -166,8 +166,8 @@ impl Hunt {
     }
 }
 
-/// Violations that the user already knows. Two violations are the same if their descriptions only differ in numbers, for example
-/// in the names of nodes.
+/// Violations that the user already knows about. Two violations match if their descriptions differ only in numbers, such as
+/// those in node names.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known(BTreeSet<String>);
 
@@ -193,7 +193,7 @@ impl Known {
     }
 }
 
-/// Describes the violations of the invariants in `among`, or of all invariants if it is empty. Leaves out the numbers.
+/// Returns the signatures of the violations of the invariants in `among`, or of all invariants if it is empty.
 fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String> {
     let is_meant = |i: &Invariant| among.is_empty() || among.iter().any(|a| a.name == i.name);
     let broken = findings.iter().filter(|f| f.is_broken() && is_meant(f.invariant));
@@ -204,7 +204,7 @@ fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String>
     broken.filter_map(signature).collect()
 }
 
-/// Describes a violation without the numbers in it.
+/// Returns a violation's description with the digits stripped, so that similar violations compare equal.
 fn signature(check: &str, seen: &str) -> String {
     let seen: Vec<&str> = seen.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
     format!("{check}: {}", seen.join("#"))
@@ -258,10 +258,10 @@ fn breaks_all(findings: &[Finding], wanted: &[&'static Invariant]) -> bool {
     wanted.iter().all(|i| findings.iter().any(|f| f.is_broken() && f.invariant.name == i.name))
 }
 
-/// Returns the invariant with this name, unless its kind is `sometimes`, which can't be violated.
+/// Looks up an invariant by name. Excludes those of kind `sometimes`, which can't be violated.
 ///
 /// # Errors
-/// If there is none. The message suggests a similar name.
+/// If there is no such invariant. The message suggests a similar name.
 pub fn wanted(name: &str) -> Result<&'static Invariant, String> {
     let must = || INVARIANTS.iter().filter(|i| i.kind != invariant::Kind::Sometimes);
     must().find(|i| i.name == name).ok_or_else(|| {

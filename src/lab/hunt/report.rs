@@ -1,5 +1,5 @@
-//! A bug report for the developers of the server. It has the effects of a defect, the affected versions, the rule that
-//! causes it, and a timeline in the words of the servers' logs.
+//! Generates a bug report for the server's developers: the impact of a defect, the affected versions, the rule that causes it,
+//! and a timeline of server log lines.
 
 use std::fmt::Write as _;
 use std::{collections::BTreeSet, sync::Arc};
@@ -17,7 +17,7 @@ use crate::world::plan::{Action, Plan, Step};
 
 /// Number of runs per version.
 pub(crate) const RUNS: u64 = 20;
-/// The report names the rules behind a defect only if at least this many runs show the defect.
+/// Minimum number of runs that must reproduce a defect before the report attributes it to specific rules.
 const ENOUGH: usize = 3;
 
 /// What a run costs its clients.
@@ -46,7 +46,7 @@ impl Cost {
     }
 }
 
-/// A small scenario that shows a defect.
+/// A small scenario that reproduces a defect.
 struct Defect<'a> {
     scenario: &'a Scenario,
     invariants: &'a [&'static Invariant],
@@ -60,8 +60,8 @@ impl<'a> Defect<'a> {
         Defect { scenario, invariants, violations, least: Cost::least(scenario, outcome) }
     }
 
-    /// Runs the scenario with another seed and changed rules. Returns the number of lost writes, or `None` if the run does
-    /// not show the defect.
+    /// Runs the scenario with a different seed and modified rules. Returns the number of lost writes, or `None` if the defect
+    /// does not occur.
     fn lost(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
         let mut s = self.scenario.clone();
         s.seed = seed;
@@ -73,7 +73,7 @@ impl<'a> Defect<'a> {
         (cost.lost >= self.least.lost && cost.gap >= self.least.gap).then_some(cost.lost)
     }
 
-    /// Runs the scenario with `runs` seeds. Returns the seeds that show the defect, each with its number of lost writes.
+    /// Runs the scenario with `runs` seeds. Returns the seeds that reproduce the defect, each with its number of lost writes.
     fn seeds(&self, runs: u64, change: &(dyn Fn(&mut Rules) + Sync)) -> Vec<(u64, u64)> {
         par_filter_map(runs as usize, |i| {
             let seed = self.scenario.seed.wrapping_add(i as u64);
@@ -107,8 +107,8 @@ impl<'a> Defect<'a> {
     }
 }
 
-/// Lengthens the pauses between steps if this makes more seeds show the defect. Real servers are then more likely to show
-/// it, too. The returned scenario has the seed that loses the most writes.
+/// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real servers are more likely to
+/// reproduce it too. The returned scenario uses the seed that loses the most writes.
 pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> Scenario {
     let outcome = run(s);
     let seeds = |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
@@ -247,7 +247,7 @@ pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
     }
 }
 
-/// Formats the source of a rule. GitHub turns `owner/name#1` into a link.
+/// Formats a rule's source references, writing pull requests as `owner/name#1` so that GitHub links them.
 fn source(source: &str) -> String {
     let (pulls, functions) = source.split_once(": ").unwrap_or(("", source));
     let mut repository = "";
@@ -275,7 +275,7 @@ fn violation(held: &Held) -> Option<(SimTime, &str)> {
 /// Lists the steps, the violations and the most important log lines as an indented block. If a node repeats a line, it is only
 /// listed once per step. Nodes that log the same line at almost the same time share a row.
 fn timeline(s: &Scenario) -> String {
-    // Some lines depend on details that other runs do not record.
+    // Trace at debug level, because some log lines depend on details that are not recorded otherwise.
     let outcome = s.run(s.seed, Level::Debug);
     let w = &outcome.world;
     let formed = w.formed_at.unwrap_or_default();
@@ -331,7 +331,7 @@ fn timeline(s: &Scenario) -> String {
     shared.into_iter().map(row).collect()
 }
 
-/// Escapes text so that Markdown shows it unchanged.
+/// Escapes text so that Markdown renders it literally.
 pub(crate) fn plain(text: &str) -> String {
     let mut out = String::new();
     for c in printable(text).chars() {

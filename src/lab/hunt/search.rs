@@ -1,4 +1,4 @@
-//! A search through many seeds. It can be saved and continued, and gives the same results on any number of threads.
+//! A search over many seeds. It can be saved and resumed, and gives the same results with any number of threads.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeMap, path::Path};
@@ -11,7 +11,7 @@ use crate::files::{read_text, write_whole};
 use crate::lab::{parallel::par_map_while, report::pretty};
 use crate::scenario::Scenario;
 
-/// Number of seeds after which the search is saved.
+/// Number of seeds to run between saves.
 const BATCH: u64 = 200;
 /// Maximum size of a saved search.
 const MAX_BYTES: u64 = 64 << 20;
@@ -19,13 +19,13 @@ const MAX_BYTES: u64 = 64 << 20;
 /// The results of a search so far.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Search {
-    /// Describes the scenario and the options. A saved search can only be continued if both are the same.
+    /// Describes the scenario and the options. A saved search can be resumed only if both are unchanged.
     subject: String,
     /// The next seed to run.
     pub next: u64,
     /// Number of seeds that have run.
     pub run: u64,
-    /// Number of seeds with a violation that the user already knew.
+    /// Number of seeds that hit an already known violation.
     pub familiar: u64,
     /// Seeds that are left out because the simulator panicked.
     pub panicked: Vec<u64>,
@@ -38,10 +38,10 @@ pub(crate) struct Search {
 pub(crate) struct Found {
     /// Name of the folder.
     pub name: String,
-    /// Number of seeds that show the defect.
+    /// Number of seeds that trigger the defect.
     pub seeds: u64,
-    /// Whether the folder's `reproduce.sh` repeats all steps. The script leaves out steps that signals and redis-cli cannot
-    /// repeat.
+    /// Whether the folder's `reproduce.sh` covers every step. It omits steps that cannot be performed with signals or
+    /// redis-cli.
     pub is_repeatable: bool,
     /// The invariants that the reduced scenario must violate.
     checks: Vec<String>,
@@ -71,7 +71,7 @@ struct Count {
 }
 
 impl Search {
-    /// Continues the search saved in `file`, if that exists. Otherwise, starts a new search at the seed `first`.
+    /// Resumes the search saved in `file`, if it exists. Otherwise, starts a new search at seed `first`.
     ///
     /// # Errors
     /// If the file belongs to another search or cannot be read.
@@ -162,7 +162,7 @@ impl Search {
     }
 }
 
-/// Returns `None` if the simulator panics.
+/// Calls `run`, returning `None` if the simulator panics.
 pub(super) fn guarded<T>(run: impl FnOnce() -> T) -> Option<T> {
     catch_unwind(AssertUnwindSafe(run)).ok()
 }

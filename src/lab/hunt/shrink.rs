@@ -15,11 +15,11 @@ use crate::world::trigger::Trigger;
 
 use super::{run, search::guarded, signatures};
 
-/// Maximum number of runs that reducing a scenario may take.
+/// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;
 
 struct Shrink<'a> {
-    /// The violations that must remain.
+    /// The violations that shrinking must preserve.
     wanted: Vec<String>,
     best: Scenario,
     runs: u64,
@@ -178,7 +178,7 @@ impl Shrink<'_> {
             let near = [100, 200, 500].map(|ms| round(before, 100_000) + Dur::ms(ms));
             let rounder = [round(now, 1_000_000), round(now, 100_000)];
             let moved = after.into_iter().chain(near).find(|&at| {
-                // Later steps move by the same time as this one.
+                // Shift the later steps by the same amount.
                 at < now && at >= before && self.try_one(|s| shift(s, k, now.0 - at.0))
             });
             if moved.is_none() {
@@ -213,7 +213,7 @@ impl Shrink<'_> {
     }
 }
 
-/// Drops a range of steps, the faults that they end, and the steps that only end dropped faults.
+/// Drops a range of steps, along with any faults that they undo and any steps that only undo dropped faults.
 fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
     let undo = |i: usize| (i + 1..steps.len()).find(|&j| is_undone(&steps[i].action, &steps[j].action));
     let undos: Vec<Option<usize>> = (0..steps.len()).map(undo).collect();
@@ -227,7 +227,7 @@ fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
     steps.retain(|_| kept.next().unwrap_or(true));
 }
 
-/// Returns whether the second action ends the fault that the first one began.
+/// Returns whether `undo` reverses `fault`.
 fn is_undone(fault: &Action, undo: &Action) -> bool {
     let covers = |all: &[String], names: &[String]| all.is_empty() || names.iter().all(|n| all.contains(n));
     match (fault, undo) {
@@ -255,7 +255,7 @@ fn is_undone(fault: &Action, undo: &Action) -> bool {
     }
 }
 
-/// Moves step `k`, all later ones and the end of the run to an earlier time.
+/// Moves step `k`, all later steps and the end of the run earlier by `by` microseconds.
 fn shift(s: &mut Scenario, k: usize, by: u64) -> bool {
     for step in &mut Arc::make_mut(&mut s.plan).steps[k..] {
         step.at.0 -= by;
@@ -264,7 +264,7 @@ fn shift(s: &mut Scenario, k: usize, by: u64) -> bool {
     true
 }
 
-/// Drops the last node for which `is` holds, with its steps. Never drops the last sentinel.
+/// Drops the last node matching `is`, along with its steps. Never drops the only remaining sentinel.
 fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool) -> bool {
     let Some(k) = plan.nodes.iter().rposition(is) else { return false };
     if plan.nodes[k].sentinel.is_some() && plan.nodes.iter().filter(|n| n.sentinel.is_some()).count() == 1 {

@@ -1,5 +1,5 @@
-//! Draws the faults of a seed: 1 to 12 faults at random times on random nodes. Each seed uses only about half of the
-//! suitable kinds of faults, so that different seeds try different things.
+//! Generates a seed's faults: 1 to 12 of them, at random times on random nodes. Each seed uses only about half of the
+//! applicable fault kinds, so that different seeds explore different behaviour (swarm testing).
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ faults! {
     Proxy "proxy" "Puts the servers behind proxies, as a service mesh does: they connect from another address and announce their own. Then one restarts and loses one of its new connections. With sentinels, since Redis 8.0."
 }
 
-/// All kinds of faults.
+/// Every fault kind that the search can inject.
 pub const FAULTS: &[Fault] = ROWS;
 
 /// Maximum number of faults per seed.
@@ -86,10 +86,10 @@ impl Fault {
     }
 }
 
-/// Returns the faults with these names. Without names, returns all that suit the deployment.
+/// Looks up faults by name. If `names` is empty, returns all faults that apply to the deployment.
 ///
 /// # Errors
-/// If a fault is unknown or doesn't suit the deployment, or if none does.
+/// If a named fault is unknown or doesn't apply to the deployment, or if no fault applies.
 pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Fault>, String> {
     let mut found: Vec<&'static Fault> = Vec::new();
     for name in names {
@@ -217,7 +217,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     all.map(|action| Step { at, action }).chain(meet).collect()
 }
 
-/// Returns the time in which a healed deployment must recover. It is long enough for a failed election and a second one.
+/// Returns how long a healed deployment is given to recover: enough for a failed election and a retry.
 pub(super) fn recovery(plan: &Plan) -> Dur {
     let cluster = plan.nodes.iter().filter(|n| n.conf.cluster_enabled).map(|n| n.conf.cluster_node_timeout);
     let sentinel = plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters);
@@ -294,7 +294,7 @@ impl Draw<'_> {
         self.steps.push(Step { at, action });
     }
 
-    /// Picks a random node of the initial deployment for which `fits` holds.
+    /// Picks a random node matching `fits` from the initial deployment.
     fn node(&mut self, fits: impl Fn(&NodeSpec) -> bool) -> Option<String> {
         let all: Vec<&NodeSpec> =
             self.plan.nodes.iter().filter(|n| n.start.is_by_itself() && fits(n)).collect();
@@ -435,7 +435,7 @@ impl Draw<'_> {
         self.push(at, Action::Cut { from: from.clone(), to, both });
         if !self.one_in(4) {
             let then = self.later(at, LONGEST_MS);
-            // Scenario files list names in the order of the deployment.
+            // Keep the names in deployment order, as scenario files do.
             let from = all.iter().filter(|name| from.contains(name)).cloned().collect();
             self.push(then, Action::Heal { from, to: all });
         }

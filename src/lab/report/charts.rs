@@ -30,7 +30,7 @@ const WIDTH: u32 = 860;
 /// Maximum number of grid points in a chart. Only the first ones are drawn.
 const MOST: usize = 40;
 
-/// The result of drawing into a string.
+/// The result of a drawing operation on the SVG backend.
 pub(crate) type Drawn = Result<(), DrawingAreaErrorKind<std::io::Error>>;
 
 /// Draws on a white page of this size and returns the SVG.
@@ -49,7 +49,7 @@ pub(crate) fn svg(
 /// The plotting area of a chart with numbers on both axes.
 type Plot<'a, 'b> = ChartContext<'a, SVGBackend<'b>, Cartesian2d<RangedCoordf64, RangedCoordf64>>;
 
-/// Returns the style of a chart's grid and axes. `x` describes the x axis. The y axis shows shares in percent.
+/// Returns the style of a chart's grid and axes. `x` is the x-axis label. The y axis shows percentages.
 pub(crate) fn mesh<'a, 'b, 'c>(
     chart: &'b mut Plot<'a, 'c>,
     x: &str,
@@ -91,10 +91,10 @@ fn axis(metric: &str) -> String {
     format!("{metric}, {}", Unit::of(metric).label())
 }
 
-/// Maximum number of lines in a chart, given by the space for the legend.
+/// Maximum number of lines in a chart, limited by the space for the legend.
 const MOST_LINES: usize = 17;
 
-/// Draws the cumulative distribution of a metric, one line per point. `None` if no point has the metric or too many have.
+/// Draws the cumulative distribution of a metric, one line per point. `None` if no point has the metric, or too many do.
 pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
     let (points, low, high) = drawn(r, metric).filter(|(points, ..)| points.len() <= MOST_LINES)?;
     Some(svg((WIDTH, 380), |page| {
@@ -128,8 +128,8 @@ pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
     }))
 }
 
-/// Draws the share of branches with this ending over the time at which they start, with its 95% interval. Marks the events
-/// that changed the share.
+/// Plots the share of branches that reach `ending` against the time at which they branch off, with a 95% confidence interval.
+/// Marks the events that changed the odds.
 pub fn chances(ending: &str, a: &Answer) -> String {
     let seconds = |us: u64| us as f64 / 1e6;
     svg((WIDTH, 380), |page| {
@@ -304,7 +304,7 @@ pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
     }))
 }
 
-/// The phases of a failover in order. Others come last.
+/// The drawing order of failover phases. Unlisted phases come last.
 const ORDER: &[&str] = &[
     "silence",
     "agreement",

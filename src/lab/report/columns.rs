@@ -3,7 +3,7 @@
 use super::number;
 use crate::lab::stats::{Difference, Interval, Summary};
 
-/// A column that shows a part of a [`Summary`].
+/// A column that shows one statistic of a [`Summary`].
 pub(super) struct Column {
     pub head: &'static str,
     /// The column's width in a text table, in characters.

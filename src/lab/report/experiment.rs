@@ -24,7 +24,7 @@ pub struct Results<'a> {
     pub notes: Vec<String>,
 }
 
-/// The metrics that get a table of their own by default, if the trials have them.
+/// The metrics that get their own table by default, if they have any values.
 pub const MAIN: &[&str] = &[
     "slots_served",
     "new_master",
@@ -132,7 +132,7 @@ fn differences(first: &[TrialRow], rows: &[TrialRow], metric: &str) -> Vec<f64> 
     rows.iter().filter_map(difference).collect()
 }
 
-/// Formats the report. The bootstrap is ignored, because `r` already has all intervals.
+/// Formats the report. The bootstrap argument is unused, because `r` already contains all confidence intervals.
 pub fn text(r: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
     let stopped = r.stopped_at();
     let notes: String = r.notes.iter().map(|note| format!("note: {note}\n")).collect();

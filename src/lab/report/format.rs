@@ -1,7 +1,7 @@
 //! Formats numbers and names for the columns of a report.
 
-/// Formats a number with up to two decimals below 10, one below 99,999, and none above. From -9,999,999 to 99,999,999, the
-/// text has at most 8 characters.
+/// Formats a number with up to two decimal places below 10, one below 99,999, and none above that. The result fits in 8
+/// characters for numbers from -9,999,999 to 99,999,999.
 pub(crate) fn number(x: f64) -> String {
     let rounded = (x * 10.0).round() / 10.0;
     let finer = (x * 100.0).round() / 100.0;
@@ -16,7 +16,7 @@ pub(crate) fn number(x: f64) -> String {
     }
 }
 
-/// Makes a name safe to print, and cuts it at `width` characters.
+/// Makes a name safe to print, and truncates it to `width` characters.
 pub(crate) fn name(text: &str, width: usize) -> String {
     let mut shown: Vec<char> = text.chars().map(|c| if c.is_control() { '?' } else { c }).collect();
     if shown.len() > width {

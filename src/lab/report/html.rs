@@ -11,7 +11,7 @@ th:first-child,td:first-child{text-align:left}th{color:#6b7480;font-weight:600}\
 .wide{overflow-x:auto}svg{max-width:100%;height:auto}pre{background:#f6f7f9;padding:.8rem;overflow-x:auto}\
 small{color:#6b7480}";
 
-/// Renders the page. The bootstrap is ignored, because `r` already has all intervals.
+/// Renders the page. The bootstrap argument is unused, because `r` already contains all confidence intervals.
 pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
     let id = &r.grid.identity;
     let title = escape(&id.title);

@@ -17,7 +17,7 @@ use crate::lab::{parallel::par_filter_map, remaining::Progress};
 /// The result of one trial.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TrialRow {
-    /// Number of the trial, from 0.
+    /// Zero-based index of the trial.
     pub trial: u64,
     /// Seed of the trial. Without `--set` and `--sweep`, `slotscope run FILE --seed SEED` repeats the trial.
     pub seed: u64,
@@ -25,7 +25,7 @@ pub struct TrialRow {
     pub variant: String,
     /// Whether all expectations of the scenario were met and all invariants had the expected result.
     pub ok: bool,
-    /// Digest of the trace. Two runs with the same digest are the same, event by event.
+    /// Digest of the trace. Two runs with the same digest are identical, event for event.
     pub digest: String,
     /// Values by metric name. [`measure`](mod@crate::lab::measure) lists the metrics of a simulation and their units. Null
     /// (empty in CSV) if the measured event did not occur.
@@ -159,7 +159,7 @@ pub fn summary_text(samples: &Samples, table: &SummaryTable, glyphs: Glyphs) -> 
 
 // ---- helpers ----
 
-/// Quotes a CSV field if necessary. Text that a spreadsheet would calculate as a formula gets an apostrophe.
+/// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed with an apostrophe.
 fn field(text: &str) -> String {
     if text.starts_with(['=', '+', '-', '@']) {
         return field(&format!("'{text}"));

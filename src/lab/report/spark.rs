@@ -17,7 +17,7 @@ impl Glyphs {
     }
 }
 
-/// Counts `values` in `bins` equal parts of `low..=high`. Values outside this range are counted in the nearest bin.
+/// Counts `values` into `bins` equal-width bins spanning `low..=high`. Out-of-range values go into the nearest bin.
 pub fn histogram(values: &[f64], low: f64, high: f64, bins: usize) -> Vec<usize> {
     let mut counts = vec![0; bins];
     let width = (high - low) / bins as f64;

@@ -1,4 +1,4 @@
-//! Shows what a monitoring system would report if it asked each node, and which problems it would miss.
+//! Shows what a monitoring system that polls each node would report, and which problems it would miss.
 
 use super::{Ink, Line, Moment};
 use crate::base::{Id, Localized, localized};

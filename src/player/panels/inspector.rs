@@ -1,10 +1,10 @@
-//! Everything about the selected node.
+//! The inspector panel, which shows the full state of the selected node.
 
 use super::{Ink, Line, Moment};
 use crate::base::localized;
 use crate::player::text::padded;
 
-/// Width of the column with the names.
+/// Width of the name column.
 const NAME: usize = 24;
 
 pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {

@@ -31,7 +31,7 @@ pub enum Ink {
     Warn,
     Bad,
     Paused,
-    /// Text of the narrator.
+    /// The narrator's text.
     Voice,
     /// The colour of a node, by its index.
     Node(usize),
@@ -47,10 +47,10 @@ impl From<HealthLevel> for Ink {
     }
 }
 
-/// A line of a panel, as pieces of text that each have one style. A screen wraps lines that consist of one piece, and truncates all others.
+/// A line of a panel, as a list of styled spans. Lines with a single span are wrapped, and all others are truncated.
 pub(crate) type Line = Vec<(String, Ink)>;
 
-/// Returns the function that makes the lines of a panel, or `None` if the panel is a drawing.
+/// Returns the function that builds a panel's lines, or `None` if the panel is graphical.
 pub(crate) fn content(panel: Panel) -> Option<fn(&Moment<'_>) -> Vec<Line>> {
     match panel {
         Panel::Inspector => Some(inspector::lines),
@@ -68,7 +68,7 @@ pub(crate) fn content(panel: Panel) -> Option<fn(&Moment<'_>) -> Vec<Line>> {
     }
 }
 
-/// A run at its current time, with the selected node and the language.
+/// The context for rendering a panel: a run at its current time, the selected node and the language.
 pub(crate) struct Moment<'a> {
     pub timeline: &'a Timeline,
     pub accounts: &'a Accounts,
@@ -116,12 +116,12 @@ pub struct Details {
     pub sentinels: Vec<SentinelView>,
     pub flights: Vec<Flight>,
     pub failovers: Vec<Failover>,
-    /// The report of a monitoring system about each node. `None` means that the node does not answer.
+    /// Each node's health, as a monitoring system would report it. `None` if the node does not respond.
     pub health: Vec<Option<crate::world::probe::health::Health>>,
 }
 
 impl Details {
-    /// Loads the data of a text-only panel. Leaves out [`Details::failovers`], because they take long to compute.
+    /// Loads the data for a text-only panel, except [`Details::failovers`], which is expensive to compute.
     pub(crate) fn load(&mut self, panel: Panel, world: &World, node: usize, lang: Lang) {
         match panel {
             Panel::Inspector => self.node = world.inspect_node_in(HostId::new(node), lang),

@@ -56,7 +56,7 @@ fn failover(m: &Moment<'_>, f: &Failover, out: &mut Vec<Line>) {
     out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
     let is_open = f.winner.is_none();
     f.ballots.iter().for_each(|b| ballot(m, b, is_open, out));
-    // Until somebody wins, skip the replicas whose elections are listed above.
+    // While there is no winner yet, skip the replicas whose elections are already listed above.
     let asks = |l: &&Loser| is_open && f.ballots.iter().any(|b| b.candidate == l.host);
     for l in f.losers.iter().filter(|l| !asks(l)) {
         let (mark, ink) = if is_open { ('·', Ink::Text) } else { ('↓', Ink::Warn) };

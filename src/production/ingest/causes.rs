@@ -7,18 +7,18 @@ use crate::base::Id;
 use crate::redis::registry::Registry;
 use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 
-/// Events that may cause later ones, and the masters of replicas.
+/// State for inferring causes: events that may cause later ones, and each replica's master.
 #[derive(Default)]
 pub(super) struct Causes {
-    /// The event with which each host learned that a node is FAIL, and that node.
+    /// For each host, the event in which it learned that a node is FAIL, and that node.
     failed: BTreeMap<HostId, (FactId, NodeId)>,
-    /// The event with which each replica accepted a manual failover.
+    /// For each replica, the event in which it accepted a manual failover.
     asked: BTreeMap<HostId, FactId>,
     /// The last election that each host scheduled.
     planned: BTreeMap<HostId, FactId>,
     /// The last election that each host started, with its epoch.
     started: BTreeMap<HostId, (FactId, u64)>,
-    /// The event with which each host last won an election, or took over without one.
+    /// For each host, the last event in which it won an election or took over without one.
     won: BTreeMap<HostId, FactId>,
     /// The master that each replica asked for a manual failover.
     asks: BTreeMap<HostId, HostId>,
@@ -52,8 +52,8 @@ impl Causes {
         causes
     }
 
-    /// Returns the fact. After a won election or a takeover, adds [`Fact::Promoted`] with the old master, if known. Returns
-    /// nothing for a `Promoted` from the log, because it has already been added.
+    /// Expands a logged fact into the facts to record. An election win or takeover is followed by [`Fact::Promoted`] with the
+    /// old master, if known. A `Promoted` from the log itself is dropped, because it has already been added.
     pub(super) fn completed(&mut self, host: HostId, fact: Fact, names: &Registry) -> Vec<Fact> {
         match fact {
             Fact::ElectionWon { .. } | Fact::TakingOver => {}

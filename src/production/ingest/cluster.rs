@@ -1,4 +1,4 @@
-//! Finds the failovers of a cluster in logs of level `notice`.
+//! Finds cluster failovers in `notice`-level logs.
 
 use super::causes::node_of;
 use super::outage::{Outage, Sign, Signs, UNKNOWN, time_of_day};
@@ -26,7 +26,7 @@ struct Watched {
 /// How the failure of a master ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// The node can be reached again.
+    /// The node became reachable again.
     Back,
     /// Another node serves its slots.
     Replaced,
@@ -34,7 +34,7 @@ enum End {
     Unknown,
 }
 
-/// The events at a node since it last started or took over, mostly from its own log.
+/// What has happened on a node since it last started or took over, mostly according to its own log.
 #[derive(Default)]
 struct Said {
     /// When the node lost its master. `None` if the node has found a master since.
@@ -51,7 +51,7 @@ struct Said {
     votes: u32,
     /// The last reason that the node logged for not taking over.
     hindered: Option<CantFailover>,
-    /// How often each master refused to vote for the node, and the last reason.
+    /// How many times each master refused to vote for the node, and the most recent reason.
     denied: BTreeMap<HostId, (u32, DenyReason)>,
     victim: Option<NodeId>,
     /// When the node failed or exited, and the evidence for that time.
@@ -72,7 +72,7 @@ struct Reader<'a> {
     failing: BTreeMap<HostId, u64>,
     /// Whether the cluster is down because a node cannot reach a majority of the masters, according to the latest report.
     is_minority: bool,
-    /// When each process started again.
+    /// When each process restarted.
     restarted: BTreeMap<HostId, u64>,
     /// Times of faults in processes that have neither a log nor a known node id.
     loose: Vec<u64>,
@@ -137,7 +137,7 @@ impl Reader<'_> {
             }
             Fact::MasterTimedOut => said.timed_out = Some(now),
             Fact::MasterLinkLost => {
-                // If the replica closes the connection because of a timeout, the master was lost long before.
+                // If the replica closed the connection on a timeout, the master was lost much earlier, so don't use this time.
                 let is_late = said.timed_out.is_some_and(|at| now.saturating_sub(at) < SECOND);
                 said.lost = said.lost.or((!is_late).then_some(now));
             }
@@ -205,7 +205,7 @@ impl Reader<'_> {
                 }
             }
             Fact::ElectionWon { .. } => {
-                // The next fact may say whose slots the winner takes.
+                // The next fact may identify the master that the winner replaces.
                 let next = self.trace.get(FactId::new(id.index() + 1)).map(|e| &e.fact);
                 if !matches!(next, Some(Fact::Promoted { .. })) {
                     self.promoted(host, now, None);
@@ -216,7 +216,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Records that a replica tries to replace a failed node.
+    /// Records that a replica is trying to replace a failed node.
     fn tries(&mut self, id: FactId, host: HostId) {
         if let Some(node) = failed_node(self.trace, id) {
             self.nodes.entry(node).or_default().is_missed = true;
@@ -239,8 +239,8 @@ impl Reader<'_> {
             let what = format!("{} serves the slots", self.names.host_name(host));
             outage.phase("first write", Some(now), what);
         } else {
-            // All slots are served again. A node without a log has replaced the failed master if a log shows a vote for such
-            // a node. The same is assumed if no log shows a candidate and the outage was not due to an unreachable majority.
+            // All slots are served again. Assume that a node without a log replaced the failed master if a log shows a vote for
+            // such a node, or if no log shows a candidate and the outage was not due to an unreachable majority.
             let is_tried = |node: NodeId| self.hosts.values().any(|said| said.victim == Some(node));
             let is_replaced = |&(&node, w): &(&NodeId, &Watched)| {
                 w.is_missed && (self.elected(w).is_some() || !was_minority && !is_tried(node))
@@ -250,13 +250,13 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the node without a log that last got a vote, and the time of that vote, if this was after the failure. The
-    /// node has probably replaced the failed one.
+    /// Returns the most recent vote for a node without a log (its time and the node), if it came after the failure. That node
+    /// has probably replaced the failed one.
     fn elected(&self, failed: &Watched) -> Option<(u64, NodeId)> {
         self.granted.filter(|(at, _)| failed.failed.is_some_and(|(since, _)| since <= *at))
     }
 
-    /// Returns the name of a node, or the start of its id if it has none.
+    /// Returns a node's name, falling back to a prefix of its id.
     fn name(&self, node: NodeId) -> String {
         let owner = self.names.owner(node).map(|host| self.names.host_name(host).to_string());
         owner.unwrap_or_else(|| format!("{}~", &self.names.node_name(node).to_string()[..8]))
@@ -264,7 +264,7 @@ impl Reader<'_> {
 
     /// Returns when the node was lost, and the evidence for that time.
     fn began(&self, node: NodeId, failed: u64, winner: Option<HostId>) -> Option<(u64, Sign)> {
-        /// Maximum time from the loss of a node to its FAIL, in node timeouts. A timeout below 15 s counts as 15 s.
+        /// Maximum time from the loss of a node until it is marked FAIL, in node timeouts. A timeout below 15 s counts as 15 s.
         const LONG: u64 = 20;
         let owner = self.names.owner(node);
         let is_near = |at: &u64| *at <= failed && failed - at < self.node_timeout.max(15 * SECOND) * LONG;
@@ -278,7 +278,7 @@ impl Reader<'_> {
         down().or_else(loose).or_else(lost).or_else(last)
     }
 
-    /// Adds the phases up to FAIL.
+    /// Adds the failure detection phases, up to the point where the node is marked FAIL.
     fn detection(&self, out: &mut Outage, suspected: &[(u64, HostId)], failed: (u64, HostId)) {
         let name = |host: HostId| self.names.host_name(host);
         let mut first: Option<(u64, HostId)> = None;
@@ -472,8 +472,8 @@ impl Reader<'_> {
         let lost = LostMaster {
             name: if out.master == UNKNOWN { "the master".into() } else { out.master.clone() },
             state: MasterState::Down,
-            // These are not real counts. They only say whether there are enough votes. A majority of the masters marked this
-            // one as FAIL, so a majority can vote, unless a node has since reported that it cannot reach a majority.
+            // These are dummy counts that only encode whether there are enough votes. A majority of the masters marked this one
+            // as FAIL, so a majority can vote, unless a node has since reported that it cannot reach one.
             voters: 1,
             votes: usize::from(!self.is_minority),
             replicas: tried.iter().map(replica).collect(),

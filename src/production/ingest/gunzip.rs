@@ -72,7 +72,7 @@ impl<R: BufRead> Read for Gunzip<R> {
             match done.status {
                 Ok(MZStatus::StreamEnd) => {
                     self.inside = false;
-                    // Checksum and length.
+                    // Skip the gzip trailer (checksum and length).
                     self.input.read_exact(&mut [0; 8])?;
                 }
                 Ok(_) | Err(MZError::Buf) if !at_end || done.bytes_written > 0 => {}
@@ -91,7 +91,7 @@ impl<R: BufRead> Read for Gunzip<R> {
 mod tests {
     use super::*;
 
-    /// `echo hello | gzip -n`
+    /// The output of `echo hello | gzip -n`.
     const HELLO: [u8; 26] = [
         0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3, 0xcb, 0x48, 0xcd, 0xc9, 0xc9, 0xe7, 2, 0, 0x20, 0x30, 0x3a, 0x36,
         6, 0, 0, 0,

@@ -17,7 +17,7 @@ pub(super) struct Looked {
     pub writers: Writers,
     /// The results for each process.
     pub looks: Vec<Look>,
-    /// Number of ignored lines.
+    /// Number of lines that could not be parsed and were ignored.
     pub unread: u64,
     /// The first ignored line, with its line number.
     pub first_unread: Option<(u64, String)>,
@@ -25,7 +25,7 @@ pub(super) struct Looked {
     pub year: Option<u64>,
     /// The time of the last line.
     last: u64,
-    /// Number of lines with a later time than the previous line, and number of lines with an earlier time.
+    /// How many times the timestamp went forwards, and how many times backwards, from one line to the next.
     steps: [u64; 2],
 }
 
@@ -42,9 +42,9 @@ pub(super) struct Look {
     pub granted: Vec<(String, String)>,
     pub is_server: bool,
     pub is_sentinel: bool,
-    /// Process ids so far, to detect several processes that write alternately.
+    /// The pids seen so far, for detecting interleaved output from several processes.
     pids: BTreeSet<u32>,
-    /// Ids of processes that wrote again after another process had written.
+    /// The pids that reappeared after another process had written.
     back: BTreeSet<u32>,
     last: u32,
     starts: bool,
@@ -54,8 +54,7 @@ pub(super) struct Look {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writers {
     pub names: Vec<String>,
-    /// Whether to distinguish processes by process id, because several processes with the same name, or without names, write
-    /// alternately.
+    /// Whether to tell processes apart by pid, because their output is interleaved and their names are missing or identical.
     by_pid: bool,
     last: usize,
 }
@@ -158,7 +157,7 @@ impl Looked {
     }
 }
 
-/// If a line looks like a server's log line from which something was removed, returns an error that names the missing parts.
+/// If a line looks like a server log line with parts stripped off, returns an error that names the missing parts.
 fn missing(text: &str) -> Option<String> {
     let words = || text.split_ascii_whitespace();
     let is_process = |word: &str| {
@@ -186,8 +185,8 @@ fn missing(text: &str) -> Option<String> {
 }
 
 impl Look {
-    /// Processes a line. Returns true if several processes write to the log alternately. To be sure, at least two processes
-    /// must have written again after another one did. If only one has, a broken line may be the cause.
+    /// Processes a line. Returns true if the log interleaves the output of several processes. At least two pids must have
+    /// reappeared, because a single one could be due to a corrupt line.
     fn take(&mut self, l: &Line<'_>) -> bool {
         self.is_server |= matches!(l.role, 'M' | 'S');
         self.is_sentinel |= l.role == 'X';
@@ -264,7 +263,8 @@ fn said<'a>(l: &Line<'a>) -> Option<&'a str> {
     HEADS.into_iter().filter(may_begin).find_map(|head| l.text.strip_prefix(head))
 }
 
-/// Returns the ids and names of other nodes in a line. Only the first ids count, because later ones may belong to a shard or to the writer.
+/// Returns the ids and names of other nodes in a line. Only the leading ids count, because later ones may identify a shard or the writer
+/// itself.
 fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
     const OF_OTHERS: [(&str, usize); 21] = [
         ("Pinging node ", 1),
@@ -289,7 +289,7 @@ fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
         ("Node hard reset", 0),
         ("Node ", 1),
     ];
-    // Compare the first letter before the whole text, which is faster.
+    // Check the first byte before comparing the whole prefix, for speed.
     let may_begin = |head: &str| head.as_bytes().first() == text.as_bytes().first();
     let of_others = OF_OTHERS.iter().find(|(head, _)| may_begin(head) && text.starts_with(head));
     let most = match of_others {

@@ -1,12 +1,12 @@
-//! Converts logs of real servers to a trace, for the same timeline and explanations as in a simulated run.
+//! Converts real server logs to a trace, so that they get the same timeline and explanations as a simulated run.
 //!
-//! [`ingest`] merges the logs of servers and sentinels by their timestamps, which are only as accurate as the clocks of the
-//! machines. A node logs its own id only when it starts, so `ids` infers it if the log begins later. Logs do not
-//! contain faults such as `kill -9`. Users can add them as [`Fault`]. Otherwise, the start of an outage is inferred.
+//! [`ingest`] merges the logs of servers and sentinels by their timestamps, which are only as accurate as the machines' clocks.
+//! A node logs its own id only when it starts, so `ids` infers it if the log begins later. Logs do not contain faults such as
+//! `kill -9`. Users can supply each one as a [`Fault`]. Otherwise, the start of an outage is inferred.
 //!
 //! Start with [`Log`], then [`ingest`], or [`ingest_files`] for logs of any length. `source` reads lines, `look` identifies
-//! their writers, and [`outage`] analyses failovers (`cluster` for clusters, `watched` for sentinels). [`sentinel`]
-//! calculates the same metrics of a failover as for recorded ones.
+//! their writers, and [`outage`] analyses failovers (`cluster` for clusters, `watched` for sentinels). [`sentinel`] calculates
+//! the same failover metrics as the recordings have.
 
 mod causes;
 mod cluster;
@@ -35,7 +35,7 @@ use outage::{Outage, Signs};
 
 pub use source::{Hearer, LogFile, MAX_LOG_BYTES, MAX_LOG_LINE, MAX_TURNED_BYTES, Source, is_log};
 
-/// A log. Several processes may have written to it.
+/// The text of one log, which several processes may have written to.
 #[derive(Clone, Debug)]
 pub struct Log {
     /// The name of the log, usually the file name.
@@ -43,7 +43,7 @@ pub struct Log {
     pub text: String,
 }
 
-/// A fault that hit a node. `clock` is the time in microseconds since the epoch, by the clock of the logs.
+/// A fault that hit a node. `clock` is in microseconds since the epoch, on the same clock as the log timestamps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
     pub node: String,
@@ -61,7 +61,7 @@ pub enum Blow {
     Resumed,
 }
 
-/// Information that is not in the logs.
+/// Extra information, supplied by the user, that the logs do not contain.
 #[derive(Clone, Debug, Default)]
 pub struct Known {
     /// Pairs of a log's name and the 40-digit id of the node that wrote the log.
@@ -69,7 +69,7 @@ pub struct Known {
     pub faults: Vec<Fault>,
     /// `cluster-node-timeout` in milliseconds.
     pub node_timeout: u64,
-    /// Pairs of a replica and its first master, both given by the names of their logs.
+    /// Pairs of a replica and its initial master, both identified by log name.
     pub masters: Vec<(String, String)>,
 }
 
@@ -84,13 +84,13 @@ pub struct Ingested {
     pub zero: u64,
     /// Notes about missing information.
     pub notes: Vec<String>,
-    /// The failovers and other outages, in order of time.
+    /// The failovers and other outages, in chronological order.
     pub outages: Vec<Outage>,
-    /// Problems that may cause an outage later. Each problem is followed by a line that says how to repair it.
+    /// Problems that may cause an outage later, each followed by a line that says how to fix it.
     pub findings: Vec<String>,
 }
 
-/// Maximum number of events, which are all kept in memory.
+/// Maximum number of events. Limited because all of them are kept in memory.
 pub const MAX_EVENTS: usize = 2_000_000;
 
 /// Merges logs into one trace.
@@ -105,11 +105,11 @@ pub fn ingest(logs: &[Log], known: &Known) -> Result<Ingested, Vec<String>> {
 /// An unlimited time range.
 pub const ALWAYS: RangeInclusive<u64> = 0..=u64::MAX;
 
-/// Like [`ingest`], for files of any length, which are read as streams. Memory is only needed for events. Lines outside the time range `within` are
-/// ignored.
+/// Like [`ingest`], but streams the files, so they can be of any length and only the events are kept in memory. Lines outside the time
+/// range `within` are ignored.
 ///
 /// # Errors
-/// Same as [`ingest`], and errors of the file system.
+/// Same as [`ingest`], plus I/O errors.
 pub fn ingest_streams(
     files: &[LogFile],
     known: &Known,
@@ -118,7 +118,7 @@ pub fn ingest_streams(
     join(files, known, within, &mut |_, _| {})
 }
 
-/// Like [`ingest_streams`], but also returns the phases and metrics of the first failover by sentinels.
+/// Like [`ingest_streams`], but also returns the phases and metrics of the first Sentinel failover.
 ///
 /// # Errors
 /// Same as [`ingest_streams`].
@@ -249,7 +249,7 @@ fn too_many() -> String {
     format!("more than {MAX_EVENTS} events: say with --from and --to which time is of interest")
 }
 
-/// Gives nodes without a log the names that other logs use for them.
+/// For nodes without a log of their own, adopts the names that other logs use for them.
 fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
     for e in events {
         let node = match e.fact {
@@ -268,7 +268,7 @@ fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
     }
 }
 
-/// Returns the events of the given faults. A node without a log is identified by its address or the start of its id.
+/// Converts the user-supplied faults to events. A node without a log is identified by its address or an id prefix.
 fn faults(
     known: &Known,
     looks: &[&Look],
@@ -319,7 +319,7 @@ fn event(clock: u64, host: HostId, fact: Fact) -> Event {
 /// Sets the times and causes of sorted events, and adds the events that they imply.
 fn caused(events: Vec<Event>, zero: u64, names: &Registry, known: &Known) -> Vec<Event> {
     let mut causes = Causes::from(&events, known, names);
-    // There can be many events, so this reuses their memory.
+    // Rewrite the events in place through a queue, because there can be a lot of them.
     let mut all = VecDeque::from(events);
     let mut made = 0;
     for _ in 0..all.len() {
@@ -340,8 +340,8 @@ struct Process {
     host: HostId,
     years: Years,
     pid: Option<u32>,
-    /// Whether a new process has logged its start-up banner, but no line yet with a role other than `C`, which servers use
-    /// until they are initialised.
+    /// Whether a new process has logged its start-up banner but is still using the role `C`, as servers do until they are
+    /// initialised.
     starts: bool,
     started: u64,
 }
@@ -351,8 +351,8 @@ impl Process {
         Process { host, years: Years::from(year), pid: None, starts: false, started: 0 }
     }
 
-    /// Adds the events that a line reports. The first line of a process also reports that the process was started. In containers,
-    /// every process has the id 1, so a new process is recognised by its start-up banner.
+    /// Adds the events that a line reports, plus a start event if it is a process's first line. In containers, every process has
+    /// pid 1, so a new process is recognised by its start-up banner.
     fn tell(&mut self, l: &Line<'_>, names: &mut Registry, out: &mut Vec<Event>) {
         const STILL_STARTING: u64 = 1_000_000;
         if is_start(l.text) && l.clock > self.started + STILL_STARTING {
@@ -413,7 +413,7 @@ mod tests {
             let text = fuzz::mutate(which.get(&logs()).as_bytes(), &changes);
             let log = Log { name: "n1".into(), text: String::from_utf8_lossy(&text).into_owned() };
             match ingest(&[log], &Known::default()) {
-                // There may be several processes, because a mutated line can seem to come from another one.
+                // There may be several processes, because a mutated line can appear to come from a different one.
                 Ok(read) => {
                     let all = (0..).map(|k| read.names.host_name(HostId(k))).take_while(|&name| name != "world");
                     prop_assert!(all.count() > 0 && !read.names.host_name(HostId(0)).is_empty());

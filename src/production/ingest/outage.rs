@@ -1,15 +1,15 @@
-//! Failovers according to logs: the lost node, its replacement, and the phases. Logs at level `notice` have fewer events
-//! than a simulated run, so some values stay unknown.
+//! Failovers as reconstructed from logs: the lost node, its replacement, and the phases. `notice`-level logs have fewer events
+//! than a simulated run, so some values remain unknown.
 
 use super::{cluster, watched};
 use crate::redis::registry::Registry;
 use crate::trace::{HostId, Trace, log::Date};
 use std::collections::BTreeMap;
 
-/// The name of a lost master if the logs do not say which one it is.
+/// Placeholder name for a lost master that the logs do not identify.
 pub const UNKNOWN: &str = "a master";
 
-/// The loss of a master, or its replacement on request.
+/// The loss of a master, or a manual failover.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outage {
     /// Name of the lost master, or [`UNKNOWN`] if the logs do not identify it. For Sentinel, the name of the monitored
@@ -23,7 +23,7 @@ pub struct Outage {
     pub leader: Option<String>,
     /// When the outage began, in microseconds since the epoch, and the evidence for it.
     pub began: Option<(u64, Sign)>,
-    /// When the shard was served again, by a new master or by the old one. For Sentinel, when sentinels named the new
+    /// When the shard was served again, by a new master or by the old one. For Sentinel, when the sentinels announced the new
     /// master.
     pub ended: Option<u64>,
     /// The phases in order, without gaps.
@@ -35,11 +35,11 @@ pub struct Outage {
 /// The evidence for the time when a master was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sign {
-    /// The user gave the time of a fault.
+    /// The user supplied the time of the fault.
     Fault,
     /// A command requested the failover, or the logs show directly when the outage began.
     Command,
-    /// The master's process logged that it exits.
+    /// The master logged that it was exiting.
     Exit,
     /// A replica lost the connection to the master.
     Link,
@@ -72,13 +72,13 @@ impl Outage {
         }
     }
 
-    /// Returns when the outage began, or the earliest other time that is known. Outages are sorted by this.
+    /// Returns when the outage began or, failing that, its earliest known time. This is the sort key for outages.
     pub fn first(&self) -> u64 {
         let phase = self.phases.first().map(|p| p.from.unwrap_or(p.to));
         self.began.map(|(at, _)| at).or(phase).or(self.ended).unwrap_or(0)
     }
 
-    /// Returns whether `began` is only the earliest possible time, which means that the outage may be shorter than it seems.
+    /// Returns whether `began` is only a lower bound, so that the outage may be shorter than it appears.
     pub fn is_at_most(&self) -> bool {
         matches!(self.began, Some((_, Sign::LastLine)))
     }
@@ -93,7 +93,7 @@ pub(super) struct Signs {
 #[derive(Debug, Default)]
 struct Life {
     last: u64,
-    /// The time of the last line before each pause in the log, with the length of the pause.
+    /// For each gap in the log, the time of the last line before it and the gap's length.
     ends: Vec<(u64, u64)>,
     shortest: u64,
     is_replica: bool,
@@ -102,7 +102,7 @@ struct Life {
 impl Signs {
     /// Records that the host wrote a log line at this time. `role` is the letter in the line: `M`, `S`, `X` or `C`.
     pub fn put(&mut self, host: HostId, clock: u64, role: char) {
-        /// Maximum number of pauses to keep. Short ones are dropped first, because only pauses of at least a node timeout
+        /// Maximum number of log gaps to keep. Short ones are dropped first, because only gaps of at least a node timeout
         /// matter.
         const MOST: usize = 1 << 16;
         const PAUSE: u64 = 500_000;
@@ -134,8 +134,8 @@ impl Signs {
         self.hosts.contains_key(&host)
     }
 
-    /// Returns the last time up to `missed` at which the host stopped writing to its log, for a while or permanently.
-    /// `missed` is when other nodes noticed the failure.
+    /// Returns the last time, at or before `missed`, that the host's log went silent, temporarily or permanently. `missed` is
+    /// when other nodes noticed the failure.
     pub fn last(&self, host: HostId, missed: u64) -> Option<u64> {
         let life = self.hosts.get(&host)?;
         let ends = life.ends.iter().map(|(end, _)| *end).chain([life.last]);
@@ -148,7 +148,7 @@ pub fn time_of_day(clock: u64) -> String {
     Date(clock).to_string().split_off("23 Nov 2026 ".len())
 }
 
-/// Returns all outages in order of time. `node_timeout` is in ms.
+/// Returns all outages in chronological order. `node_timeout` is in ms.
 pub(super) fn find(trace: &Trace, names: &Registry, signs: &Signs, node_timeout: u64) -> Vec<Outage> {
     let end = signs.end().max(trace.events.last().map_or(0, |e| e.clock));
     let mut all = cluster::outages(trace, names, signs, node_timeout, end);

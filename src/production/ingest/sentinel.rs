@@ -150,7 +150,8 @@ impl Heard {
 }
 
 impl Writer {
-    /// Returns the writer's name, with a prefix if necessary, so that only names of sentinels start with `s` in the metrics.
+    /// Returns the writer's name for use in metrics, prefixed if necessary so that it starts with `s` exactly when the writer
+    /// is a sentinel.
     fn called(&self) -> String {
         match (self.is_sentinel, self.name.starts_with('s')) {
             (true, false) => format!("s-{}", self.name),

@@ -10,7 +10,7 @@ use crate::trace::LogLevel;
 /// A log line.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
-    /// Time since the fault.
+    /// Time since the fault, in ms.
     pub ms: f64,
     pub node: String,
     pub level: LogLevel,
@@ -22,7 +22,7 @@ impl Line {
     pub fn by_sentinel(&self) -> bool {
         self.node.starts_with('s')
     }
-    /// Returns the first word, which is the name of a sentinel's event.
+    /// Returns the first word, which in a sentinel's log is the event name.
     pub fn tag(&self) -> &str {
         self.text.split(' ').next().unwrap_or("")
     }
@@ -36,9 +36,9 @@ impl Line {
 pub struct Attempt {
     pub by: String,
     pub began: f64,
-    /// Whether the attempt replaces the new master instead of the old one.
+    /// Whether the attempt targets the newly promoted master rather than the original one.
     pub of_new_master: bool,
-    /// Time of each step in ms since the fault, by the name of its event without the leading `+`.
+    /// Time of each step in ms since the fault, keyed by event name without the leading `+`.
     pub steps: BTreeMap<String, f64>,
     pub superseded: Option<f64>,
 }
@@ -96,7 +96,7 @@ const BETWEEN: [(&str, &str); 14] = [
     ("sdown_first", "leader_elected"),
 ];
 
-/// Metrics of the returning old master, with their log texts.
+/// Metrics for the old master's return, each with the log text that it measures.
 const RETURN: [(&str, &str); 5] = [
     ("replicaof_received", "REPLICAOF "),
     ("sync_started", "MASTER <-> REPLICA sync started"),
@@ -105,7 +105,7 @@ const RETURN: [(&str, &str); 5] = [
     ("full_resync", "Full resync from master"),
 ];
 
-/// Log text of a promoted replica.
+/// The message that a replica logs when it is promoted.
 const PROMOTED: &str = "MASTER MODE enabled";
 
 /// Returns whether a line is relevant for any metric.
@@ -140,7 +140,7 @@ pub fn may_be_missing(metric: &str) -> bool {
     between || leader || back || spread || other
 }
 
-/// Calculates the metrics. `old` is the address of the first master, such as `127.0.2.1 24000`, and `old_name` its name.
+/// Calculates the metrics. `old` is the address of the original master, such as `127.0.2.1 24000`, and `old_name` its name.
 pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Extract {
     let mut m = Metrics::new();
     let (first, attempts) = sentinels_first(events, old);

@@ -1,4 +1,4 @@
-//! Reads the lines of a log from memory or from a file, as often as needed.
+//! Re-readable sources of log lines, backed by memory or by files.
 
 use std::io::{self, BufRead, BufReader, Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -18,13 +18,13 @@ pub const MAX_LOG_BYTES: u64 = 16 << 30;
 ///
 /// redis: server.h LOG_MAX_LEN @7.0.15
 pub const MAX_LOG_LINE: usize = 64 << 10;
-/// Maximum size in bytes of a log with the newest line first, which has to be reversed in memory.
+/// Maximum size in bytes of a newest-first log, which has to be reversed in memory.
 pub const MAX_TURNED_BYTES: usize = 256 << 20;
 
-/// A callback for lines and their numbers, which start at 1. An error stops reading.
+/// A callback that receives each line and its 1-based number. Returning an error stops reading.
 pub type Hearer<'a> = dyn FnMut(u64, &str) -> Result<(), String> + 'a;
 
-/// A log that can be read several times, because its writer must be known before it can be interpreted.
+/// A log that can be read more than once, since a first pass must identify its writers before it can be interpreted.
 pub trait Source {
     /// Returns the name of the log.
     fn name(&self) -> &str;
@@ -32,7 +32,7 @@ pub trait Source {
     /// Reads the log from the first line to the last.
     ///
     /// # Errors
-    /// Returns errors of the file system and of the callback.
+    /// Returns I/O errors and any error from the callback.
     fn read(&self, hear: &mut Hearer<'_>) -> Result<(), String>;
 
     /// Reads the log from the last line to the first.
@@ -101,7 +101,7 @@ impl LogFile {
         Ok(LogFile { name: stem(&name).into(), parts: vec![part] })
     }
 
-    /// Copies a stream to an unnamed temporary file, which disappears with the process.
+    /// Spools a stream to an anonymous temporary file, which is deleted when the process exits.
     fn keep(name: &str, input: impl Read) -> io::Result<LogFile> {
         let mut input = input.take(MAX_LOG_BYTES + 1);
         let mut head = Vec::new();
@@ -119,8 +119,8 @@ impl LogFile {
         Ok(LogFile { name: name.into(), parts: vec![part] })
     }
 
-    /// Opens each file once. Rotated parts in one folder are combined. Logs with the same name in different folders include
-    /// the folder in their name.
+    /// Opens the files, ignoring duplicates. Rotated parts in the same folder are combined. Logs with the same name in
+    /// different folders get the folder added to their name.
     ///
     /// # Errors
     /// Same as [`LogFile::open`], for each file.

@@ -55,11 +55,11 @@ struct Group {
     attempts: Vec<Attempt>,
     /// When the last failover ended.
     over: u64,
-    /// The last order that a sentinel gave to each data node, by the node's address.
+    /// The last REPLICAOF that a sentinel sent to each data node, keyed by the node's address.
     orders: BTreeMap<String, Order>,
 }
 
-/// A sentinel's order to a data node to become a master or a replica.
+/// A REPLICAOF command from a sentinel that tells a data node to become a master or a replica.
 struct Order {
     at: u64,
     by: HostId,
@@ -83,14 +83,14 @@ struct Reader<'a> {
     lost: BTreeMap<HostId, u64>,
     /// The data nodes that a command turned into masters, and when.
     masters: Vec<(u64, HostId)>,
-    /// The voters for each candidate and epoch.
+    /// The sentinels that voted, keyed by candidate and epoch.
     votes: BTreeMap<(Arc<str>, u64), BTreeSet<Arc<str>>>,
     failed: Vec<Failed>,
     /// Sentinels in TILT, and when they entered it.
     tilts: BTreeMap<HostId, u64>,
     /// Whether some of the logs come from cluster nodes, which replace a failed master without sentinels.
     is_cluster: bool,
-    /// Names that could not be resolved.
+    /// Host names that could not be resolved.
     unresolved: BTreeSet<Arc<str>>,
     /// When the logs end.
     last: u64,
@@ -146,7 +146,7 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
         let (seen, place) = (places.entry(id).or_default(), format!("{ip}:{port}"));
         match seen.iter().position(|known| *known == place) {
             None => seen.push(place),
-            // The id has returned to an earlier address. A repetition of the latest address only means that another sentinel
+            // The id has gone back to an earlier address. A repeat of the latest address only means that another sentinel
             // logged the same change.
             Some(at) if at + 1 < seen.len() => drop(shared.insert(&**id)),
             Some(_) => {}
@@ -261,8 +261,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns when the master was lost, and the evidence. This is a known fault or, without one, the first lost connection
-    /// of a replica.
+    /// Returns when the master was lost, and the evidence: a known fault or, failing that, the first time a replica lost its
+    /// connection.
     fn began(&self, name: &str, group: &Group, attempt: &Attempt) -> Option<(u64, Sign)> {
         /// Maximum plausible `down-after-milliseconds`, in microseconds.
         const LONG: u64 = 600_000_000;
@@ -428,7 +428,7 @@ impl Reader<'_> {
         self.out.extend(open);
     }
 
-    /// Returns an outage if each data node was last told to follow another one, so that none of them is a master.
+    /// Returns an outage if every data node was last told to replicate from another, leaving no master.
     fn nobody_is_master(&self, name: &str, group: &Group) -> Option<Outage> {
         let followed = |order: &Order| group.orders.contains_key(order.follow.as_deref()?).then_some(());
         let last = group.orders.values().max_by_key(|order| order.at)?;
@@ -440,8 +440,8 @@ impl Reader<'_> {
             let (master, by) = (order.follow.as_ref()?, self.names.host_name(order.by));
             out.remarks.push(format!("{at} follows {master}, which {by} considers the master"));
         }
-        // The last REPLICAOF demoted the right master, because the sentinel that sent it had missed the promotion. So
-        // correct this sentinel first, or it will demote the node again.
+        // The last REPLICAOF demoted the legitimate master, because the sentinel that sent it had missed the promotion. That
+        // sentinel must be fixed first, or it will demote the node again.
         let wrong = self.names.host_name(last.by);
         let master = group.orders.iter().find(|(_, order)| order.at == last.at).map_or("", |(at, _)| at);
         let words = master.replace(':', " ");
@@ -482,7 +482,7 @@ impl Reader<'_> {
         Some(out)
     }
 
-    /// Explains why sentinels do nothing: they are in TILT, or cannot resolve a name.
+    /// Explains why the sentinels are not acting: they are in TILT, or cannot resolve a host name.
     fn idle_sentinels(&self) -> Vec<String> {
         let names: Vec<&str> = self.tilts.keys().map(|&host| self.names.host_name(host)).collect();
         let tilt = (!names.is_empty()).then(|| in_tilt(&names));

@@ -1,5 +1,5 @@
-//! Converts the replies of a sentinel to a deployment with one master, its replicas and its sentinels. Also adds notes about
-//! unusual data.
+//! Builds a deployment (one master, its replicas and its sentinels) from a sentinel's replies, with notes about anything
+//! unusual.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::text::paste::{Kind, Pasted, clean, mistaken};
 
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;
-/// Maximum age in ms of the last hello message of a sentinel that is running. Sentinels send one every two seconds.
+/// A sentinel counts as running if its last hello message is at most this old, in ms. Sentinels send one every two seconds.
 const FRESH: i64 = 10_000;
 /// A replica cannot be promoted if its link to the master had already been down for longer than this multiple of `down-after-milliseconds` when the
 /// sentinel marked the master as down.
@@ -28,7 +28,7 @@ type Fields = BTreeMap<String, String>;
 /// Parses a sentinel's replies to SENTINEL MASTER, REPLICAS and SENTINELS.
 ///
 /// # Errors
-/// Returns all errors with their lines.
+/// Returns every error found, with its line.
 pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     let pasted = clean(text);
     let records = records(&pasted).map_err(|e| match mistaken(&pasted.text, &ANSWERS) {
@@ -129,7 +129,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     Ok(watch)
 }
 
-/// Returns the ip of the sentinel that replied, if the prompt or the command contains it.
+/// Returns the IP address of the sentinel that replied, if the pasted prompt or command contains it.
 fn asked_at(text: &str, pasted: &Pasted<'_>) -> Option<String> {
     let around = pasted.left_out.iter().flat_map(|l| l.lines.iter().copied());
     let ip = |line: &str| {
@@ -218,13 +218,13 @@ impl Watch {
         });
     }
 
-    /// Returns the age in ms from which a sentinel's last hello message no longer proves that the sentinel is running.
+    /// Returns the age in ms beyond which a sentinel's last hello message no longer proves that it is running.
     fn fresh(&self) -> i64 {
         (self.down_after_ms - 2000).clamp(2500, FRESH)
     }
 
-    /// Adds the sentinel that sent the reply, because a sentinel does not list itself. If its host is unknown, all hosts
-    /// without another sentinel are possible, or all hosts if each has one.
+    /// Adds the sentinel that sent the reply, since a sentinel does not list itself. If its host is unknown, it may be on any
+    /// host without another sentinel, or on any host at all if every host has one.
     fn add_asked(&mut self, ip: Option<String>) {
         let has_sentinel =
             |host: &str| self.processes.iter().any(|p| p.host == host && p.part == Part::Sentinel);

@@ -11,17 +11,16 @@ use crate::text::{NodeLine, NodeName, NodesText};
 /// Maximum number of differing node tables to describe. The others are only counted.
 const SHOWN: usize = 3;
 
-/// If two tables are at least this many milliseconds apart, they may differ although the nodes agree.
+/// Tables printed at least this many ms apart may differ simply because the cluster changed in between.
 const APART: i64 = 10_000;
 
-/// Returns the latest ping or pong time in a node table, in Unix milliseconds. This is about when the node printed the
-/// table.
+/// Returns the latest ping or pong time in a node table, in Unix milliseconds. This approximates when the table was printed.
 pub(super) fn time(view: &NodesText) -> i64 {
     view.nodes.iter().map(|n| n.pong_received.max(n.ping_sent)).max().unwrap_or(0)
 }
 
-/// Returns the index of the most credible table. Only the latest tables count. Of these, the one with the highest configEpoch of
-/// a slot owner wins, then the one whose node reaches the most others.
+/// Returns the index of the most credible table. Among the most recent tables, prefers the one with the highest configEpoch for
+/// a slot owner, then the one whose node can reach the most peers.
 pub(super) fn most_credible(views: &[NodesText]) -> usize {
     let last = views.iter().map(time).max().unwrap_or(0);
     let newest = |v: &NodesText| v.nodes.iter().filter(|n| !n.slots.is_empty()).map(|n| n.epoch).max();
@@ -30,8 +29,8 @@ pub(super) fn most_credible(views: &[NodesText]) -> usize {
     latest.max_by_key(|&i| (newest(&views[i]), reached(&views[i]), i)).unwrap_or(0)
 }
 
-/// Returns a sentence that names the node to believe, followed by the differences between its table and the tables of the
-/// other nodes. Empty if all tables agree.
+/// Returns a sentence that names the most credible node, followed by how the other nodes' tables differ from its table. Empty
+/// if all tables agree.
 pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
     let Some(best) = views.get(believed) else { return Vec::new() };
     let mut found = Vec::new();

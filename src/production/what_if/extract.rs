@@ -1,30 +1,30 @@
 //! Reduces a large cluster to the part that determines what happens when certain nodes are lost.
 //!
-//! Only masters vote and report failures. So an extract contains the complete shards that lose their master, and other
-//! masters without their replicas. It has several votes to spare after the loss, unless the whole cluster has fewer. A
-//! cluster with half or a third of the nodes sends only a quarter or a ninth of the messages.
+//! Only masters vote and report failures. So an extract keeps the complete shards that lose their master, plus other masters
+//! without their replicas. It keeps several spare votes after the loss, unless the full cluster has fewer. A cluster with half
+//! or a third of the nodes sends only a quarter or a ninth of the messages.
 
 use std::collections::BTreeSet;
 
 use super::layout::{Layout, Member};
 use super::{shards::Shards, survey::MANY_VOTES};
 
-/// A part of a cluster, with the sets of nodes whose loss is simulated on it.
+/// A reduced cluster, and the sets of nodes whose failure is simulated on it.
 #[derive(Clone, Debug)]
 pub struct Extract {
     pub layout: Layout,
-    /// Each set of nodes to lose: its index in the list passed to [`extracts`], and the indexes of its nodes in `layout`.
+    /// For each set of failing nodes, its index in the list passed to [`extracts`], and the indices of its nodes in `layout`.
     pub losses: Vec<(usize, BTreeSet<usize>)>,
 }
 
-/// Minimum number of masters in an extract, unless the cluster has fewer. More masters do not change the outages, unless
+/// Minimum number of masters in an extract, unless the cluster has fewer. Additional masters do not affect the outages unless
 /// their votes are needed.
 const MASTERS: usize = 100;
 
 /// Several sets of lost nodes share an extract only if it has at least this many masters per replica.
 const ROOM: usize = 4;
 
-/// Returns reduced clusters for simulating the given losses of nodes. Losses that affect the fewest replicas come first.
+/// Returns reduced clusters for simulating the given node failures. Failures that affect the fewest replicas come first.
 pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) -> Vec<Extract> {
     let heirs = |lost: &BTreeSet<usize>| -> BTreeSet<usize> {
         let masters = lost.iter().filter(|&&m| shards.votes(m));

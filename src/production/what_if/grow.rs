@@ -1,5 +1,5 @@
-//! Extends a cluster to three masters with slots. With one or two, no master can be replaced, because the remaining ones are
-//! not a majority.
+//! Grows a cluster to three masters with slots. With only one or two, no master can fail over, because the survivors are not a
+//! majority.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +12,8 @@ use crate::slot::SLOTS;
 /// Minimum number of masters with slots for an automatic failover.
 const MASTERS: usize = 3;
 
-/// Returns commands after which three masters have slots and replicas, and the resulting cluster. `None` if three masters
-/// have slots already. Uses masters without slots first, then spare replicas, then new nodes.
+/// Returns commands that grow the cluster to three masters with slots and replicas, and the resulting layout. `None` if three
+/// masters already have slots. Uses masters without slots first, then spare replicas, then new nodes.
 pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     let mut l = layout.clone();
     let first = l.voters().find(|&k| !l.members[k].failing)?;
@@ -36,7 +36,7 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
             let m = &mut l.members[spare];
             m.master = None;
             lines.push(format!("{} cluster reset", m.ask()));
-            // Use CLUSTER MEET, because `add-node` refuses a node that others still know.
+            // Use CLUSTER MEET, because `add-node` rejects a node that the others still know about.
             let (ip, port) = first_addr.rsplit_once(':').unwrap_or((&first_addr, ""));
             lines.push(format!("{} cluster meet {} {}", m.ask(), shell_quote(ip), shell_quote(port)));
             spare

@@ -1,4 +1,4 @@
-//! The layout of a pasted cluster: nodes with their roles, slots, hosts, racks and zones.
+//! The layout of a cluster, parsed from pasted output: its nodes with their roles, slots, hosts, racks and zones.
 
 use super::compare::most_credible;
 use super::places::{Key, places_of};
@@ -10,16 +10,16 @@ use crate::text::{NodeFlags, NodeLine, NodesText, paste};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
-    /// 40 characters.
+    /// The 40-character node id.
     pub id: String,
-    /// `ip:port`.
+    /// The node's address, as `ip:port`.
     pub addr: String,
     /// Index of the node's master. `None` if the node is a master itself.
     pub master: Option<usize>,
-    /// Inclusive ranges.
+    /// The node's slots, as inclusive ranges.
     pub slots: Vec<(u16, u16)>,
     pub no_failover: bool,
-    /// Whether the node was failing when the text was printed.
+    /// Whether the node was failing when the node table was printed.
     pub failing: bool,
     pub host: String,
     pub rack: Option<String>,
@@ -38,7 +38,7 @@ impl Member {
         if self.tls { "redis-cli --tls" } else { "redis-cli" }
     }
 
-    /// Returns a `redis-cli` call with the node's host and port, to which the caller appends a command.
+    /// Returns a `redis-cli` command line that connects to the node. The caller appends the Redis command.
     pub(super) fn ask(&self) -> String {
         let (host, port) = self.addr.rsplit_once(':').unwrap_or((&self.addr, ""));
         format!("{} -h {} -p {}", self.redis_cli(), shell_quote(host), shell_quote(port))
@@ -69,8 +69,8 @@ impl Layout {
         Ok(Layout::read_views(name, &String::from_utf8_lossy(text))?.0)
     }
 
-    /// Like [`Layout::read`], for a text with the tables of several nodes. Uses the most credible table. Also returns all
-    /// tables, and the index of the most credible one.
+    /// Like [`Layout::read`], for input that contains the node tables of several nodes. Builds the layout from the most
+    /// credible table, and also returns all tables and that table's index.
     pub(crate) fn read_views(name: &str, text: &str) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
         let (views, note) = paste::views(name, text)?;
         let believed = most_credible(&views);

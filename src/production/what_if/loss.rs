@@ -1,4 +1,4 @@
-//! Determines by the rules of Redis Cluster what happens when nodes are lost: which nodes can still vote, and which can be elected.
+//! Applies the rules of Redis Cluster to determine what happens when nodes fail: which can still vote, and which can be elected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ pub enum Kind {
     Zone,
 }
 
-/// A node, host, rack or zone that can be lost.
+/// A failure domain: a node, host, rack or zone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Unit {
     pub kind: Kind,
@@ -32,7 +32,7 @@ pub struct Loss {
     pub units: Vec<Unit>,
 }
 
-/// The severity of a loss of nodes, from mild to fatal.
+/// The severity of a failure, from harmless to fatal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Class {
@@ -60,14 +60,15 @@ pub struct Verdict {
     pub needed: usize,
     /// Number of masters without a replica after replicas have replaced the lost masters.
     pub bare: usize,
-    /// The reason as a sentence.
+    /// A one-sentence explanation of the verdict.
     pub why: String,
-    /// For two units, the effect of losing one after the other in the worse order, with enough time to recover in between.
+    /// For two units, the severity if they fail one after the other, with time to recover in between. Assumes the worse of the
+    /// two orders.
     pub staggered: Option<Class>,
 }
 
 impl Layout {
-    /// Returns everything that can be lost as a unit, in this order: nodes, hosts with several nodes, racks and zones.
+    /// Returns every failure domain, in this order: nodes, hosts with several nodes, racks and zones.
     pub fn units(&self) -> Vec<Unit> {
         units_of(&self.members.iter().map(Member::placed).collect::<Vec<_>>())
     }
@@ -96,7 +97,7 @@ pub(super) struct Placed<'a> {
     pub maybe: &'a [String],
 }
 
-/// Returns the units that can be lost: each process, each host with several processes, each rack and each zone.
+/// Returns every failure domain: each process, each host with several processes, each rack and each zone.
 pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
     let node =
         |(k, p): (usize, &Placed<'_>)| Unit { kind: Kind::Node, name: p.addr.into(), nodes: [k].into() };
@@ -125,7 +126,7 @@ pub(crate) fn are_two(a: &Unit, b: &Unit, unplaced: &BTreeSet<usize>) -> bool {
     a.kind == b.kind && a.nodes.intersection(&b.nodes).all(|k| unplaced.contains(k))
 }
 
-/// Determines the effect of losing nodes at the same time.
+/// Determines the effect of all the nodes in `lost` failing simultaneously.
 pub fn judge(layout: &Layout, lost: &BTreeSet<usize>) -> Verdict {
     verdict(layout, &Shards::of(layout), lost)
 }

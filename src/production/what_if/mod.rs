@@ -1,10 +1,10 @@
-//! Determines what happens to a real cluster when any node, host, rack or zone is lost, or any two of them.
+//! Determines what happens to a real cluster when any node, host, rack or zone fails, or any two of them.
 //!
-//! [`layout`] reads the nodes and their hosts, [`loss`] applies the rules of Redis to the loss of certain nodes (with the
-//! numbers in `shards`), and [`moves`] looks for the fewest commands after which the cluster can recover by itself from each
-//! single loss. `survey` checks the loss of each node, host, rack and zone, and groups equivalent cases. [`trial`] simulates
-//! one case of each group, on an `extract` if the cluster is large. [`sentinels`] and [`rearrange`] do the same for
-//! deployments with Sentinel. Start with [`loss::judge`].
+//! [`layout`] reads the nodes and their hosts, [`loss`] applies Redis's rules to a set of failed nodes (using the counts in
+//! `shards`), and [`moves`] looks for the fewest commands that let the cluster recover automatically from any single failure.
+//! `survey` checks the failure of each node, host, rack and zone, and groups equivalent cases. [`trial`] simulates one case
+//! from each group, on an `extract` if the cluster is large. [`sentinels`] and [`rearrange`] do the same for Sentinel
+//! deployments. Start with [`loss::judge`].
 
 mod answers;
 pub(crate) mod compare;

@@ -1,8 +1,7 @@
-//! Finds the fewest commands after which the cluster can recover by itself from the loss of any single node, host, rack or zone.
+//! Looks for the fewest commands that let the cluster recover automatically from any single node, host, rack or zone failure.
 //!
-//! The search is greedy. It repeatedly selects the single command or exchange of two replicas with the best gain per command, until every single loss
-//! is survivable without an operator, or nothing helps. Ties are resolved by the number of lost slots and then by the order of the nodes, so the
-//! result is deterministic.
+//! The search is greedy. It repeatedly picks the single command or replica swap with the best gain per command, until no single failure
+//! needs an operator, or nothing helps. Ties are broken by the number of lost slots and then by node order, so the result is deterministic.
 
 use smallvec::SmallVec;
 
@@ -43,13 +42,13 @@ impl Move {
     }
 }
 
-/// Returns moves that help the cluster to recover by itself from the loss of any single node, host, rack or zone, and the
+/// Returns moves that help the cluster recover automatically from any single node, host, rack or zone failure, and the
 /// resulting layout. There are at most `most` moves, or one more if the last two swap replicas.
 pub fn repair(layout: &Layout, most: usize) -> (Vec<Move>, Layout) {
     repair_while(layout, most, &|| true)
 }
 
-/// Like [`repair`], but returns the moves found so far when `wanted` returns false.
+/// Like [`repair`], but stops early with the moves found so far if `wanted` returns false.
 pub fn repair_while(layout: &Layout, most: usize, wanted: &dyn Fn() -> bool) -> (Vec<Move>, Layout) {
     let start = Exposure::of(layout);
     let moves = necessary(&start, greedy(&mut start.clone(), most, wanted));
@@ -77,11 +76,11 @@ fn necessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
     moves
 }
 
-/// The cost to minimise. The search ends when the first part is 0.
+/// The cost to minimise. The search ends when the first component reaches 0.
 pub(super) type Cost = (usize, u64);
 /// A callback that receives a set of moves and the resulting cost, and returns whether to continue.
 pub(super) type Each<'a, M> = &'a mut dyn FnMut(&[M], Cost) -> bool;
-/// Reduction of the two parts of [`Cost`].
+/// How much each component of [`Cost`] decreases.
 type Saved = (i64, i64);
 
 /// A problem that [`greedy`] can solve: a state with a cost, and moves that may reduce it.
@@ -92,9 +91,9 @@ pub(super) trait Puzzle {
     fn apply(&mut self, m: &Self::Move);
 }
 
-/// Repeatedly applies the candidate that reduces the cost most per move. Of equal candidates, the first one wins. Stops when
-/// the first part of the cost is 0, no candidate reduces the cost, at least `most` moves were applied, or `wanted` returns
-/// false. Returns all applied moves.
+/// Repeatedly applies the candidate with the largest cost reduction per move, taking the first in a tie. Stops when the first
+/// cost component is 0, no candidate reduces the cost, at least `most` moves have been applied, or `wanted` returns false.
+/// Returns the applied moves.
 pub(super) fn greedy<P: Puzzle>(puzzle: &mut P, most: usize, wanted: &dyn Fn() -> bool) -> Vec<P::Move> {
     let mut done = Vec::new();
     while done.len() < most && wanted() {
@@ -138,8 +137,8 @@ struct Exposure {
     stranded: u64,
 }
 
-/// The number of masters in one unit, and the number of their slots. `orphans` and `orphaned` are the same two numbers for
-/// the masters that no replica outside the unit could replace.
+/// The number of masters in one unit, and how many slots they own. `orphans` and `orphaned` count the same for only those
+/// masters that no replica outside the unit could replace.
 #[derive(Clone, Copy, Default)]
 struct Taken {
     masters: i64,
@@ -202,7 +201,7 @@ impl Exposure {
         }
     }
 
-    /// Applies a move, and returns how to undo it.
+    /// Applies a move, and returns the information needed to undo it.
     fn carry_out(&mut self, m: &Move) -> Option<Undo> {
         let master = self.shards.master(m.node);
         match (m.deed, master) {
@@ -263,7 +262,7 @@ impl Puzzle for Exposure {
         (self.fatal, self.stranded)
     }
 
-    /// Tries single commands, then swaps of two replicas, one of which shares a host, rack or zone with its master.
+    /// Tries single commands, then swaps of two replicas where one shares a host, rack or zone with its master.
     fn candidates(&mut self, each: Each<'_, Move>) {
         let all = || (0..self.shards.len()).filter(|&k| !self.down[k]);
         let replicas: Vec<(usize, usize)> =
@@ -309,7 +308,7 @@ mod tests {
         cost(l).0
     }
 
-    /// Calculates `Exposure::cost` from scratch, by judging the loss of every node, host, rack and zone.
+    /// Recomputes `Exposure::cost` from scratch, by evaluating the failure of every node, host, rack and zone.
     fn cost(l: &Layout) -> (usize, u64) {
         let fatal = l.units().into_iter().map(|u| judge(l, &u.nodes)).filter(|v| v.class == Class::Fatal);
         fatal.fold((0, 0), |(n, slots), v| (n + 1, slots + u64::from(v.stranded)))

@@ -15,7 +15,7 @@ use crate::trace::log::Date;
 /// Maximum number of nodes to list.
 const SHOWN: usize = 4;
 
-/// Describes the nodes that are down, whether replicas will take over, and what to do next.
+/// A summary of which nodes are down, whether replicas will take over, and what to do next.
 #[derive(Debug, Default)]
 pub(crate) struct Present {
     /// At most four lines. Empty if no node is down and no master is disconnected.
@@ -28,7 +28,7 @@ pub(crate) struct Present {
 struct Now<'a> {
     layout: &'a Layout,
     rows: BTreeMap<&'a str, &'a NodeLine>,
-    /// The latest ping or pong time in the table, in Unix milliseconds. This is about when the table was printed.
+    /// The latest ping or pong time in the table, in Unix milliseconds. This approximates when the table was printed.
     asked_at: i64,
     node_timeout_ms: u64,
 }
@@ -101,7 +101,7 @@ impl Now<'_> {
     /// `cluster-node-timeout`.
     fn disconnected(&self) -> Option<String> {
         let is_cut = |n: &NodeLine| !n.connected && !n.flags.has(NodeFlags::MYSELF);
-        // A nodes.conf may show all nodes as disconnected, which means nothing.
+        // A nodes.conf may show every node as disconnected, so trust the link state only if some peer is connected.
         let has_links = self.rows.values().any(|n| n.connected && !n.flags.has(NodeFlags::MYSELF));
         let masters = self.layout.voters().map(|k| &self.layout.members[k]);
         let cut = |m: &&Member| has_links && self.rows.get(&*m.id).is_some_and(|n| is_cut(n));
@@ -133,8 +133,8 @@ impl Now<'_> {
         format!("{name}silent since {last} UTC ({age} s): ")
     }
 
-    /// Returns the usual maximum duration of a failover in seconds. Detection takes up to one and a half node timeouts, and
-    /// an election a few seconds.
+    /// Returns the number of seconds within which a failover normally finishes: up to one and a half node timeouts for
+    /// detection, plus a few seconds for the election.
     fn usual_outage_s(&self) -> u64 {
         self.node_timeout_ms * 3 / 2000 + 4
     }

@@ -1,4 +1,4 @@
-//! Reads a map of hosts, which says where each node runs, as text or as a table from a spreadsheet.
+//! Reads a host map, which says where each node runs, from plain text or a spreadsheet table.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -17,14 +17,14 @@ pub struct Place {
 /// The names by which a host map can refer to a process.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Key {
-    /// `ip:port`
+    /// The address, as `ip:port`.
     pub addr: String,
     /// The node id. Empty if the process has none.
     pub id: String,
     pub hostname: String,
 }
 
-/// Accepted names of the columns for the node, host, rack, zone and port in a host map.
+/// Accepted header names for the node, host, rack, zone and port columns of a host map.
 const COLUMNS: [&[&str]; 5] = [
     &["node", "address", "addr", "ip", "ip:port", "ip address", "id", "节点", "地址"],
     &["host", "hostname", "host name", "machine", "server", "主机", "主机名", "服务器"],
@@ -36,22 +36,22 @@ const COLUMNS: [&[&str]; 5] = [
 /// The expected format of a line, for error messages.
 const WANTED: &str = "write NODE HOST [RACK [ZONE]]";
 
-/// The number of a line in a host map, and its words: node, host, rack and zone. The last two may be missing or empty.
+/// A line of a host map: its line number and its fields (node, host, rack and zone). The last two may be missing or empty.
 type Line = (u64, Vec<String>);
 
-/// Parses a map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, `ip` for all nodes with this address,
-/// or the start of a node id. `#` starts a comment. The map may also be a table with an optional header, where names may
-/// contain spaces, and where the port may have its own column. `keys` has the address and id of each node. Case is ignored.
-/// A line with the port or id of a node takes precedence over one with just its ip.
+/// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare `ip` for all nodes at that
+/// address, or a node id prefix. `#` starts a comment. The map may also be a table with an optional header, where names may
+/// contain spaces and the port may have its own column. `keys` has the address and id of each node. Matching is
+/// case-insensitive. A line with a node's port or id overrides one with just its IP address.
 ///
 /// # Errors
-/// Returns all lines without a known node, all nodes without a line, and all nodes that two lines place differently.
+/// Reports every line that matches no node, every node that no line matches, and every node with conflicting lines.
 pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place>, Vec<String>> {
     let key = |&(addr, id): &(&str, &str)| Key { addr: addr.into(), id: id.into(), hostname: String::new() };
     places_of(name, text, &keys.iter().map(key).collect::<Vec<_>>())
 }
 
-/// Like [`places`], for processes that may have a hostname, which can be used instead of the ip.
+/// Like [`places`], but a process can also be referred to by its hostname instead of its IP address.
 pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
     let mut wrong = Vec::new();
     // The location of each node, with the number of its line in the map. The flag is false if the line names a host without
@@ -108,8 +108,8 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
     Ok(places)
 }
 
-/// Replaces a short host name such as `db1` with the full name, such as `db1.example.com`, if the map has exactly one such
-/// name.
+/// Expands a short host name such as `db1` to a fully qualified one such as `db1.example.com`, if the map has exactly one
+/// match.
 fn complete_hosts(places: &mut [Place]) {
     let mut full: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for host in places.iter().map(|p| &p.host).filter(|host| host.parse::<IpAddr>().is_err()) {
@@ -125,8 +125,8 @@ fn complete_hosts(places: &mut [Place]) {
 
 /// The names by which a host map can refer to the processes.
 struct Names<'a> {
-    /// The indices of the processes with each address or hostname. The flag is false for a host without a port, because
-    /// several processes may run there.
+    /// Process indices, keyed by address or hostname. The flag is false for a host without a port, because several processes
+    /// may run there.
     hosts: BTreeMap<String, Vec<(usize, bool)>>,
     ids: BTreeMap<&'a str, usize>,
 }
@@ -160,8 +160,8 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Normalises a name for comparisons: lower case, without a final dot, and with accented letters as single characters,
-/// because some systems store `ü` as `u` and a combining mark.
+/// Normalises a name for comparison: lower-cases it, strips a trailing dot, and composes accented letters, because some systems
+/// store `ü` as `u` plus a combining mark.
 fn folded(name: &str) -> String {
     /// Combining marks, each with the letters that it can follow and the accented letters that result.
     const LETTERS: [(char, &str, &str); 8] = [
@@ -222,8 +222,8 @@ fn lines(text: &str) -> Result<Vec<Line>, String> {
     Ok(found)
 }
 
-/// Returns whether a row looks like part of an exported table without a header, and not like a line typed by hand. Typed
-/// lines may have a space after the node, a comment, or several tabs in a row, but no semicolons.
+/// Returns whether a row looks like part of an exported, headerless table rather than a hand-typed line. Typed lines may have a
+/// space after the node, a comment, or consecutive tabs, but no semicolons.
 fn is_row(row: &Row<'_>) -> bool {
     let node = row.get(0).unwrap_or(b"").trim_ascii();
     let typed = |c: &[u8]| c.contains(&b'#') || c.is_empty() && row.separator == b'\t';

@@ -22,7 +22,7 @@ pub(super) fn read(file: &str, text: &NodesText, all_up: bool) -> Result<Layout,
     let mut notes = Vec::new();
     let mut all = text.nodes.clone();
     let alive: BTreeSet<String> = all.iter().filter(|n| !is_failing(n)).map(address).collect();
-    // If a running node has the address of a failed node, the failed node no longer has it.
+    // If a running node has taken over a failed node's address, treat the failed node as having no address.
     for n in all.iter_mut().filter(|n| is_failing(n) && alive.contains(&address(n))) {
         n.flags = n.flags.with(NodeFlags::NOADDR);
     }
@@ -72,7 +72,7 @@ fn leftover(n: &NodeLine) -> String {
     )
 }
 
-/// Returns the address of a node, or the start of its id if it has none.
+/// Returns a node's address, falling back to a prefix of its id.
 pub(super) fn address(n: &NodeLine) -> String {
     if is_lost(n) {
         let id = &n.name.as_str()[..8];
@@ -99,7 +99,7 @@ fn member(n: &NodeLine, master: Option<usize>) -> Member {
     }
 }
 
-/// Returns errors for data that no cluster can have.
+/// Returns an error for each inconsistency that no real cluster could have.
 fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let mut wrong = Vec::new();
     let mut index: BTreeMap<NodeName, usize> = BTreeMap::new();
@@ -126,7 +126,7 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     let is_orphan =
         |n: &&&NodeLine| n.flags.has(NodeFlags::SLAVE) && n.master.is_none_or(|m| !index.contains_key(&m));
     let orphans = nodes.iter().filter(is_orphan).map(|n| address(n)).collect::<Vec<_>>();
-    // Don't report slots without an owner if there are other errors, because these may be the cause.
+    // Don't report unowned slots if there are other errors, which may be what caused them.
     let is_whole = !wrong.is_empty() || bare == 0 && orphans.is_empty();
     if !is_whole && bare > 0 {
         let first = owner.iter().position(Option::is_none).unwrap_or(0);
@@ -140,8 +140,8 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
     wrong
 }
 
-/// Explains how to complete a text in which a master is missing. Also warns against `redis-cli --cluster fix`, which would
-/// assign the master's slots to other nodes.
+/// Explains how to get complete output when a master is missing from it. Also warns against `redis-cli --cluster fix`, which
+/// would assign that master's slots to other nodes.
 fn incomplete(node: &NodeLine, nodes: &[&NodeLine]) -> String {
     let ask = member(node, None).ask();
     let next = if nodes.iter().any(|n| n.flags.has(NodeFlags::MYSELF)) {
@@ -210,8 +210,8 @@ fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
     ))
 }
 
-/// Sets the hosts on which the nodes with a loopback address may run, which are all hosts where their ports are free. If
-/// there are none, these nodes are assumed to run on a host of their own.
+/// Records which hosts the nodes with a loopback address may be running on: any host where their ports are free. If there is
+/// none, they are assumed to have a host of their own.
 fn place_those_that_were_asked(members: &mut [Member]) {
     let addrs = members.iter().map(|m| m.addr.rsplit_once(':').unwrap_or((&m.addr, "")));
     let (here, others): (Vec<_>, Vec<_>) = addrs.partition(|(ip, _)| is_loopback(ip));
@@ -224,7 +224,7 @@ fn place_those_that_were_asked(members: &mut [Member]) {
     members.iter_mut().filter(|m| is_loopback(&m.host)).for_each(|m| m.maybe = maybe.clone());
 }
 
-/// Returns a note about nodes with an assumed host.
+/// Returns a note about the nodes whose host had to be guessed.
 pub(super) fn guess(members: &[Member]) -> Option<String> {
     let (here, others): (Vec<&Member>, Vec<&Member>) = members.iter().partition(|m| is_loopback(&m.host));
     let (first, _) = (here.first()?, others.first()?);

@@ -1,8 +1,8 @@
-//! Finds changes after which a Sentinel deployment can recover by itself from the loss of any single process, host, rack or
-//! zone. Tries to make as few changes as possible.
+//! Looks for the fewest changes that let a Sentinel deployment recover automatically from any single process, host, rack or
+//! zone failure.
 //!
 //! The search is the same as in [`super::moves`], with more kinds of changes: moving or adding a sentinel or replica, a
-//! failover, forgetting dead sentinels, lowering the quorum to a majority, and allowing the promotion of a replica.
+//! failover, forgetting dead sentinels, lowering the quorum to a majority, and making a replica eligible for promotion.
 //! Processes can be placed on the known hosts and on one or two new ones.
 
 use std::collections::BTreeSet;
@@ -12,15 +12,15 @@ use super::sentinels::{ASKED, Part, Process, Watch};
 use super::{Class, layout::Place};
 use crate::files::shell_quote;
 
-/// Name of a new host in the suggested changes.
+/// Placeholder name for a new host in the suggested changes.
 pub const NEW_HOST: &str = "another host";
-/// The name for a second new host.
+/// Placeholder name for a second new host.
 pub(super) const THIRD_HOST: &str = "a third host";
 /// The default priority of a replica.
 const USUAL_PRIORITY: u32 = 100;
 const FIRST_PRIORITY: u32 = 1;
 
-/// A change to a deployment. Processes are given by their index before the change.
+/// A change to a deployment. Processes are identified by their index before the change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
     /// SENTINEL RESET: forgets sentinels that are down.
@@ -31,7 +31,7 @@ pub enum Change {
     Start(usize),
     /// SENTINEL SET quorum.
     Quorum(usize),
-    /// CONFIG SET replica-priority: allows the promotion of this replica.
+    /// CONFIG SET replica-priority: makes this replica eligible for promotion.
     Allow(usize),
     /// SENTINEL FAILOVER: makes this replica the master.
     Failover(usize),
@@ -41,7 +41,7 @@ pub enum Change {
     Add(Part, Place),
 }
 
-/// Returns changes that help the deployment to recover by itself from the loss of any single process, host, rack or zone. Also returns the resulting
+/// Returns changes that help the deployment recover automatically from any single process, host, rack or zone failure, and the resulting
 /// deployment.
 pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
     let mut after = watch.clone();
@@ -66,7 +66,7 @@ impl Puzzle for Watch {
     /// Counts the processes, hosts, racks and zones whose loss is fatal, now and after a failover to each replica, so that the
     /// advice stays valid after the first failover.
     fn cost(&self) -> (usize, u64) {
-        // A current outage is worse than any possible one.
+        // An ongoing outage is worse than any hypothetical one.
         let down = self.judge(&self.down()).class == Class::Fatal;
         let now = if down { self.units().len() } else { 0 };
         (now + fatal(self) + after_failovers(self).iter().map(fatal).sum::<usize>(), 0)
@@ -92,10 +92,10 @@ pub(crate) fn after_failovers(w: &Watch) -> Vec<Watch> {
     (0..w.processes.len()).filter(|&i| w.is_heir(i)).map(|i| changed(w, &[Change::Failover(i)])).collect()
 }
 
-/// Returns all single changes, the easiest first. If none of them is sufficient, also returns combinations of two.
+/// Returns all single changes, easiest first. If none of them is sufficient, also returns pairs of changes.
 fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     let mut places: Vec<Place> = Vec::new();
-    // Without a map of hosts, the host of the sentinel that replied is unknown, so nothing can be moved there.
+    // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved there.
     for p in w.processes.iter().filter(|p| p.host != ASKED) {
         let at = Place { host: p.host.clone(), rack: p.rack.clone(), zone: p.zone.clone() };
         if !places.contains(&at) {
@@ -192,7 +192,7 @@ impl Change {
         }
     }
 
-    /// Returns the steps that an operator has to take for this change, as redis-cli commands or as instructions in words.
+    /// Returns the steps that an operator must take for this change, as redis-cli commands or plain-text instructions.
     fn lines(&self, w: &Watch) -> Vec<String> {
         let name = shell_quote(&w.name);
         let ask = |p: &Process, words: &str| match p.addr.rsplit_once(':') {
@@ -253,7 +253,7 @@ impl Process {
     }
 }
 
-/// Returns the command lines of all changes in order.
+/// Returns the commands that apply `changes`, in order.
 pub fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
     let mut w = watch.clone();
     let mut out = Vec::new();
@@ -264,8 +264,8 @@ pub fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
     out
 }
 
-/// Simulates all losses that were fatal before the changes and no longer are. Returns the number of these losses, and the
-/// number of them after which the deployment has a running master, either the old one or a promoted replica.
+/// Simulates every loss that was fatal before the changes but no longer is. Returns the number of such losses, and how many of
+/// them left a running master (the old one or a promoted replica).
 pub fn prove(before: &Watch, after: &Watch, seed: u64) -> (usize, usize) {
     let fatal: Vec<_> =
         before.units().into_iter().filter(|u| before.judge(&u.nodes).class == Class::Fatal).collect();
@@ -281,8 +281,8 @@ pub fn prove(before: &Watch, after: &Watch, seed: u64) -> (usize, usize) {
     (again.len(), served)
 }
 
-/// Simulates a second loss after each possible failover: the largest host, rack or zone that contains the new master fails.
-/// Returns the number of possible failovers, and the number of these after which sentinels replace the lost master, too.
+/// After each possible failover, simulates the loss of the largest host, rack or zone that contains the new master. Returns the
+/// number of possible failovers, and in how many of them the sentinels also replaced the new master.
 pub fn prove_next(after: &Watch, seed: u64) -> (usize, usize) {
     let all = after_failovers(after);
     let lose = |w: &Watch| {

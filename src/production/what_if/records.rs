@@ -14,7 +14,7 @@ use crate::resp::split_words;
 use crate::text::paste::Pasted;
 use std::collections::BTreeMap;
 
-/// The line number of a process's first field, and all its fields by name.
+/// The fields that describe one process, keyed by name, preceded by the line number of the first field.
 pub(super) type Record = (usize, BTreeMap<String, String>);
 
 /// The first field of every record.
@@ -22,9 +22,10 @@ const FIRST: &str = "name";
 /// The separator between two quoted values in the output of `redis-cli --csv`.
 const CSV: &str = "\",\"";
 
-/// An item in a line.
+/// A token parsed from a line of redis-cli output.
 enum Said {
-    /// A key or a value. If redis-cli quoted or numbered it (`shown`), an empty line after a key is not its value.
+    /// A key or a value. `shown` is true if redis-cli quoted or numbered it. An empty line after such a key is skipped instead
+    /// of being read as its value.
     Word { text: String, shown: bool },
     /// A key with its value.
     Field(String, String),
@@ -32,10 +33,10 @@ enum Said {
     Nothing,
 }
 
-/// Parses all records of a text.
+/// Parses all records in `text`.
 ///
 /// # Errors
-/// Returns the first error with its line.
+/// Returns the first error, with its line number.
 pub(super) fn records(text: &Pasted<'_>) -> Result<Vec<Record>, String> {
     let mut found = Records(Vec::new());
     if text.text.trim_start().starts_with(['[', '{']) {
@@ -44,7 +45,7 @@ pub(super) fn records(text: &Pasted<'_>) -> Result<Vec<Record>, String> {
     }
     // A key whose value has not been read yet.
     let mut open: Option<(usize, String, bool)> = None;
-    // Whether lines have the form `key value`. A line with only a key then means that its value is empty.
+    // Whether lines have the form `key value`, in which case a key on its own has an empty value.
     let mut is_spaced = false;
     for (number, line) in text.lines() {
         for said in said(line, open.is_none(), &mut is_spaced).map_err(|why| format!("{number}: {why}"))? {
@@ -54,7 +55,7 @@ pub(super) fn records(text: &Pasted<'_>) -> Result<Vec<Record>, String> {
                 (Said::Nothing, Some((at, key, _))) => found.field(at, key, String::new())?,
                 (Said::Field(key, value), None) => found.field(number, key, value)?,
                 (Said::Word { text, shown }, None) => open = Some((number, text, shown)),
-                // If empty lines were removed from the text, `flags` follows directly after a `runid` without a value.
+                // If blank lines were stripped from the paste, an empty `runid` is directly followed by the key `flags`.
                 (Said::Word { text, shown }, Some((at, key, _))) if key == "runid" && text == "flags" => {
                     found.field(at, key, String::new())?;
                     open = Some((number, text, shown));
@@ -167,7 +168,7 @@ impl Records {
         let text = |v: &Value| v.as_str().map_or_else(|| v.to_string(), Into::into);
         match value {
             Value::Object(fields) => {
-                // JSON fields may have another order, but a record must start with its name.
+                // JSON fields can come in any order, but a record must start with `name`.
                 let name = fields.get(FIRST).map(|name| (FIRST.to_string(), text(name)));
                 let rest = fields.iter().filter(|(key, _)| *key != FIRST).map(|(k, v)| (k.clone(), text(v)));
                 name.into_iter().chain(rest).try_for_each(|(k, v)| self.field(line, k, v))

@@ -22,7 +22,7 @@ use crate::world::{World, net::NetModel};
 /// Placeholder for the address of the sentinel that replied, because the replies do not contain it.
 pub const ASKED: &str = "asked";
 
-/// The usual maximum duration of a failover after a sentinel considers the master down.
+/// A failover normally finishes within this many seconds of a sentinel considering the master down.
 const USUAL_FAILOVER_S: u64 = 10;
 
 /// The type of a process.
@@ -39,7 +39,7 @@ pub struct Process {
     pub part: Part,
     /// `ip:port`, or [`ASKED`] for the sentinel that replied.
     pub addr: String,
-    /// Whether the process was down when the text was printed.
+    /// Whether the process was down when the output was captured.
     pub down: bool,
     /// The priority of a replica. Zero means that it is never promoted.
     pub priority: u32,
@@ -50,7 +50,7 @@ pub struct Process {
     pub maybe: Vec<String>,
     /// Whether this is a sentinel that sends hello messages but cannot be reached by the sentinel that replied.
     pub greets: bool,
-    /// Whether this is a replica that has been disconnected from its running master for too long to be promoted later.
+    /// Whether this replica has been disconnected from its running master for too long to be eligible for promotion.
     pub stale: bool,
 }
 
@@ -61,7 +61,7 @@ pub struct Watch {
     pub quorum: usize,
     pub down_after_ms: i64,
     pub failover_timeout_ms: i64,
-    /// How long the master had been down when the text was printed, in seconds.
+    /// How long the master had been down when the output was captured, in seconds.
     pub down_s: Option<u64>,
     /// Whether enough sentinels agree that the master is down.
     pub is_agreed: bool,
@@ -105,13 +105,13 @@ impl Watch {
     /// Parses the replies of a sentinel.
     ///
     /// # Errors
-    /// Returns all errors with their lines.
+    /// Returns all errors, with their line numbers.
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         read(file, text)
     }
 
-    /// Sets the host, rack and zone of each process from a host map. `places` describes the format. In the map, [`ASKED`] is
-    /// a name for the sentinel that replied.
+    /// Sets each process's host, rack and zone from a host map (see `places` for the format). In the map, [`ASKED`] refers to
+    /// the sentinel that replied.
     ///
     /// # Errors
     /// Same as `places`.
@@ -126,7 +126,7 @@ impl Watch {
         Ok(())
     }
 
-    /// Returns all units that contain processes.
+    /// Returns every unit (node, host, rack or zone) that contains at least one process.
     pub fn units(&self) -> Vec<Unit> {
         units_of(&self.processes.iter().map(Process::placed).collect::<Vec<_>>())
     }
@@ -153,7 +153,7 @@ impl Watch {
         (0..self.processes.len()).filter(|&i| self.processes[i].down).collect()
     }
 
-    /// Says which processes are down, whether a failover will follow, and what to do next. Empty if none is down.
+    /// Describes which processes are down, whether a failover will follow, and what to do next. Empty if all are up.
     pub(crate) fn present(&self) -> Vec<String> {
         let down: Vec<&Process> = self.processes.iter().filter(|p| p.down).collect();
         let master = self.of(Part::Master).next();
@@ -203,8 +203,8 @@ impl Watch {
         lines
     }
 
-    /// Determines the effect of losing units. If a fatal loss includes a process whose host is only assumed, the reason says
-    /// so.
+    /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose host was guessed, the reason
+    /// mentions the guess.
     pub(crate) fn judge_units(&self, units: &[Unit]) -> Judged {
         let mut judged = self.judge(&units.iter().flat_map(|u| u.nodes.iter().copied()).collect());
         let guessed = |u: &Unit, i: usize| {
@@ -217,7 +217,7 @@ impl Watch {
         judged
     }
 
-    /// Returns whether a process can become the master.
+    /// Returns whether process `i` is a replica that is eligible for promotion.
     pub(super) fn is_heir(&self, i: usize) -> bool {
         let p = &self.processes[i];
         p.part == Part::Replica && p.priority > 0 && !p.stale && !p.down
@@ -261,8 +261,8 @@ impl Watch {
         Judged { class, why, master }
     }
 
-    /// Simulates the loss of these processes. Returns the time in ms until a sentinel names another master, or `None` if that takes too long. Clients
-    /// cannot find the new master earlier.
+    /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new master, which is the earliest that
+    /// clients can find it, or `None` on timeout.
     pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
         let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
         if !w.run_until_formed() {
@@ -331,7 +331,7 @@ pub(super) mod tests {
         pairs.iter().map(|(k, v)| format!("{k}\n{v}\n")).collect()
     }
 
-    /// Returns Sentinel's replies about a master with two replicas and three sentinels, as redis-cli writes them to a pipe.
+    /// Returns sample Sentinel replies for a master with two replicas and three sentinels, in redis-cli's raw format.
     pub fn text() -> String {
         let mut out = record(&[
             ("name", "mymaster"),

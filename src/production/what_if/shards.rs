@@ -1,6 +1,6 @@
-//! A compact representation of owners and replicas, to determine quickly what happens when nodes are lost.
+//! A compact representation of slot owners and their replicas, for quickly evaluating the loss of nodes.
 //!
-//! The calculation only looks at the lost nodes and their shards, regardless of the size of the cluster.
+//! Only the lost nodes and their shards are examined, so the cost does not depend on the size of the cluster.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,10 @@ use super::{layout::Layout, loss::Class};
 #[derive(Clone, Debug)]
 pub struct Shards {
     nodes: Vec<Node>,
-    /// The replicas of each node, as ascending indexes.
+    /// The indices of each node's replicas, in ascending order.
     replicas: Vec<Vec<usize>>,
     voters: u32,
-    /// Number of masters with slots and without replicas.
+    /// Number of masters that own slots but have no replica.
     bare: u32,
 }
 
@@ -24,11 +24,11 @@ struct Node {
     /// Index of the node that owns these slots in the original layout.
     estate: usize,
     may_lead: bool,
-    /// The node's position in the order of node ids.
+    /// The node's position when all nodes are sorted by id.
     rank: usize,
 }
 
-/// The effect of losing some nodes, in numbers. There may be a million of these structs.
+/// A numeric summary of the effect of losing some nodes. Kept small, because a survey can hold a million of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Toll {
     pub class: Class,
@@ -40,9 +40,9 @@ pub struct Toll {
     pub stranded: u32,
     /// Number of remaining masters with slots. Each has one vote.
     pub votes: u32,
-    /// Number of votes that an election needs.
+    /// Number of votes needed to win an election.
     pub needed: u32,
-    /// Number of masters without a replica after replicas have replaced the lost masters.
+    /// Number of masters left without a replica once the failovers have completed.
     pub bare: u32,
 }
 
@@ -108,7 +108,7 @@ impl Shards {
     pub fn needed(&self) -> u32 {
         self.voters / 2 + 1
     }
-    /// Returns the first remaining replica that may replace a master, if there is one.
+    /// Returns the master's first surviving replica that is eligible for promotion, if any.
     pub fn heir(&self, master: usize, gone: impl Fn(usize) -> bool) -> Option<usize> {
         self.replicas[master].iter().copied().find(|&r| !gone(r) && self.nodes[r].may_lead)
     }
@@ -137,7 +137,7 @@ impl Shards {
         Toll { class, masters, slots, stranded, votes, needed, bare: self.bare_after(lost) }
     }
 
-    /// Returns the number of masters without a replica after these nodes are lost and replicas have replaced the lost masters.
+    /// Returns the number of masters left without a replica once these nodes are lost and the failovers have completed.
     fn bare_after(&self, lost: &BTreeSet<usize>) -> u32 {
         let mut touched: Vec<usize> = lost.iter().map(|&k| self.master(k).unwrap_or(k)).collect();
         touched.extend(lost.iter().copied().filter(|&k| self.master(k).is_some()));
@@ -191,7 +191,7 @@ impl Shards {
         (self.nodes[master].slots, self.nodes[master].estate) = (new.slots, new.estate);
     }
 
-    /// Returns whether this is a master without slots and replicas.
+    /// Returns whether node `k` is a master with neither slots nor replicas.
     pub fn is_idle(&self, k: usize) -> bool {
         self.nodes[k].master.is_none() && self.nodes[k].slots == 0 && self.replicas[k].is_empty()
     }
@@ -239,7 +239,8 @@ pub(super) mod tests {
     use super::*;
     use crate::base::fuzz;
 
-    /// Generates small clusters: masters with up to three replicas on hosts in racks, some of them without slots or unable to take over.
+    /// Generates small clusters spread over hosts and racks, with up to three replicas per master. Some masters have no slots, and some
+    /// replicas cannot be promoted.
     pub fn layouts() -> impl Strategy<Value = Layout> {
         let replica = (0..5usize, prop::bool::weighted(0.15));
         let shard = (0..5usize, prop::collection::vec(replica, 0..4), prop::bool::weighted(0.9));
@@ -248,7 +249,7 @@ pub(super) mod tests {
             let mut add = |host: usize, master, slots, no_failover| {
                 let k = members.len();
                 members.push(Member {
-                    // The order of the ids differs from the order of the nodes.
+                    // Scramble the ids so that they do not sort in node order.
                     id: format!("{:040x}", k * 7 % 31),
                     addr: format!("10.0.0.{}:7000", k + 1),
                     master,
@@ -279,7 +280,7 @@ pub(super) mod tests {
         })
     }
 
-    /// Calculates the same as `toll`, with a simpler and slower implementation of the rules.
+    /// A simple but slow reference implementation of `toll`.
     fn plainly(l: &Layout, lost: &BTreeSet<usize>) -> Toll {
         let voters: Vec<usize> = l.voters().collect();
         let needed = voters.len() / 2 + 1;

@@ -1,8 +1,8 @@
-//! Determines what happens to a cluster when a node, host, rack or zone is lost, or two of the same type, and simulates the
-//! resulting outages.
+//! Determines what happens to a cluster when it loses a node, host, rack or zone, or two of the same type, and simulates the resulting
+//! outages.
 //!
-//! Losses are equivalent if they look the same to the protocol, with the same number of lost masters, remaining replicas and spare votes. Only one of each kind is
-//! simulated.
+//! Losses are equivalent if the protocol cannot tell them apart: they have the same number of lost masters, surviving replicas and spare
+//! votes. Only one loss from each equivalence class is simulated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,24 +13,25 @@ use super::trial::{SMALL, outages};
 use crate::base::listed;
 use crate::lab::parallel::{par_filter_map, par_map};
 
-/// The loss of one or two units (nodes, hosts, racks or zones) and its effect. There may be a million of these structs, so
-/// they contain no text.
+/// The loss of one or two units (nodes, hosts, racks or zones) and its effect. Holds no strings, because a survey can have a
+/// million cases.
 #[derive(Clone, Copy, Debug)]
 pub struct Case {
     pub toll: Toll,
-    /// For two units, the effect of losing one after the other in the worse order, with enough time to recover in between.
+    /// For a pair of units, the effect of losing them one at a time, with time to recover in between, in whichever order is
+    /// worse.
     pub staggered: Option<Class>,
     first: u32,
     second: Option<u32>,
     kind: Option<u32>,
 }
 
-/// Equivalent losses, as defined at the top of this file. Only the first one is simulated.
+/// A class of equivalent losses (see the module documentation). Only its first member is simulated.
 #[derive(Clone, Debug)]
 struct Kind {
     /// The nodes that are down in the simulation, including any that were down before.
     lost: BTreeSet<usize>,
-    /// Sorted outages in ms. `f64::MAX` means that some slots stayed without a master.
+    /// Outage durations in ms, sorted. `f64::MAX` means that some slots never got a new master.
     outages: Vec<f64>,
 }
 
@@ -44,11 +45,11 @@ impl Case {
     }
 }
 
-/// Receives the progress of a long job, and can stop it.
+/// Receives progress reports from a long-running job, and can cancel it.
 pub trait Observer: Sync {
     /// Returns whether to continue.
     fn goes_on(&self) -> bool;
-    /// Adds to the number of outages that will be simulated.
+    /// Adds `more` to the expected number of simulations.
     fn expects(&self, more: u64);
     /// Reports a finished simulation.
     fn one_more(&self);
@@ -67,19 +68,18 @@ pub struct Survey<'a> {
     /// Nodes whose host is unknown.
     unplaced: BTreeSet<usize>,
     kinds: Vec<Kind>,
-    /// Number of pairs of units whose loss was not checked, because the job was stopped early.
+    /// Number of unit pairs left unchecked because the job was cancelled.
     untried: u64,
 }
 
-/// Maximum number of nodes for which the loss of two units is checked. A cluster of this size has eight million pairs, which
-/// need more than a gigabyte.
+/// Maximum cluster size, in nodes, for which double failures are checked. A cluster this large has eight million pairs, which
+/// take more than a gigabyte of memory.
 pub const MOST_NODES: usize = 4_000;
 
 /// The properties that decide how the cluster reacts to an outage: the number of remaining replicas of each lost master, and
 /// the number of spare votes, up to [`MANY_VOTES`].
 type Likeness = (Vec<usize>, u32);
-/// Maximum number of spare votes to distinguish. Spare votes are the remaining votes beyond a majority, and more than this
-/// make no difference.
+/// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no difference to the outcome.
 pub(super) const MANY_VOTES: u32 = 3;
 
 impl<'a> Survey<'a> {
@@ -91,7 +91,7 @@ impl<'a> Survey<'a> {
         let mut s = Survey { layout, units, shards, already, unplaced, singles, doubles, kinds, untried: 0 };
         let lost_now = (0..s.units.len() as u32).filter(|&a| !s.is_gone(a as usize));
         s.singles = lost_now.map(|a| s.judged(a, None, None)).collect();
-        // For a small cluster, don't ask `watch` whether to continue, because the survey takes only milliseconds.
+        // A small cluster is surveyed in milliseconds, so don't check for cancellation.
         let goes_on = || layout.members.len() <= SMALL || watch.goes_on();
         let with_doubles = with_doubles && layout.members.len() <= MOST_NODES;
         if with_doubles {
@@ -104,8 +104,8 @@ impl<'a> Survey<'a> {
         s
     }
 
-    /// Returns the number of pairs that a complete survey checks. All pairs of units of the same type count, because such
-    /// units only share nodes whose host is unknown.
+    /// Returns the number of pairs in a complete survey. Every pair of units of the same type counts, because such units
+    /// overlap only in nodes whose host is unknown.
     fn count_pairs(&self) -> u64 {
         let mut of_kind: BTreeMap<UnitKind, u64> = BTreeMap::new();
         self.singles.iter().for_each(|c| *of_kind.entry(self.units[c.first()].kind).or_default() += 1);
@@ -193,8 +193,8 @@ impl<'a> Survey<'a> {
         Ok(())
     }
 
-    /// Returns the sorted outages of this loss, or of an equivalent one, in ms. `f64::MAX` means that some slots stayed
-    /// without a master. Empty if nothing was simulated.
+    /// Returns the sorted outage durations in ms for this loss or an equivalent one. `f64::MAX` means that some slots never got
+    /// a new master. Empty if nothing was simulated.
     pub fn outages(&self, c: &Case) -> &[f64] {
         c.kind.map_or(&[], |k| &self.kinds[k as usize].outages)
     }
@@ -205,8 +205,8 @@ impl<'a> Survey<'a> {
         self.already.iter().copied().filter(|&k| !self.shards.votes(k))
     }
 
-    /// Returns the number of units whose loss is fatal now, but not in `after`, the layout after some moves. Also returns
-    /// for how many of them a simulation confirms that all slots are served again. A unit is a node, host, rack or zone.
+    /// Returns the number of units (nodes, hosts, racks or zones) whose loss is fatal now but not in the rearranged layout
+    /// `after`, and how many of those losses end with all slots served again in a simulation.
     ///
     /// # Errors
     /// See [`Base::new`].
@@ -240,13 +240,12 @@ impl<'a> Survey<'a> {
         Ok((mended, served.map(|(n, _)| n).sum()))
     }
 
-    /// Returns whether outages are simulated on extracts, that is, on parts of the cluster. See [`super::extract`].
+    /// Returns whether outages are simulated on extracts instead of the whole cluster. See [`super::extract`].
     pub fn takes_extracts(&self) -> bool {
         self.layout.members.len() > SMALL && !self.kinds.is_empty()
     }
 
-    /// Returns the number of finished cases and the number of all cases. A case that needs simulations is finished after
-    /// `trials` of them.
+    /// Returns the number of finished cases and the total. A case that needs simulating is finished after `trials` runs.
     pub fn tried(&self, trials: u64) -> (u64, u64) {
         let all = || self.singles.iter().chain(&self.doubles);
         let is_settled =

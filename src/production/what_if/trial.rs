@@ -15,7 +15,7 @@ use crate::trace::Level;
 use crate::world::plan::{Action, Formation, NodeLayout, NodeSpec, Plan, Start};
 use crate::world::{FORMATION_LIMIT, World, net::NetModel};
 
-/// A simulated cluster that is formed and has not lost any nodes yet.
+/// A fully formed simulated cluster, before any nodes are lost.
 #[derive(Clone, Debug)]
 pub struct Base {
     world: World,
@@ -24,7 +24,7 @@ pub struct Base {
 
 /// How long the cluster idles before nodes are killed, so that its pings are evenly distributed by then.
 const WARM_UP: Dur = Dur::secs(3);
-/// Number of events to simulate before asking the caller again whether to continue.
+/// Number of events to simulate between checks for cancellation.
 const EVENTS: u32 = 10_000;
 
 impl Base {
@@ -91,7 +91,7 @@ impl Base {
         Ok(wanted().then(|| Base { world, timeout: Dur::ms(node_timeout_ms) }))
     }
 
-    /// Returns a copy that continues with different random numbers for each `number`. Zero keeps the original ones.
+    /// Returns a copy whose random generators are reseeded with `number`. Zero leaves them unchanged.
     fn future(&self, number: u64) -> Base {
         let mut base = self.clone();
         if number > 0 {
@@ -106,14 +106,14 @@ impl Base {
         self.clone().lose(lost, &|| true).filter(|ms| *ms != f64::MAX)
     }
 
-    /// Like [`Base::outage`], without copying the world. Returns `f64::MAX` if some slots are not served again, or `None` if it was stopped.
+    /// Like [`Base::outage`], but without cloning the world. Returns `f64::MAX` if some slots never recover, or `None` if cancelled.
     pub(super) fn lose(self, lost: &BTreeSet<usize>, wanted: &dyn Fn() -> bool) -> Option<f64> {
         let mut w = self.world;
         let at = w.now();
         for &k in lost {
             w.act(&Action::Kill { node: w.plan.nodes[k].name.clone() });
         }
-        // Time for the detection, an election, and one retry after 4 x node-timeout.
+        // Allow time for failure detection, an election, and one retry after 4 x node-timeout.
         let limit = at + Dur(self.timeout.0 * 8) + Dur::secs(10);
         let mut t = at;
         while covered(&w) < SLOTS.into() {
@@ -132,15 +132,15 @@ impl Base {
     }
 }
 
-/// Maximum number of nodes in a cluster that is simulated as a whole. Of larger clusters, only parts are simulated.
+/// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
 pub(super) const SMALL: usize = 100;
-/// Number of trials that start from copies of the same cluster, because forming it takes much longer than simulating a loss.
+/// Number of trials that share one formed cluster, since forming it takes much longer than simulating a loss.
 const SERIES: u64 = 10;
-/// Maximum number of node pairs in all parallel simulations of large clusters together. Each pair needs about 400 bytes.
+/// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair takes about 400 bytes.
 const PAIRS: usize = 1_000_000;
 
-/// Simulates the loss of each set of nodes several times. For each set, returns the sorted durations of the outages in ms. A
-/// duration is `f64::MAX` if some slots are not served again. If `watch` stops the simulation, there are fewer durations.
+/// Simulates the loss of each set of nodes several times, and returns each set's sorted outage durations in ms. `f64::MAX`
+/// means that some slots never recovered. The lists are incomplete if `watch` cancels the job.
 ///
 /// # Errors
 /// See [`Base::new`].
@@ -190,7 +190,7 @@ pub(super) fn outages(
     Ok(known.iter().map(|outages| sorted(outages)).collect())
 }
 
-/// Returns the number of slots of running masters whose cluster state is `ok`.
+/// Returns the number of slots served by running masters whose cluster state is `ok`.
 fn covered(w: &World) -> usize {
     let buses = w.servers().filter_map(|(_, s)| s.bus.as_ref());
     let mut all = SlotSet::default();

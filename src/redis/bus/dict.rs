@@ -1,4 +1,4 @@
-//! Reproduces the visible effects of Redis's hash table of nodes: the order of iteration, and the odds of a random pick.
+//! Reproduces the observable behaviour of Redis's node hash table: its iteration order and the bias of its random picks.
 
 use super::node::RowIdx;
 use crate::base::rng::{Counter, mix};
@@ -91,11 +91,11 @@ impl Dict {
         self.order.capacity() * 9
     }
 
-    /// The rows in Redis's order of iteration.
+    /// The rows in Redis's iteration order.
     pub fn rows(&self) -> &[RowIdx] {
         &self.order
     }
-    /// Sorts rows into the order of iteration.
+    /// Sorts rows into iteration order.
     pub fn sort(&self, rows: &mut [RowIdx]) {
         if rows.len() < 2 {
             return;
@@ -130,7 +130,7 @@ impl Dict {
         while filled < count {
             let random = rng.u64();
             for half in [random as u32, (random >> 32) as u32] {
-                // Without a branch, because a processor cannot predict which draws are accepted.
+                // Branchless, because the CPU cannot predict which draws are accepted.
                 let (row, is_accepted) = self.pick(half);
                 picks[filled % (2 * BATCH)] = row;
                 filled += usize::from(is_accepted);
@@ -142,8 +142,8 @@ impl Dict {
 /// Maximum number of rows to pick in one call of [`Dict::fill_random`].
 pub const BATCH: usize = 16;
 
-/// Limits for [`Dict::pick`], by the number of nodes in a bucket. A random 32-bit number is below the limit for `n` nodes
-/// with a probability of `1 / n`. The limit for a free row is 0. Precomputed, because a division is slow.
+/// Acceptance thresholds for [`Dict::pick`], indexed by the number of nodes `n` in a bucket. A random 32-bit number falls below
+/// the threshold with probability `1 / n` (never for a free row). Precomputed to avoid a division.
 const ACCEPTED_BELOW: [u64; 1 << u8::BITS] = {
     let (mut limits, mut sharing) = ([0; 1 << u8::BITS], 1);
     while sharing < limits.len() {

@@ -3,9 +3,9 @@
 use super::node::RowIdx;
 use crate::trace::NodeId;
 
-/// All failure reports that one node knows.
+/// All failure reports known to one node.
 ///
-/// They are stored by reporter, because a packet contains one node's reports about many nodes. This saves time when hundreds
+/// They are grouped by reporter, because a packet contains one node's reports about many nodes. This saves time when hundreds
 /// of masters fail together.
 #[derive(Clone, Debug, Default)]
 pub struct Reports {
@@ -22,12 +22,12 @@ pub struct Reports {
     since: u64,
 }
 
-/// A reported node.
+/// A node that has been reported as failing.
 #[derive(Clone, Copy, Debug)]
 struct Suspect {
     row: RowIdx,
     reports: u32,
-    /// Lower bound for the times of all reports about this node, in ms.
+    /// A lower bound on the timestamps of all reports about this node, in ms.
     oldest: u64,
 }
 
@@ -41,8 +41,8 @@ struct Reporter {
 const NEVER: u32 = 0;
 
 impl Reports {
-    /// When a new report requires a different `since`, it is set to this many ms before that report. This leaves room for
-    /// earlier times, in case the clock is set back.
+    /// When `since` has to be rebased, it is set this many ms before the new report. This leaves room for earlier timestamps,
+    /// in case the clock is set back.
     const REACH_MS: u64 = 1 << 31;
 
     #[inline]
@@ -164,7 +164,7 @@ impl Reports {
         place
     }
 
-    /// Returns the index of a reporter. If it is unknown, returns the index at which to insert it as the error.
+    /// Binary-searches for a reporter. Returns `Ok` with its index, or `Err` with the insertion point.
     fn find(&self, by: NodeId) -> Result<usize, usize> {
         self.reporters.binary_search_by_key(&by, |r| r.by)
     }
@@ -179,8 +179,8 @@ impl Reports {
         &mut self.reporters[self.last]
     }
 
-    /// Converts a time in ms to a 32-bit offset from `since`. If it is out of range, moves `since`, then converts and clamps
-    /// all stored offsets.
+    /// Converts a time in ms to a 32-bit offset from `since`. If it does not fit, rebases `since` and all stored offsets,
+    /// clamping them as needed.
     fn within_reach(&mut self, at: u64) -> u32 {
         if at <= self.since || at - self.since > u64::from(u32::MAX) {
             let since = at.saturating_sub(Reports::REACH_MS);
@@ -194,8 +194,7 @@ impl Reports {
     }
 }
 
-/// Returns the length for a reporter's list that must contain the index `place`. It is rounded up, so that the list rarely
-/// has to grow.
+/// Returns the length a reporter's list needs in order to hold index `place`, rounded up so that it rarely has to grow.
 fn padded_len(place: usize) -> usize {
     (place + 1).next_multiple_of(if place < 8 { 8 } else { 64 })
 }

@@ -14,10 +14,10 @@ use crate::trace::{CantFailover, ConnId, DenyReason, EpochCause, Fact, FactId, F
 const MF_PAUSE_MULT: u64 = 2;
 /// Minimum time between two log lines with the same reason. redis: CLUSTER_CANT_FAILOVER_RELOG_PERIOD @7.0.15
 const RELOG_PERIOD_S: u64 = 300;
-/// The reason for a delayed failover is logged only after the master has been FAIL for the node timeout plus this time.
+/// The reason a failover is stalled is logged only once the master has been FAIL for the node timeout plus this long.
 const NO_LOG_GRACE_MS: u64 = 5000;
 
-/// My own election. redis: clusterState failover_auth_* @7.0.15
+/// The state of this replica's own election. redis: clusterState failover_auth_* @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Election {
     /// When my election starts or started, in ms; 0 if none is scheduled.
@@ -31,7 +31,7 @@ pub struct Election {
     /// Number of other shards with a failed master whose elections start before mine.
     pub shard_rank: u32,
     pub epoch: u64,
-    /// Why the failover does not proceed.
+    /// Why the failover is currently stalled.
     pub cant: Option<CantFailover>,
     logged_at_s: u64,
     /// The trace event that scheduled or started this election.
@@ -71,7 +71,7 @@ pub enum FailoverOption {
     Takeover,
 }
 
-/// Returns whether data of this age, in seconds, is too old for a replica with this redis.conf to start an election.
+/// Returns whether data that is `seconds` old is too stale for a replica with this configuration to start an election.
 pub fn is_too_old(conf: &Config, seconds: u64) -> bool {
     let timeout = conf.cluster_node_timeout;
     let mut age = seconds * 1000;
@@ -100,7 +100,7 @@ impl Bus {
             && (self.row(master).numslots > 0 || rules.replaces_empty_master)
     }
 
-    /// Schedules an election, starts it, and takes over once it is won. Runs in every cron of a replica, and in
+    /// Schedules an election, starts it, and takes over once it is won. Called on every cron run on a replica, and from
     /// `before_sleep` after events such as a vote.
     ///
     /// redis: clusterHandleSlaveFailover @7.0.15
@@ -199,7 +199,7 @@ impl Bus {
             offset: self.offset(host),
             shard_rank: self.election.shard_rank.into(),
         };
-        // Prefer the cause that is stored for my master, because `self.because` may be about another master that failed later.
+        // Prefer the cause recorded for my master, because `self.because` may refer to another master that failed later.
         let failed = match me_master {
             Some(m) if self.manual.end == 0 => self.row(m).rare().because,
             _ => FactId::NONE,
@@ -301,7 +301,7 @@ impl Bus {
         };
         let link = self.row(s).link;
         if link.is_some() {
-            // Without a link, the vote counts as given but is never sent.
+            // If there is no link, the vote still counts as cast but is never sent.
             let packet = self.packet(cx, host, kind, body);
             self.post(cx, link, to, packet);
         }
@@ -435,7 +435,7 @@ impl Bus {
         }
     }
 
-    /// Lets the election of a manual failover start.
+    /// Allows the manual failover to proceed to its election.
     fn allow_manual_failover(&mut self, cx: &mut Cx<'_>) {
         if cx.rules.cluster.manual_resets_election {
             self.reset_election(cx);

@@ -13,14 +13,14 @@ const REPORT_VALIDITY_MULT: u64 = 2;
 /// If a failed master is reachable again and nobody took its slots, FAIL is cleared after this many node timeouts.
 /// redis: CLUSTER_FAIL_UNDO_TIME_MULT @7.0.15
 const FAIL_UNDO_TIME_MULT: u64 = 2;
-/// Minimum time for which the cluster state of a restarted master stays `fail`. redis: CLUSTER_WRITABLE_DELAY @7.0.15
+/// After a restart, a master's cluster state stays `fail` for at least this long. redis: CLUSTER_WRITABLE_DELAY @7.0.15
 const WRITABLE_DELAY_MS: u64 = 2000;
-/// Limits of the delay before a master that was in a minority accepts queries again. redis: CLUSTER_MIN_REJOIN_DELAY,
-/// CLUSTER_MAX_REJOIN_DELAY @7.0.15
+/// Bounds on how long a master waits after leaving a minority partition before it accepts queries again. redis:
+/// CLUSTER_MIN_REJOIN_DELAY, CLUSTER_MAX_REJOIN_DELAY @7.0.15
 const REJOIN_DELAY_MS: std::ops::RangeInclusive<u64> = 500..=5000;
 
 impl Bus {
-    /// Marks a silent node as PFAIL. Some versions then mark it as FAIL at once if enough masters report it.
+    /// Marks an unresponsive node as PFAIL. Some versions escalate to FAIL at once if enough masters have reported it.
     pub(super) fn mark_pfail(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
         assert!(!self.row(r).is(flag::PFAIL | flag::FAIL), "PFAIL is set once");
         self.set_flags(r, flag::PFAIL, 0);
@@ -171,8 +171,8 @@ impl Bus {
         }
     }
 
-    /// Returns whether this node is a master that started less than two seconds ago, and whose cluster state is still
-    /// `fail`. During this time, other nodes can tell it that it was replaced.
+    /// Returns whether this node is a master that started less than two seconds ago and whose cluster state is still `fail`.
+    /// The delay gives other nodes time to tell it that it has been replaced.
     pub(super) fn has_just_started(&self, now: u64) -> bool {
         let may_serve = self.first_call_time + WRITABLE_DELAY_MS;
         self.me().is_master() && !self.state_ok && (self.first_call_time == 0 || now < may_serve)

@@ -9,7 +9,7 @@ use crate::base::rng::{Counter, scale};
 use crate::params::GOSSIP_SHARE;
 use crate::trace::{Fact, Level, NodeId};
 
-/// How far in the future a gossiped pong time may lie before it is ignored.
+/// A gossiped PONG time that is further in the future than this is ignored.
 const FUTURE_TOLERANCE_MS: u64 = 500;
 /// In a cluster with more masters than this, only the first failure report about a node is traced at `Level::Headline`.
 const MAX_HEADLINE_REPORTERS: u32 = 100;
@@ -23,7 +23,7 @@ pub struct Gossip {
     /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is none.
     pub pong_received: u32,
     pub flags: u16,
-    /// Whether the sender waits for the node to answer a ping.
+    /// Whether the sender has an unanswered ping to the node.
     pub pinged: bool,
 }
 
@@ -108,8 +108,8 @@ impl Bus {
         section
     }
 
-    /// Processes the gossip of another node, that is, what it believes about others. `sender` is `None` for a MEET from a stranger, whose
-    /// gossip may not add nodes.
+    /// Processes the gossip section of a received packet. `sender` is `None` for a MEET from an unknown node, whose gossip is not allowed
+    /// to add nodes.
     ///
     /// redis: clusterProcessGossipSection @7.0.15
     pub(super) fn process_gossip(

@@ -13,21 +13,21 @@ use super::{Bus, Host, Order, todo};
 use crate::redis::request::Command;
 use crate::trace::{ConnId, Fact, Level, NodeId};
 
-/// Time for which a node that was removed with CLUSTER FORGET cannot be added again. redis: CLUSTER_BLACKLIST_TTL @7.0.15
+/// How long a node stays blacklisted after CLUSTER FORGET. redis: CLUSTER_BLACKLIST_TTL @7.0.15
 pub const BLACKLIST_TTL_MS: u64 = 60_000;
 
 /// Indices into `Bus::bytes`.
 pub const SENT: usize = 0;
 pub const RECEIVED: usize = 1;
 
-/// The purpose of a bus connection. It is packed into the tag of the connection, which is a number.
+/// The purpose of a bus connection, packed into the connection's numeric tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkTag {
-    /// The link that I opened to the node of this row.
+    /// My outbound link to the node in this row.
     Out(RowIdx),
-    /// A link that the node of this row opened to me.
+    /// An inbound link from the node in this row.
     In(RowIdx),
-    /// A link that an unknown node opened to me.
+    /// An inbound link from an unknown node.
     Stranger,
 }
 
@@ -128,7 +128,7 @@ impl Bus {
         (row.inbound, row.inbound_ctime) = (conn, cx.now.ms());
     }
 
-    /// Binds an inbound link to the node that opened it, and closes an older one.
+    /// Binds an inbound link to the node that opened it, and closes that node's previous inbound link, if any.
     ///
     /// redis: setClusterNodeToInboundClusterLink @7.0.15
     pub(super) fn bind_inbound(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId) {
@@ -153,7 +153,7 @@ impl Bus {
         cx.send(conn, Message::Bus(Box::new(packet)));
     }
 
-    /// Adds the length of a packet to the byte counts of CLUSTER INFO.
+    /// Adds the packet's length to the byte counters shown in CLUSTER INFO.
     pub(super) fn count_bytes(&mut self, way: usize, packet: &Packet) {
         let [all, published] = &mut self.bytes[way];
         *all += u64::from(packet.wire_len());
@@ -267,7 +267,7 @@ impl Bus {
         self.blacklist.iter().filter_map(|&(node, expire)| Some((node, left(expire)?))).collect()
     }
 
-    /// Forgets the nodes that another node was told to forget, except me and my master.
+    /// Applies a blacklist received from another node: forgets every node on it except me and my master.
     pub(super) fn learn_forgotten(&mut self, cx: &mut Cx<'_>, host: &Host, forgotten: &[(NodeId, u64)]) {
         for &(node, seconds) in forgotten {
             let known = self.find(node).filter(|&r| r != ME && self.me().slaveof != r);
@@ -303,7 +303,7 @@ impl Bus {
         cx.names.endpoint(Endpoint { ip: Some(announced_ip(cx.names, p)), port: p.port, cport: p.cport })
     }
 
-    /// Learns a node's address from a packet that did not arrive on my link to it. Returns true if the address changed.
+    /// Updates a node's address from a packet, unless the packet arrived on my outbound link. Returns true if it changed.
     ///
     /// redis: nodeUpdateAddressIfNeeded @7.0.15
     pub(super) fn update_address(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId, p: &Packet) -> bool {
@@ -326,7 +326,7 @@ impl Bus {
         true
     }
 
-    /// Returns whether the packet's sender still has the address that this node knows.
+    /// Returns whether the sender's address still matches the one in the node table.
     pub(super) fn has_known_address(&self, names: &Registry, r: RowIdx, p: &Packet) -> bool {
         let known = names.endpoint_of(self.row(r).endpoint);
         known.ip == Some(announced_ip(names, p)) && (known.port, known.cport) == (p.port, p.cport)

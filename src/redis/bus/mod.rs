@@ -68,11 +68,11 @@ pub struct Host {
     /// Redis's cached clocks: `server.mstime` in ms, and `server.unixtime` in seconds.
     pub mstime: u64,
     pub unixtime: u64,
-    /// Whether any database has keys. If not, there is nothing to delete when I lose a slot.
+    /// Whether any database has keys. If not, there is nothing to delete when this node loses a slot.
     pub has_keys: bool,
 }
 
-/// A request of the bus to the server.
+/// An action that the bus asks the server to perform.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Order {
     /// Become (or stay) a replica of this address. redis: replicationSetMaster @7.0.15
@@ -83,13 +83,13 @@ pub enum Order {
     UpdateState,
     /// redis: pauseClients, CLIENT_PAUSE_WRITE @7.0.15
     PauseWrites { ms: u64 },
-    /// Process writes again.
+    /// Resume processing writes.
     Unpause,
     /// Delete the keys of a slot that I lost. redis: delKeysInSlot @7.0.15
     DeleteKeys { slot: u16 },
     /// Empty the dataset, after CLUSTER RESET or CLUSTER REPLICATE NO ONE on a replica.
     FlushAll,
-    /// Deliver a message that was published at another node.
+    /// Deliver a message that was published on another node.
     Publish { words: Command, shard: bool },
     /// Unsubscribe clients from the shard channels of slots that my shard lost. redis: removeChannelsInSlot @7.0.15
     CloseChannels(Box<SlotSet>),
@@ -97,7 +97,7 @@ pub enum Order {
     Exit { code: i32 },
 }
 
-/// Work left for before_sleep. redis: CLUSTER_TODO_* @7.0.15
+/// Work deferred to `before_sleep`. redis: CLUSTER_TODO_* @7.0.15
 pub mod todo {
     pub const HANDLE_FAILOVER: u8 = 1;
     pub const UPDATE_STATE: u8 = 2;
@@ -127,16 +127,15 @@ pub struct Bus {
     pub nodes: NodeTable,
     /// The server's redis.conf.
     pub conf: Arc<Config>,
-    /// The address and ports that redis.conf announces. If it announces no address, the node learns its own.
+    /// The announced address and ports from redis.conf. If no address is configured, the node discovers its own.
     announced: Endpoint,
     pub stats_sent: [u64; kind::COUNT],
     pub stats_received: [u64; kind::COUNT],
-    /// Bytes of sent and of received packets. The first number of each pair is the total, the second one is for published
-    /// messages. Only versions that report these numbers count them.
+    /// Bytes sent and received, each as a pair of total and Pub/Sub bytes. Counted only in versions that report them.
     pub bytes: [[u64; 2]; 2],
     rng_ping: Rng,
     pub election: Election,
-    /// Counts how often a replica was attached to a master.
+    /// The number of times a replica has been attached to a master.
     attachments: u32,
     /// Whether I moved to another shard and do not have its data yet.
     has_foreign_data: bool,
@@ -151,14 +150,14 @@ pub struct Bus {
     pub migrating_to: BTreeMap<u16, NodeId>,
     pub importing_from: BTreeMap<u16, NodeId>,
     pub owner_not_claiming: Option<Box<SlotSet>>,
-    /// Nodes removed by CLUSTER FORGET, and when they may be added again, in ms.
+    /// Nodes removed by CLUSTER FORGET, each with the time in ms at which its ban expires.
     pub blacklist: Vec<(NodeId, u64)>,
     pub orders: Vec<Order>,
     among_minority_time: u64,
     first_call_time: u64,
     rng_election: Rng,
     rng_name: Rng,
-    /// The latest trace event about a failure or a failover. Later events of the cron name it as their cause.
+    /// The latest failure or failover trace event. Later events emitted by the cron cite it as their cause.
     because: FactId,
 }
 
@@ -216,7 +215,7 @@ impl Bus {
         bus
     }
 
-    /// Reseeds the random generators, so that a copy of the run can take a different course.
+    /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub(in crate::redis) fn branch(&mut self, salt: u64) {
         let all = [&mut self.rng_ping, &mut self.rng_election, &mut self.rng_name];
         all.into_iter().for_each(|rng| rng.branch(salt));
@@ -255,7 +254,7 @@ impl Bus {
         self.me_mut().endpoint = cx.names.endpoint(Endpoint { ip, ..self.announced });
     }
 
-    /// Does the work that was postponed to the end of this turn, before the turn's packets are sent.
+    /// Runs the work deferred to the end of this turn, before the turn's packets are sent.
     ///
     /// redis: clusterBeforeSleep @7.0.15
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>, host: &Host) {

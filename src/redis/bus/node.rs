@@ -11,7 +11,7 @@ pub type RowIdx = u16;
 pub const NO_ROW: RowIdx = RowIdx::MAX;
 pub const ME: RowIdx = 0;
 
-/// Node flags, by their bits on the wire. redis: cluster.h CLUSTER_NODE_* @7.0.15
+/// Node flags, with their bit values on the wire. redis: cluster.h CLUSTER_NODE_* @7.0.15
 pub mod flag {
     pub const MASTER: u16 = 1;
     pub const SLAVE: u16 = 2;
@@ -38,7 +38,7 @@ pub mod flag {
     };
 }
 
-/// Times of a node's heartbeats, in ms of my host's clock, 0 if never. redis: cluster.h clusterNode @7.0.15
+/// A node's heartbeat timestamps, in ms on the observer's clock, or 0 for never. redis: cluster.h clusterNode @7.0.15
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Heartbeat {
     /// When the unanswered ping was sent, or 0 if there is none.
@@ -48,7 +48,7 @@ pub struct Heartbeat {
 }
 
 impl Heartbeat {
-    /// Replaces the time of the last PONG if gossip tells of a later one.
+    /// Advances the last PONG time if the gossip entry has a more recent one.
     #[inline]
     pub(super) fn with_gossip(self, gossip: &Gossip) -> Heartbeat {
         let pong_received = self.pong_received.max(u64::from(gossip.pong_received) * 1000);
@@ -62,8 +62,8 @@ impl Heartbeat {
 
 /// An observer's view of one node. redis: cluster.h clusterNode @7.0.15
 ///
-/// Fields that most rows never need are in [`Rare`]. Fields that heartbeats use come first. A cluster has a row for each
-/// pair of nodes, so `tests/world/engine.rs` limits its size.
+/// Rarely needed fields are in [`Rare`], and the fields used by heartbeats come first. A cluster has a row for every pair of
+/// nodes, so a test in `tests/world/engine.rs` caps the size of this struct.
 #[derive(Clone, Debug, Default)]
 #[repr(C)]
 pub struct Row {
@@ -89,7 +89,7 @@ pub struct Row {
     pub master_failed: bool,
     /// The connection that the node opened to me, if there is one.
     pub inbound: ConnId,
-    /// Orders the replicas of a master by when they were attached to it.
+    /// A sequence number that orders a master's replicas by when they were attached.
     pub attached: u32,
     pub ctime: u64,
     pub link_ctime: u64,
@@ -97,7 +97,8 @@ pub struct Row {
     pub inbound_ctime: u64,
 }
 
-/// The part of a row that few nodes need, for example after a failure or a vote. Allocated when a field is first set. Times are in ms, 0 if never.
+/// Row fields that are rarely needed, for example only after a failure or a vote. Allocated on first write. Times are in ms, or 0 for
+/// never.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rare {
     pub fail_time: u64,

@@ -1,6 +1,6 @@
 //! nodes.conf: the node table on disk, from which a restarted node loads its state.
 //!
-//! A saved file is a copy of the table. It becomes Redis's exact text only when it is read.
+//! A saved file is held as a copy of the table, and is rendered in Redis's exact text format only when it is read.
 
 use std::fmt::Write as _;
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
@@ -15,7 +15,7 @@ use crate::slot::SlotSet;
 use crate::text::{self, OpenSlot, parse_nodes};
 use crate::trace::{Fact, NodeId};
 
-/// Slots being migrated or imported, each with the other node.
+/// Slots being migrated or imported, each paired with its target or source node.
 pub type OpenList = Vec<(u16, NodeId)>;
 
 /// One node line of the file.
@@ -65,7 +65,7 @@ impl NodesFile {
             NodesFile::Saved(table) => Cow::Owned(table.image()),
         }
     }
-    /// Returns the node that the file belongs to, and its flags.
+    /// Returns the id and flags of the file's `myself` node.
     pub fn myself(&self) -> Option<(NodeId, u16)> {
         match self {
             NodesFile::Image(image) => {
@@ -103,10 +103,10 @@ impl NodesImage {
         told.unwrap_or(if line.master.is_some() { line.master } else { line.id })
     }
 
-    /// Parses a file of a simulated or a real server.
+    /// Parses a nodes.conf written by a simulated or real server.
     ///
     /// # Errors
-    /// All mistakes in the file, one per line.
+    /// Returns all errors in the file, one per line.
     ///
     /// redis: clusterLoadConfig @7.0.15
     pub fn read(file: &[u8], names: &mut Registry) -> Result<NodesImage, String> {
@@ -166,8 +166,8 @@ pub fn flags_text(flags: u16) -> String {
 type OpenSlots<'a> = (&'a [(u16, NodeId)], &'a [(u16, NodeId)]);
 
 impl NodeLine {
-    /// Returns a line of CLUSTER NODES, without the newline. With `shard`, the line has the format that nodes.conf has since
-    /// Redis 7.2.
+    /// Formats this entry as a CLUSTER NODES line, without the newline. If `shard` is given, uses the nodes.conf format of
+    /// Redis 7.2 and later.
     pub fn text(&self, names: &Registry, open: Option<OpenSlots<'_>>, shard: Option<NodeId>) -> String {
         let e = names.endpoint_of(self.endpoint);
         let ip = e.ip.map_or(String::new(), address::shown);
@@ -295,7 +295,7 @@ mod tests {
     use super::*;
     use crate::base::fuzz;
 
-    /// The file of a master that migrates a slot to a node which it has not reached yet.
+    /// The nodes.conf of a master that is migrating a slot to a node it has not yet reached.
     const FILE: &str = "\
         07c37dfeb235213a872192d90877d0cd55635b91 127.0.0.1:30004@31004,host-4 slave,fail? \
         e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca 1426238317239 0 4 disconnected\n\

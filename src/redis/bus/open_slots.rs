@@ -1,6 +1,6 @@
 //! Slot migrations that survive a failover of the source or the target, because the promoted replica continues them.
 //!
-//! This needs the rule `setslot.replicated`. Without it, only the two masters know of a migration, and it ends if one of them
+//! This requires the rule `setslot.replicated`. Without it, only the two masters know about a migration, so it ends if either
 //! fails.
 
 use super::super::Cx;
@@ -9,7 +9,7 @@ use super::{Bus, todo};
 use crate::slot::SlotSet;
 use crate::trace::{Fact, NodeId};
 
-/// A master's claim to its slots, which was just applied to the node table.
+/// A master's slot claim that has just been applied to the node table.
 pub(super) struct Claim<'a> {
     pub sender: RowIdx,
     pub epoch: u64,

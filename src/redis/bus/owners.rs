@@ -8,12 +8,12 @@ use crate::trace::NodeId;
 /// The owner of each slot.
 #[derive(Clone, Debug)]
 pub struct SlotOwners {
-    /// The first slot of each run of slots with the same owner, and the owner. Neighbouring runs differ.
+    /// The first slot and the owner of each run of consecutive slots. Adjacent runs have different owners.
     runs: Vec<(u16, NodeId)>,
     unowned: u16,
 }
 
-/// A range of slots with the same owner, or without one.
+/// A range of consecutive slots and their common owner, if any.
 type Run = (RangeInclusive<u16>, Option<NodeId>);
 
 impl Default for SlotOwners {
@@ -34,7 +34,7 @@ impl SlotOwners {
     pub fn unowned(&self) -> u16 {
         self.unowned
     }
-    /// Returns all runs of slots with the same owner, or without one, in ascending order.
+    /// Returns all runs of consecutive slots with the same owner (or none), in ascending order.
     pub fn runs(&self) -> impl Iterator<Item = Run> + '_ {
         self.runs_of(0..=SLOTS - 1)
     }
@@ -45,7 +45,7 @@ impl SlotOwners {
         let owner = |id: NodeId| Some(id).filter(|n| n.is_some());
         runs.iter().zip(ends).map(move |(&(first, id), end)| (first.max(*range.start())..=end, owner(id)))
     }
-    /// Assigns the slots to a node, or to nobody. Calls `changed` with each range whose owner changes and its old owner.
+    /// Assigns the slots to a node, or unassigns them. Calls `changed` with each affected range and its previous owner.
     pub(super) fn assign(
         &mut self,
         slots: &SlotSet,

@@ -18,7 +18,7 @@ pub const GOSSIP_LEN: u32 = 104;
 /// Length of the ping extension for one forgotten node.
 pub const FORGOTTEN_LEN: u32 = 56;
 
-/// Packet types, by their number on the wire.
+/// Packet types, with their numeric values on the wire.
 pub mod kind {
     pub const PING: u16 = 0;
     pub const PONG: u16 = 1;
@@ -69,7 +69,7 @@ pub enum Body {
     Empty,
 }
 
-/// A packet. The fields up to `myip` are its header, and the ones from `hostname` to `forgotten` its ping extensions.
+/// A cluster bus packet. The fields up to `myip` form the header, and `hostname` to `forgotten` are ping extensions.
 #[derive(Clone, Debug)]
 pub struct Packet {
     pub kind: u16,
@@ -92,7 +92,7 @@ pub struct Packet {
     pub extensions: u32,
     /// The sender's shard, identified by its first master; `NodeId::NONE` if the sender's version has no shard ids.
     pub shard: NodeId,
-    /// Nodes that the sender was told to forget, and for how many more seconds.
+    /// The sender's CLUSTER FORGET blacklist, with the seconds remaining for each node.
     pub forgotten: Vec<(NodeId, u64)>,
     pub body: Body,
 }

@@ -1,4 +1,4 @@
-//! Heartbeats: the cron, which decides when to ping whom, and sending PING, PONG and MEET.
+//! Heartbeats: sending PING, PONG and MEET, and the cron that decides which nodes to ping and when.
 
 use super::super::{Cx, rules::MeetRetry};
 use super::node::{Heartbeat, ME, NO_ROW, RowIdx, flag};
@@ -25,8 +25,8 @@ impl Bus {
     ///
     /// redis: clusterCron @7.0.15
     ///
-    /// Redis checks all nodes twice in each run. To save time, the first check here skips nodes that have a link and are not
-    /// in a handshake. The second one skips nodes whose last PONG or unanswered PING is newer than half the node timeout.
+    /// Redis loops over all nodes twice per run. For speed, the first loop here skips nodes that have a link and are not in a
+    /// handshake, and the second skips nodes whose last PONG or unanswered PING is less than half the node timeout old.
     pub fn cron(&mut self, cx: &mut Cx<'_>, host: &Host) {
         self.iteration += 1;
         let now = cx.now.ms();
@@ -69,8 +69,8 @@ impl Bus {
         9 - self.iteration % 10
     }
 
-    /// Returns the earliest time, in ms, at which a node may have been silent for half the node timeout. Until then, the
-    /// cron only pings random nodes. Returns 0 if every cron run may have other work.
+    /// Returns the earliest time, in ms, at which any node could have been silent for half the node timeout. Until then, the
+    /// cron only pings random nodes. Returns 0 if any cron run could have other work to do.
     #[inline]
     pub fn next_duty(&mut self, has_masterhost: bool) -> u64 {
         let me = self.me();
@@ -89,7 +89,7 @@ impl Bus {
         }
     }
 
-    /// Counts cron runs that were skipped because they had nothing to do.
+    /// Advances the iteration counter past cron runs that were skipped because they had nothing to do.
     pub fn rest(&mut self, runs: u32) {
         self.iteration += u64::from(runs);
     }
@@ -124,8 +124,8 @@ impl Bus {
         }
     }
 
-    /// Number of connections that one cron run may open before it skips recently tried nodes. The caller counts it down. As
-    /// in Valkey, nodes are skipped only while the count is exactly 0, not below. In a small cluster it starts at 0.
+    /// Returns the budget of connections that one cron run can open before it skips recently tried nodes. The caller decrements
+    /// it. As in Valkey, nodes are skipped only while it is exactly 0, not negative. In a small cluster it starts at 0.
     fn connection_attempts(&self) -> i64 {
         let nodes = self.nodes.len() as u64 * 100 / (self.conf.cluster_node_timeout / 2).max(1);
         (nodes * TRIES_PER_TIMEOUT) as i64
@@ -158,7 +158,7 @@ impl Bus {
         }
         let (mut oldest, mut r) = (u64::MAX, NO_ROW);
         for pick in picks {
-            // `&` instead of `&&`, so that the processor waits for the memory of all five nodes at the same time.
+            // Use `&` instead of `&&` so that the cache misses for all five nodes overlap.
             let (row, Heartbeat { ping_sent, pong_received }) = (self.row(pick), self.nodes.heartbeat(pick));
             let may_ping = row.link.is_some() & (ping_sent == 0) & !row.is(flag::MYSELF | flag::HANDSHAKE);
             if may_ping & (pong_received < oldest) {
@@ -224,7 +224,7 @@ impl Bus {
         self.send_ping_on(cx, host, link, Some(r), kind);
     }
 
-    /// Sends PING, MEET or PONG on any link. A PING starts the timeout of the link's node.
+    /// Sends PING, MEET or PONG on the given link. A PING starts the failure timer for the node at the other end.
     ///
     /// redis: clusterSendPing @7.0.15
     pub(super) fn send_ping_on(

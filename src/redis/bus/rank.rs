@@ -6,8 +6,8 @@ use super::{Bus, Host};
 use crate::trace::Fact;
 
 impl Bus {
-    /// Returns the number of my master's other replicas that may fail over and have a greater replication offset. In some
-    /// versions, a replica with the same offset and a smaller node id counts, too.
+    /// Returns how many of my master's other replicas are eligible for failover and have a higher replication offset. In some
+    /// versions, a replica with the same offset and a smaller node id also counts.
     ///
     /// redis: clusterGetSlaveRank @7.0.15
     pub(super) fn replica_rank(&self, cx: &Cx<'_>, host: &Host) -> u32 {

@@ -1,4 +1,4 @@
-//! Received packets: `clusterProcessPacket`, with its checks in Redis's order.
+//! Handling of received packets. Follows `clusterProcessPacket`, with the checks in the same order.
 
 use super::super::{Cx, rules::MeetRetry};
 use super::links::{LinkTag, RECEIVED};
@@ -32,7 +32,7 @@ impl Bus {
         }
         cx.note(Level::Packet, || Fact::PacketReceived { from: p.sender, kind: p.kind, len: p.wire_len() });
 
-        // 3. The header, from any type of packet.
+        // 3. Process the header, whatever the packet type.
         if let Some(r) = sender {
             self.process_header(cx, r, p);
         }
@@ -49,8 +49,8 @@ impl Bus {
             if let Some(r) = sender.filter(|_| p.kind == kind::MEET) {
                 self.reconnect_after_meet(cx, r, now);
             }
-            // Sending a PONG starts no ping timeout. `sender` is only needed for the trace, and to leave the sender out of
-            // the gossip.
+            // Sending a PONG does not start a ping timeout. `sender` is only needed for the trace, and to exclude the sender
+            // from the gossip section.
             self.send_ping_on(cx, host, conn, sender, kind::PONG);
         }
 
@@ -138,9 +138,9 @@ impl Bus {
             }
         }
         if let Some(s) = sender {
-            // b. Whether the sender may start a failover.
+            // b. Copy the sender's NOFAILOVER flag.
             self.set_flags(s, p.flags & flag::NOFAILOVER, flag::NOFAILOVER & !p.flags);
-            // c. The sender's address.
+            // c. Update the sender's address.
             if p.kind == kind::PING && !self.row(s).in_handshake() && self.update_address(cx, s, conn, p) {
                 self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
             }
@@ -151,17 +151,17 @@ impl Bus {
             self.clear_failure(cx, r, now);
         }
         let Some(s) = sender else { return };
-        // e. The sender's role.
+        // e. Update the sender's role.
         let was_replica = self.row(s).is(flag::SLAVE);
         if !p.slaveof.is_some() {
             self.set_node_as_master(cx, s);
         } else if !self.update_replica(cx, s, p) {
             return;
         }
-        // f. Whether the slots that the packet claims, for the sender or its master, differ from my table.
+        // f. Check whether the slots claimed for the sender or its master differ from my table.
         let claimant = if self.row(s).is_master() { s } else { self.row(s).slaveof };
         let dirty = claimant != NO_ROW && self.row(claimant).slots != p.slots;
-        // g. The slots that a master claims.
+        // g. Apply a master's slot claim.
         let rules = &cx.rules.cluster;
         let succeeds = was_replica && (rules.setslot_replicated || rules.replaces_empty_master);
         if (dirty || succeeds) && self.row(s).is_master() {
@@ -171,11 +171,11 @@ impl Bus {
         if dirty {
             self.correct_claim(cx, host, s, p);
         }
-        // i. Two masters with the same config epoch.
+        // i. Resolve a config epoch collision between two masters.
         if self.me().is_master() && self.row(s).is_master() && p.config_epoch == self.me().config_epoch {
             self.resolve_collision(cx, s);
         }
-        // j. Gossip and extensions.
+        // j. Process the gossip section and the extensions.
         self.process_gossip(cx, host, Some(s), p.gossip());
         if self.row(s).rare().hostname != p.hostname {
             self.row_mut(s).rare_mut().hostname = p.hostname.clone();
@@ -184,7 +184,8 @@ impl Bus {
             cx.note(Level::Debug, || Fact::HostnameUpdated { node, hostname });
         }
         if tag == LinkTag::Stranger || !p.slaveof.is_some() {
-            // A replica's shard id counts only in the first packet on its link. Later its shard follows from its master.
+            // A replica's shard id is only accepted from the first packet on its link. After that it is derived from its
+            // master.
             self.learn_shard(s, p.shard);
         }
         if !p.forgotten.is_empty() && cx.rules.cluster.forget_gossiped {

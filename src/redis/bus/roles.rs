@@ -9,8 +9,8 @@ use crate::trace::{Fact, Level, NodeId};
 impl Bus {
     // ---- shards ---------------------------------------------------------------------------------
 
-    /// Returns the shard of a node, which is a master with its replicas. Its id is the one that the node announces. In versions
-    /// without shard ids, it is the id of the master.
+    /// Returns the id of a node's shard (a master and its replicas). This is the shard id that the node announces or, in
+    /// versions without shard ids, the master's node id.
     pub(in crate::redis) fn shard(&self, r: RowIdx) -> NodeId {
         let master = self.row(r).slaveof;
         let first = if master == NO_ROW { r } else { master };
@@ -38,7 +38,7 @@ impl Bus {
         }
     }
 
-    /// Learns the shard id that a node announces.
+    /// Records the shard id that a node announces.
     pub(super) fn learn_shard(&mut self, r: RowIdx, shard: NodeId) {
         if shard.is_some() && shard != self.shard(r) {
             self.set_shard(r, shard);
@@ -92,8 +92,8 @@ impl Bus {
         self.set_flags(master, flag::MIGRATE_TO, 0);
     }
 
-    /// Executes a valid CLUSTER REPLICATE. Returns false if this crashes the process, because Redis asserts that a replica
-    /// has no slots, although CLUSTER ADDSLOTS can assign slots to a replica.
+    /// Executes a valid CLUSTER REPLICATE. Returns false if the process crashes: Redis asserts that a replica has no slots,
+    /// even though CLUSTER ADDSLOTS can give it some.
     pub fn set_my_master(&mut self, cx: &mut Cx<'_>, r: RowIdx) -> bool {
         self.follow(cx, r, RoleBroadcast::Command)
     }
@@ -136,7 +136,7 @@ impl Bus {
         true
     }
 
-    /// CLUSTER REPLICATE NO ONE: makes me a master without slots and data, in a shard of its own.
+    /// CLUSTER REPLICATE NO ONE: makes me a master with no slots or data, in a new shard of my own.
     pub fn follow_nobody(&mut self, cx: &mut Cx<'_>) {
         if self.me().is_master() {
             return;
@@ -177,9 +177,9 @@ impl Bus {
 
     // ---- the roles of other nodes ---------------------------------------------------------------
 
-    /// Processes a packet whose sender says that it is a replica. Returns false if the packet is outdated and must be ignored.
+    /// Processes a packet from a sender that claims to be a replica. Returns false if the packet is stale and must be ignored.
     pub(super) fn update_replica(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) -> bool {
-        // Check the known master first. It has rarely changed, so this usually saves a lookup.
+        // The master rarely changes, so checking the known one first usually saves a lookup.
         let known = self.row(s).slaveof;
         let is_known = known != NO_ROW && self.row(known).id == p.slaveof;
         let master = if is_known { Some(known) } else { self.find(p.slaveof) };
@@ -246,7 +246,7 @@ impl Bus {
         row.config_epoch = row.config_epoch.max(epoch);
     }
 
-    /// Returns my replication offset, or 0 while I have the data of another shard.
+    /// Returns my replication offset, or 0 while I still hold another shard's data.
     pub(super) fn offset(&self, host: &Host) -> i64 {
         if self.has_foreign_data { 0 } else { host.repl_offset }
     }

@@ -1,7 +1,7 @@
 //! The node table as it was last saved to nodes.conf.
 //!
-//! A node that joins a thousand others saves its table for each of them. Therefore a saved table shares unchanged rows with the
-//! one before it, and becomes text only when the file is read.
+//! A node that joins a thousand-node cluster saves its table once for every node it learns about. To keep this cheap, a saved
+//! table shares unchanged rows with its predecessor and is rendered as text only when the file is read.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use crate::trace::NodeId;
 /// Number of rows per chunk. A saved table shares its unchanged chunks with the previous one.
 pub const CHUNK: usize = 32;
 
-/// The part of a row that nodes.conf contains.
+/// The fields of a row that are stored in nodes.conf.
 #[derive(Clone, Debug)]
 pub(super) struct SavedRow {
     id: NodeId,
@@ -31,7 +31,7 @@ pub(super) struct SavedRow {
 /// Chunks of rows, some of them shared with earlier tables.
 pub(super) type SavedRows = Vec<Arc<[SavedRow]>>;
 
-/// The node table at the time of one save to nodes.conf.
+/// A snapshot of the node table, taken when nodes.conf is saved.
 #[derive(Clone, Debug)]
 pub struct SavedTable {
     rows: SavedRows,
@@ -109,7 +109,7 @@ impl Bus {
         }
     }
 
-    /// The line about a node in CLUSTER NODES and nodes.conf. redis: clusterGenNodeDescription @7.0.15
+    /// Returns the node's line in CLUSTER NODES and nodes.conf. redis: clusterGenNodeDescription @7.0.15
     pub fn line(&self, r: RowIdx) -> NodeLine {
         let row = self.saved_row(r);
         let master = (row.slaveof != NO_ROW).then(|| self.saved_row(row.slaveof));

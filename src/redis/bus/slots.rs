@@ -1,4 +1,4 @@
-//! Slots and config epochs: claims of masters, UPDATE packets, epoch collisions. Also replica migration and CLUSTER RESET.
+//! Slot claims, config epochs, UPDATE packets and epoch collisions, plus replica migration and CLUSTER RESET.
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
@@ -14,7 +14,7 @@ use crate::trace::{EpochCause, Fact, Level, NodeId};
 /// How long a master must have no replicas before one migrates to it. redis: CLUSTER_SLAVE_MIGRATION_DELAY @7.0.15
 const MIGRATION_DELAY_MS: u64 = 5000;
 
-/// Counts of replicas, for replica migration.
+/// The counts that decide whether a replica migrates.
 #[derive(Clone, Copy, Debug)]
 pub struct MigrationCounts {
     /// The number of orphaned masters, which have slots but have lost all their working replicas.
@@ -104,7 +104,7 @@ impl Bus {
     ///
     /// redis: clusterCommand SETSLOT NODE @7.0.15
     pub fn assign_slot(&mut self, cx: &mut Cx<'_>, host: &Host, slot: u16, to: RowIdx, has_keys: bool) {
-        // In versions that replicate the command, replicas execute it, too, and update their master's slots.
+        // In versions that replicate this command, replicas also execute it and update their master's slots.
         let shard = self.my_master_or_me();
         let was_mine = self.owners.get(slot) == Some(self.row(shard).id);
         if !has_keys {
@@ -152,8 +152,8 @@ impl Bus {
         }
     }
 
-    /// Applies a master's claim to unassigned slots, and to slots whose owners have an older config epoch. If that takes the
-    /// last slot from my master or me, I follow the new owner.
+    /// Applies a master's claim to unassigned slots, and to slots whose owners have an older config epoch. If this node or its
+    /// master loses its last slot as a result, this node becomes a replica of the new owner.
     ///
     /// redis: clusterUpdateSlotsConfigWith @7.0.15
     pub(super) fn update_slots_with(
@@ -240,7 +240,7 @@ impl Bus {
         }
     }
 
-    /// Whether the sender has become the master of my shard in an election, although the shard has no slots.
+    /// Returns whether the sender has been elected master of my shard even though the shard has no slots.
     fn is_new_empty_master(&self, cx: &Cx<'_>, sender: RowIdx, epoch: u64, sender_slots: u16) -> bool {
         let me = self.me();
         cx.rules.cluster.replaces_empty_master
@@ -264,7 +264,7 @@ impl Bus {
         })
     }
 
-    /// If the packet claims a slot whose owner has a higher configEpoch, sends the sender an UPDATE about that owner.
+    /// If the packet claims a slot whose owner has a higher config epoch, sends the sender an UPDATE about that owner.
     pub(super) fn correct_claim(&mut self, cx: &mut Cx<'_>, host: &Host, s: RowIdx, p: &Packet) {
         if let Some((_, owner)) = self.newer_owner(cx, p, self.row(s).id) {
             self.send_update(cx, host, s, owner);
@@ -292,7 +292,7 @@ impl Bus {
         self.post(cx, link, sender, packet);
     }
 
-    /// Applies an UPDATE, unless I already know this epoch of the node or a newer one.
+    /// Applies an UPDATE, unless I already have the same or a newer config epoch for the node.
     /// redis: the UPDATE branch of clusterProcessPacket @7.0.15
     pub(super) fn receive_update(&mut self, cx: &mut Cx<'_>, node: NodeId, epoch: u64, slots: ClaimId) {
         let Some(r) = self.find(node) else { return };
@@ -310,7 +310,7 @@ impl Bus {
 
     // ---- epochs ---------------------------------------------------------------------------------
 
-    /// Takes a new config epoch if another master has the same epoch and a greater node id.
+    /// Resolves a config epoch collision with another master. The one with the smaller node id takes a new epoch.
     ///
     /// redis: clusterHandleConfigEpochCollision @7.0.15
     pub(super) fn resolve_collision(&mut self, cx: &mut Cx<'_>, s: RowIdx) {
@@ -327,7 +327,7 @@ impl Bus {
         cx.emit(Fact::EpochSet { epoch, cause: EpochCause::Collision { with } });
     }
 
-    /// Takes a new highest config epoch without a vote. Returns false if mine is already the highest.
+    /// Bumps my config epoch above all others, without an election. Returns false if it is already the highest.
     ///
     /// redis: clusterBumpConfigEpochWithoutConsensus @7.0.15
     pub fn bump_epoch(&mut self, cx: &mut Cx<'_>) -> bool {
@@ -349,7 +349,7 @@ impl Bus {
         true
     }
 
-    /// Broadcasts an epoch that I took without a vote, if the version does that.
+    /// Schedules a broadcast of an epoch that I took without an election, in versions that do so.
     fn broadcast_epoch(&mut self, cx: &Cx<'_>) {
         if cx.rules.cluster.broadcasts_epoch {
             self.todo |= todo::BROADCAST;
@@ -395,7 +395,7 @@ impl Bus {
 
     // ---- replica migration ----------------------------------------------------------------------
 
-    /// Returns the number of working replicas of each node, by row.
+    /// Returns the number of working replicas of each node, indexed by row.
     fn ok_replicas(&self) -> Vec<u32> {
         let mut counts = vec![0; self.rows().len()];
         for row in self.rows() {

@@ -40,7 +40,7 @@ use crate::trace::{ConnId, HostId, NodeId, text};
 const PORT: u16 = 6379;
 const CPORT: u16 = 16379;
 
-/// Another node, with the state that it announces.
+/// A scripted peer of the node under test, with the state that it announces.
 struct Peer {
     name: String,
     id: NodeId,
@@ -235,7 +235,7 @@ impl Steps {
         let replica = self.peers[0].of.is_some();
         self.host = Host { has_masterhost: replica, repl_connected: replica, ..Host::default() };
         self.bus = Some(Bus::load(&mut self.rig.cx(), conf.into(), &image));
-        // Opens links in both directions, and lets the startup delay of a master pass.
+        // Open links in both directions, and wait out the master's startup delay.
         self.run(Dur::secs(3));
         for i in 1..self.peers.len() {
             self.packet(i, "ping", &[]);
@@ -305,7 +305,7 @@ impl Steps {
         }
     }
 
-    /// Receives a packet from a peer. Header fields such as `epoch=7` change the peer's state permanently.
+    /// Delivers a packet from a peer. Header fields such as `epoch=7` persist for that peer's later packets.
     fn packet(&mut self, from: usize, what: &str, words: &[&str]) -> Vec<String> {
         let number = kind::names().position(|name| name == what).expect("a kind of packet") as u16;
         let (mut about, mut body_epoch, mut body_slots) = (None, 0, SlotSet::EMPTY);
@@ -573,7 +573,7 @@ impl Steps {
     }
 }
 
-/// Plays a test script whose sections begin with a list of rules. Checks that the first rule of each section matters.
+/// Runs a script whose sections each begin with a list of rules, and checks that each section's first rule affects the output.
 fn play_rules(of: &str) {
     let script = format!("bus/steps/rules/{of}.txt");
     let mut steps = Steps::new();

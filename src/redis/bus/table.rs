@@ -1,7 +1,7 @@
-//! The table of nodes as one node sees it: a [`Row`] for each. Rows can be found by node id, and iterated in the order of Redis's hash
-//! table.
+//! The node table as one node sees it, with a [`Row`] for each known node. Rows can be looked up by node id and iterated in the order
+//! of Redis's hash table.
 //!
-//! Rows are changed through [`RowMut`], which updates what is derived from them, such as the number of replicas.
+//! Rows are modified through [`RowMut`], which keeps derived data such as replica counts up to date.
 
 use super::gossip::Gossip;
 use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
@@ -14,8 +14,8 @@ use crate::trace::{ConnId, NodeId};
 pub struct NodeTable {
     /// Row 0 is the node itself.
     rows: Vec<Row>,
-    /// What I gossip about each node. Gossip is about random nodes, and each of them costs a wait for memory. So everything that
-    /// sending and receiving it needs is in these 16 bytes.
+    /// My gossip entry for each node. Gossip picks nodes at random, so each access is a cache miss. Everything needed to send or
+    /// receive an entry is therefore packed into these 16 bytes.
     pub(super) gossip: Vec<Gossip>,
     heartbeats: Vec<Heartbeat>,
     quiet: Quiet,
@@ -28,7 +28,7 @@ pub struct NodeTable {
     pfail: Vec<RowIdx>,
     pub(super) reports: Reports,
     voters: Voters,
-    /// Whether there may be failure reports by nodes that cannot vote.
+    /// Whether any stored failure reports might come from nodes that cannot vote.
     voter_lost: bool,
     /// The chunks of [`CHUNK`] rows that have changed since the table was last saved.
     pub(super) unsaved: RowSet,
@@ -60,11 +60,12 @@ impl RowSet {
     }
 }
 
-/// A cached list of the nodes that may soon need a ping, so that the cron rarely has to look at all nodes. The last sign of
-/// a node is the time of its unanswered ping or, if there is none, of its last PONG. All times are in ms.
+/// A cached list of the nodes that may soon need a ping, so that the cron rarely has to scan all nodes. A node's `last_sign` is
+/// the time of its unanswered ping or, failing that, of its last PONG. All times are in ms.
 #[derive(Clone, Debug, Default)]
 struct Quiet {
-    /// The nodes whose [`Heartbeat::last_sign`] was before `until` when the list was made, each with a lower bound for it.
+    /// The nodes whose [`Heartbeat::last_sign`] was before `until` when the list was built, each with a lower bound on that
+    /// time.
     rows: Vec<(RowIdx, u64)>,
     until: u64,
     /// The lowest [`Heartbeat::last_sign`] of all nodes that are not in `rows`, when the list was made.
@@ -83,8 +84,8 @@ pub struct Voters {
 }
 
 impl NodeTable {
-    /// Creates an empty table. `key` is the key of its hash function. `wants_inbound` is whether the cron must know which
-    /// nodes have no link to me.
+    /// Creates an empty table. `key` seeds the hash function. If `wants_inbound` is set, the table also tracks missing inbound
+    /// links for the cron.
     pub fn new(key: u64, wants_inbound: bool) -> NodeTable {
         NodeTable { dict: Dict::new(key), wants_inbound, ..NodeTable::default() }
     }
@@ -96,15 +97,15 @@ impl NodeTable {
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
-    /// The rows in Redis's order of iteration.
+    /// The rows in Redis's iteration order.
     pub fn order(&self) -> &[RowIdx] {
         self.dict.rows()
     }
     pub fn row(&self, r: RowIdx) -> &Row {
         &self.rows[usize::from(r)]
     }
-    /// Like [`Bus::row_mut`], but faster. Only for fields from which nothing is derived. Call `mark_unsaved` after changing
-    /// a field that nodes.conf contains.
+    /// Like [`Bus::row_mut`], but faster because it does not update derived data, so use it only for fields that have none.
+    /// Call `mark_unsaved` after changing a field that is stored in nodes.conf.
     pub(super) fn plain_row_mut(&mut self, r: RowIdx) -> &mut Row {
         &mut self.rows[usize::from(r)]
     }
@@ -138,7 +139,7 @@ impl NodeTable {
             let mut others = u64::MAX;
             // Row 0 is the node itself.
             for r in 1..gossip.len() {
-                // The gossip entry usually shows that the last PONG is recent, which saves a wait for memory.
+                // The gossip entry usually shows that the last PONG is recent, which avoids a cache miss on `heartbeats`.
                 let mut sign = u64::from(gossip[r].pong_received) * 1000;
                 if sign < until || gossip[r].pinged {
                     sign = heartbeats[r].with_gossip(&gossip[r]).last_sign();
@@ -207,7 +208,7 @@ impl NodeTable {
         }
         is_new
     }
-    /// Drops the failure reports by nodes that may no longer vote.
+    /// Drops failure reports from nodes that are no longer voters.
     pub(super) fn drop_reports_without_vote(&mut self) {
         if std::mem::take(&mut self.voter_lost) {
             let votes = |by: NodeId| self.find(by).is_some_and(|r| self.row(r).may_vote());
@@ -421,7 +422,6 @@ impl Bus {
         all
     }
 
-    /// Returns the number of replicas of a master.
     pub(super) fn count_replicas(&self, master: RowIdx) -> u16 {
         self.nodes.replicas[usize::from(master)]
     }

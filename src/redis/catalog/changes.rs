@@ -1,9 +1,9 @@
-//! Flags, tips and ACL categories of commands that changed after Redis 7.0.
+//! Changes to command flags, tips and ACL categories since Redis 7.0.
 
 use crate::base::Release;
 
-/// Each row has a release, the commands that it changed, and what it added (`+`) or removed (`-`). Seen in the replies of
-/// Redis 7.2.11 and 8.6, and of Valkey 9.0 and 9.1.
+/// Each row lists a release, the commands it changed, and what it added (`+`) or removed (`-`). Taken from the replies of Redis
+/// 7.2.11 and 8.6, and of Valkey 9.0 and 9.1.
 const CHANGES: [(&str, &str, &str); 18] = [
     ("Redis 7.2", "blmove blpop brpop brpoplpush bzpopmax bzpopmin wait", "-noscript"),
     ("Redis 7.2", "cluster|shards cluster|slots", "+loading"),
@@ -29,8 +29,8 @@ const CHANGES: [(&str, &str, &str); 18] = [
     ("Valkey 9.1", "client|no-touch client|reply client|setinfo client|setname select", "+allow_busy"),
 ];
 
-/// Applies the changes up to this release to `words`, which contains a command's flags, tips or categories. `is_kind`
-/// returns whether a changed word is of the same kind.
+/// Applies all changes up to `release` to `words`, a command's flags, tips or categories. `is_kind` selects the changes that
+/// belong to that list.
 pub(super) fn apply(name: &str, release: Release, words: &mut Vec<String>, is_kind: fn(&str) -> bool) {
     let of_command = |row: &&(&str, &str, &str)| row.1.split(' ').any(|known| known == name);
     for (since, _, changes) in CHANGES.iter().filter(of_command) {

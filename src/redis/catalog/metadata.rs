@@ -45,7 +45,7 @@ impl Metadata {
         let (since, arity) = self.marks().find_map(|m| m.strip_prefix('^')?.split_once(':'))?;
         if release.has(since) { arity.parse().ok() } else { None }
     }
-    /// The first version that has the command, according to COMMAND DOCS of this release.
+    /// The version that introduced the command, as reported by COMMAND DOCS in `release`.
     pub fn since(self, release: Release) -> &'static str {
         let first = self.since.split(',').find(|since| release.has(since)).unwrap_or(self.since);
         first.trim_start_matches("valkey-")

@@ -2,7 +2,7 @@
 
 use crate::resp::Value;
 
-/// Returns the `arguments` of a command in COMMAND DOCS, given their notation in `metadata`.
+/// Builds the `arguments` field of COMMAND DOCS from the notation described in `metadata`.
 pub fn arguments(syntax: &'static str) -> Vec<Value> {
     Syntax { rest: syntax, key: 0 }.arguments().1
 }
@@ -20,7 +20,7 @@ impl Syntax {
         self.rest = rest.unwrap_or(self.rest);
         rest.is_some()
     }
-    /// Consumes characters while they match.
+    /// Consumes and returns the leading characters that satisfy `belongs`.
     fn take(&mut self, belongs: impl Fn(char) -> bool) -> &'static str {
         let end = self.rest.find(|c| !belongs(c)).unwrap_or(self.rest.len());
         let (taken, rest) = self.rest.split_at(end);

@@ -1,10 +1,10 @@
-//! Looks up keys, and deletes expired ones.
+//! Key lookup and expiry.
 
 use crate::base::Bytes;
 use crate::redis::server::{Server, command::Caller};
 use crate::redis::{Cx, data::keyspace::Object};
 
-/// The number of keys in a sample of the active expire cycle. redis: ACTIVE_EXPIRE_CYCLE_KEYS_PER_LOOP @7.0.15
+/// The number of keys that the active expire cycle samples at a time. redis: ACTIVE_EXPIRE_CYCLE_KEYS_PER_LOOP @7.0.15
 const KEYS_PER_LOOP: usize = 20;
 /// The cycle continues while more than this percentage of a sample has expired.
 /// redis: ACTIVE_EXPIRE_CYCLE_ACCEPTABLE_STALE @7.0.15
@@ -43,7 +43,7 @@ impl Server {
         self.propagate([Bytes::from(b"DEL"), Bytes::from(key)].into());
     }
 
-    /// Returns the value for a command that reads, and counts a hit or miss. redis: lookupKeyRead @7.0.15
+    /// Looks up a key for reading, and counts a keyspace hit or miss. redis: lookupKeyRead @7.0.15
     pub(crate) fn lookup_read(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
         self.read_key(cx, caller, key, true)
     }
@@ -72,14 +72,13 @@ impl Server {
         self.db.get(key).filter(|_| !expired)
     }
 
-    /// Returns the value for a command that writes. redis: lookupKeyWrite @7.0.15
+    /// Looks up a key for writing. redis: lookupKeyWrite @7.0.15
     pub(crate) fn lookup_write(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, true);
         self.db.touch(key).filter(|_| !expired)
     }
 
-    /// Returns when the active expire cycle is due: 0 (in every run of the cron) if any key has an expiry, otherwise
-    /// `u64::MAX` (never).
+    /// Returns when the active expire cycle is next due: 0 (every cron run) if any key has a TTL, otherwise `u64::MAX` (never).
     pub(crate) fn expire_due(&self) -> u64 {
         if self.db.any(|db| db.expires_len() > 0) { 0 } else { u64::MAX }
     }

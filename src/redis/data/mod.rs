@@ -1,6 +1,6 @@
-//! The data of a server: keys and values, the commands on them, Lua scripts, RDB files and append-only files.
+//! A server's data: keys and values, the commands that operate on them, Lua scripts, RDB files and append-only files.
 //!
-//! Failovers need none of this. It lets ordinary programs talk to a simulated node.
+//! None of this is needed for failovers. It exists so that ordinary programs can talk to a simulated node.
 
 pub(crate) mod commands;
 mod expire;

@@ -78,7 +78,7 @@ impl Repl {
         Psync::Accepted
     }
 
-    /// The log message that says why a partial resynchronisation is impossible, or `None` if it is possible.
+    /// Returns the log message explaining why a partial resynchronisation is impossible, or `None` if it is possible.
     fn why_not_partial(&self, id: &[u8], from: i64, addr: &str) -> Option<String> {
         let (mine, second) = (replid_text(&self.replid), replid_text(&self.replid2));
         let asked = String::from_utf8_lossy(id);
@@ -213,13 +213,13 @@ impl Repl {
         }
     }
 
-    /// Returns the connections of the replicas that the current dump is for.
+    /// Returns the connections of the replicas waiting for the current dump to finish.
     pub fn served(&self) -> Vec<ConnId> {
         let served = |r: &&ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd;
         self.replicas.iter().filter(served).map(|r| r.conn).collect()
     }
 
-    /// Sends a part of a diskless transfer, which the child wrote into its pipe.
+    /// Relays a chunk of a diskless transfer from the child's pipe to the replicas.
     ///
     /// redis: rdbPipeReadHandler @7.0.15
     pub fn relay(&mut self, cx: &mut Cx<'_>, len: u64, file: Option<Arc<Rdb>>) {
@@ -237,14 +237,14 @@ impl Repl {
         let is_done = |r: &mut ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && r.is_rdb_channel();
         self.replicas.extract_if(.., is_done).for_each(|r| cx.close(r.conn));
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveEnd) {
-            // Until the replica acknowledges the transfer, nothing may follow the delimiter that ends it.
+            // Nothing may be sent after the EOF marker until the replica has acknowledged the transfer.
             r.state = ReplicaState::Online { streaming: false };
             r.ack_time = now;
             cx.emit(Fact::ReplicaSynced { addr: r.name().into() });
         }
     }
 
-    /// Starts to send a complete dump file to the replicas that it was made for.
+    /// Starts sending a finished dump file to the replicas waiting for it.
     ///
     /// redis: updateSlavesWaitingBgsave @7.0.15
     pub fn file_ready(&mut self, cx: &mut Cx<'_>, file: &Arc<Rdb>) {
@@ -260,10 +260,10 @@ impl Repl {
         }
     }
 
-    /// Sends the next part of the dump file.
+    /// Sends the next chunk of the dump file.
     ///
     /// redis: sendBulkToSlave @7.0.15
-    /// deviates: replicas that receive files at the same time get their parts together.
+    /// deviates: replicas that are receiving files at the same time get their chunks in lockstep.
     pub fn send_file(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
         let (mut conns, mut longest) = (Vec::new(), 0);
@@ -297,8 +297,8 @@ impl Repl {
         }
     }
 
-    /// Sends a PING if a cluster master's replication stream is still empty, in versions that do so. Otherwise, the replica
-    /// would stay at offset 0 and count as one without data.
+    /// In some versions, sends a PING if a cluster master's replication stream is still empty. Otherwise the replica would stay
+    /// at offset 0 and be treated as having no data.
     ///
     /// redis: replicaStartCommandStream @7.0.15
     fn start_stream(&mut self, cx: &Cx<'_>) {
@@ -377,8 +377,8 @@ impl Repl {
         child.is_none() && self.has_waited_enough(conf, now)
     }
 
-    /// Returns how many of the next runs of [`Repl::master_cron`] have nothing to do if no data arrives, and the first time
-    /// at which a replica may count as lagging or timed out, in Unix seconds.
+    /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives, and the earliest time (in Unix
+    /// seconds) at which a replica could be considered lagging or timed out.
     pub fn idle_runs(&self, rules: &Rules, conf: &Config) -> (u64, u64) {
         let is_steady = |r: &ReplicaLink| r.state == ReplicaState::Online { streaming: true };
         let has_duties = self.is_replica() || rules.replication.ping_only_when_idle;
@@ -444,8 +444,7 @@ impl Repl {
     /// Disconnects replicas whose output buffers exceed their limit.
     ///
     /// redis: closeClientOnOutputBufferLimitReached, checkClientOutputBufferLimits @7.0.15
-    /// deviates: only the stream that waits for the end of a full synchronisation is counted, not data in a socket that the replica
-    /// does not read.
+    /// deviates: counts only the stream buffered during a full synchronisation, not unread data in the replica's socket.
     pub fn drop_overfull(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         let limit = conf.client_output_buffer_limit.replica;
         let hard = if limit.hard_bytes > 0 { limit.hard_bytes.max(conf.repl_backlog_size) } else { 0 };
@@ -472,7 +471,7 @@ impl Repl {
         }
     }
 
-    /// Handles a closed connection. Returns false if it was not a replica's.
+    /// Handles a closed connection. Returns false if it did not belong to a replica.
     pub fn replica_gone(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> bool {
         let Some(i) = self.replicas.iter().position(|r| r.conn == conn) else { return false };
         let r = self.replicas.remove(i);
@@ -529,7 +528,7 @@ mod tests {
     use crate::base::Dur;
     use crate::redis::rig::{Rig, address};
 
-    /// Returns a master with a changed rule, and with a replica that has not acknowledged its transfer yet.
+    /// Creates a master with `rule` set to `value`, and one replica that has not yet acknowledged its transfer.
     fn master(rule: &str, value: &str) -> (Rig, Repl) {
         let mut rig = Rig::new(&["n1", "n2"]);
         rig.rules.set(rule, value).expect("a rule and its value");

@@ -31,7 +31,7 @@ pub struct ReplicaLink {
     pub ack_time: u64,
     /// When this replica requested a full synchronisation, in unix seconds.
     pub last_interaction: u64,
-    /// The next offset to send.
+    /// The next offset to send to this replica.
     pub next_offset: i64,
     pub eof_capable: bool,
     /// Whether this replica sent SYNC instead of PSYNC. Such old replicas expect no FULLRESYNC and send no acknowledgements.
@@ -42,7 +42,7 @@ pub struct ReplicaLink {
     pub soft_since: Option<u64>,
     /// The dump file that is being sent.
     pub file: Option<Arc<Rdb>>,
-    /// The cluster node id that this replica announced, if any. With the id, a master that shuts down can name this replica as
+    /// The cluster node id that this replica announced, if any. A master that is shutting down needs it to name this replica as
     /// its successor.
     pub node: Option<NodeId>,
     /// Whether this replica accepts CLUSTER SETSLOT in the replication stream.
@@ -65,17 +65,17 @@ pub enum Channel {
 /// A running FAILOVER command. redis: server.h failover_state, target_replica_host @7.0.15
 #[derive(Clone, Debug)]
 pub struct Failover {
-    /// The replica that takes over, or `None` for the first that has all data.
+    /// The replica to promote, or `None` for the first one to catch up.
     pub to: Option<Addr>,
-    /// 0 for no limit.
+    /// The deadline as a Unix time in ms, or 0 for none.
     pub deadline_ms: u64,
-    /// Whether the replica takes over at the deadline even if it lacks data.
+    /// Whether the replica takes over at the deadline even if it has not caught up.
     pub force: bool,
     /// Whether this server already follows the replica and has asked it to take over.
     pub in_progress: bool,
 }
 
-/// A part of the data of a full synchronisation.
+/// A chunk of the dataset sent during a full synchronisation.
 #[derive(Clone, Debug)]
 pub struct BulkPart {
     /// Length in bytes.
@@ -86,8 +86,7 @@ pub struct BulkPart {
     pub file: Option<Arc<Rdb>>,
 }
 
-/// Returns how many bytes of a dump are sent at a time, if its size is `bytes`. Larger dumps are sent in larger parts, to
-/// limit the number of parts.
+/// Returns the chunk size for sending a dump of `bytes` bytes. Larger dumps use larger chunks, to limit the chunk count.
 ///
 /// redis: sendBulkToSlave, rdbPipeReadHandler @7.0.15
 /// deviates: Redis sends 16 KiB at a time.
@@ -159,7 +158,7 @@ pub enum LinkState {
     Connecting,
     ReceivePing,
     ReceiveAuth,
-    /// Waiting for this number of replies to REPLCONF.
+    /// Waiting for this many REPLCONF replies.
     Replconf(u8),
     ReceivePsync,
     Transfer,
@@ -188,7 +187,7 @@ pub struct Repl {
     /// Like `last_io`, but during a handshake or transfer.
     pub transfer_last_io: u64,
     pub down_since: u64,
-    /// The latest REPLCONF ACK command, with its offset. It is sent again while the offset stays the same.
+    /// The latest REPLCONF ACK command and its offset, cached for reuse while the offset is unchanged.
     ack: Option<(i64, Command)>,
     pub cached: Option<History>,
     /// The replication id and offset of the dataset that is being transferred.
@@ -233,7 +232,7 @@ pub struct Repl {
     pub last_error: Option<Arc<str>>,
 }
 
-/// The transfer of the master's dataset in a full synchronisation, on the replica. redis: repl_transfer_* @7.0.15
+/// The replica's state while it receives the dataset in a full synchronisation. redis: repl_transfer_* @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Transfer {
     pub begun: bool,
@@ -290,7 +289,7 @@ impl Repl {
         }
     }
 
-    /// Reseeds all later random decisions, so that a copied run can take a different course.
+    /// Reseeds the random generator so that a cloned run can diverge from the original.
     pub(super) fn branch(&mut self, salt: u64) {
         self.rng.branch(salt);
     }
@@ -315,7 +314,7 @@ impl Repl {
         }
     }
 
-    /// Returns when the data was last up to date, as Unix time in seconds. A failover computes the age of the data from it.
+    /// Returns when the data was last up to date, in Unix seconds. The failover logic derives the data age from it.
     pub fn last_io_for_failover(&self) -> u64 {
         if self.state == LinkState::Connected { self.last_io } else { self.down_since }
     }
@@ -356,7 +355,7 @@ impl Repl {
         }
     }
 
-    /// Appends a command to the backlog. The current offset must already be the end of the command.
+    /// Appends a command to the backlog. The offset must already have been advanced past the command.
     fn keep(&mut self, command: Command) {
         let (end, size) = (self.offset, self.backlog_size);
         let Some(b) = &mut self.backlog else { return };

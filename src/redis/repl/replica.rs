@@ -12,7 +12,7 @@ use crate::redis::{Addr, Cx, Databases, Message, access::master_auth, request::C
 use crate::resp::Value;
 use crate::trace::{ConnId, Fact};
 
-/// The tag of the connection to my master.
+/// The tag of a replica's connection to its master.
 pub const MASTER_TAG: u32 = 0x1000_0000;
 
 /// The REPLCONF option with which a replica announces its cluster node id since Valkey 9.0.
@@ -53,7 +53,7 @@ fn request(words: &[&[u8]]) -> Message {
 }
 
 impl Repl {
-    /// Starts to replicate a master.
+    /// Starts replicating from the master at `addr`.
     ///
     /// redis: replicationSetMaster @7.0.15
     pub fn set_master(&mut self, cx: &mut Cx<'_>, addr: Addr) {
@@ -61,7 +61,7 @@ impl Repl {
         self.masterhost = Some(addr);
         self.leave_master(cx);
         if was_master {
-            // The new master's history may begin with mine, so try a partial resynchronisation.
+            // The new master's history may extend this server's, so try a partial resynchronisation.
             self.cached = Some(History { replid: self.replid, offset: self.offset });
             cx.emit(Fact::CachedMasterMade);
         }
@@ -70,7 +70,7 @@ impl Repl {
         self.connect(cx);
     }
 
-    /// Becomes a master. The old history becomes the secondary one.
+    /// Turns this server into a master. The old replication id becomes the secondary id.
     ///
     /// redis: replicationUnsetMaster @7.0.15
     pub fn unset_master(&mut self, cx: &mut Cx<'_>) {
@@ -182,7 +182,7 @@ impl Repl {
         cx.send(self.conn, Message::Request(command));
     }
 
-    /// The acknowledgement of my current offset.
+    /// Returns the REPLCONF ACK command for the current offset.
     pub fn ack_command(&mut self) -> Command {
         match &self.ack {
             Some((offset, command)) if *offset == self.reploff => command.clone(),
@@ -275,7 +275,7 @@ impl Repl {
         }
     }
 
-    /// Processes a message from the master. `empty` tells whether the dataset is empty.
+    /// Processes a message from the master. `empty` is true if the local dataset is empty.
     ///
     /// redis: syncWithMaster, slaveTryPartialResynchronization, readSyncBulkPayload @7.0.15
     pub fn receive(&mut self, cx: &mut Cx<'_>, conf: &Config, message: Message, empty: bool) -> Apply {
@@ -336,7 +336,7 @@ impl Repl {
         }
     }
 
-    /// Disconnects my replicas and deletes my replication history, because new data will replace mine.
+    /// Disconnects sub-replicas and discards the replication history, because the dataset is about to be replaced.
     fn discard_history(&mut self, cx: &mut Cx<'_>) {
         if self.cached.take().is_some() {
             cx.emit(Fact::CachedMasterDropped);
@@ -422,7 +422,7 @@ impl Repl {
         2 + u8::from(self.announces_ip(cx, conf)) + u8::from(self.node_id.is_some())
     }
 
-    /// Stores an error reply of the master as the reason why this replica is not in sync. Returns the error.
+    /// Records an error reply from the master as the reason this replica is out of sync, and returns it.
     fn keep_error(&mut self, error: String) -> Arc<str> {
         let error: Arc<str> = error.into();
         self.last_error = Some(error.clone());
@@ -525,8 +525,8 @@ impl Repl {
         (self.transfer_last_io, self.last_io) = (unix, unix);
     }
 
-    /// Advances the offset after a command of the master's stream, and forwards the command to my own replicas. Must be called
-    /// after the command has run, so that the acknowledgement that GETACK asks for does not include GETACK itself.
+    /// Advances the offset past a command from the master's stream, and forwards the command to sub-replicas. Must be called
+    /// after the command has run, so that the reply to GETACK does not cover the GETACK itself.
     ///
     /// redis: networking.c commandProcessed @7.0.15
     pub fn applied(&mut self, end: i64, command: Command) {

@@ -6,7 +6,7 @@ use smallvec::{SmallVec, smallvec};
 
 use crate::redis::request::Command;
 
-/// A part of the replication stream: commands, each with the offset at its end.
+/// A run of commands from the replication stream, each paired with its end offset.
 pub type Stretch = SmallVec<[(i64, Command); 1]>;
 
 /// redis: server.h PROTO_REPLY_CHUNK_BYTES @7.0.15
@@ -25,8 +25,8 @@ pub fn usable(bytes: u64) -> u64 {
     }
 }
 
-/// The recent part of the stream, for partial resynchronisations. It is stored in blocks. The oldest block is freed when the
-/// backlog is too long and all replicas have received the block.
+/// The replication backlog: the recent part of the stream, kept in blocks for partial resynchronisations. The oldest block is
+/// freed once the backlog is too long and all replicas have received that block.
 ///
 /// redis: feedReplicationBuffer, incrementalTrimReplicationBacklog @7.0.15
 /// deviates: a command is stored in one piece; Redis stores long arguments in separate blocks.
@@ -96,14 +96,14 @@ impl Backlog {
         }
     }
 
-    /// Returns the stream from the offset `from` on. `None` if this offset is no longer in the backlog, or not written yet.
+    /// Returns the stream starting at offset `from`, or `None` if that offset has been trimmed or not yet written.
     pub fn since(&self, from: i64, offset: i64) -> Option<Stretch> {
         if from < self.first || from > offset + 1 {
             return None;
         }
         let mut at = self.items.len();
         if at >= 2 && self.items[at - 2].0 < from && self.items[at - 1].0 >= from {
-            // The common case: only the last command.
+            // Fast path: usually only the last command is needed.
             return Some(smallvec![self.items[at - 1].clone()]);
         }
         while at > 0 && self.items[at - 1].0 >= from {

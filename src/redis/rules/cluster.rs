@@ -9,19 +9,19 @@ choices! {
     /// Which nodes check for a quorum as soon as they mark a node PFAIL, instead of waiting for the next gossip about it.
     PfailCheck {
         Nobody = "nobody",
-        /// The only master with slots, since no other node can report the failure.
+        /// A master that is the only one with slots, since no other node can report the failure.
         SoleMaster = "sole-master",
-        /// All masters if only one of them has slots, otherwise nobody.
+        /// Any master, provided that only one master has slots. Otherwise no node.
         IfSoleVoter = "if-sole-voter",
         Masters = "masters",
     }
-    /// The events that end a failure report before it expires. The reporter is the node that sent it.
+    /// The events that remove a failure report before it expires. The reporter is the node that sent the report.
     ReportEnds {
-        /// The reporter says that the failed node is reachable again. The reporter must still be a master.
+        /// The reporter withdraws the report, and is still a master.
         WhenTakenBack = "no",
-        /// The reporter says that the failed node is reachable again, or the reporter has lost its slots.
+        /// The reporter withdraws the report or loses its slots.
         WithVote = "yes",
-        /// The reporter says that the failed node is reachable again, even if the reporter has become a replica.
+        /// The reporter withdraws the report, even if it has since become a replica.
         WhenAnybodyTakesBack = "if-taken-back",
     }
     /// The delay before a replica asks for votes: see [`Cluster::election_delay_ms`].
@@ -29,7 +29,7 @@ choices! {
         /// The sum of `election.delay-fixed`, a random time below `election.delay-random`, and `election.delay-per-rank` for
         /// each replica that ranks higher.
         Fixed = "fixed",
-        /// Like `Fixed`, but below a node timeout of 15 s, all three parts are reduced in proportion to the timeout.
+        /// Like `Fixed`, but if the node timeout is below 15 s, all three parts are scaled down in proportion.
         Scaled = "scaled",
     }
     /// How replicas with equal offsets are ranked.
@@ -42,7 +42,7 @@ choices! {
     ResetsElection {
         Never = "never",
         Following = "following",
-        /// When the replica starts to follow another master, and when it becomes a master.
+        /// When the replica switches to another master or becomes a master itself.
         FollowingOrWinning = "following-or-winning",
     }
     /// Which denied votes count towards giving up an election early.
@@ -70,13 +70,13 @@ choices! {
         NewMaster = "new-master",
         Always = "always",
     }
-    /// Who owns the slots of a master that has become a replica in its shard, until the new master claims them.
+    /// Who owns a demoted master's slots until the new master of its shard claims them.
     Demotion {
         Nobody = "nobody",
         Old = "old-master",
         New = "new-master",
     }
-    /// Which packets are ignored if they come from a master that has become a replica.
+    /// Which packets from a demoted master are ignored as stale.
     StaleDemotion {
         Nothing = "none",
         /// Packets whose epoch is older than the new master's.
@@ -85,14 +85,14 @@ choices! {
         /// master had slots.
         OlderThanEither = "older-than-either",
     }
-    /// When a replica of a replica starts to follow the actual master.
+    /// When a sub-replica (a replica of a replica) switches to the actual master.
     SubReplica {
         Never = "never",
         SlotsDiffer = "slots-differ",
         /// As soon as the replica learns that its master has become a replica.
         MasterChanges = "master-changes",
     }
-    /// The replication offset of a replica that moved to another shard, until it has the data of that shard.
+    /// The replication offset that a replica reports after moving to another shard, until it has that shard's data.
     MovedOffset {
         Kept = "kept",
         Zero = "zero",
@@ -103,7 +103,7 @@ choices! {
         /// The first node that claims the slot, even if its epoch is older.
         FirstToClaim = "first-to-claim",
     }
-    /// When a master becomes a replica after it gave away its last slot with CLUSTER SETSLOT.
+    /// When a master becomes a replica after giving away its last slot with CLUSTER SETSLOT.
     LastSlot {
         /// When the master receives the new owner's claim.
         Gossip = "gossip",
@@ -122,7 +122,7 @@ choices! {
 }
 
 rules! {
-    /// Differences between versions in the cluster bus.
+    /// Version differences in the cluster bus.
     Cluster = cluster;
     pfail_checks_quorum: PfailCheck = PfailCheck::Nobody, { "redis-7.2.5": PfailCheck::IfSoleVoter, "redis-7.4": PfailCheck::IfSoleVoter, "valkey-7.2.6": PfailCheck::SoleMaster, "valkey-8.0": PfailCheck::SoleMaster, "valkey-8.1": PfailCheck::Masters },
         "pfail.checks-quorum-at-once",
@@ -330,9 +330,9 @@ rules! {
 #[derive(Clone, Copy, Debug)]
 pub struct DelayMs {
     pub fixed: u64,
-    /// Exclusive upper limit of the random part.
+    /// Exclusive upper bound of the random part.
     pub random: u32,
-    /// Added for each rank of the replica. The replica with the newest data has rank 0.
+    /// Multiplied by the replica's rank. The replica with the newest data has rank 0.
     pub per_rank: u64,
     /// Added for each other failed master whose replicas hold their election first. See `election.failed-master-rank`.
     pub per_master: u64,

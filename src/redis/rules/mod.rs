@@ -124,7 +124,7 @@ impl Version {
         self.0
     }
 
-    /// Returns a note for a release that is too new to be known. It says which older release's rules apply.
+    /// If this release is too new to be known, returns a note saying which older release's rules are used instead.
     pub fn substitute_note(self) -> Option<String> {
         let older =
             Version::latest().filter(|known| known.0.valkey == self.0.valkey && *known <= self).last()?;
@@ -157,7 +157,7 @@ impl std::fmt::Display for Version {
     }
 }
 
-/// The type of a rule's value. Scenarios contain the value as text.
+/// A type that a rule's value can have. Scenarios specify the value as text.
 pub trait Choice: Copy + PartialEq {
     fn read(text: &str) -> Option<Self>;
     fn text(self) -> String;
@@ -217,7 +217,7 @@ macro_rules! choices {
     )*};
 }
 
-/// A rule as the command line and the book show it.
+/// The description of a rule, as shown on the command line and in the book.
 pub struct Rule {
     /// The name in scenarios, such as `election.delay`.
     pub key: &'static str,
@@ -232,7 +232,7 @@ pub struct Rule {
 }
 
 impl Rule {
-    /// Describes the allowed values.
+    /// Returns a description of the allowed values.
     pub fn takes(&self) -> String {
         (self.takes)()
     }
@@ -240,7 +240,7 @@ impl Rule {
 
 /// Declares a table of rules:
 /// `Name = field of Rules; field: Type = value in 6.2.0, { "release": new value, ... }, "key", "description", "source"; ...`.
-/// List each release that changed the rule. A fix that also went into an older series has one entry for each series.
+/// List each release that changed the rule. A backported fix needs one entry per series.
 macro_rules! rules {
     ($(#[$about:meta])* $name:ident = $part:ident; $($field:ident: $type:ty = $old:expr, { $($since:literal: $new:expr),* }, $key:literal, $doc:literal, $source:literal;)*) => {
         $(#[$about])*
@@ -252,7 +252,7 @@ macro_rules! rules {
                 $name { $($field: version.pick($old, &[$((const { $crate::redis::rules::since($since) }, $new)),*]),)* }
             }
 
-            /// All rules, in the order of the book.
+            /// All rules, in the order in which the book lists them.
             pub(super) const TABLE: &[$crate::redis::rules::Rule] = &[$($crate::redis::rules::Rule {
                 key: $key,
                 doc: $doc,
@@ -269,7 +269,7 @@ macro_rules! rules {
     };
 }
 
-/// Parses the name of a release in a table of rules. A wrong name does not compile.
+/// Parses a release name in a rule table. An invalid name is a compile error.
 const fn since(name: &str) -> Version {
     Version::parse(name).expect("a release such as redis-7.2.8")
 }
@@ -290,7 +290,7 @@ pub use texts::Texts;
 /// The rules of one process.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rules {
-    /// The version that these rules are based on. Individual rules may have been changed.
+    /// The version that these rules are based on. Individual rules may have been overridden.
     pub version: Version,
     pub cluster: Cluster,
     pub replication: Replication,
@@ -342,7 +342,7 @@ impl Rules {
         }
     }
 
-    /// Returns the rules of another version, with the same changes to individual rules as here.
+    /// Returns the rules of another version, with the same overrides applied.
     #[must_use]
     pub fn in_version(&self, version: Version) -> Rules {
         let mut rules = Rules::of(version);
@@ -352,7 +352,7 @@ impl Rules {
         rules
     }
 
-    /// Returns the rules that were changed, with their new values.
+    /// Returns the overridden rules and their values.
     pub fn changed(&self) -> Vec<(&'static str, String)> {
         let original = Rules::of(self.version);
         let changed = all().filter(|r| self.value(r) != original.value(r));
@@ -365,7 +365,7 @@ pub fn rule(key: &str) -> Option<&'static Rule> {
     all().find(|r| r.key == key)
 }
 
-/// Generates the page "Rules of versions" of the book.
+/// Generates the book's "Rules of versions" page.
 pub fn reference_markdown() -> String {
     let versions: Vec<String> = Version::ALL.iter().map(|v| format!("`{v}`")).collect();
     let mut out = format!(
@@ -474,7 +474,7 @@ mod tests {
         assert_eq!(["redis-6.2.0", "redis-7.2", "valkey-8.0.3"].map(note), [None, None, None]);
     }
 
-    /// Rules whose value no unit test covers, and why.
+    /// Rules that no unit test covers, each with the reason.
     const UNSEEN: &[(&str, &str)] = &[
         ("names.again", "it depends on the network's host names, which `tests/explain/names.rs` lets vanish"),
         (
@@ -494,7 +494,7 @@ mod tests {
         }
     }
 
-    /// Checks that a test mentions each rule that is not in `UNSEEN`. Outside this folder, only tests use the keys of rules.
+    /// Checks that every rule not in `UNSEEN` is mentioned in a test. Outside this folder, rule keys appear only in tests.
     #[test]
     fn every_rule_has_a_test() {
         let (mut tests, root) = (String::new(), Path::new(env!("CARGO_MANIFEST_DIR")));

@@ -1,4 +1,4 @@
-//! The differences between versions of Redis and Valkey that concern Sentinel.
+//! Version differences in Sentinel.
 
 rules! {
     /// Differences between versions of Sentinel.

@@ -1,4 +1,4 @@
-//! Replies, INFO fields and other details that follow from the version. Scenarios cannot set them one by one.
+//! Version-dependent replies, INFO fields and other details. Scenarios cannot override them individually.
 
 /// Declares version-dependent details: `field: Type = value in 6.2.0, { "release": new value, ... }, "description"; ...`
 macro_rules! texts {

@@ -32,7 +32,7 @@ impl Sentinel {
         self.clients.insert(conn, client);
     }
 
-    /// Closes connections. If the caller's connection is one of them, sends the reply on it first and returns `None`.
+    /// Closes connections. If they include the caller's own, sends the reply on it first and returns `None`.
     pub(super) fn close_clients(
         &mut self,
         cx: &mut Cx<'_>,

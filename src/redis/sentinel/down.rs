@@ -8,8 +8,8 @@ use super::{
 use crate::trace::thought::{DownWhy, Opinion, SentinelThought};
 
 impl Sentinel {
-    /// Returns how long the oldest PING has been unanswered. If there is none, returns 0, or the time since the last valid
-    /// reply if the link is disconnected.
+    /// Returns how long the oldest pending PING has gone unanswered. With no PING pending, returns the time since the last
+    /// valid reply if the link is disconnected, and 0 otherwise.
     pub fn silent_for(&self, x: InstanceId, now: Ms) -> Ms {
         let link = self.link(x);
         match link.act_ping {
@@ -77,8 +77,8 @@ impl Sentinel {
         }
     }
 
-    /// Sets or clears ODOWN, depending on whether a quorum considers the master down. The latest replies of the other
-    /// sentinels count, even if they are some seconds old.
+    /// Sets or clears ODOWN, depending on whether a quorum considers the master down. Uses the other sentinels' latest replies,
+    /// even if they are a few seconds old.
     ///
     /// redis: sentinelCheckObjectivelyDown @7.0.15
     pub(super) fn check_objectively_down(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
@@ -109,8 +109,7 @@ impl Sentinel {
         }
     }
 
-    /// Records in the trace which other sentinels consider the master down, how old each opinion is, and which address of
-    /// the master it is about.
+    /// Traces which other sentinels consider the master down, how old each opinion is, and which master address it refers to.
     fn note_opinions(&self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         self.think(cx, || {
             let group = &self.groups[g];

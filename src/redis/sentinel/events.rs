@@ -5,8 +5,8 @@ use crate::redis::pubsub::Table;
 use crate::trace::sentinel::{SentinelEvent, Subject};
 use crate::trace::{Fact, FactId, Level, LogLevel, thought::SentinelThought};
 
-/// The time to process an event and write its log line. Of 730 pairs of lines written directly after each other, 22 differ by
-/// a millisecond, so an event takes 22/730 ms.
+/// The time to process an event and write its log line. In real logs, 22 of 730 pairs of back-to-back lines were a millisecond
+/// apart, which gives 22/730 ms per event.
 const EVENT_TIME: Dur = Dur::us(30);
 
 impl Sentinel {
@@ -62,7 +62,7 @@ impl Sentinel {
         fact
     }
 
-    /// Records the call of a script.
+    /// Records a script invocation.
     ///
     /// redis: sentinelScheduleScriptExecution, sentinelCallClientReconfScript @7.0.15
     /// deviates: scripts are only recorded in the trace; there is no queue, no retry and no time limit.

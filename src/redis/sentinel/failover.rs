@@ -1,4 +1,4 @@
-//! The failover state machine, which takes one step in each run of the timer.
+//! The failover state machine, which advances one step per timer tick.
 
 use super::{
     Addr, Cx, Detail, GroupId, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel, SentinelNote, State,
@@ -6,11 +6,11 @@ use super::{
 };
 use crate::trace::thought::SentinelThought;
 
-/// Minimum `TIMEOUT` in ms for the FAILOVER of a coordinated failover. If less time is left, the failover is aborted.
+/// The smallest `TIMEOUT`, in ms, to pass to FAILOVER in a coordinated failover. With less time left, the failover is aborted.
 const MIN_COORDINATED: Ms = 1000;
 
 impl Sentinel {
-    /// Emits an event of the failover, caused by the previous one.
+    /// Emits a failover event, with the previous one as its cause.
     fn step_event(&mut self, cx: &mut Cx<'_>, g: GroupId, kind: Kind, about: InstanceId, detail: Detail) {
         let cause = self.groups[g].because.or(cx.cause);
         self.groups[g].because = self.event_because(cx, kind, Some(about), detail, cause);
@@ -139,7 +139,7 @@ impl Sentinel {
         self.go_to(g, State::WaitPromotion, now);
     }
 
-    /// Sends FAILOVER to the master, which waits until the selected replica has all data and then lets it take over.
+    /// Sends FAILOVER to the master, which waits for the selected replica to catch up and then hands over to it.
     fn start_coordinated(&mut self, cx: &mut Cx<'_>, g: GroupId, r: InstanceId, now: Ms) {
         let group = &self.groups[g];
         let (me, left) = (group.me, group.failover_timeout - (now - group.state_change));
@@ -169,7 +169,7 @@ impl Sentinel {
         self.send(cx, x, Pending::Discard, &["EXEC"]);
     }
 
-    /// Makes a server save its role and disconnect its clients.
+    /// Tells a server to persist its role with CONFIG REWRITE and to disconnect its clients.
     fn disconnect_clients(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
         self.send(cx, x, Pending::Discard, &["CONFIG", "REWRITE"]);
         self.send(cx, x, Pending::Discard, &["CLIENT", "KILL", "TYPE", "normal"]);

@@ -50,14 +50,14 @@ impl Sentinel {
 
     /// Processes a message from the hello channel of a master or replica. redis: sentinelReceiveHelloMessages @7.0.15
     pub(super) fn receive_hello(&mut self, cx: &mut Cx<'_>, text: &Bytes) {
-        // Ignore my own messages. For such a short text, `memmem::Finder` would be slower.
+        // Ignore this sentinel's own messages. On input this short, `memmem::Finder` would be slower.
         let me = self.myid.as_bytes();
         if !memchr_iter(me[0], text).any(|at| text[at..].starts_with(me)) {
             self.process_hello(cx, text);
         }
     }
 
-    /// Updates the sender, the current epoch and the address of the master from a hello message.
+    /// Updates the sender's entry, the current epoch and the master's address from a hello message.
     ///
     /// redis: sentinelProcessHelloMessage @7.0.15
     pub(super) fn process_hello(&mut self, cx: &mut Cx<'_>, hello: &Bytes) {
@@ -166,7 +166,7 @@ impl Sentinel {
         self.reconfig_script(cx, g, "observer", old, self.announced(me));
     }
 
-    /// Makes the next run of the timer send hello messages to all instances of the group.
+    /// Forces a hello message to every instance in the group on the next timer tick.
     ///
     /// redis: sentinelForceHelloUpdateForMaster @7.0.15
     pub(super) fn force_hello(&mut self, g: GroupId) {

@@ -1,4 +1,4 @@
-//! Processing INFO replies: roles, new replicas, and replicas with a wrong configuration.
+//! Processing of INFO replies: role changes, newly discovered replicas, and misconfigured replicas.
 
 use std::sync::{Arc, LazyLock};
 
@@ -40,10 +40,10 @@ impl Sentinel {
         self.reconf_progress(cx, g, x, role);
     }
 
-    /// Processes the lines of INFO and returns the reported role.
+    /// Parses an INFO reply and returns the reported role.
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
-    /// deviates: only the run id and the section on replication are read.
+    /// deviates: only the run id and the replication section are read.
     fn read_info(&mut self, cx: &mut Cx<'_>, x: InstanceId, text: &str, now: Ms) -> Role {
         self.instances[x].slave.master_link_down = 0;
         let mut role = Role::Unknown;
@@ -138,7 +138,7 @@ impl Sentinel {
         }
     }
 
-    /// Continues the failover with the other replicas, after the selected one has reported that it is a master.
+    /// Moves the failover on to reconfiguring the other replicas, once the selected one reports that it is a master.
     fn become_promoted(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
         let group = &mut self.groups[g];
         group.config_epoch = group.failover_epoch;
@@ -206,7 +206,7 @@ fn is_failing_over(text: &str) -> bool {
     state.is_some_and(|state| !state.starts_with("no-failover"))
 }
 
-/// The lines of INFO that a sentinel uses: the run id, and the section on replication up to `master_failover_state`.
+/// Returns the INFO lines that a sentinel uses: the run id, and the replication section up to `master_failover_state`.
 fn relevant_lines(text: &str) -> impl Iterator<Item = &str> {
     static RUN_ID: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("run_id:"));
     static REPLICATION: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("# Replication"));

@@ -13,8 +13,8 @@ use crate::trace::FactId;
 const SLAVE_PRIORITY: i64 = 100;
 
 impl Sentinel {
-    /// Resolves a host and a port. With `keep`, a host name that does not resolve because its host is down becomes a placeholder
-    /// address, not an error.
+    /// Resolves a host and port. With `keep`, a name that fails to resolve because its host is down yields a placeholder address
+    /// instead of an error.
     ///
     /// # Errors
     /// Redis's error message.
@@ -202,7 +202,7 @@ impl Sentinel {
         self.instances.remove(x);
     }
 
-    /// Stops monitoring a master, with its replicas and sentinels.
+    /// Stops monitoring a master, along with its replicas and sentinels.
     pub(super) fn remove_master(&mut self, cx: &mut Cx<'_>, g: GroupId) {
         self.order.retain(|&other| other != g);
         let Some(group) = self.groups.remove(g) else { return };
@@ -289,7 +289,7 @@ impl Sentinel {
         self.flush(cx);
     }
 
-    /// Applies `down-after-milliseconds` of the master to its replicas and sentinels.
+    /// Propagates the master's `down-after-milliseconds` to its replicas and sentinels.
     ///
     /// redis: sentinelPropagateDownAfterPeriod @7.0.15
     pub(super) fn propagate_down_after(&mut self, g: GroupId) {

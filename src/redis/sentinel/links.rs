@@ -1,10 +1,10 @@
-//! Connections to watched processes: one for commands and, except to sentinels, one for Pub/Sub.
+//! Connections to monitored instances: one for commands and, for masters and replicas, one for Pub/Sub.
 
 use super::state::LinkId;
 use super::{ConnId, Cx, HELLO_CHANNEL, InstanceId, Message, Ms, Pending, Sentinel, Value, Watched, address};
 use crate::redis::request::{Command, request};
 
-/// Marks the tags of connections that this process opened.
+/// The tag bit that marks connections opened by this process.
 const OURS: u32 = 0x4000_0000;
 
 fn pack(link: LinkId, pubsub: bool) -> u32 {
@@ -31,7 +31,7 @@ impl Sentinel {
         link.last_reconn = now;
         let (is_closed, host, port) = (link.cc.is_none(), instance.host, i64::from(instance.addr.port));
         if is_closed && self.settings.resolve_hostnames && cx.rules.sentinel.names_again {
-            // The host name may resolve to another address now.
+            // The host name may now resolve to a different address.
             if let Ok(found) = self.resolve(cx, &address::shown(host), port, false) {
                 self.instances[x].addr = found;
             }
@@ -64,7 +64,7 @@ impl Sentinel {
         }
     }
 
-    /// Returns the name of a command on this instance. The group's `rename-command` setting can change it.
+    /// Returns the name to use for `command` on this instance, after applying the group's `rename-command` settings.
     ///
     /// redis: sentinelInstanceMapCommand @7.0.15
     pub(super) fn mapped<'a>(&'a self, x: InstanceId, command: &'a str) -> &'a str {
@@ -174,7 +174,7 @@ impl Sentinel {
         }
         l.disconnected = true;
         if cx.cause.is_some() {
-            // If the instance is marked down later, the trace gives the loss of this connection as the cause.
+            // If the instance is later marked down, the trace cites this lost connection as the cause.
             for &g in &self.order {
                 let group = &self.groups[g];
                 for &x in [group.me].iter().chain(&group.replicas).chain(&group.sentinels) {
@@ -262,7 +262,7 @@ impl Sentinel {
         }
     }
 
-    /// Closes the connections to a master and its replicas, to authenticate again. redis: dropInstanceConnections @7.0.15
+    /// Closes the connections to a master and its replicas, to force reauthentication. redis: dropInstanceConnections @7.0.15
     pub(super) fn drop_connections(&mut self, cx: &mut Cx<'_>, g: super::state::GroupId) {
         for x in [self.groups[g].me].into_iter().chain(self.groups[g].replicas.clone()) {
             self.close_link(cx, self.instances[x].link);

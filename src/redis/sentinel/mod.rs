@@ -54,8 +54,8 @@ const FIRST_TIMER: Dur = Dur::ms(1);
 /// redis: SENTINEL_MAX_DESYNC @7.0.15
 const MAX_DESYNC: u32 = 1000;
 
-/// Declares the intervals and timeouts that SENTINEL DEBUG can change: `field = default in ms, "name"; ...`, in the order of its
-/// reply.
+/// Declares the intervals and timeouts that SENTINEL DEBUG can change, in the order in which it lists them: `field = default in
+/// ms, "name"; ...`
 macro_rules! periods {
     ($($field:ident = $ms:literal, $name:literal;)*) => {
         #[derive(Clone, Debug)]
@@ -105,7 +105,7 @@ pub struct Sentinel {
     pub tilt_start: Ms,
     previous_time: Ms,
     pub periods: Periods,
-    /// The settings of the sentinel itself. Its id, epoch and masters are in the other fields.
+    /// The sentinel's global settings. Its id, epoch and masters are kept in separate fields.
     settings: SentinelConf,
     crash_after_election: bool,
     crash_after_promotion: bool,
@@ -133,7 +133,7 @@ pub struct Sentinel {
 }
 
 impl Sentinel {
-    /// Starts a process with the configuration on its disk, or else with `given`.
+    /// Starts a sentinel with the configuration on its disk, falling back to `given`.
     ///
     /// redis: main, initSentinel, sentinelIsRunning @7.0.15
     pub fn boot(cx: &mut Cx<'_>, conf: Arc<Config>, given: &SentinelConf, disk: &Disk, pid: u32) -> Sentinel {
@@ -198,7 +198,7 @@ impl Sentinel {
         s
     }
 
-    /// Reseeds all later random decisions, so that a copied run can take a different course.
+    /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub fn branch(&mut self, salt: u64) {
         self.random.branch(salt);
         self.disk.branch(salt);
@@ -255,8 +255,8 @@ impl Sentinel {
     fn timer(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.ms() as Ms;
         self.check_tilt(cx, now);
-        // Older versions switch at most one group to its new master in each run of the timer. If several groups are ready,
-        // the last one is switched, and the others wait for the next run.
+        // Older versions switch at most one group to its new master per timer tick. If several are ready, the last one is
+        // switched and the others wait for the next tick.
         let mut switch = None;
         for i in 0..self.order.len() {
             let g = self.order[i];

@@ -1,13 +1,12 @@
-//! Periodic commands: INFO, PING and hello messages. Also the replies to PING.
+//! Periodic commands (INFO, PING and hello messages), and the handling of PING replies.
 
 use super::{Command, Cx, InstanceId, Ms, Pending, Sentinel, State, Value, Watched, flag, request};
 
-/// Maximum number of unanswered commands on a link. If several monitored masters share the link, the limit is multiplied by
-/// their number.
+/// Maximum number of unanswered commands on a link, per monitored master that shares the link.
 ///
 /// redis: SENTINEL_MAX_PENDING_COMMANDS @7.0.15
 const MAX_PENDING: i64 = 100;
-/// Period of INFO to a replica while its link to the master is down, or the master is ODOWN or being replaced.
+/// The INFO interval for a replica whose link to the master is down, or whose master is ODOWN or being failed over.
 /// redis: sentinelSendPeriodicCommands @7.0.15
 const FAST_INFO: Ms = 1000;
 
@@ -46,8 +45,8 @@ impl Sentinel {
         if mapped == name { prepared.clone() } else { request(&[mapped]) }
     }
 
-    /// Whether a FAILOVER runs on the instance or is about to start. It would delay PUBLISH, and with it all later commands
-    /// on the connection.
+    /// Returns whether a FAILOVER is running or about to start on the instance. It would block PUBLISH, and with it all later
+    /// commands on the connection.
     fn is_failing_over(&self, x: InstanceId) -> bool {
         let instance = &self.instances[x];
         let takes_part = instance.is(flag::COORDINATED) && self.group_of(x).state <= State::WaitPromotion;

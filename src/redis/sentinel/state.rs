@@ -14,7 +14,7 @@ use crate::redis::request::Command;
 use crate::trace::FactId;
 use crate::trace::sentinel::Place;
 
-/// Milliseconds of the host's clock. Signed, because the clock may be set back.
+/// A time in ms on the host's clock. Signed, because the clock may be set back.
 pub type Ms = i64;
 
 id_type! {
@@ -44,7 +44,7 @@ pub mod flag {
     pub const FORCE_FAILOVER: u16 = 1 << 8;
     pub const SCRIPT_KILL_SENT: u16 = 1 << 9;
     pub const MASTER_REBOOT: u16 = 1 << 10;
-    /// The failover was requested with COORDINATED, so the master hands over to the replica with the command FAILOVER.
+    /// The failover was requested with COORDINATED, so the master hands over using the FAILOVER command.
     pub const COORDINATED: u16 = 1 << 11;
 }
 
@@ -113,10 +113,9 @@ pub struct PeerInfo {
     /// The run id of the sentinel that this peer voted for in `leader_epoch`.
     pub leader: Option<Arc<str>>,
     pub leader_epoch: u64,
-    /// The trace event of this peer's last reply about the master.
+    /// The trace event for this peer's last reply to IS-MASTER-DOWN-BY-ADDR.
     pub down_reply: FactId,
-    /// The address of the master that this peer was last asked about. `answered_about` is the address in the last request that it
-    /// answered.
+    /// The master address in the last request sent to this peer. `answered_about` is the one in the last request it answered.
     pub asked_about: Option<Place>,
     pub answered_about: Option<Place>,
     /// The last hello message from this sentinel. An identical one changes nothing, so it is not processed again.
@@ -178,13 +177,13 @@ pub struct Group {
     pub auth_user: Option<String>,
     /// Renamed commands, with their new names.
     pub renamed: Vec<(String, String)>,
-    /// The last trace event of the running failover, which causes the next one.
+    /// The most recent trace event of the running failover, used as the cause of the next one.
     pub because: FactId,
-    /// The last hello message, for reuse.
+    /// The last hello message, cached for reuse.
     pub hello: Option<Hello>,
 }
 
-/// A PUBLISH command with a hello message, and the state that it contains.
+/// A cached PUBLISH command for a hello message, with the state that it was built from.
 #[derive(Clone, Debug)]
 pub struct Hello {
     pub key: HelloKey,
@@ -218,13 +217,13 @@ impl Pending {
 pub struct Link {
     pub users: u32,
     pub disconnected: bool,
-    /// The number of commands without a reply.
+    /// The number of commands awaiting a reply.
     pub pending: i64,
     /// The command connection.
     pub cc: Option<ConnId>,
     /// The Pub/Sub connection.
     pub pc: Option<ConnId>,
-    /// The expected replies on `cc`.
+    /// One entry for each reply still expected on `cc`, saying how to process it.
     pub replies: VecDeque<Pending>,
     /// The number of replies still expected on `pc` before the reply to SUBSCRIBE.
     pub pc_replies: u8,

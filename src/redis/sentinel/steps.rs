@@ -32,10 +32,10 @@ const HANDS_OVER: &str = "master_failover_state:failover-in-progress\r\n";
 const DATA_PORT: u16 = 6379;
 const SENTINEL_PORT: u16 = 26379;
 const OFFSET: u64 = 1000;
-/// The connection of a client.
+/// The connection id of the test client.
 const CLIENT: ConnId = ConnId(9000);
 
-/// A process of the test: the tested sentinel or one of its simulated peers.
+/// A process in the test: the sentinel under test or one of its simulated peers.
 struct Process {
     name: String,
     silent: bool,
@@ -56,7 +56,7 @@ struct Steps {
     rules: Rules,
     rig: Rig,
     sentinel: Option<Sentinel>,
-    /// All processes. The first one is the sentinel that is tested.
+    /// All processes, starting with the sentinel under test.
     processes: Vec<Process>,
     /// The sentinel's connections, each with its tag and the index of the process at the other end.
     links: Vec<(ConnId, u32, usize)>,
@@ -161,8 +161,8 @@ impl Steps {
         }
     }
 
-    /// Carries out an effect of the sentinel. Connections succeed immediately. Requests to a silent process are kept until
-    /// it answers again.
+    /// Applies one of the sentinel's effects. Connections succeed immediately. Requests to a silent process are queued until it
+    /// starts answering again.
     fn carry_out(&mut self, effect: Effect) -> Option<String> {
         match effect {
             Effect::Arm(Timer::Cron, after) => self.timer = self.rig.now + after,
@@ -211,7 +211,7 @@ impl Steps {
         told
     }
 
-    /// Makes a server send the sentinel's own hello message back to it, because it is subscribed to the channel.
+    /// Echoes the sentinel's own hello message back to it, as a server does for a subscriber of the channel.
     fn echo(&mut self, whom: usize, words: &Command) {
         let pubsub = |&&(_, tag, w): &&(ConnId, u32, usize)| w == whom && unpack(tag).is_some_and(|u| u.1);
         if let Some(&(conn, tag, _)) = self.links.iter().find(pubsub) {

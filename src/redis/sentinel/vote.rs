@@ -1,4 +1,4 @@
-//! Leader election: votes for the sentinel that performs the failover.
+//! Election of the leader, the sentinel that performs the failover.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ impl Sentinel {
             self.flush(cx);
             self.event(cx, Kind::Vote, Some(me), Detail::Vote { leader: leader.clone(), epoch });
             if !leader.eq_ignore_ascii_case(&self.myid) {
-                // After a vote for another sentinel, this one waits before it starts a failover itself.
+                // After voting for another sentinel, hold off on starting a failover of our own.
                 let wait = Ms::from(self.random.below(MAX_DESYNC));
                 self.groups[g].failover_start = now + wait;
                 let group = &self.groups[g];

@@ -1,4 +1,4 @@
-//! Startup.
+//! Server startup.
 
 use std::{collections::BTreeMap, sync::Arc};
 

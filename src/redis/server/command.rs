@@ -14,7 +14,8 @@ pub use table::COMMANDS;
 
 /// Flags of a command. redis: CMD_* @7.0.15
 pub mod prop {
-    /// Declares the command flags. A flag has a text if COMMAND INFO shows it. redis: addReplyFlagsForCommand @7.0.15
+    /// Declares the command flags. Those that COMMAND INFO shows are given their display name. redis: addReplyFlagsForCommand
+    /// @7.0.15
     macro_rules! props {
         ($($(#[$doc:meta])* $name:ident $(= $text:literal)?;)*) => {
             #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
@@ -28,7 +29,7 @@ pub mod prop {
     props! {
         WRITE = "write";
         READONLY = "readonly";
-        /// Refused by Redis when it is out of memory, but never by the simulator.
+        /// Redis rejects the command when it is out of memory. The simulator never does.
         DENYOOM = "denyoom";
         ADMIN = "admin";
         PUBSUB = "pubsub";
@@ -60,7 +61,7 @@ pub mod prop {
         ARBITRARY;
         /// May be replicated, like PUBLISH, although the command itself changes no data.
         MAY_REPLICATE;
-        /// Runs a script. The flags in the script's first line can change the command's properties.
+        /// Runs a script, whose shebang flags can override the command's own.
         SCRIPT;
     }
 }
@@ -69,7 +70,7 @@ pub mod prop {
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
     pub conn: ConnId,
-    /// Whether the command comes from the replication stream. Such a command is not checked and gets no reply.
+    /// Whether the command comes from the replication stream, in which case it skips all checks and gets no reply.
     pub master: bool,
 }
 
@@ -79,7 +80,7 @@ pub type Reply = Option<Value>;
 /// The function that executes a command.
 pub type Run = fn(&mut Server, &mut Cx<'_>, Caller, &Command) -> Reply;
 
-/// Locates the keys of a request if their positions depend on its options.
+/// Locates the keys in a request whose key positions depend on its options.
 pub type FindKeys = fn(&[Bytes]) -> Vec<usize>;
 
 /// One command, or one subcommand.
@@ -95,7 +96,7 @@ pub struct Spec {
     pub keys: &'static [KeySpec],
     pub find_keys: Option<FindKeys>,
     pub run: Run,
-    /// The line of HELP that shows the arguments. Empty if HELP does not list the command.
+    /// The usage line shown by HELP. Empty if HELP does not list the command.
     pub usage: &'static str,
     /// The description in HELP and COMMAND DOCS.
     pub summary: &'static str,
@@ -183,7 +184,7 @@ impl Found {
     fn names(&self) -> Names {
         (self.container.map_or("", |c| c.name), self.spec.name)
     }
-    /// Whether a request may have this number of arguments, counting the name.
+    /// Returns whether `words` (the argument count, including the name) satisfies the command's arity in this release.
     pub(crate) fn takes(&self, words: usize, release: Release) -> bool {
         let other = || self.spec.metadata().arity(release);
         arity_ok(self.spec.arity, words) || other().is_some_and(|arity| arity_ok(arity, words))
@@ -232,8 +233,8 @@ fn is_name_of(spec: &Spec, name: &[u8]) -> bool {
     spec.name.as_bytes().eq_ignore_ascii_case(name)
 }
 
-/// A hash table with linear probing that maps the first eight letters of a command's name to its row in [`COMMANDS`]. It contains
-/// no references, because the compiler may copy what a constant refers to, and commands are compared by their addresses.
+/// A linear-probing hash table that maps the first eight letters of a command name to its row in [`COMMANDS`]. It stores indices,
+/// not references, because commands are compared by address and the compiler may duplicate data behind a constant.
 static INDEX: [Option<(u64, u16)>; 512] = {
     let mut index = [None; 512];
     let mut next = 0;
@@ -260,7 +261,7 @@ const fn head(name: &[u8]) -> u64 {
     head
 }
 
-/// The index in the hash table at which the search for a name begins.
+/// Returns the hash table index at which probing for this name starts.
 const fn place(head: u64) -> usize {
     (head.wrapping_mul(0xd6e8_feb8_6659_fd93) >> 55) as usize
 }
@@ -280,7 +281,7 @@ pub(crate) fn arity_ok(arity: i32, words: usize) -> bool {
     if arity >= 0 { n == arity } else { n >= -arity }
 }
 
-/// Returns the word up to its first NUL byte, and at most `max` bytes of it.
+/// Truncates `word` at its first NUL byte, and to at most `max` bytes.
 pub(crate) fn clip(word: &[u8], max: usize) -> String {
     let end = word.iter().position(|&b| b == 0).unwrap_or(word.len()).min(max);
     String::from_utf8_lossy(&word[..end]).into_owned()

@@ -15,16 +15,16 @@ use crate::resp::{Protocol, quote_if_odd};
 use crate::trace::Level;
 
 enum Outcome {
-    /// Refused or queued, with this reply.
+    /// The command was rejected or queued, with this reply.
     Answer(Value),
     /// Executed. The reply may come later.
     Ran(Reply),
-    /// Held back by a pause.
+    /// The command is deferred until the pause ends.
     Postponed,
 }
 
 impl Server {
-    /// Returns the CPU time of an input in ns, without the time that its handler adds with [`Cx::busy`].
+    /// Returns the CPU time needed to process an input, in ns, excluding any that its handler adds with [`Cx::busy`].
     pub fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
         let line = |level| if self.conf.loglevel <= level { machine.line_ns } else { 0 };
         match input {
@@ -88,8 +88,8 @@ impl Server {
             Outcome::Ran(None) | Outcome::Postponed => {}
         }
         if cx.rules.texts.own_messages_follow && self.sessions.pubsub.listens(conn) {
-            // Move messages that the client has published to itself behind the reply. The sort is stable, so other effects
-            // keep their order.
+            // Move any messages that the client published to itself so that they follow the reply. The sort is stable, so other
+            // effects keep their order.
             let is_own = |e: &Effect| matches!(e, Effect::Send(to, Message::Published(_), _) if *to == conn);
             cx.out[effects..].sort_by_key(is_own);
         }
@@ -127,7 +127,7 @@ impl Server {
         }
     }
 
-    /// Checks whether a command may run, in Redis's order, and runs it.
+    /// Runs a command if it passes the checks, which are made in the same order as in Redis.
     ///
     /// redis: processCommand @7.0.15
     /// deviates: there is no eviction.
@@ -221,7 +221,7 @@ impl Server {
         Outcome::Ran(reply)
     }
 
-    /// Returns why the client's user may not run a command, in the words of `text`.
+    /// Returns the error, formatted by `text`, if ACL rules forbid the client's user to run the command.
     #[inline]
     pub(crate) fn denial(
         &self,
@@ -240,7 +240,7 @@ impl Server {
         Some(text(denial, user, &command, cx.release()))
     }
 
-    /// Makes a command fail with this error from now on. `None` makes it work again.
+    /// Makes `command` fail with this error from now on. `None` restores its normal behaviour.
     pub fn answer_with(&mut self, command: &str, error: Option<&str>) {
         let command = command.to_ascii_lowercase();
         match error {
@@ -257,7 +257,7 @@ impl Server {
     fn has_to_wait(&self, now_ms: u64, conn: ConnId, props: Props) -> bool {
         let asked = now_ms < self.sessions.client_pause.until_ms;
         let held = if asked { prop::WRITE | prop::MAY_REPLICATE } else { prop::WRITE };
-        // Scripts that may write have to wait, too. Their writes during a failover would be lost with the old master.
+        // Scripts that may write must wait too, or their writes during a failover would be lost with the old master.
         let script = props.has(prop::SCRIPT) && props.has(prop::MAY_REPLICATE);
         let waits = (asked && self.sessions.client_pause.all) || props.has(held) || script;
         waits && !self.repl.replicas.iter().any(|r| r.conn == conn)
@@ -288,7 +288,7 @@ impl Server {
         None
     }
 
-    /// Whether this replica has lost its master and may not serve stale data.
+    /// Returns whether this replica has lost its link to the master and is configured not to serve stale data.
     pub(crate) fn is_cut_off(&self) -> bool {
         let connected = self.repl.state == LinkState::Connected;
         self.repl.is_replica() && !connected && !self.conf.replica_serve_stale_data
@@ -356,8 +356,8 @@ impl Server {
         self.also_propagate.push((self.db.number(), command));
     }
 
-    /// Sends the commands scheduled by [`Server::propagate`] to replicas and the AOF. With `as_one`, several commands become
-    /// one transaction. redis: propagatePendingCommands, propagateNow @7.0.15
+    /// Sends the commands scheduled by [`Server::propagate`] to replicas and the AOF. With `as_one`, multiple commands are
+    /// wrapped in a transaction. redis: propagatePendingCommands, propagateNow @7.0.15
     pub(crate) fn propagate_pending(&mut self, as_one: bool) {
         if self.also_propagate.len() > 1 {
             return self.propagate_several(as_one);
@@ -456,8 +456,7 @@ fn first_slot(spec: &Spec, args: &Command) -> u16 {
     spec.keys_of(args).next().map_or(0, |k| key_slot(k))
 }
 
-/// The flags of a command and, for EXEC, of the queued commands. `any` contains the flags that at least one of them has, and
-/// `all` those that they all have.
+/// The combined flags of a command and, for EXEC, its queued commands. `any` is their union and `all` their intersection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Props {
     any: u32,
@@ -520,7 +519,7 @@ fn wrong_arity(cx: &Cx<'_>, found: &Found, args: &Command) -> Value {
     error(&format!("wrong number of arguments for '{name}' command"))
 }
 
-/// Returns the error of Redis 6.2 for an unknown subcommand or a wrong number of its arguments.
+/// Returns Redis 6.2's error for an unknown subcommand or a wrong argument count.
 fn old_subcommand_error(args: &Command) -> String {
     let (container, name) = (clip(&args[0], 128).to_uppercase(), clip(&args[1], 128));
     format!("Unknown subcommand or wrong number of arguments for '{name}'. Try {container} HELP.")

@@ -1,5 +1,5 @@
-//! MIGRATE's exchange with the target server. It blocks the whole process, including cron and cluster bus.
-//! Connections stay open for ten seconds after their last use.
+//! MIGRATE's exchange with the target server. It blocks the whole process, including the cron and the cluster bus. Connections
+//! are cached for ten seconds after their last use.
 
 use super::command::{Caller, Reply};
 use super::{Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value, address};
@@ -15,7 +15,7 @@ const CACHE_TTL_S: u64 = 10;
 /// A MIGRATE that blocks the process for at least this long is recorded in the trace.
 const NOTABLE: Dur = Dur::ms(100);
 
-/// The arguments of MIGRATE, without keys that do not exist.
+/// The arguments of MIGRATE, with nonexistent keys filtered out.
 #[derive(Clone, Debug)]
 pub(super) struct Request {
     pub caller: Caller,
@@ -39,7 +39,7 @@ pub(super) struct Socket {
     last_use: u64,
 }
 
-/// Cached connections by `host:port`. redis: migrate_cached_sockets @7.0.15
+/// Cached connections, keyed by `host:port`. redis: migrate_cached_sockets @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sockets(pub(super) BTreeMap<Vec<u8>, Socket>);
 
@@ -65,7 +65,7 @@ enum Expect {
     Restore(usize),
 }
 
-/// A MIGRATE under way.
+/// A MIGRATE in progress.
 #[derive(Clone, Debug)]
 pub(crate) struct Migration {
     request: Request,
@@ -85,12 +85,12 @@ pub(crate) struct Migration {
 }
 
 impl Server {
-    /// The connection from a running MIGRATE to its target. All other input to the server waits until the MIGRATE has finished.
+    /// Returns the connection to the target if a MIGRATE is in progress. All other input is held back until it finishes.
     pub fn waits_for(&self) -> Option<ConnId> {
         self.migration.as_ref().map(|m| m.conn)
     }
 
-    /// redis: migrateCommand, from the connection on @7.0.15
+    /// redis: migrateCommand, from connecting to the target onwards @7.0.15
     pub(super) fn begin_migration(&mut self, cx: &mut Cx<'_>, request: Request) -> Reply {
         self.migration = Some(Box::new(Migration {
             request,
@@ -111,7 +111,7 @@ impl Server {
     /// Uses a cached connection or opens a new one. Fails if the host name does not resolve or the port is invalid.
     ///
     /// redis: migrateGetSocket @7.0.15
-    /// deviates: a full cache drops the first connection by name, not a random one.
+    /// deviates: a full cache evicts the connection whose name sorts first, not a random one.
     fn open_migration(&mut self, cx: &mut Cx<'_>) -> Reply {
         let now = self.unixtime;
         let m = self.migration.as_mut()?;
@@ -308,7 +308,7 @@ impl Server {
         }
     }
 
-    /// Closes cached connections that are no longer used. redis: migrateCloseTimedoutSockets @7.0.15
+    /// Closes cached connections that have been idle for too long. redis: migrateCloseTimedoutSockets @7.0.15
     pub(super) fn close_unused_targets(&mut self, cx: &mut Cx<'_>) {
         let is_unused = |s: &Socket| self.unixtime.saturating_sub(s.last_use) > CACHE_TTL_S;
         self.migrate_sockets.0.extract_if(.., |_, s| is_unused(s)).for_each(|(_, s)| cx.close(s.conn));

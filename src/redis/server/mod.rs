@@ -81,9 +81,9 @@ pub struct Server {
     pub(crate) in_exec: bool,
     /// Whether DEBUG SET-ACTIVE-EXPIRE has turned off active expiry, so that expired keys are only deleted on access.
     pub(crate) keeps_expired: bool,
-    /// The position of the active expire cycle in each database.
+    /// The active expire cycle's cursor in each database.
     pub(crate) expire_cursors: BTreeMap<u32, u64>,
-    /// The random number generator of RANDOMKEY, SPOP and similar commands.
+    /// The random number generator for RANDOMKEY, SPOP and similar commands.
     pub(crate) random: crate::base::Rng,
     pub(crate) migration: Option<Box<Migration>>,
     migrate_sockets: Sockets,
@@ -91,7 +91,7 @@ pub struct Server {
     pub stats: Stats,
     /// The number of keys in the dataset that was loaded last, from disk or from the master.
     pub keys_loaded: u64,
-    /// Whether the last write was accepted. `None` until the first accepted write after a start or a change of role.
+    /// Whether the last write was accepted. `None` after a start or role change, until the first write is accepted.
     accepts: Option<bool>,
     pub cluster_enabled: bool,
     pub good_replicas: usize,
@@ -130,8 +130,8 @@ impl Server {
         }
     }
 
-    /// Calls `f` with the cluster bus, and then does what the bus requests from the server, such as following a new master.
-    /// Returns `None` if there is no cluster bus.
+    /// Calls `f` with the cluster bus, then carries out any orders that the bus issued, such as following a new master. Returns
+    /// `None` if there is no cluster bus.
     pub fn with_bus<T>(
         &mut self,
         cx: &mut Cx<'_>,
@@ -194,7 +194,7 @@ impl Server {
         }
     }
 
-    /// Reseeds all random streams, so that the run can continue differently.
+    /// Reseeds all random streams so that a cloned run can diverge from the original.
     pub fn branch(&mut self, salt: u64) {
         self.random.branch(salt);
         self.repl.branch(salt);
@@ -209,7 +209,7 @@ impl Server {
             || now_ms < self.slot_migrations.paused_until
     }
 
-    /// Returns the pause that ends last, as its reason, the delayed commands (`all` or `write`), and the ms left.
+    /// Describes the pause that ends last: its reason, the commands it delays (`all` or `write`), and the ms remaining.
     fn pause_left(&self, now_ms: u64) -> Option<(&'static str, &'static str, u64)> {
         let asked = (
             self.sessions.client_pause.until_ms,
@@ -411,9 +411,9 @@ impl Server {
         self.cron_loops += 1;
     }
 
-    /// Returns how many cron runs can be skipped if there is no input, and the time from which none can be skipped.
+    /// Returns how many cron runs can be skipped if no input arrives, and the time at which skipping must stop.
     ///
-    /// Each task reports when it is due, in ms. `u64::MAX` means only after an input, and 0 means in every run.
+    /// Each task reports when it is next due, in ms: `u64::MAX` if only after an input, or 0 if on every run.
     pub fn next_duty(&mut self, rules: &Rules) -> (u32, NodeTime) {
         let (mut to_second, mut repl_due) = ((10 - self.cron_loops % 10) % 10, u64::MAX);
         if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.0.is_empty() {
@@ -423,7 +423,7 @@ impl Server {
             }
         }
         let runs = self.bus.as_ref().map_or(to_second, |bus| to_second.min(bus.runs_to_ping()));
-        // Check persistence first. A server with writes nearly always has to save, and then the rest is not needed.
+        // Check persistence first: a server that takes writes nearly always has saving to do, which makes the rest moot.
         let persist_due = if runs > 0 && self.conf.hz == 10 { self.persist_due() } else { 0 };
         if persist_due == 0 || self.is_engaged() {
             return (0, NodeTime(0));
@@ -445,7 +445,7 @@ impl Server {
             || self.repl.replicas.iter().any(|replica| !replica.state.is_online())
     }
 
-    /// Counts `runs` cron runs that had nothing to do, the last of them at `now`.
+    /// Fast-forwards over `runs` idle cron runs, the last of them at `now`.
     #[inline]
     pub fn rest(&mut self, runs: u32, now: NodeTime) {
         let seconds = self.cron_loops.div_ceil(10);
@@ -469,8 +469,8 @@ impl Server {
         if self.slot_migrations.under_way {
             self.end_task_turn(cx);
         }
-        // A queued bus packet wakes the event loop again immediately, because its socket is writable. The next turn then does
-        // the remaining work of the bus. Without such a packet, that work waits for the next event.
+        // A queued bus packet makes the event loop wake up again immediately, because its socket is writable, and that next
+        // turn runs the bus's deferred work. Otherwise the work waits for the next event.
         let mut written = 0;
         while self.bus.as_ref().is_some_and(|b| b.todo != 0) {
             if written > 0 {

@@ -1,9 +1,9 @@
-//! Replays scripts of slot migrations between three servers. The output contains the replies to requests, and the messages
-//! and trace events of the migrations.
+//! Scripted tests of slot migrations between three servers. The output contains the replies to requests, along with the
+//! migrations' messages and trace events.
 //!
-//! `n1> GET k` is a request to n1, `pass 1s` lets time pass, `cut` closes the connections of migrations, and `kill n1` ends
-//! a server. `rules redis-8.4` starts again with this version. `{n2}` in a request is replaced by the ID of n2. In the
-//! output, IDs become `n2` or `NAME`, and times become `TIME`.
+//! `n1> GET k` sends a request to n1, `pass 1s` advances time, `cut` closes the migration connections, and `kill n1` stops a
+//! server. `rules redis-8.4` starts over with that version. `{n2}` in a request is replaced by the ID of n2. In the output, IDs
+//! become `n2` or `NAME`, and times become `TIME`.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -21,7 +21,7 @@ const BUS: u16 = 10_000;
 /// Latency of all connections.
 const LATENCY: Dur = Dur::us(200);
 
-/// An input that has not arrived yet: the time of its arrival, the server that receives it, and the input.
+/// An input in flight: its arrival time, the receiving server, and the input itself.
 type Due = (Dur, usize, Input);
 
 struct Steps {
@@ -226,7 +226,7 @@ impl Steps {
         }
     }
 
-    /// Replaces IDs and times, which differ between runs.
+    /// Replaces IDs and times with placeholders, because they differ between runs.
     fn plain(&self, text: &str) -> String {
         let mut text = text.to_string();
         for host in (0..3).filter(|&host| self.servers[host].is_some()) {

@@ -11,9 +11,9 @@ use crate::trace::NodeId;
 const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
 
 impl Server {
-    /// Returns true if a quick check shows that the request needs no redirection. Either cluster mode is off, or the cluster
-    /// state is ok, this node has no migrating or importing slots, and the request has a single key in a slot of this node.
-    /// Otherwise, [`Server::redirect`] decides.
+    /// A fast-path check that the request needs no redirection. Returns true if cluster mode is off, or if the cluster state is
+    /// ok, no slots are migrating or importing, and the request has a single key that this node owns. Otherwise
+    /// [`Server::redirect`] decides.
     pub(super) fn serves(&self, spec: &Spec, args: &[Bytes]) -> bool {
         let key = spec.only_key().and_then(|at| args.get(at));
         self.bus.is_none() || key.is_some_and(|key| self.serves_slot(key_slot(key)))
@@ -25,8 +25,8 @@ impl Server {
         calm && bus.owners.get(slot) == Some(bus.me().id)
     }
 
-    /// Returns the redirection or error for commands that this node does not serve. `commands` has all commands of a
-    /// transaction, or a single one. redis: getNodeByQuery, clusterRedirectClient @7.0.15
+    /// Returns the redirection or error if this node cannot serve `commands`, which is a single command or a whole transaction.
+    /// redis: getNodeByQuery, clusterRedirectClient @7.0.15
     #[cold]
     pub(crate) fn redirect<'a>(
         &self,
@@ -89,7 +89,8 @@ impl Server {
             if !served {
                 return error("CLUSTERDOWN The cluster is down");
             }
-            // Redis checks the flags of EXEC here and ignores the queued commands, so a transaction with writes passes.
+            // Redis checks only EXEC's own flags here, not those of the queued commands, so a transaction with writes gets
+            // through.
             if write && !spec.is_exec() {
                 return error("CLUSTERDOWN The cluster is down and only accepts read commands");
             }
@@ -109,7 +110,7 @@ impl Server {
         (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
     }
 
-    /// Whether a database has the key, and the key has not expired.
+    /// Returns whether `key` exists in database `db` and has not expired.
     fn holds(&self, db: u32, key: &[u8], now_ms: u64) -> bool {
         let is_over = |db: &Keyspace| !self.loading && db.expire_at(key).is_some_and(|at| now_ms > at);
         self.db.database(db).is_some_and(|db| db.contains(key) && !is_over(db))

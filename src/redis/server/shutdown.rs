@@ -17,7 +17,7 @@ pub struct Ending {
     pub failover: bool,
 }
 
-/// A shutdown that waits for replicas. redis: prepareForShutdown @7.0.15
+/// A shutdown that is waiting for replicas to catch up. redis: prepareForShutdown @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Shutdown {
     deadline_ms: u64,
@@ -99,7 +99,7 @@ impl Server {
             let in_sync = self.repl.replicas.iter().filter(|r| r.ack_offset == offset).count() as u32;
             cx.emit(Fact::ShutdownReplicas { in_sync, of });
         }
-        // The result of a child that is saving is no longer needed, but the AOF buffer must be written.
+        // A background save is no longer needed, but the AOF buffer must be flushed.
         self.kill_child(Job::Disk);
         self.flush_aof(cx, true);
         if how.save {
@@ -123,7 +123,7 @@ impl Server {
 
     // ---- SHUTDOWN FAILOVER ----------------------------------------------------------------------
 
-    /// Picks a replica that has all data as the successor, and asks it in the replication stream to take over. Picks none
+    /// Picks a fully caught-up replica as the successor, and tells it to take over through the replication stream. Does nothing
     /// unless every replica has announced its node id.
     fn name_successor(&mut self, cx: &mut Cx<'_>) {
         if !self.bus.as_ref().is_some_and(|bus| bus.me().is_master()) {

@@ -3,7 +3,7 @@
 use super::command::Spec;
 use std::collections::BTreeMap;
 
-/// Counters since the start or CONFIG RESETSTAT. redis: redisServer stat_* @7.0.15
+/// Counters since startup or the last CONFIG RESETSTAT. redis: redisServer stat_* @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Stats {
     /// Number of executed commands. Rejected commands are not counted.
@@ -13,12 +13,12 @@ pub struct Stats {
     pub keyspace_misses: u64,
     pub rdb_saves: u64,
     pub expired_keys: u64,
-    /// Error replies by error code.
+    /// The number of error replies, keyed by error code.
     pub errors: BTreeMap<String, u64>,
     pub error_replies: u64,
-    /// The counters of each command, in the order in which the commands were first used.
+    /// Per-command counters, in order of first use.
     by_command: Vec<(&'static Spec, Calls)>,
-    /// The index of the command used last.
+    /// The index in `by_command` of the most recently used command.
     latest: usize,
 }
 

@@ -131,8 +131,8 @@ impl Talk {
         lines.into_iter().map(|(_, line)| line).chain(self.stream()).collect()
     }
 
-    /// Applies the new part of the replication stream to the replica, and returns its commands. Panics if the data of both servers
-    /// then differs.
+    /// Applies the new part of the replication stream to the replica, and returns its commands. Panics if the two servers'
+    /// datasets then differ.
     fn stream(&mut self) -> Vec<String> {
         let Some((replica, applied)) = &mut self.replica else { return Vec::new() };
         let backlog = self.server.repl.backlog.as_ref().expect("a backlog");
@@ -153,7 +153,8 @@ impl Talk {
         lines
     }
 
-    /// Formats a reply like redis-cli, but on one line, with IDs, times and addresses replaced, and with null arrays marked.
+    /// Formats a reply like redis-cli, but on one line. IDs, times and addresses become placeholders, and null arrays are
+    /// marked.
     fn shown(&self, conn: ConnId, value: Value) -> String {
         if value == Value::NilArray {
             return "(nil array)".into();

@@ -30,17 +30,17 @@ pub struct Found {
     pub evidence: String,
 }
 
-/// Something that the learner's actions changed in an exercise, compared with a run without them.
+/// A difference that the learner's actions made in an exercise, compared with a run without them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
     Number { what: Measure, before: u64, after: u64 },
     Verdict { what: String, before: String, after: String },
 }
 
-/// Runs a plan with additional actions up to the given time since the deployment was formed.
+/// Runs a plan with extra actions until `to`, measured from when the deployment was formed.
 ///
-/// The actions must be ordered by time. As in [`crate::world::timeline::Timeline::act`], an action happens after all other events at the
-/// same time.
+/// The actions must be sorted by time. As in [`crate::world::timeline::Timeline::act`], an action runs after all other events with the
+/// same timestamp.
 pub fn replay(plan: &Arc<Plan>, seed: u64, actions: &[(SimTime, Action)], to: Dur) -> (World, Book) {
     let mut world = World::new(plan.clone(), seed, Level::Headline);
     let mut monitor = Monitor::default();
@@ -77,7 +77,7 @@ impl Prediction {
         expected.iter().map(|e| find(w, book, self.until, e, lang)).collect()
     }
 
-    /// Returns whether a wrong number is close to the correct one. Always false for the hash slot of a key.
+    /// Returns whether a wrong numeric answer is a near miss. Always false when the answer is a hash slot.
     pub fn is_close(&self, given: Truth, truth: Truth) -> bool {
         match (&self.answer, given, truth) {
             (Answer::Number { measure: Measure::Slot(_), .. }, ..) => false,
@@ -117,7 +117,7 @@ impl Lesson {
         found
     }
 
-    /// Returns the index of the explanation that is shown at the given time since the deployment was formed.
+    /// Returns the index of the explanation shown at `at`, measured from when the deployment was formed.
     pub fn saying(&self, at: Dur) -> Option<usize> {
         self.says.partition_point(|s| s.at <= at).checked_sub(1)
     }
@@ -146,7 +146,7 @@ impl Exercise {
         self.examine(plan, seed, actions, now, Lang::En).into_iter().map(|found| found.verdict).collect()
     }
 
-    /// Like [`Exercise::judge`], but with sentences in the given language, and with the measurements behind each verdict.
+    /// Like [`Exercise::judge`], but localises the messages and includes the measurements behind each verdict.
     pub fn examine(
         &self,
         plan: &Arc<Plan>,

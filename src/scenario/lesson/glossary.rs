@@ -1,4 +1,4 @@
-//! The terms that the lessons teach, in the order of their introduction.
+//! The terms taught in the lessons, in the order they are introduced.
 
 use std::sync::OnceLock;
 
@@ -133,7 +133,7 @@ pub const GLOSSARY: &[Term] = glossary! {
 };
 
 impl Term {
-    /// Returns whether an English text contains the term, possibly in the plural. Case only matters for terms with capitals,
+    /// Returns whether an English text contains the term or its plural. Terms with capitals are matched case-sensitively,
     /// because FAIL is not "fail".
     fn is_in(&self, text: &str) -> bool {
         let word = self.word.en;

@@ -1,7 +1,8 @@
 //! Lessons: scenarios with a goal, explanations, questions and an exercise.
 //!
-//! Correct answers are not part of a lesson. The answer of a [`Prediction`] is measured in the run ([`Measure`]), or is the choice whose
-//! expectations hold. An [`Exercise`] is checked with the same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`.
+//! Lessons do not hard-code their answers. The answer to a [`Prediction`] is either measured in the run ([`Measure`]) or is the choice
+//! whose expectations hold. An [`Exercise`] is checked with the same expectations as a scenario (`exam`). Start with [`Lesson`], then
+//! `exam`.
 
 pub mod exam;
 pub mod glossary;
@@ -20,15 +21,15 @@ pub use text::{Lang, Text};
 /// The content of `[lesson]` in a scenario file.
 #[derive(Clone, Debug)]
 pub struct Lesson {
-    /// Number of the lesson, from 1.
+    /// The lesson number, starting at 1.
     pub order: u32,
     /// The matching section of the textbook, such as `5.3.1`.
     pub chapter: String,
     pub title: Text,
     pub goal: Text,
-    /// The explanations during the run, ordered by time.
+    /// The explanations shown during the run, sorted by time.
     pub says: Vec<Say>,
-    /// The questions during the run, in the order of the file.
+    /// The questions asked during the run, in file order.
     pub predictions: Vec<Prediction>,
     pub exercise: Exercise,
     pub summary: Text,
@@ -93,7 +94,7 @@ pub struct Choice {
 pub enum Measure {
     /// The hash slot of a key.
     Slot(String),
-    /// Number of slots that a node owns in its own view.
+    /// Number of slots that a node believes it owns.
     Slots(String),
     /// currentEpoch of a node.
     Epoch(String),
@@ -101,11 +102,11 @@ pub enum Measure {
     Times(Pattern),
     /// Time from the first event that matches `from` to the next one that matches `to`.
     Between { from: Pattern, to: Pattern, unit: TimeUnit },
-    /// An `app` client's longest time without a successful write to one of the shards, in whole seconds.
+    /// The longest time an `app` client went without a successful write to any one shard, in whole seconds.
     Gap(String),
     /// A count from the write ledger, for one client or for all of them. `count` is an index into [`crate::check::expect::WRITE_COUNTS`].
     Writes { client: Option<String>, count: usize },
-    /// The node's last reply to an operator as a number, or the number after `field:` in it.
+    /// The node's last reply to an operator, parsed as a number. If `field` is set, the number after `field:` in that reply.
     Reply { node: String, field: Option<String> },
 }
 
@@ -122,7 +123,7 @@ pub struct Exercise {
     pub task: Text,
     /// Hints, from a first clue to the complete solution.
     pub hints: Vec<Text>,
-    /// Steps that happen whatever the learner does.
+    /// Steps that run regardless of what the learner does.
     pub steps: Vec<Step>,
     /// When the result is checked, as time since the deployment was formed.
     pub end: Dur,

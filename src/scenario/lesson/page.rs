@@ -1,4 +1,4 @@
-//! Generates the page of a lesson for the book, in one language.
+//! Generates a lesson's page in the book, in one language.
 
 use std::fmt::Write as _;
 
@@ -125,7 +125,7 @@ fn folded(out: &mut String, title: &str, text: &str) {
     let _ = writeln!(out, "<details><summary>{title}</summary>\n\n{text}\n</details>\n");
 }
 
-/// Formats the correct answer of a prediction.
+/// Formats the correct answer to a prediction.
 pub fn answer(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
     match (&p.answer, truth) {
         (Answer::Choice(choices), Some(Truth::Choice(i))) if i < choices.len() => {
@@ -136,7 +136,7 @@ pub fn answer(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
     }
 }
 
-/// Escapes characters that have a meaning in Markdown.
+/// Escapes Markdown special characters.
 fn escape(text: &str) -> String {
     let is_special = |c: char| matches!(c, '*' | '<' | '>' | '[' | ']' | '|' | '_' | '\\');
     text.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()

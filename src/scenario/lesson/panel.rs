@@ -25,7 +25,7 @@ pub enum Panel {
 
 struct Row {
     panel: Panel,
-    /// The name in `--view` and in lessons.
+    /// The name used in `--view` and in lesson files.
     name: &'static str,
     title: Localized,
     /// The key that selects the panel in the panel menu.
@@ -58,7 +58,7 @@ fn has_cluster(plan: &Plan) -> bool {
     !plan.has_sentinels() || plan.nodes.iter().any(|n| n.conf.cluster_enabled && n.sentinel.is_none())
 }
 
-/// All panels, in their order on the screen.
+/// All panels, in display order.
 const PANELS: &[Row] = panels! {
     Events 'e' "Events" "事件" "what happened, in order" "按顺序发生的事件" always;
     Inspector 'i' "Inspector" "节点详情" "everything about the selected node" "选中节点的全部信息" always;
@@ -94,7 +94,7 @@ impl Panel {
     fn row(self) -> &'static Row {
         PANELS.iter().find(|r| r.panel == self).expect("every panel has a row")
     }
-    /// Returns the name in `--view` and in lessons.
+    /// Returns the name used in `--view` and in lesson files.
     pub fn name(self) -> &'static str {
         self.row().name
     }

@@ -19,7 +19,7 @@ impl Text {
     }
 }
 
-/// Joins the lines of each paragraph, with a space between Latin characters and without one next to Chinese characters.
+/// Unwraps each paragraph onto one line. Lines are joined with a space, except next to a Chinese character.
 pub(crate) fn unfold(text: &str) -> String {
     let mut out = String::new();
     let mut gap = false;

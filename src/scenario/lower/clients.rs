@@ -23,7 +23,7 @@ pub const MAX_SESSION_BYTES: u64 = 256 << 20;
 /// Default timeout of a client that uses sentinels.
 const SENTINEL_TIMEOUT: Dur = Dur::ms(500);
 
-/// Reports an error for each of the given keys that the client has. Only the kinds of clients in `$kinds` accept them.
+/// Reports an error for each listed key that is set on the client, saying that only `$kinds` clients accept it.
 macro_rules! only_for {
     ($self:ident, $client:ident, $kinds:literal: $($key:ident)*) => {
         $($self.only_for(&$client.$key, Name::of(stringify!($key)).as_str(), $kinds);)*
@@ -194,7 +194,7 @@ impl Lower {
         })))
     }
 
-    /// Returns the rules of the client library, with the overrides from the client's table.
+    /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
     fn rules(&mut self, c: &schema::Client) -> Option<Rules> {
         let mut rules = match &c.library {
             Some(name) => self.pick(name, "library", Rules::ALL.map(|rules| (rules.name, rules)))?,
@@ -204,7 +204,7 @@ impl Lower {
         rules.timeout = c.timeout.as_ref().map_or(rules.timeout, time);
         rules.connect_timeout = match (&c.connect_timeout, &c.timeout) {
             (Some(t), _) => time(t),
-            // Like redis-py, use `timeout` for connecting too if there is no `connect-timeout`.
+            // As in redis-py, the connect timeout falls back to `timeout` if `connect-timeout` is not set.
             (None, Some(t)) if rules.connect_timeout.is_none() => time(t),
             _ => rules.connect_timeout,
         };

@@ -19,7 +19,7 @@ use crate::redis::access::{Access, is_loopback_only};
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
-/// Nodes start at random times in this interval, unless they start together.
+/// Unless they start together, nodes start at random times within this window.
 const START_WINDOW: Dur = Dur::secs(1);
 const DEFAULT_PORT: i64 = 7000;
 
@@ -108,7 +108,7 @@ impl Lower {
         Some((read.config, access))
     }
 
-    /// Checks that the file enables cluster mode if the deployment is a cluster, and only then.
+    /// Checks that the file enables cluster mode if and only if the deployment is a cluster.
     fn check_enabled(&mut self, name: &Spanned<String>, conf: &Config) {
         if conf.cluster_enabled == self.standalone {
             let (does, want) = if self.standalone { ("enables", "no") } else { ("does not enable", "yes") };
@@ -215,7 +215,7 @@ impl Lower {
             if let Some(prefix) = text.strip_suffix('N').filter(|p| p.ends_with(['.', ':'])) {
                 let start = format!("{prefix}0");
                 let Some(first) = self.ip(&Spanned::new(one.span(), start)) else { return Vec::new() };
-                // Use 250 addresses per /24 network, without .0 and .255. IPv6 needs no gaps.
+                // Use only hosts .1 to .250 of each /24, which avoids .0 and .255. IPv6 addresses are simply consecutive.
                 let nth = |i: usize| if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 };
                 return (0..total).map(|i| address::after(first, nth(i) as u32)).collect();
             }
@@ -234,7 +234,7 @@ impl Lower {
         address::read(word).or_else(|| self.reject(text.span(), format!("`{word}` is no IP address"), help))
     }
 
-    /// Sets directives. Reports errors only if `report` is true, to avoid duplicates.
+    /// Applies `settings` to `conf`. Errors are reported only if `report` is set, to avoid duplicates.
     fn settings(&mut self, conf: &mut Config, settings: &Named<Setting>, report: bool) {
         for (name, value) in settings {
             let (place, name, text) = (name.span(), name.get_ref(), &value.get_ref().0);
@@ -371,7 +371,8 @@ impl Lower {
         !self.unread.contains(&node.name)
     }
 
-    /// Checks that ports are unique and that each node could start with its configuration. Call this only when all nodes are complete.
+    /// Checks that ports are unique and that each node could start with its configuration. Call this only after all nodes are fully
+    /// configured.
     pub(super) fn check_nodes(&mut self, c: &schema::Cluster) {
         let port = c.config.iter().find(|(k, _)| k.get_ref() == "port").map(|(k, _)| k.span());
         let place: Range<usize> = span(&c.conf_files).or(span(&c.base_port)).or(port).unwrap_or(0..0);

@@ -1,6 +1,6 @@
-//! Leftovers in sentinel.conf files: replicas, sentinels and masters that the scenario does not have, and copied ids.
+//! Stale entries in sentinel.conf files: replicas, sentinels and masters that are not in the scenario, and duplicated ids.
 //!
-//! Real sentinels run with them for years. A note says how each of them affects a failover.
+//! Real sentinels can run with such entries for years. Each one gets a note explaining how it affects a failover.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use crate::base::{address, listed};
 use crate::world::{net::NetModel, plan::NodeSpec};
 
 impl Lower {
-    /// Removes masters that the scenario does not have from the configurations of the sentinels. If it has none of them,
-    /// their addresses are probably wrong, so nothing is removed.
+    /// Removes masters that are not in the scenario from the sentinels' configurations. If no master matches at all, the
+    /// addresses are probably wrong, so nothing is removed.
     pub(super) fn leave_out_masters(&mut self) {
         let lines = self.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters);
         let lines: Vec<(String, String, u16)> =
@@ -18,7 +18,7 @@ impl Lower {
         let is_known = |(_, host, port): &&(String, String, u16)| self.known_at(host, *port).is_some();
         let mut kept: Vec<String> = lines.iter().filter(is_known).map(|m| m.0.clone()).collect();
         if kept.is_empty() {
-            // A host name that the scenario does not define can refer to the only master with this port.
+            // Fall back to matching an unknown host name by port, if exactly one master uses that port.
             let found = lines.iter().find(|(_, host, port)| self.server_at(host, *port).is_some());
             kept.extend(found.map(|m| m.0.clone()));
         }
@@ -37,7 +37,7 @@ impl Lower {
         }
     }
 
-    /// Adds a note for each leftover in the sentinel.conf files, such as a replica that the scenario does not have. The note
+    /// Adds a note for each stale entry in the sentinel.conf files, such as a replica that is not in the scenario. The note
     /// names the affected sentinels.
     pub(super) fn note_leftovers(&mut self) {
         let mut notes: Vec<(String, Vec<&str>)> = Vec::new();
@@ -120,7 +120,8 @@ impl Lower {
     }
 }
 
-/// Returns a sentence with the names as its subject. `what` starts with a verb in the plural, which is adapted to a single name.
+/// Builds a sentence with `who` as its subject. `what` starts with a plural verb, which is made singular if there is only one
+/// name.
 fn sentence(who: &[&str], what: &str) -> String {
     let (verb, rest) = what.split_once(' ').unwrap_or((what, ""));
     let ending = match (who.len(), verb) {

@@ -61,7 +61,7 @@ impl Lower {
             if says.last().is_some_and(|before| at < before.at) {
                 self.wrong(say.span(), "time goes back", "what is said comes in order of time");
             }
-            // Insert the explanation before any actions with the same time.
+            // Insert the explanation before any actions scheduled for the same time.
             let place = self.steps.partition_point(|s| s.at < at);
             let action = Action::Say { text: self.with_translation(&text) };
             self.steps.insert(place, Step { at, action });
@@ -182,7 +182,7 @@ impl Lower {
         Some(Exercise { task, hints, steps, end, check, solution })
     }
 
-    /// Returns the steps and expectations that `f` adds, without adding them to the run.
+    /// Runs `f` and captures the steps and expectations it adds, keeping them out of the main run.
     fn apart(&mut self, f: impl FnOnce(&mut Lower)) -> (Vec<Step>, Vec<Expectation>) {
         let run = (std::mem::take(&mut self.steps), std::mem::take(&mut self.expectations));
         f(self);

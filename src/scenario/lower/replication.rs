@@ -60,7 +60,7 @@ impl Lower {
         if follow { Formation::Replicas } else { Formation::None }
     }
 
-    /// Replaces node names in `replicaof` with addresses. Host names stay, because the servers resolve them.
+    /// Replaces node names in `replicaof` with addresses. Host names are left for the servers to resolve.
     fn masters_resolve(&mut self, overrides: &[Spanned<schema::Node>]) {
         for i in 0..self.nodes.len() {
             let Some(of) = self.nodes[i].conf.replicaof.clone() else { continue };

@@ -1,4 +1,4 @@
-//! Converts the versions and rules that a scenario names to [`Rules`].
+//! Converts a scenario's version and rule settings to [`Rules`].
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::redis::rules::{Rules, Version};
 use crate::world::plan::NodeSpec;
 
 impl Lower {
-    /// Returns `otherwise` with the version and the individual rules of a table applied.
+    /// Applies a table's version and per-rule overrides on top of the base rules in `otherwise`.
     pub(super) fn server_rules(
         &mut self,
         otherwise: &Arc<Rules>,
@@ -32,7 +32,7 @@ impl Lower {
         Arc::new(rules)
     }
 
-    /// Finds a version by name. Adds a note if it is too new to be known.
+    /// Looks up a version by name. Adds a note if it is newer than any known version.
     pub(super) fn version(&mut self, name: &Spanned<String>) -> Option<Version> {
         let version = match Version::read(name.get_ref()) {
             Ok(version) => version,

@@ -1,4 +1,4 @@
-//! Converts `[sentinel]`, which describes the sentinels with keys or with sentinel.conf files.
+//! Converts `[sentinel]`, which configures the sentinels either inline or through sentinel.conf files.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -110,7 +110,7 @@ impl Lower {
         }
     }
 
-    /// Returns the sentinel configuration that the keys of the table describe. It monitors one master.
+    /// Builds a sentinel configuration from the table's keys. It monitors a single master.
     fn watched(&mut self, s: &schema::Sentinel, master: crate::redis::Addr, count: usize) -> SentinelConf {
         let name = s.master.as_ref().map_or(NAME, |n| n.get_ref());
         let quorum = self.number(&s.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);
@@ -180,7 +180,7 @@ pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
     number.is_some_and(|number| number.parse::<u8>().is_ok())
 }
 
-/// Overrides settings from a sentinel.conf with the keys that the scenario sets.
+/// Overrides values from a sentinel.conf with those set in the scenario.
 fn override_with(m: &mut MonitorConf, s: &schema::Sentinel, keys: &MonitorConf) {
     let pick = |given: &Option<Spanned<i64>>, key: i64, file: i64| if given.is_some() { key } else { file };
     m.quorum = pick(&s.quorum, keys.quorum, m.quorum);

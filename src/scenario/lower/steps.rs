@@ -178,7 +178,7 @@ impl Lower {
         })
     }
 
-    /// Expands `from` and `to` to lists of names. Without `to`, the second list contains all nodes and clients that are not in the first.
+    /// Expands `from` and `to` to lists of names. `to` defaults to all nodes and clients that are not in `from`.
     fn two_groups(
         &mut self,
         from: &Option<Words>,
@@ -243,7 +243,7 @@ impl Lower {
         Some(Action::Copy { from: a, to: b })
     }
 
-    /// Replaces the placeholders in the name of a file to copy. Reports an error if nodes have no such file.
+    /// Expands the placeholders in the name of a file to copy. Reports an error for a `NODE:FILE` that does not exist.
     fn file_name(&mut self, name: &Spanned<String>) -> String {
         let text = self.addresses(name.get_ref().clone(), name);
         if let Some((node, file)) = text.split_once(':') {
@@ -264,7 +264,7 @@ impl Lower {
         }
     }
 
-    /// Replaces each `{n3}` with the address of n3, and placeholders such as `{n3.port}` as in `placeholder`.
+    /// Expands each `{n3}` to the address of n3. Dotted forms such as `{n3.port}` are delegated to `placeholder`.
     fn addresses(&mut self, word: String, run: &Spanned<String>) -> String {
         let mut out = String::new();
         for part in word.split_inclusive('}') {

@@ -1,7 +1,7 @@
-//! Notes about directives that a server's version does not have.
+//! Notes about directives that a server's version does not support.
 //!
-//! A real server would not start with them. The simulator only adds a note, so that `--sweep version=...` can run one scenario with all
-//! versions, and old scenarios still open.
+//! A real server would refuse to start. The simulator only adds a note, so that `--sweep version=...` can run one scenario against
+//! every version, and old scenarios still open.
 
 use super::super::diagnostics::line_of;
 use super::super::schema::{Named, Setting};
@@ -9,7 +9,7 @@ use super::Lower;
 use crate::params::{ConfFile, is_of_versions, strange_to};
 use crate::redis::rules::Version;
 
-/// A version-specific directive that the scenario or a configuration file sets. Directives without any effect are reported
+/// A version-specific directive set by the scenario or a configuration file. Directives that have no effect are reported
 /// elsewhere.
 pub(super) struct Asked {
     name: String,
@@ -89,7 +89,7 @@ mod tests {
         );
         let new = text.replace("[cluster]\n", "[cluster]\nversion = \"valkey-9.0\"\n");
         assert!(notes(&new).is_empty());
-        // If all nodes have the directive, it is written only once, not for each node.
+        // A directive shared by all nodes is written once, not per node.
         let written = write(&parse("x", &new, Path::new("")).unwrap_or_else(|e| panic!("{e}")));
         let written = written.unwrap_or_else(|e| panic!("{e}"));
         assert!(written.contains("cluster-databases = 4") && !written.contains("[[node]]"), "{written}");

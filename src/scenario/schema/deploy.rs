@@ -1,4 +1,4 @@
-//! Nodes, sentinels and the network.
+//! The schema for nodes, sentinels and the network.
 
 use serde_spanned::Spanned;
 

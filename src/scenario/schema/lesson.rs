@@ -1,4 +1,4 @@
-//! Lessons.
+//! The schema of the `[lesson]` table.
 
 use serde_spanned::Spanned;
 

@@ -26,7 +26,7 @@ const COUNT: &str = "count";
 const TEXTS: &str = "texts, see `text`";
 const TOLD: &str = "text, or texts";
 
-/// All tables in the order of the reference page.
+/// All tables, in the order they appear on the reference page.
 #[rustfmt::skip]
 pub(super) const TABLES: &[Table] = &[
     File::TABLE, Cluster::TABLE, Replication::TABLE, Sentinel::TABLE, Network::TABLE, Quantiles::TABLE,

@@ -1,4 +1,4 @@
-//! Value types that TOML does not have.
+//! Value types that are not built into TOML.
 
 use serde_spanned::Spanned;
 use toml::de::DeValue;
@@ -8,7 +8,7 @@ use super::{Quantiles, Text};
 use crate::base::Dur;
 use crate::check::Count;
 
-/// A table with user-defined names, ordered by name.
+/// A table with user-defined keys, sorted by key.
 pub type Named<T> = Vec<(Spanned<String>, Spanned<T>)>;
 
 /// A duration with a unit.
@@ -18,7 +18,7 @@ pub struct Time(pub Dur);
 /// Maximum duration in a scenario.
 const LONGEST: Dur = Dur::secs(31 * 86_400);
 
-/// A duration in microseconds that may be negative.
+/// A signed duration in microseconds.
 #[derive(Clone, Copy)]
 pub struct SignedTime(pub i64);
 
@@ -34,7 +34,7 @@ pub struct Words(pub Vec<Spanned<String>>);
 #[derive(Clone)]
 pub struct Setting(pub String);
 
-/// A condition on a number of slots, or the slots themselves.
+/// Either a condition on the slot count or an explicit set of slots.
 #[derive(Clone)]
 pub enum SlotsWord {
     Number(Count),
@@ -48,7 +48,7 @@ pub enum Told {
     Each(Spanned<Text>),
 }
 
-/// A constant latency, or quantiles.
+/// A latency, given as a constant or as quantiles.
 #[derive(Clone)]
 pub enum Latency {
     Constant(Dur),

@@ -1,5 +1,5 @@
-//! Tests for the rules of server versions: small runs whose outcome depends on one rule. Rules of sentinels are tested in
-//! `redis::sentinel::steps`, and rules of the replication stream in `redis::repl::master`.
+//! Tests for version-specific rules: small runs whose outcome depends on a single rule. Sentinel rules are tested in
+//! `redis::sentinel::steps`, and replication stream rules in `redis::repl::master`.
 
 use std::path::Path;
 
@@ -227,7 +227,8 @@ expect.happened = { what = "+switch-master", times = 3 }
     differs(PAIR, "failover.coordinated", ["yes", "no"], steps);
 }
 
-/// Returns steps that kill the node `dies` during the migration of slot 5061 from n1 to n2, followed by the steps `then`.
+/// Returns steps that kill the node named by `dies` while slot 5061 is migrating from n1 to n2, followed by the steps in
+/// `then`.
 fn reshard_with_a_failure(dies: &str, then: &str) -> String {
     format!(
         r#"
@@ -328,7 +329,7 @@ fn a_cluster_replicates_and_moves_several_databases() {
         restart.into(),
         command(50, "n4", "INFO keyspace"),
         reply(51, "n4", "db1:keys=1"),
-        // A slot with keys in another database cannot be given away.
+        // A node cannot give up a slot that still has keys in another database.
         command(52, "n2", "CLUSTER SETSLOT 5061 IMPORTING {n4.id}"),
         command(53, "n4", "CLUSTER SETSLOT 5061 MIGRATING {n2.id}"),
         command(54, "n4", "CLUSTER SETSLOT 5061 NODE {n2.id}"),

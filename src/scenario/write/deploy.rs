@@ -11,7 +11,7 @@ use crate::redis::{Addr, rules as versions};
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Plan, Start};
 
-/// The settings that a node inherits. Only differences have to be written.
+/// The settings that a node inherits. Only overrides need to be written.
 struct Base {
     conf: Config,
     rules: Arc<versions::Rules>,
@@ -116,7 +116,7 @@ impl Head<'_> {
         self.nodes(out);
     }
 
-    /// Returns whether there are several replicas, and each node replicates the previous one.
+    /// Returns whether the nodes form a replication chain: two or more replicas, each replicating the node before it.
     fn chain(&self) -> bool {
         let mut pairs = self.deployed.windows(2);
         self.deployed.len() > 2 && pairs.all(|pair| follows(pair[1]) == Some(pair[0].addr()))
@@ -199,19 +199,19 @@ fn addresses(nodes: &[&NodeSpec]) -> String {
     list(&nodes.iter().map(|n| address::shown(n.ip)).collect::<Vec<_>>())
 }
 
-/// Returns the host, rack or zone of every node, or `None` if a node has none.
+/// Returns the host, rack or zone of every node, or `None` if any node lacks one.
 fn all_have(nodes: &[&NodeSpec], part: fn(&Place) -> &Option<String>) -> Option<Vec<String>> {
     nodes.iter().map(|n| part(&n.place).clone()).collect()
 }
 
-/// Returns the parts of a node's location that the deployment's table already contains.
+/// Returns the parts of a node's location that it inherits from the deployment's table.
 fn given_place(nodes: &[&NodeSpec], n: &NodeSpec) -> Place {
     let given =
         |part: fn(&Place) -> &Option<String>| all_have(nodes, part).and_then(|_| part(&n.place).clone());
     Place { host: given(|p| &p.host), rack: given(|p| &p.rack), zone: given(|p| &p.zone) }
 }
 
-/// Writes `ips` if they are needed, and `hosts`, `racks` and `zones`, each only if every node has one.
+/// Writes `ips` if needed, and whichever of `hosts`, `racks` and `zones` is set on every node.
 fn places(out: &mut String, nodes: &[&NodeSpec]) {
     put_if(out, nodes.iter().any(|n| n.ip != Ipv4Addr::LOCALHOST), "ips", addresses(nodes));
     type Part = fn(&Place) -> &Option<String>;

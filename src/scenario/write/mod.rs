@@ -18,10 +18,10 @@ use crate::base::{Dur, Lang};
 use crate::check::Script;
 use crate::world::plan::{NodeSpec, Plan};
 
-/// Returns the text of a scenario file. For a lesson, this includes its title and explanations, but not its other texts.
+/// Serialises a scenario to TOML. For a lesson, only the title and explanations are written, not its other text.
 ///
 /// # Errors
-/// Fails if a part cannot be expressed in a scenario file, such as an individual layout for each node.
+/// Fails if part of the scenario cannot be expressed in a file, such as a different layout for each node.
 pub fn write(s: &Scenario) -> Result<String, String> {
     let mut out = String::new();
     put(&mut out, "title", told(&s.plan, &s.title));
@@ -46,8 +46,8 @@ pub fn write(s: &Scenario) -> Result<String, String> {
     }
 }
 
-/// Returns the first part in which two scenarios differ. The patterns name every field, so that adding a field causes a compile error until
-/// it is compared here.
+/// Describes the first difference between two scenarios. The patterns are exhaustive, so a new field causes a compile error until it is
+/// compared here.
 fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
     let Scenario {
         name: _,
@@ -100,7 +100,7 @@ fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
     differing.or_else(|| parts.iter().find(|(_, same)| !same).map(|(part, _)| part.to_string()))
 }
 
-/// Returns the first property in which two nodes differ, such as `the address of n1`.
+/// Describes the first difference between two nodes, such as `the address of n1`.
 fn node_differs(a: &NodeSpec, b: &NodeSpec) -> Option<String> {
     let NodeSpec { name, ip, conf: _, sentinel, place, start, disk: _, clock, access: _, names: _, rules } =
         a;
@@ -128,7 +128,7 @@ fn put_some(out: &mut String, key: &str, value: Option<impl std::fmt::Display>) 
     value.into_iter().for_each(|value| put(out, key, value));
 }
 
-/// Writes a key if the scenario needs it.
+/// Writes a key only if `needed` is true.
 fn put_if(out: &mut String, needed: bool, key: &str, value: impl std::fmt::Display) {
     if needed {
         put(out, key, value);
@@ -151,7 +151,7 @@ fn quoted(text: &str) -> String {
     out + "\""
 }
 
-/// Formats a string of the plan, with its translation if there is one.
+/// Formats one of the plan's strings, with its translation if there is one.
 fn told(plan: &Plan, text: &str) -> String {
     match plan.text_in(text, Lang::Zh) {
         zh if zh == text => quoted(text),
@@ -175,7 +175,7 @@ fn time(d: Dur) -> String {
     quoted(&d.to_string())
 }
 
-/// Formats a time in microseconds that may be negative.
+/// Formats a signed duration given in microseconds.
 pub(crate) fn signed(us: i64) -> String {
     format!("{}{}", if us < 0 { "-" } else { "" }, Dur(us.unsigned_abs()))
 }

@@ -46,7 +46,7 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
     Ok(())
 }
 
-/// Formats an action as in a scenario, such as `kill = "n1"`.
+/// Formats an action in scenario syntax, such as `kill = "n1"`.
 pub fn action_text(plan: &Plan, action: &Action) -> String {
     match Trigger::of(action) {
         Some(trigger) => format!("after = {}", after(&trigger)),
@@ -69,7 +69,7 @@ pub(super) fn expectations(s: &Scenario) -> String {
     s.script.expectations.iter().map(|e| format!("{} {:?}\n", e.at, e.expect)).collect()
 }
 
-/// Returns the key of an action.
+/// Returns the TOML key for an action.
 fn word(action: &Action) -> &'static str {
     match action {
         Action::Kill { .. } => "kill",
@@ -96,7 +96,7 @@ fn word(action: &Action) -> &'static str {
     }
 }
 
-/// Formats a table that begins with the name of a node.
+/// Formats an inline table whose first key is `node`.
 fn of_node(node: &str, rest: &[(&str, Option<String>)]) -> String {
     table(&[&[("node", Some(quoted(node)))], rest].concat())
 }
@@ -148,7 +148,7 @@ fn other_group(plan: &Plan, from: &[String], to: &[String]) -> Option<String> {
     (!others.eq(to.iter())).then(|| words(to))
 }
 
-/// Joins words into a command line that [`crate::resp::split_args`] can split again.
+/// Joins words into a command line that round-trips through [`crate::resp::split_args`].
 pub fn command_line(words: &[String]) -> String {
     let plain = |w: &str| {
         !w.is_empty() && w.bytes().all(|b| b.is_ascii_graphic() && !matches!(b, b'"' | b'\'' | b'\\'))

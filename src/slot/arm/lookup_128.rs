@@ -15,7 +15,7 @@ batch!(16, "neon,aes");
 /// Prefetches a cache line.
 #[inline(always)]
 fn call_for(at: *const u8) {
-    // SAFETY: this is a hint that never fails.
+    // SAFETY: a prefetch is only a hint and never faults.
     unsafe {
         std::arch::asm!("prfm pldl1keep, [{0}]", in(reg) at, options(nostack, preserves_flags, readonly))
     };
@@ -33,7 +33,7 @@ fn splat(byte: i8) -> uint8x16_t {
     vreinterpretq_u8_s8(vdupq_n_s8(byte))
 }
 
-/// Returns the smaller byte of each pair, comparing them as signed numbers.
+/// Returns the element-wise minimum, treating the bytes as signed.
 #[inline]
 #[target_feature(enable = "neon")]
 fn least(a: uint8x16_t, b: uint8x16_t) -> uint8x16_t {
@@ -51,7 +51,7 @@ unsafe fn row(base: *const u8, ends: &[u32; 16], i: usize) -> uint8x16_t {
     unsafe { vld1q_u8(base.wrapping_add(ends[i] as usize)) }
 }
 
-/// Writes the first eight slots, then the other eight.
+/// Stores sixteen slots: eight from `first`, then eight from `second`.
 #[inline]
 #[target_feature(enable = "neon")]
 fn store(first: uint8x16_t, second: uint8x16_t, out: &mut [u16; 16]) {
@@ -116,7 +116,7 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 16], ends: &[u32; 16], hashe
         // All bits up to the first `{`, or all bits if there is none. The tag starts after them and ends at the next `}`.
         let through = open ^ open.wrapping_sub(1);
         let (from, to) = (64 - through.leading_zeros(), (close & !through).trailing_zeros());
-        // Whether the key has a tag that is not empty.
+        // Whether the key has a non-empty tag.
         let tag = to > from && to < 64;
         let long = !tag && len > LONGEST as u32;
         let (from, to) = if tag { (from, to) } else { (0, len) };
@@ -129,7 +129,7 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 16], ends: &[u32; 16], hashe
     }
 }
 
-/// Returns a bit mask of the positions of the byte.
+/// Returns a bit mask of the positions that hold `byte`.
 #[inline]
 #[target_feature(enable = "neon")]
 fn places_of([a, b, c, d]: [uint8x16_t; 4], byte: u8) -> u64 {

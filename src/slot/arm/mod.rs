@@ -10,7 +10,7 @@ use super::pieces::*;
 use super::short::{self, Short};
 use super::{hash_tag, tag};
 
-/// The kernels from the slowest to the fastest. The first one runs on every machine.
+/// The kernels, from slowest to fastest. The first one runs on every machine.
 pub(super) static CHOICES: [Choice; 2] = [
     kernel::ANYWHERE,
     Choice {
@@ -32,7 +32,7 @@ pub(super) static CHOICES: [Choice; 2] = [
     },
 ];
 
-/// Returns the slot of a key. Only keys of up to sixteen bytes without a brace are hashed here. The others are left to the
+/// Returns the slot of a key. Handles keys of up to sixteen bytes without a brace inline, and delegates the rest to the
 /// functions below.
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull(key: &[u8]) -> u16 {
@@ -61,7 +61,7 @@ fn table(row: &[u8; 16]) -> uint8x16_t {
     unsafe { vld1q_u8(row.as_ptr()) }
 }
 
-/// Returns a mask with four bits for each byte of `block`. They are set if the byte equals `byte`.
+/// Returns a mask with one nibble per byte of `block`, set where the byte equals `byte`.
 #[inline]
 #[target_feature(enable = "neon")]
 fn places_of(block: uint8x16_t, byte: u8) -> u64 {
@@ -83,8 +83,8 @@ fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
     if close == 0 || start == end {
         return slot_pmull_more(key);
     }
-    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. With offsets of up to 16 and up to 80, all 16 bytes of each load are
-    // inside.
+    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both 16-byte loads are in
+    // bounds.
     let (order, kept) = unsafe {
         (
             vld1q_u8(REVERSE.0.as_ptr().add(16 - (end & 15))),
@@ -94,7 +94,7 @@ fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
     slot_of_quotient(quotient_of_turned(vandq_u8(vqtbl1q_u8(block, order), kept)))
 }
 
-/// Returns the slot of any key.
+/// The general path: returns the slot for a key of any length.
 #[inline(never)]
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull_more(key: &[u8]) -> u16 {
@@ -104,7 +104,7 @@ fn slot_pmull_more(key: &[u8]) -> u16 {
             return slot_of_quotient(q);
         }
     }
-    // If `fold` found a brace, its result is useless. This is rare, because most long keys have no tag, or one in their
+    // If `fold` found a brace, its result must be discarded. This is rare: most long keys either have no tag or have one in the
     // first sixteen bytes, which `slot_pmull_braced` handles.
     let part = hash_tag(key);
     slot_of_quotient(match Short::of(part) {
@@ -129,8 +129,8 @@ fn quotient_of_turned(bytes: uint8x16_t) -> u64 {
     quotient_of_pieces(vqtbl1q_u8(bytes, table(&cut)), vextq_u8::<12>(bytes, vdupq_n_u8(0)))
 }
 
-/// Returns the CRC quotient of three pieces: two in `pieces` and one in `third`. It is in bits 48 to 63 of the sum of their
-/// products.
+/// Returns the CRC quotient of three pieces, two in `pieces` and one in `third`. The quotient is bits 48 to 63 of the sum of
+/// their products.
 #[inline]
 #[target_feature(enable = "neon,aes")]
 fn quotient_of_pieces(pieces: uint8x16_t, third: uint8x16_t) -> u64 {

@@ -1,8 +1,8 @@
-//! Tests that no kernel reads outside the memory of the keys.
+//! Tests that no kernel reads outside the key buffer.
 
 use super::{Keys, crc16_bitwise, hash_tag, kernels};
 
-/// Memory between two inaccessible pages.
+/// A memory region with a guard page on each side.
 struct Fenced {
     all: *mut u8,
     page: usize,
@@ -36,7 +36,7 @@ impl Drop for Fenced {
     }
 }
 
-/// Reading a single byte outside the mapped memory would crash the process.
+/// Any read outside the buffer would hit a guard page and crash the process.
 #[test]
 fn reads_nothing_outside_mapped_memory() {
     let mut fenced = Fenced::new(3);
@@ -53,8 +53,8 @@ fn reads_nothing_outside_mapped_memory() {
             }
         }
     }
-    // Small batches at both edges of the memory. In the first round, all keys have the same length. In the second, three of
-    // every four are one byte longer.
+    // Small batches next to each guard page. In the first round, all keys have the same length. In the second, three out of
+    // four are one byte longer.
     for (len, count) in (0..130u32).flat_map(|len| [16, 32, 33].map(|count| (len, count))) {
         for longer in [0, 1] {
             let offsets: Vec<u32> = (0..=count).map(|i| i * len + longer * (i - i.div_ceil(4))).collect();

@@ -13,7 +13,7 @@ single!(
     "avx2,pclmulqdq,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt"
 );
 
-/// Like [`slot_pclmul_more`], but folds with registers of twice the width.
+/// Like [`slot_pclmul_more`], but folds in registers twice as wide.
 #[inline(never)]
 #[target_feature(enable = "avx2,pclmulqdq,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 pub(super) fn slot_vpclmul_more(key: &[u8]) -> u16 {
@@ -90,7 +90,7 @@ pub(super) fn slots_vpclmul(keys: &Keys<'_>, out: &mut [u16]) {
 #[inline]
 #[target_feature(enable = "avx2,vpclmulqdq")]
 fn short_keys(bytes: &[u8], starts: &[u32; 32], ends: &[u32; 32], out: &mut [u16; 32]) -> bool {
-    // Check the first key before the others, because if any key is too long, the first one usually is, too.
+    // Check the first key on its own: if any key is too long, the first one usually is too.
     if ends[0] - starts[0] > 16 {
         return false;
     }
@@ -98,7 +98,7 @@ fn short_keys(bytes: &[u8], starts: &[u32; 32], ends: &[u32; 32], out: &mut [u16
     for ((starts, ends), out) in groups.zip(out.as_chunks_mut::<EIGHT>().0) {
         let e = eight_numbers(ends);
         let lens = _mm256_sub_epi32(e, eight_numbers(starts));
-        // SAFETY (both): `at_most` has checked that each end is at least 16, and that no length exceeds the constant.
+        // SAFETY (both): `at_most` has checked that each end is at least 16, and that no length exceeds the `MAX` parameter.
         let done = at_most(e, 15) == 0
             && if at_most(lens, 12) == u8::MAX {
                 unsafe { eight_short_keys::<12>(bytes, lens, ends, out) }
@@ -119,7 +119,7 @@ pub(super) fn eight_numbers(numbers: &[u32; EIGHT]) -> __m256i {
     unsafe { _mm256_loadu_si256(numbers.as_ptr().cast()) }
 }
 
-/// Returns a mask of the numbers that are at most `most`.
+/// Returns a bit mask of the elements that are less than or equal to `most`.
 #[inline]
 #[target_feature(enable = "avx2")]
 pub(super) fn at_most(numbers: __m256i, most: u32) -> u8 {
@@ -180,7 +180,7 @@ pub(super) fn gather_256(quotients: __m256i, products: __m256i) -> __m256i {
     _mm256_blend_epi16::<0x88>(_mm256_srli_epi64::<16>(quotients), products)
 }
 
-/// Writes the slots that result from eight CRC quotients.
+/// Converts eight CRC quotients to slots and stores them in `out`.
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn store_slots(q: __m128i, out: &mut [u16; EIGHT]) {

@@ -44,7 +44,7 @@ pub(super) const ABOVE: u64 = 0x0F_3F3F;
 #[target_feature(enable = "avx512f")]
 pub(super) fn all_of<T, const N: usize>(lanes: &Lanes<T, N>) -> __m512i {
     const { assert!(size_of::<Lanes<T, N>>() >= 64) };
-    // SAFETY: the reference has at least 64 bytes and is aligned to 64.
+    // SAFETY: the referenced value is at least 64 bytes long and 64-byte aligned.
     unsafe { _mm512_load_si512((&raw const lanes.0).cast()) }
 }
 
@@ -70,7 +70,7 @@ pub(super) fn products<const WIDE: bool>(block: __m512i, hashed: u64) -> __m512i
     let end = 64 - hashed.leading_zeros() as usize;
     let len = hashed.count_ones();
     let places = _bzhi_u64(u64::MAX, len);
-    // SAFETY: this is one of the 65 rows, which have 64 bytes and are aligned to 64.
+    // SAFETY: this is one of the 65 rows, each of which is 64 bytes long and 64-byte aligned.
     let cut = unsafe { _mm512_load_si512(CUTS.0.as_ptr().add(end).cast()) };
     let pieces = _mm512_maskz_permutexvar_epi8(_pdep_u64(places, SIX_OF_EIGHT), cut, block);
     let sum = times_windows(pieces, all_of(&WINDOWS));
@@ -111,7 +111,7 @@ pub(super) fn slot_avx512(key: &[u8]) -> u16 {
     if key.len() <= 16 { slot_of_quotient(quotient_short(key)) } else { slot_avx512_more(key) }
 }
 
-// A separate function, so that short keys don't have to save the registers used here.
+// Kept out of line so that the short-key path doesn't have to save the registers used here.
 #[inline(never)]
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 pub(super) fn slot_avx512_more(key: &[u8]) -> u16 {
@@ -165,7 +165,7 @@ pub(super) fn quotient_short(key: &[u8]) -> u64 {
     let pieces = _mm_shuffle_epi8(block, cut);
     let third = _mm_shuffle_epi8(block, cut_third);
     let windows = unknown(&WINDOWS).0.as_ptr();
-    // SAFETY: these are the first and second 16 bytes of 128, aligned to 64.
+    // SAFETY: these are the first two 16-byte blocks of a 128-byte table that is 64-byte aligned.
     let (windows, window_3) =
         unsafe { (_mm_load_si128(windows.cast()), _mm_load_si128(windows.add(2).cast())) };
     let sum = _mm_ternarylogic_epi64::<0x96>(
@@ -183,7 +183,7 @@ pub(super) fn quotient_long(key: &[u8]) -> u64 {
     if !brace {
         return q;
     }
-    // If the key has a tag, the work so far was wasted. But most long keys have none, and tags are short.
+    // If the key has a tag, the work so far is wasted, but most long keys have no tag, and tags are short.
     let part = tag_avx512(key);
     if part.len() == key.len() {
         return q;
@@ -218,15 +218,15 @@ pub(super) fn find_avx512(bytes: &[u8], byte: u8) -> Option<usize> {
     None
 }
 
-/// Returns the CRC quotient of one or more bytes, and whether they contain a `{`. Computes both in one pass, because a
-/// separate search for the tag would cost as much as the hash.
+/// Returns the CRC quotient of a non-empty slice, and whether it contains a `{`. Computes both in one pass, because a separate
+/// search for the tag would cost as much as the hash.
 #[inline]
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi2")]
 pub(super) fn fold_long(bytes: &[u8]) -> (u64, bool) {
     let braces = _mm512_set1_epi8(b'{' as i8);
     let turn = _mm512_broadcast_i32x4(_mm_setr_epi8(15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0));
     let head = (bytes.len() - 1) % 64 + 1;
-    // SAFETY: `head` is 1 to 64 and at most the length.
+    // SAFETY: `head` is between 1 and 64, and at most `bytes.len()`.
     let first = unsafe { load_to_end(bytes.as_ptr(), head) };
     let mut nearest = _mm512_xor_si512(first, braces); // has a zero byte if there is a brace
     let mut sum = _mm512_shuffle_epi8(first, turn);
@@ -252,8 +252,7 @@ pub(super) fn fold_long(bytes: &[u8]) -> (u64, bool) {
         blocks = later;
     }
     let cut = all_of(&CUT_TURNED);
-    // Subtracting 48 works with reversed lanes, too. Reversal changes only the lower four bits of an index, and these are
-    // zero in 48.
+    // Subtracting 48 also works with reversed lanes: reversal only changes the low four bits of an index, which are zero in 48.
     let cut_above = _mm512_sub_epi8(cut, _mm512_set1_epi8(48));
     let products = _mm512_xor_si512(
         times_windows(_mm512_maskz_permutexvar_epi8(SIX_OF_EIGHT, cut, sum), all_of(&WINDOWS)),
@@ -284,7 +283,7 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
     let (start_groups, start_rest) = starts.as_chunks::<GROUP>();
     let (end_groups, end_rest) = ends.as_chunks::<GROUP>();
     let (out_groups, out_rest) = out.as_chunks_mut::<GROUP>();
-    // Offsets have 32 bits, so no key is past 4 GiB.
+    // Offsets are 32-bit, so no key lies beyond 4 GiB.
     let last_block = u32::try_from(bytes.len()).unwrap_or(u32::MAX).checked_sub(64);
     for ((starts, ends), out) in start_groups.iter().zip(end_groups).zip(out_groups) {
         // SAFETY: these are unaligned loads of the 64 referenced bytes.
@@ -296,7 +295,7 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
                 let at = bytes.as_ptr().wrapping_add(starts[0] as usize + AHEAD + 64 * line);
                 _mm_prefetch::<_MM_HINT_T0>(at.cast());
             }
-            // The loads of 64 bytes from the start of a key must stay inside `bytes`.
+            // A 64-byte load from the start of any key must stay within `bytes`.
             let room = last_block
                 .is_some_and(|last| _mm512_cmpgt_epu32_mask(s, _mm512_set1_epi32(last as i32)) == 0);
             if room {
@@ -317,8 +316,8 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
                 continue;
             }
         } else {
-            // Distances of the starts and ends from the end of the last key in each group of four. All four keys must be in the 64 bytes
-            // before that end, and these bytes must be in `bytes`.
+            // How far each start and end lies before the end of the last key in its group of four. All four keys must fit in the 64
+            // bytes before that end, and those bytes must lie within `bytes`.
             let last = _mm512_shuffle_epi32::<0xFF>(e);
             let back = _mm512_max_epu32(_mm512_sub_epi32(last, s), _mm512_sub_epi32(last, e));
             let room = _mm512_cmplt_epu32_mask(last, _mm512_set1_epi32(64)) == 0;
@@ -427,7 +426,8 @@ pub(super) fn lanes(bytes: [i8; 16]) -> __m512i {
     _mm512_broadcast_i32x4(unsafe { _mm_loadu_si128(bytes.as_ptr().cast()) })
 }
 
-/// Table i selects the i-th four of sixteen 32-bit numbers, and fills each 128-bit lane with the low byte of one of them.
+/// Table i picks the i-th group of four from sixteen 32-bit values, and broadcasts each value's low byte across one 128-bit
+/// lane.
 pub(super) static SPREAD: [Lanes<u8, 64>; 4] = [spread(0), spread(1), spread(2), spread(3)];
 
 pub(super) const fn spread(four: u8) -> Lanes<u8, 64> {
@@ -451,8 +451,8 @@ pub(super) static IN_ORDER: Lanes<u16, 32> = Lanes({
     all
 });
 
-/// Hashes sixteen keys without branches on their length or tag. Keys of more than 64 bytes get an undefined slot. If not `WIDE`, no key may have
-/// more than 48 bytes.
+/// Hashes sixteen keys without branching on their length or tag. The slot is unspecified for keys longer than 64 bytes. Unless `WIDE` is
+/// set, keys must be at most 48 bytes long.
 ///
 /// # Safety
 /// For each key, the 64 bytes from its start must be in `bytes`.
@@ -487,7 +487,7 @@ pub(super) unsafe fn middle_keys<const WIDE: bool>(
     }
     let reorder = _mm_setr_epi8(6, 7, 4, 5, 2, 3, 0, 1, 14, 15, 12, 13, 10, 11, 8, 9);
     for (first, out) in [0, 8].into_iter().zip(out.as_chunks_mut::<8>().0) {
-        // XOR the low words of all lanes, for eight keys together.
+        // XOR the low words of all lanes, eight keys at a time.
         let words = _mm512_unpacklo_epi64(four!(first), four!(first + 4));
         let half = _mm256_xor_si256(_mm512_castsi512_si256(words), _mm512_extracti64x4_epi64::<1>(words));
         let q = _mm_xor_si128(_mm256_castsi256_si128(half), _mm256_extracti128_si256::<1>(half));

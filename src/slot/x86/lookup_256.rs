@@ -22,7 +22,7 @@ pub(super) fn call_for(at: *const u8) {
     _mm_prefetch::<_MM_HINT_T0>(at.cast());
 }
 
-/// Copies a table to both 128-bit lanes of a register.
+/// Broadcasts a table to both 128-bit lanes of a register.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn table(row: &[u8; 16]) -> __m256i {
@@ -41,7 +41,7 @@ unsafe fn row(base: *const u8, ends: &[u32; 32], i: usize) -> __m256i {
     unsafe { two_blocks(base, [ends[i], ends[16 + i]]) }
 }
 
-/// Writes the slots. For every sixteen keys, `first` has the slots of the first eight and `second` the other slots.
+/// Stores the slots. For each run of sixteen keys, `first` holds the first eight slots and `second` the last eight.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn store(first: __m256i, second: __m256i, out: &mut [u16; 32]) {
@@ -112,7 +112,7 @@ fn eight(all: &[u32; 32], i: usize) -> __m256i {
     eight_numbers(&all.as_chunks().0[i])
 }
 
-/// Writes 32 numbers of up to 255 as bytes.
+/// Narrows 32 values, each at most 255, to bytes and stores them in `out`.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn store_bytes([a, b, c, d]: [__m256i; 4], out: &mut [u8; 32]) {
@@ -122,8 +122,8 @@ fn store_bytes([a, b, c, d]: [__m256i; 4], out: &mut [u8; 32]) {
     unsafe { _mm256_storeu_si256(out.as_mut_ptr().cast(), bytes) };
 }
 
-/// Finds the hashed part of each key. Leaves a key to the kernel for single keys if it has more than 32 bytes, there is no
-/// tag in the first 32, and the key contains a `{` or is longer than [`LONGEST`].
+/// Finds the hashed part of each key. A key falls back to the single-key kernel if it is longer than 32 bytes, has no tag in
+/// the first 32, and either contains a `{` or is longer than [`LONGEST`].
 ///
 /// # Safety
 /// For each key `i`, the [`LONGEST`] bytes that start at `base + starts[i]` must be readable.
@@ -154,7 +154,8 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashe
         let len = _mm256_sub_epi32(eight(ends, i), start);
         // A mask of the lowest `len` bits, one for each byte of the key.
         let live = |len| _mm256_sub_epi32(_mm256_sllv_epi32(one, len), one);
-        // Returns the position of the lowest set bit plus 127, or 0 if no bit is set. This is the exponent of the bit as a float.
+        // Returns the index of the lowest set bit plus 127, or 0 if no bit is set, by converting it to a float and reading the
+        // exponent.
         let lowest = |bits| {
             let number = _mm256_cvtepi32_ps(_mm256_and_si256(bits, _mm256_sub_epi32(none, bits)));
             _mm256_and_si256(_mm256_srli_epi32::<23>(_mm256_castps_si256(number)), _mm256_set1_epi32(255))
@@ -165,9 +166,9 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashe
         // only the closing braces after it.
         let through = _mm256_xor_si256(open, _mm256_sub_epi32(open, one));
         let close = _mm256_andnot_si256(through, close);
-        // Start and end of the tag, both plus 127.
+        // Start and end of the tag, both biased by 127.
         let (from, to) = (_mm256_add_epi32(lowest(open), one), lowest(close));
-        // One number per key, with all bits set if the key has a non-empty hash tag.
+        // One element per key: all ones if the key has a non-empty hash tag.
         let tag = _mm256_cmpgt_epi32(to, from);
         tags = _mm256_or_si256(tags, tag);
         let above = _mm256_sub_epi32(len, _mm256_set1_epi32(32));

@@ -15,7 +15,7 @@ use super::{lookup_256::call_for, sse::slot_pclmul as slot_of_one};
 
 batch!(64, "avx512f,avx512bw,avx512vl,avx512cd,avx512dq,pclmulqdq,bmi1,bmi2,lzcnt,popcnt");
 
-/// Copies a table to all lanes.
+/// Broadcasts a table to all lanes.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn table(row: &[u8; 16]) -> __m512i {
@@ -38,7 +38,7 @@ unsafe fn row(base: *const u8, ends: &[u32; 64], i: usize) -> __m512i {
     _mm512_inserti32x4::<3>(row, block(48 + i))
 }
 
-/// Writes the slots. For every sixteen keys, `first` has the slots of the first eight and `second` the other slots.
+/// Stores the slots. For each run of sixteen keys, `first` holds the first eight slots and `second` the last eight.
 #[inline]
 #[target_feature(enable = "avx512f")]
 fn store(first: __m512i, second: __m512i, out: &mut [u16; 64]) {
@@ -88,15 +88,15 @@ unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
     let brace = _mm512_set1_epi8(b'{' as i8);
     let mut nearest = brace;
     for i in 1..=(last - first).div_ceil(64) {
-        // SAFETY: this goes back from the last end to at most [`LONGEST`] bytes before the first start.
+        // SAFETY: the loads go backwards from the end of the last key, to at most [`LONGEST`] bytes before the first key.
         let block = unsafe { _mm512_loadu_si512(base.wrapping_add(last).wrapping_sub(64 * i).cast()) };
         nearest = _mm512_min_epu8(nearest, _mm512_xor_si512(block, brace));
     }
     _mm512_testn_epi8_mask(nearest, nearest) != 0
 }
 
-/// Finds the hashed part of each key from the braces in its first [`LONGEST`] bytes. Longer keys without a tag there are
-/// left to the kernel for single keys.
+/// Finds the hashed part of each key from the braces in its first [`LONGEST`] bytes. Longer keys with no tag in that prefix
+/// fall back to the single-key kernel.
 ///
 /// # Safety
 /// For each key `i`, the [`LONGEST`] bytes that start at `base + starts[i]` must be readable.

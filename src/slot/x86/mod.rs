@@ -13,13 +13,11 @@ use self::sse::{slot_pclmul, slots_pclmul};
 use super::kernel::{self, Choice, Kernel, Keys};
 use super::pieces::*;
 
-/// Declares a kernel by its name, its description, its functions for one key and for many keys, the function that checks the
-/// offsets of the keys, and the processor features that it needs.
+/// Declares a kernel from its name, description, single-key and batch functions, bounds check, and required processor features.
 macro_rules! choice {
     ($name:literal, $about:literal, $slot:path, $slots:path, $in_bounds:expr, $($feature:tt)*) => {
         Choice {
-            // SAFETY: a kernel is only selected if the processor has the features listed with it, for which its functions are
-            // compiled.
+            // SAFETY: a kernel is only selected if the processor has the listed features, which its functions are compiled for.
             kernel: Kernel::new(
                 $name, $about, |key| unsafe { $slot(key) }, |keys, out| unsafe { $slots(keys, out) },
             ),
@@ -29,7 +27,7 @@ macro_rules! choice {
     };
 }
 
-/// The kernels from the slowest to the fastest. The first one runs on every machine.
+/// The kernels, from slowest to fastest. The first one runs on every machine.
 pub(super) static CHOICES: [Choice; 7] = [
     kernel::ANYWHERE,
     choice!(
@@ -40,8 +38,8 @@ pub(super) static CHOICES: [Choice; 7] = [
         "avx2", "the same for one key; batches by tables in 256-bit registers: AVX2, PCLMULQDQ",
         slot_pclmul, lookup_256::slots, IN_BOUNDS_256, "pclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
     ),
-    // `avx512bw` checks the offsets of the keys in 256-bit registers. 512-bit registers would reduce the clock speed for a
-    // while, which does not pay off for this check.
+    // `avx512bw` does its bounds check in 256-bit registers. Using 512-bit registers would temporarily lower the clock speed,
+    // which is not worth it for this check.
     choice!(
         "avx512bw", "the same for one key; batches by tables in 512-bit registers: AVX-512 BW and CD, PCLMULQDQ",
         slot_pclmul, lookup_512::slots, IN_BOUNDS_256, "pclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
@@ -100,7 +98,7 @@ fn in_bounds_256(starts: &[u32], ends: &[u32], len: u32) -> bool {
     kernel::in_bounds(starts, ends, len)
 }
 
-/// Prefetch distance in bytes. Used for groups with a key of more than 16 bytes, because the hardware prefetcher is late.
+/// Prefetch distance in bytes, for groups with a key longer than 16 bytes, where the hardware prefetcher cannot keep up.
 const AHEAD: usize = 1536;
 
 /// Makes the compiler load the value from memory. Otherwise it would use immediate values, or extract numbers from a vector
@@ -116,14 +114,14 @@ fn unknown<T>(at: &T) -> &T {
     }
 }
 
-/// Returns a bit mask of the hashed bytes of a key of up to 64 bytes. There is no branch, because it is hard to predict whether a key has a tag.
+/// Returns a bit mask of the hashed bytes of a key of up to 64 bytes. Branchless, because it is hard to predict whether a key has a tag.
 ///
-/// This is written in assembly because the compiler would combine four keys in a vector register. Moving the masks there and back takes longer
-/// than these seven instructions.
+/// This is written in assembly because the compiler would otherwise vectorise it across four keys, and moving the masks to and from a
+/// vector register takes longer than these seven instructions.
 #[inline(always)]
 fn hashed_bytes(live: u64, open: u64, close: u64) -> u64 {
     let hashed: u64;
-    // SAFETY: this only does arithmetic on registers. All callers have BMI1.
+    // SAFETY: this only does arithmetic on registers. All callers enable BMI1.
     unsafe {
         std::arch::asm!(
             "blsmsk {through}, {open}",           // up to the first brace; all ones if there is none

@@ -1,4 +1,4 @@
-//! Kernels with 128-bit registers, and functions that the wider ones also use.
+//! Kernels with 128-bit registers, and helpers shared with the wider kernels.
 
 use std::arch::x86_64::*;
 
@@ -58,7 +58,7 @@ pub(super) fn slots_pclmul(keys: &Keys<'_>, out: &mut [u16]) {
     }
 }
 
-/// Returns a bit mask of the positions of the byte.
+/// Returns a bit mask of the positions that hold `byte`.
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn places_of(block: __m128i, byte: u8) -> u32 {
@@ -81,8 +81,8 @@ pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
     if close == 0 || start == end {
         return None;
     }
-    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. With offsets of up to 16 and up to 80, all 16 bytes of each load are
-    // inside.
+    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both 16-byte loads are in
+    // bounds.
     let (order, kept) = unsafe {
         (
             _mm_loadu_si128(REVERSE.0.as_ptr().add(16 - (end as usize & 15)).cast()),
@@ -92,7 +92,7 @@ pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
     Some(quotient_of_sixteen(_mm_and_si128(_mm_shuffle_epi8(block, order), kept)))
 }
 
-/// Returns the slot of any key.
+/// The general path: returns the slot for a key of any length.
 #[inline(never)]
 #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
 pub(super) fn slot_pclmul_more(key: &[u8]) -> u16 {
@@ -127,7 +127,7 @@ pub(super) fn tag_sse(key: &[u8]) -> &[u8] {
     }
 }
 
-/// Returns the position of the first `byte`. There must be at least 16 bytes to search.
+/// Returns the index of the first occurrence of `byte`. `bytes` must be at least 16 bytes long.
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn find_sse(bytes: &[u8], byte: u8) -> Option<usize> {
@@ -203,7 +203,7 @@ pub(super) fn quotient_of_pieces(pieces: __m128i, third: __m128i) -> u64 {
     ))
 }
 
-/// Loads two of the multipliers from memory. The compiler would use immediate values, which is slower.
+/// Loads two multipliers from memory. Left to itself, the compiler would use immediates, which is slower.
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn windows_at(first: usize) -> __m128i {
@@ -236,7 +236,7 @@ macro_rules! fold {
                 let by = $same(unsafe { _mm_load_si128(FOLD_BYTES.0[bytes].as_ptr().cast()) });
                 $xor($clmul::<0x00>(block, by), $clmul::<0x11>(block, by))
             };
-            // Split the bytes into complete blocks and the last 1 to $width bytes.
+            // Split the input into full blocks and a tail of 1 to $width bytes.
             let Some(last) = bytes.last_chunk::<$width>() else { return (0, true) };
             let left = (bytes.len() - 1) % $width + 1;
             let (blocks, _) = bytes[..bytes.len() - left].as_chunks::<$width>();
@@ -277,8 +277,7 @@ fold! {
     _mm_shuffle_epi8 _mm_clmulepi64_si128 _mm_movemask_epi8 identity
 }
 
-/// Returns the value unchanged. The macro needs a function that copies a value to all lanes of a register, and [`fold_128`] has
-/// only one lane.
+/// Returns the value unchanged. The macro requires a broadcast function, but [`fold_128`] has only one lane.
 #[inline(always)]
 pub(super) fn identity<T>(same: T) -> T {
     same

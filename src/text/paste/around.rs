@@ -4,14 +4,14 @@ use std::borrow::Cow;
 
 use super::{Line, table::find_row};
 
-/// Beginnings of messages that command-line tools print before or after a reply.
+/// Prefixes of messages that command-line tools print before or after a reply.
 const SAID: [&str; 7] = [
     "Warning: Using a password with ",
     "Defaulted container ",
     "Defaulting container name to ",
     "If you don't see a command prompt, try pressing enter",
     "Unable to use a TTY",
-    // The tool `script` adds these around its recording.
+    // `script(1)` adds these at the start and end of its recording.
     "Script started on ",
     "Script done on ",
 ];
@@ -21,7 +21,7 @@ pub(super) fn leave_out(lines: &mut [Line<'_>]) {
     let (mut goes_on, mut asked) = (false, false);
     for line in lines.iter_mut().filter(|l| !l.out) {
         let text = line.text.trim();
-        // If the line end after a command was lost, the first row of the reply follows on the same line. Keep such lines.
+        // If the newline after a command was lost, the first row of the reply is on the same line. Keep such lines.
         let out = goes_on || (asked && text == "OK") || is_around(text) && find_row(text).is_none();
         goes_on = out && text.ends_with('\\');
         asked = out && prompt(text).is_some();
@@ -47,7 +47,7 @@ fn is_duration(line: &str) -> bool {
     number.is_some_and(|n| n.contains('.') && n.bytes().all(|b| b.is_ascii_digit() || b == b'.'))
 }
 
-/// Returns the command after a prompt, which may be empty.
+/// If the line starts with a prompt, returns the (possibly empty) command after it.
 pub(super) fn prompt(line: &str) -> Option<&str> {
     prompt_of_cli(line).or_else(|| prompt_of_shell(line))
 }

@@ -1,4 +1,4 @@
-//! Detects the kind of a pasted text.
+//! Detects what kind of text was pasted.
 
 use std::fmt;
 
@@ -31,7 +31,7 @@ pub enum Kind {
     Monitor,
 }
 
-/// Each kind, the command or file that it comes from, and the shell command that prints it. Files have none.
+/// Each kind, with the command or file it comes from and the shell command that prints it (`None` for files).
 const KINDS: [(Kind, &str, Option<&str>); 16] = [
     (Kind::ClusterNodes, "CLUSTER NODES", Some("redis-cli -h HOST -p PORT cluster nodes")),
     (Kind::ClusterSlots, "CLUSTER SLOTS", Some("redis-cli -h HOST -p PORT cluster slots")),
@@ -52,12 +52,12 @@ const KINDS: [(Kind, &str, Option<&str>); 16] = [
 ];
 
 impl Kind {
-    /// Returns the command that prints this kind of text. Files have none.
+    /// Returns the shell command that prints this kind of text, or `None` if it comes from a file.
     pub fn command(self) -> Option<&'static str> {
         self.row().2
     }
 
-    /// Returns the command or the scenario key of Slotscope that reads this kind of text.
+    /// Returns the Slotscope command or scenario key that accepts this kind of text.
     fn reader(self) -> Option<&'static str> {
         match self {
             Kind::ClusterNodes
@@ -86,7 +86,7 @@ impl fmt::Display for Kind {
     }
 }
 
-/// Returns the kind of a text, or `None` if unknown. The text should have gone through [`clean`](super::clean).
+/// Detects the kind of `text`, which should already have gone through [`clean`](super::clean). Returns `None` if unrecognised.
 pub fn kind(text: &str) -> Option<Kind> {
     let mut votes = [0_usize; KINDS.len()];
     for kind in text.lines().filter_map(|line| kind_of_line(line.trim())) {
@@ -158,8 +158,8 @@ fn is_in(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known == word)
 }
 
-/// Detects the replies of SENTINEL MASTERS, REPLICAS and SENTINELS, and of CLUSTER SHARDS, LINKS and SLOTS, in any output
-/// format of redis-cli.
+/// Detects the replies to SENTINEL MASTERS, REPLICAS and SENTINELS, and to CLUSTER SHARDS, LINKS and SLOTS, in any redis-cli
+/// output format.
 fn kind_of_reply(text: &str) -> Option<Kind> {
     let words = || text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')));
     let has = |word: &str| words().any(|w| w == word);
@@ -175,8 +175,8 @@ fn kind_of_reply(text: &str) -> Option<Kind> {
     Some(kind)
 }
 
-/// Returns whether the text begins like a CLUSTER SLOTS reply, with at least two numbers below 16,384 before the first other
-/// word. The numbers of list items, such as `1)`, count as well. `(integer)` is skipped.
+/// Returns whether the text starts like a CLUSTER SLOTS reply: at least two numbers below 16,384 before any other word. List
+/// indices such as `1)` count as numbers, and `(integer)` is skipped.
 fn begins_with_slots(words: &mut dyn Iterator<Item = &str>) -> bool {
     let mut numbers = 0;
     for word in words.filter(|w| !w.is_empty() && *w != "integer").take(16) {
@@ -214,8 +214,8 @@ fn is_monitored(first: &str, second: &str) -> bool {
     is_time && second.strip_prefix('[').is_some_and(is_number)
 }
 
-/// Returns whether the word is one of the named fields with its value, such as `redis_version:7.0.15`. A colon alone is not
-/// enough, because keys such as `user:1` have one, too.
+/// Returns whether the word is a `name:value` pair with one of `names`, such as `redis_version:7.0.15`. Checking for a colon is
+/// not enough, because keys such as `user:1` contain one too.
 fn is_field(word: &str, names: &str) -> bool {
     word.split_once(':').is_some_and(|(name, _)| is_in(names, name))
 }
@@ -227,7 +227,7 @@ fn is_table(line: &str) -> bool {
     line.contains(']') && !name.is_empty() && name.split('.').all(is_bare) && name.parse::<u64>().is_err()
 }
 
-/// Returns whether the word is a TOML key without quotes.
+/// Returns whether the word is a bare TOML key.
 fn is_bare(word: &str) -> bool {
     !word.is_empty() && word.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'))
 }

@@ -29,23 +29,23 @@ pub struct Unwrapped<'a> {
     pub text: &'a str,
 }
 
-/// Removes everything that other tools added to the lines of a log. Takes the lines in order, because `tail` prints a file
-/// name only once for all lines that follow.
+/// Strips the wrapping that other tools add to log lines. Lines must be fed in order, because `tail` prints a file name only
+/// once for all the lines that follow.
 #[derive(Clone, Debug, Default)]
 pub struct Unwrapper {
     line: String,
     from: String,
     /// The file named by the last `==> FILE <==`.
     section: Option<String>,
-    /// Whether lines have both a syslog header and the server's own header. If so, the server does not write to syslog
-    /// itself, and a line with only the syslog header is not a log line of the server.
+    /// Whether a line has been seen with both a syslog header and the server's own header. If so, the server is not logging to
+    /// syslog directly, so lines with only a syslog header are not server log lines.
     headed: bool,
 }
 
 /// Maximum number of wrappers to remove from a log line, such as JSON and syslog headers.
 const LAYERS: usize = 6;
 
-/// Fields in which collectors store the name of a process, the best one first.
+/// Fields in which log collectors store the process name, in order of preference.
 const NAMES: [&str; 10] = [
     "pod_name",
     "container_name",
@@ -60,7 +60,7 @@ const NAMES: [&str; 10] = [
 ];
 
 impl Unwrapper {
-    /// Returns the next line of the log without the parts that other tools have added. `line` must not contain the line end.
+    /// Unwraps the next log line, stripping whatever other tools have added. `line` must not include the line terminator.
     pub fn line<'a>(&'a mut self, line: &'a str) -> Unwrapped<'a> {
         let is_plain = own(line.as_bytes()) && memchr(0x1b, line.as_bytes()).is_none();
         if is_plain {
@@ -85,7 +85,7 @@ impl Unwrapper {
             return 0;
         }
         let mut start = 0;
-        // The position of the timestamp, and the process id, if syslog put them before a server's line.
+        // The timestamp's position and the process id, if the line has a syslog header that names a server.
         let mut noted: Option<(Range<usize>, String)> = None;
         for _ in 0..LAYERS {
             let rest = &text[start..];
@@ -141,8 +141,7 @@ impl Unwrapper {
         }
     }
 
-    /// Extracts the line from a JSON object of docker, journald or a collector, or converts a line that Valkey wrote as
-    /// JSON.
+    /// Extracts the log line from a docker, journald or collector JSON object, or converts a line in Valkey's JSON format.
     fn json(&mut self, text: &str) -> Option<String> {
         let object: Value = serde_json::from_str(text.trim_end().trim_end_matches(',')).ok()?;
         let word = |key: &str| object.get(key).and_then(Value::as_str);
@@ -160,7 +159,7 @@ impl Unwrapper {
     }
 }
 
-/// Finds a field by its key, at most `depth` levels down. Returns its text or, if it is an object, the text of its `name`.
+/// Searches up to `depth` levels deep for `key`. Returns its string value or, if it is an object, its `name` field.
 fn found<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
     let object = value.as_object()?;
     let here = object.get(key).and_then(|v| v.as_str().or_else(|| v.get("name")?.as_str()));
@@ -242,8 +241,8 @@ fn labelled(text: &str) -> Option<&str> {
     NAMES.iter().find_map(of)
 }
 
-/// Returns the process name from a prefix of unknown format. Looks for a label, then for a syslog header, then for the first
-/// word that can be a name.
+/// Extracts the process name from a prefix of unknown format. Tries a label, then a syslog header, then the first word that
+/// looks like a name.
 fn before(text: &str) -> String {
     if let Some(name) = labelled(text) {
         return name.into();
@@ -263,7 +262,7 @@ fn before(text: &str) -> String {
     file_name(numbered.map_or(word, |(file, _)| file)).into()
 }
 
-/// Returns the file name without its folders, and without `.log` and everything after it.
+/// Returns the base name of `path`, truncated at `.log`.
 fn file_name(path: &str) -> &str {
     let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
     name.split_once(".log").map_or(name, |(stem, _)| if stem.is_empty() { name } else { stem })
@@ -292,7 +291,7 @@ struct Syslog<'a> {
     host: &'a str,
     program: &'a str,
     pid: u32,
-    /// Length of this part of the line, in bytes.
+    /// Length of the header in bytes.
     len: usize,
 }
 
@@ -314,14 +313,14 @@ impl<'a> Syslog<'a> {
         format!("{}/{}", self.host, self.program)
     }
 
-    /// Returns whether this is a Redis or Valkey server. Other programs write to the same log.
+    /// Returns whether the line came from a Redis or Valkey server, rather than another program sharing the log.
     fn is_server(&self) -> bool {
         ["redis", "valkey", "sentinel"].iter().any(|name| self.program.contains(name))
     }
 }
 
-/// If a line has a prefix such as `redis-1  | `, `[pod/redis-0/redis] `, `stdout F ` or `> `, returns the process name in
-/// the prefix and the length of the prefix. The name is empty if the prefix has none.
+/// Parses a prefix such as `redis-1  | `, `[pod/redis-0/redis] `, `stdout F ` or `> `. Returns the process name in it (empty if
+/// there is none) and the length of the prefix.
 fn label(text: &str) -> Option<(&str, usize)> {
     const WORDS: [&str; 6] = ["stdout F ", "stderr F ", "stdout P ", "stderr P ", "> ", ">"];
     if let Some(word) = WORDS.iter().find(|word| text.starts_with(**word)) {
@@ -400,7 +399,7 @@ mod tests {
             ),
             legacy
         );
-        // With `syslog-enabled`, the server writes only the text.
+        // With `syslog-enabled`, the server logs only the message, without its own header.
         assert_eq!(
             read("Dec 20 10:00:00 db1 redis[7]: Connection with master lost."),
             ("db1/redis".into(), "7:M Dec 20 10:00:00 * Connection with master lost.".into())

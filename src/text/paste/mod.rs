@@ -39,12 +39,12 @@ pub struct Pasted<'a> {
     pub left_out: Option<LeftOut>,
 }
 
-/// The lines that [`clean`] removed from a pasted text. `Display` shows how many there are, and the first of them.
+/// The lines that [`clean`] removed from pasted text. `Display` shows their count and the first one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeftOut {
-    /// Line numbers from 1, in order.
+    /// 1-based line numbers, in ascending order.
     pub lines: Vec<usize>,
-    /// The first removed line, without colours and without the `>` that marks a quote.
+    /// The first removed line, with colour codes and any `>` quote prefix stripped.
     pub first: String,
 }
 
@@ -67,7 +67,7 @@ impl fmt::Display for LeftOut {
 }
 
 impl Pasted<'_> {
-    /// Returns the lines that [`clean`] kept, including empty ones, with their numbers from 1.
+    /// Returns the lines that [`clean`] kept, including empty ones, with their 1-based line numbers.
     pub fn lines(&self) -> impl Iterator<Item = (usize, &str)> {
         let mut left_out = self.left_out.iter().flat_map(|l| l.lines.iter().copied()).peekable();
         let numbered = self.text.lines().enumerate().map(|(i, line)| (i + 1, line));
@@ -80,10 +80,10 @@ impl Pasted<'_> {
     }
 }
 
-/// Removes prompts, messages of tools, quote marks, code fences and colours from a pasted text.
+/// Strips prompts, tool messages, `>` quote prefixes, code fences and colour codes from pasted text.
 pub fn clean(text: &str) -> Pasted<'_> {
     let mut lines: Vec<Line<'_>> = lines(text).map(|l| Line { text: shown(l), out: false }).collect();
-    // Remove quote marks twice, because they can be outside or inside a code fence.
+    // Unquote twice, because the `>` prefixes can be outside or inside a code fence.
     unquote(&mut lines);
     unfence(&mut lines);
     unquote(&mut lines);
@@ -122,13 +122,13 @@ impl Line<'_> {
     }
 }
 
-/// Splits a text at LF or CR LF, or at CR if it has neither.
+/// Splits text at LF or CRLF, falling back to CR if it contains neither.
 fn lines(text: &str) -> impl Iterator<Item = &str> {
     let end = if text.contains('\n') { '\n' } else { '\r' };
     text.strip_prefix('\u{feff}').unwrap_or(text).split(end).map(|line| line.trim_end_matches('\r'))
 }
 
-/// Removes terminal escape sequences and the invisible characters of web pages.
+/// Removes terminal escape sequences, and invisible characters copied from web pages.
 fn shown(line: &str) -> Cow<'_, str> {
     let line = colour_without_escape(line).map_or(line, |len| &line[len..]);
     if !line.contains(['\x1b', '\u{a0}', '\u{200b}', '\u{feff}']) && !line.contains("^[[") {
@@ -166,17 +166,17 @@ fn command_len(text: &str) -> usize {
     }
 }
 
-/// Returns the length of a colour code at the start of a line, such as `[0m` or `[29;1m`. Its ESC character is missing,
-/// because web pages drop it.
+/// Returns the length of a leading colour code that has lost its ESC, such as `[0m` or `[29;1m`. Web pages drop the ESC
+/// character.
 fn colour_without_escape(line: &str) -> Option<usize> {
     let inside = line.strip_prefix('[')?;
     let len = inside.find(|c: char| !c.is_ascii_digit() && c != ';')?;
     (len > 0 && inside[len..].starts_with('m') && !inside[len..].starts_with("m]")).then_some(len + 2)
 }
 
-/// Removes the quote marks of mail and Markdown (`> `) if all lines have them.
+/// Strips email and Markdown quote prefixes (`> `) if every line has one.
 fn unquote(lines: &mut [Line<'_>]) {
-    // Lines that start with `>>> ` are headings of redis-cli, not quotes.
+    // Lines that start with `>>> ` are redis-cli headings, not quotes.
     let is_quoted = |text: &str| text.starts_with('>') && !text.starts_with(">>> ");
     loop {
         let mut kept = lines.iter().filter(|l| !l.out && !l.text.trim().is_empty()).peekable();
@@ -207,7 +207,7 @@ fn unfence(lines: &mut [Line<'_>]) {
         line.text = Cow::Owned(inner);
     }
     let fences: Vec<usize> = (0..lines.len()).filter(|&i| is_fence(&lines[i].text)).collect();
-    // With a single fence, it is unknown which lines are outside the code block, so keep all lines except the fence.
+    // With only one fence, there is no way to tell which side is the code block, so remove only the fence itself.
     let prose = fences.len() > 1;
     let mut inside = !prose;
     for (i, line) in lines.iter_mut().enumerate() {

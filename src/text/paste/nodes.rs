@@ -1,4 +1,4 @@
-//! Reads tables of cluster nodes from any pasted output that contains them.
+//! Extracts cluster node tables from arbitrary pasted output.
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -7,12 +7,12 @@ use super::{Kind, LeftOut, Pasted, clean, mistaken};
 use crate::resp::split_words;
 use crate::text::{NodesText, TextError, is_check, parse_check, parse_nodes};
 
-/// Reads the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are several tables, the last
-/// one counts. Also returns a note about removed lines, ignored tables and shortened ids.
+/// Parses the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are several tables, the last
+/// one wins. Also returns a note about removed lines, ignored tables and shortened ids.
 ///
 /// # Errors
-/// Returns all errors with their lines. If the text is of another kind, returns a single error that says so. Each error
-/// starts with `name`, the name of the text.
+/// Returns all errors with their line numbers or, if the input is some other kind of text, a single error saying so. Each error
+/// is prefixed with `name`.
 pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<String>> {
     let (mut views, note) = views(name, text)?;
     let last = views.pop().unwrap_or_default();
@@ -22,8 +22,8 @@ pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<
     Ok((last, (!notes.is_empty()).then(|| notes.join("; "))))
 }
 
-/// Like [`nodes`], but returns the tables of all nodes that were asked, in order. If one was asked several times, the last
-/// answer counts.
+/// Like [`nodes`], but returns one table for each node that was queried, in order. If a node was queried more than once, its
+/// last reply wins.
 pub(crate) fn views(name: &str, text: &str) -> Result<(Vec<NodesText>, Option<String>), Vec<String>> {
     let pasted = clean(text);
     let text = in_quotes(&pasted.text).map_or(Cow::Borrowed(&*pasted.text), Cow::Owned);
@@ -41,7 +41,7 @@ pub(crate) fn views(name: &str, text: &str) -> Result<(Vec<NodesText>, Option<St
 #[derive(Default)]
 struct Read {
     views: Vec<NodesText>,
-    /// Number of tables that were ignored, because they are invalid or because a later one replaced them.
+    /// Number of tables ignored because they were invalid or superseded by a later one.
     replaced: usize,
     /// Line numbers of the text outside all tables.
     left_out: Vec<usize>,
@@ -74,8 +74,8 @@ impl Read {
         Ok(())
     }
 
-    /// Adds the table of one node, and removes earlier tables of the same node. A table that does not say which node was
-    /// asked replaces all earlier tables, and is itself replaced by the next one.
+    /// Adds one node's table, replacing any earlier ones from that node. A table with no `myself` row replaces all earlier
+    /// tables, and is itself replaced by the next one.
     fn view(&mut self, view: NodesText) {
         let asked = |view: &NodesText| view.myself().map(|me| me.name);
         let before = self.views.len();
@@ -106,7 +106,7 @@ impl Read {
     }
 }
 
-/// Converts line numbers in errors to line numbers of the complete text. `lines` contains the original number of each line.
+/// Maps the errors' line numbers back to the original input. `lines` holds the original number of each line.
 fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
     errors.iter_mut().for_each(|e| e.line = lines.get(e.line - 1).copied().unwrap_or(e.line));
     errors
@@ -128,8 +128,8 @@ fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
     hosts
 }
 
-/// Splits `db1: text` or `db1 | text` into host and text. `M: ` and `S: ` are not hosts but roles in `redis-cli --cluster
-/// check`.
+/// Splits `db1: text` or `db1 | text` into host and text. `M: ` and `S: ` are excluded, because they are role prefixes from
+/// `redis-cli --cluster check`.
 fn host(line: &str) -> Option<(&str, &str)> {
     let (host, rest) = line.split_once(' ')?;
     let rest = match host.strip_suffix(':') {

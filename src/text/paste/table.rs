@@ -1,4 +1,4 @@
-//! Finds the CLUSTER NODES tables in the text of a terminal, which may contain other commands and broken lines.
+//! Finds CLUSTER NODES tables in terminal output, which may also contain other commands and wrapped lines.
 
 use std::collections::BTreeMap;
 
@@ -6,19 +6,19 @@ use crate::text::{NodeFlags, NodeName};
 
 /// Length of a node id.
 const ID: usize = 40;
-/// Maximum length of an id that was shortened on purpose. A longer incomplete id is treated as damaged and not accepted.
+/// Maximum length of a deliberately abbreviated id. A longer incomplete id is rejected as corrupt.
 const SHORT: usize = 20;
 
-/// A table without the text around it.
+/// A table extracted from the surrounding text.
 #[derive(Default)]
 pub(super) struct Table {
-    /// The rows. If a terminal broke a row into several lines, they are joined.
+    /// The rows, with any lines wrapped by the terminal rejoined.
     pub rows: Vec<String>,
     /// The line number of each row.
     pub lines: Vec<usize>,
 }
 
-/// The tables of a text, in order.
+/// The tables found in the input, in order.
 #[derive(Default)]
 pub(super) struct Tables {
     pub tables: Vec<Table>,
@@ -33,11 +33,11 @@ struct Row {
     line: usize,
     text: String,
     id: Option<NodeName>,
-    /// Number of the block of consecutive rows.
+    /// Identifies the block of consecutive rows that this row belongs to.
     block: usize,
 }
 
-/// Finds the tables of nodes in a text, which is given as numbered lines. Returns `None` if no line describes a node.
+/// Finds the node tables in a list of numbered lines. Returns `None` if no line describes a node.
 pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
     let (mut rows, mut left_out): (Vec<Row>, Vec<usize>) = (Vec::new(), Vec::new());
@@ -59,7 +59,7 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             rows.push(Row { line: number, id: id(&text), text, block });
             (open, before) = (true, prefix);
         } else if let Some(row) = last.filter(|row| goes_on(&row.text, line)) {
-            // If the previous line is shorter than the window, the terminal has dropped a space at its end.
+            // If the previous line is shorter than the terminal width, its trailing space was trimmed, so restore it.
             let is_full = lines[i - 1].1.chars().count() == width;
             row.text += if is_full { "" } else { " " };
             row.text += line;
@@ -75,9 +75,9 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     rows.iter().any(|row| row.id.is_some()).then(|| Tables { tables: split(rows), left_out, shortened })
 }
 
-/// Splits rows into tables. If a node appears again in a later block of consecutive rows, a new table begins with that
-/// block. If it appears again in the same block, a new table begins with its second row, but only if both tables then have a
-/// `myself`. Otherwise, the table keeps both rows, and the parser reports an error.
+/// Splits rows into tables. If a node reappears in a later block of consecutive rows, that block starts a new table. If it
+/// reappears within the same block, the repeated row starts a new table, but only if both tables then have a `myself` row.
+/// Otherwise, the duplicate stays in the table and the parser reports an error.
 fn split(rows: Vec<Row>) -> Vec<Table> {
     let is_me = |row: &Row| row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"));
     let mut me_ahead: usize = rows.iter().filter(|row| is_me(row)).count();
@@ -141,7 +141,7 @@ fn short(word: &str) -> Option<&str> {
         .then_some(start)
 }
 
-/// Pads the shortened ids of a node and its master with `x`, which never occurs in a real id.
+/// Pads a row's shortened node and master ids to full length with `x`, which never occurs in a real id.
 fn with_long_id(line: &str) -> String {
     let long = |(i, word): (usize, &str)| match short(word) {
         Some(start) if matches!(i, 0 | 3) => format!("{start:x<ID$}"),
@@ -150,7 +150,7 @@ fn with_long_id(line: &str) -> String {
     line.split_ascii_whitespace().enumerate().map(long).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns whether a row has all fields before the slots.
+/// Returns whether a row has all the fields that precede the slots.
 fn is_whole(row: &str) -> bool {
     row.split_ascii_whitespace().nth(7).is_some_and(is_link_state)
 }
@@ -159,7 +159,7 @@ fn is_link_state(word: &str) -> bool {
     matches!(word, "connected" | "disconnected")
 }
 
-/// Returns whether `line` continues `row`, which a terminal may have broken into several lines.
+/// Returns whether `line` is a continuation of `row`, wrapped by the terminal.
 fn goes_on(row: &str, line: &str) -> bool {
     let is_slots = |word: &str| {
         word.bytes().all(|b| b.is_ascii_digit() || b == b'-') || word.starts_with('[') || word.ends_with(']')
@@ -167,7 +167,7 @@ fn goes_on(row: &str, line: &str) -> bool {
     !line.trim().is_empty() && (!is_whole(row) || line.split_ascii_whitespace().all(is_slots))
 }
 
-/// Returns whether a line looks like a node's row without a valid id. Such a line must be reported and not removed.
+/// Returns whether a line looks like a node row despite lacking a valid id. Such lines must be reported, not dropped.
 fn is_damaged(line: &str) -> bool {
     line.split_ascii_whitespace().any(is_link_state)
 }
@@ -176,7 +176,7 @@ fn is_damaged(line: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// Returns two nodes with so many slots that a narrow terminal needs three lines for each.
+    /// Returns a table of two nodes, with enough slots that each row wraps to three lines on a narrow terminal.
     fn nodes() -> String {
         let [a, b] = ["a", "b"].map(|c| c.repeat(40));
         format!(
@@ -206,7 +206,7 @@ mod tests {
                     parts.collect::<Vec<_>>().join("\n")
                 };
                 let text = nodes().lines().map(broken).collect::<Vec<_>>().join("\n");
-                // If the last column is always blank, the width cannot be determined.
+                // The terminal width can only be inferred if at least one line fills it.
                 if text.lines().any(|line| line.len() == width) {
                     assert_eq!(last(&text), nodes(), "{width}");
                 }
@@ -220,7 +220,7 @@ mod tests {
         let found = read(&text);
         assert_eq!((found.tables.len(), &found.left_out[..]), (2, &[1, 5, 8][..]));
         assert_eq!((last(&text), &found.tables[1].lines[..]), (nodes(), &[6, 7][..]));
-        // If two tables follow each other directly, only `myself` shows that this is not one table with each node twice.
+        // Only the `myself` flags distinguish two back-to-back tables from one table that lists each node twice.
         assert_eq!(read(&format!("{}\n{}", nodes(), nodes())).tables.len(), 2);
         let twice = nodes().replace("myself,", "");
         assert_eq!(read(&format!("{twice}\n{twice}")).tables.len(), 1);

@@ -1,4 +1,4 @@
-//! Reads log timestamps in all formats.
+//! Parses log timestamps in every supported format.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use crate::trace::log::MONTHS;
 const SECOND: u64 = 1_000_000;
 const DAY: u64 = 86_400 * SECOND;
 
-/// Placeholder for a missing year, as in logs up to Redis 4.0. It is a leap year, and earlier than any real log of Redis.
+/// Placeholder year for timestamps that have none, as in logs up to Redis 4.0. It is a leap year and predates Redis.
 const NO_YEAR: u64 = 2000;
 
 /// Parses a timestamp into microseconds since the epoch. Known formats are `23 Nov 2026 09:48:33.119`, the same without a
@@ -94,7 +94,7 @@ fn time_of_day(text: &str) -> Option<u64> {
     Some(((h * 60 + m) * 60 + s) * SECOND + us)
 }
 
-/// Returns whether the timestamp had no year.
+/// Returns whether the timestamp was logged without a year.
 pub fn is_without_year(clock: u64) -> bool {
     (days(NO_YEAR, 1, 1) * DAY..days(NO_YEAR + 9, 1, 1) * DAY).contains(&clock)
 }
@@ -106,8 +106,7 @@ pub fn year(clock: u64) -> Option<u64> {
     (!is_without_year(clock)).then_some(if clock < days(year + 1, 1, 1) * DAY { year } else { year + 1 })
 }
 
-/// Adds years to the timestamps of a log without them. A timestamp far earlier in the year than the previous one belongs to the
-/// next year.
+/// Infers the year for timestamps that lack one. A large jump backwards is treated as a rollover into the next year.
 #[derive(Clone, Copy, Debug)]
 pub struct Years {
     year: u64,
@@ -120,7 +119,7 @@ impl Years {
         Years { year: year.unwrap_or(NO_YEAR), last: 0 }
     }
 
-    /// Returns the timestamp of the next line. If it has no year, adds the year.
+    /// Takes the next line's timestamp and returns it with the year filled in, if it was missing.
     pub fn put(&mut self, clock: u64) -> u64 {
         if !is_without_year(clock) {
             return clock;

@@ -1,4 +1,4 @@
-//! Reads the log lines of sentinels.
+//! Parses sentinel log lines.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -10,7 +10,7 @@ pub(super) fn is_known(text: &str) -> bool {
     text.starts_with(['+', '-']) && Kind::named(text.split(' ').next().unwrap_or(text)).is_some()
 }
 
-/// Parses an address. A host that is not an IPv4 address is returned as text, and the [`Place`] then has no address.
+/// Parses a host and port. If the host is not an IPv4 address, it is returned as a string and the [`Place`] has no IP.
 fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
     let port = port.parse().ok()?;
     let is_host = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '%');

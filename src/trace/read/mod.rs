@@ -1,7 +1,7 @@
-//! Turns log lines of real servers back into facts.
+//! Turns log lines from real servers back into facts.
 //!
-//! [`line()`] splits a line into its parts, and [`fact`] interprets the text. `phrases` has the log texts of servers,
-//! `events` those of sentinels, and `clock` the timestamp formats. A fact from a log may contain less than one from a run.
+//! [`line()`] splits a line into its parts, and [`fact`] interprets the message. `phrases` has the server messages, `events`
+//! the sentinel messages, and `clock` the timestamp formats. A fact parsed from a log may be less detailed than one from a run.
 
 mod clock;
 mod events;
@@ -47,12 +47,13 @@ pub fn line(text: &str) -> Option<Line<'_>> {
     Some(Line { pid: pid.parse().ok()?, role, clock: clock(time)?, level, text })
 }
 
-/// Splits a log line into its timestamp, the character for its log level (such as `*` or `#`), and its text.
+/// Splits a log line into its timestamp, level character (such as `*` or `#`) and message.
 fn parts(rest: &str) -> Option<(&str, u8, &str)> {
     /// Length of the longest timestamp.
     const TIME: usize = 40;
     let bytes = rest.as_bytes();
-    // Finds the level's mark, such as `*` or `#`, if the timestamp ends at `end`. Markdown may put a backslash before the mark.
+    // Finds the level character (such as `*` or `#`) after a timestamp that ends at `end`. Markdown may escape it with a
+    // backslash.
     let mark = |end: usize| {
         let at = end + 1 + usize::from(bytes.get(end + 1) == Some(&b'\\'));
         let is_mark = bytes.get(end) == Some(&b' ')
@@ -65,7 +66,7 @@ fn parts(rest: &str) -> Option<(&str, u8, &str)> {
     Some((rest.get(..end)?, bytes[at], rest.get(at + 2..).unwrap_or("")))
 }
 
-/// Guesses the role from the text, for logs that do not contain it.
+/// Guesses the process's role from the message, for old log formats that do not include it.
 fn old_role(text: &str) -> char {
     const OF_CHILDREN: [&str; 4] = ["DB saved on disk", "RDB: ", "AOF rewrite: ", "SYNC append only file"];
     match text {
@@ -83,7 +84,7 @@ pub fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<
     phrases::fact(text, node).or_else(|| events::note(text).map(Fact::SentinelNote))
 }
 
-/// Returns whether the text starts like a sentinel's event but cannot be parsed as one.
+/// Returns whether the text starts like a sentinel event but fails to parse as one.
 pub fn is_broken(text: &str) -> bool {
     events::is_known(text) && events::event(text).is_none()
 }

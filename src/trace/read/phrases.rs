@@ -1,16 +1,16 @@
-//! Log texts of servers, as patterns.
+//! Patterns for server log messages.
 //!
-//! `%` matches a number, `@` a node id with an optional name in brackets, and `~` any words. One pattern covers all
-//! versions: `master` also matches `primary`, `replica` matches `slave`, `redis` matches `valkey`, and case is ignored. Text
-//! after the pattern is ignored unless the pattern ends with `$`.
+//! `%` matches a number, `@` a node id with an optional name in brackets, and `~` any text. One pattern covers all versions:
+//! `master` also matches `primary`, `replica` matches `slave`, `redis` matches `valkey`, and case is ignored. Trailing text is
+//! ignored unless the pattern ends with `$`.
 //!
-//! redis: the `serverLog` calls of cluster.c, replication.c and server.c @7.0.15, the same of 2.8 to 8.0, and Valkey's of
-//! 7.2 to 9.1
+//! redis: the `serverLog` calls of cluster.c, replication.c and server.c @7.0.15, their equivalents in 2.8 to 8.0, and those in
+//! Valkey 7.2 to 9.1
 
 use crate::base::Hex;
 use crate::trace::{CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId};
 
-/// The parts of a log line that matched the placeholders of a pattern, in order.
+/// The text captured by a pattern's placeholders, in order.
 #[derive(Default)]
 struct Holes<'a> {
     ids: [&'a str; 2],
@@ -19,7 +19,7 @@ struct Holes<'a> {
     count: [usize; 3],
 }
 
-/// The parts of a log line that matched a pattern's placeholders, with node ids already looked up.
+/// A pattern's captures, with node ids resolved.
 struct Told<'a> {
     nodes: [NodeId; 2],
     words: [&'a str; 2],
@@ -34,7 +34,7 @@ impl Told<'_> {
 
 type Row = (&'static str, fn(&Told<'_>) -> Option<Fact>);
 
-/// Defines patterns of log lines, as `"pattern" => fact;`. The expression `fact` can refer to the matched parts as `t`.
+/// Defines log line patterns as `"pattern" => fact;`. The `fact` expression can access the captures through `t`.
 macro_rules! phrases {
     ($t:ident; $($phrase:literal => $fact:expr;)*) => {
         #[allow(unused_variables)]
@@ -48,7 +48,7 @@ phrases! { t;
     "Received shutdown signal" => Fact::ShutdownRequested;
     "Redis is now ready to exit" => Fact::ByeBye;
     "Sentinel is now ready to exit" => Fact::ByeBye;
-    // The exit code that a shell reports for a signal.
+    // Shells report death by signal as exit code 128 plus the signal number.
     "Redis ~ crashed by signal: %" => Fact::Exited { code: 128 + t.number(0).min(127) as i32 };
     // ---- failure detection
     "*** NODE @ possibly failing" => Fact::Pfail { node: t.nodes[0] };
@@ -193,7 +193,7 @@ fn follows(told: &Told<'_>) -> Option<Fact> {
 /// Parses the text of a log line. Returns `None` if it matches none of the patterns.
 pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<Fact> {
     let first = text.bytes().next()?.to_ascii_lowercase();
-    // The first letter alone rules out most patterns. It may belong to a synonym, such as `primary` for `master`.
+    // The first letter rules out most patterns. Allow for synonyms too, such as `primary` for `master`.
     let other = match first {
         b'p' => b'm',
         b's' | b'v' => b'r',
@@ -244,7 +244,7 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
             b'~' => {
                 let at = holes.count[1];
                 let count = holes.count;
-                // `~` matches the shortest text after which the rest of the pattern matches.
+                // `~` is non-greedy: it matches the shortest text that lets the rest of the pattern match.
                 let mut ends = text.char_indices().map(|(i, _)| i).chain([text.len()]);
                 let found = ends.find(|&i| {
                     holes.count = [count[0], count[1] + 1, count[2]];

@@ -16,8 +16,8 @@ const SMALLEST: (u16, u16) = (80, 24);
 /// Width of the panel on the right of wide screens.
 const COLUMN: u16 = 54;
 
-/// Returns how many columns on the right and how many rows at the bottom the panel takes. One of the two is zero. During
-/// narration, the panel keeps its size and fits the longest caption.
+/// Returns the space that the panel takes, as (columns on the right, rows at the bottom). One of the two is always zero. During
+/// narration, the panel has a fixed size that fits the longest caption.
 pub(super) fn reserved(c: &LessonPlayer) -> (u16, u16) {
     let (w, h) = c.size;
     if w >= 170 {
@@ -71,7 +71,7 @@ fn put(c: &LessonPlayer, frame: &mut Frame<'_>, area: Rect, lines: &[Line]) {
 struct Chrome {
     heads: Vec<String>,
     keys: Vec<String>,
-    /// Rows for the keys. Zero if they are next to the title.
+    /// Number of rows for the key hints, or zero if they share the title row.
     key_rows: usize,
     /// Width of the text.
     room: usize,
@@ -114,7 +114,7 @@ fn inside(area: Rect, chrome: &Chrome) -> (Rect, u16) {
     (Rect { x: area.x + 1, y, width: area.width.saturating_sub(2), height }, keys)
 }
 
-/// Returns the visible lines of the panel, and the number of hidden ones.
+/// Returns the panel's visible lines, and the number of lines that don't fit.
 fn seen(c: &LessonPlayer, inside: Rect) -> (Vec<Line>, usize) {
     let mut lines = told(c, usize::from(inside.width), usize::from(inside.height));
     let hidden = lines.len().saturating_sub(usize::from(inside.height));
@@ -142,7 +142,7 @@ fn panel(c: &LessonPlayer, frame: &mut Frame<'_>, area: Rect) {
     }
     let (inside, first) = inside(area, &chrome);
     put(c, frame, inside, &seen(c, inside).0);
-    // The dialog shows its own keys.
+    // An open dialog shows its own key hints.
     if c.has_dialog() {
         return;
     }
@@ -156,7 +156,7 @@ fn panel(c: &LessonPlayer, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Breaks the keys into lines, but never between a key and its description.
+/// Wraps the key hints, never separating a key from its description.
 fn key_lines(keys: &str, room: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for key in keys.split("  ") {
@@ -197,7 +197,7 @@ fn dialog_width(width: u16) -> usize {
     usize::from(width.saturating_sub(6).min(90))
 }
 
-/// Returns the number of visible text lines of a dialog that is too tall for the screen.
+/// Returns how many lines of text are visible when a dialog is too tall for the screen.
 fn dialog_rows(height: u16) -> usize {
     usize::from(height).saturating_sub(4)
 }
@@ -253,14 +253,14 @@ pub(super) fn choice_at(c: &LessonPlayer, at: Position) -> Option<usize> {
     let inside = inside(area, &Chrome::new(c, area.width)).0;
     let (lines, _) = seen(c, inside);
     let row = usize::from(at.y.checked_sub(inside.y)?);
-    // Only the choices are written in `Ink::Text`. A long choice takes several lines.
+    // Only the choices use `Ink::Text`. A long choice spans several lines.
     let begins = |l: &Line| (0..choices.len()).find(|n| l.0.starts_with(&format!("{}  ", n + 1)));
     lines.get(..=row)?.iter().rev().take_while(|l| l.1 == Ink::Text).find_map(begins)
 }
 
 fn dialog(c: &LessonPlayer, frame: &mut Frame<'_>) {
     let (r, name, lines) = dialog_layout(c, frame.area());
-    // Clear the whole width, because parts of the player next to the dialog would be confusing.
+    // Clear the full width, because fragments of the player showing beside the dialog would be confusing.
     let player = c.model.area().intersection(frame.area());
     let (x, right) = (r.x.min(player.x), r.right().max(player.right()));
     clear(frame, Rect { x, width: right - x, ..r });

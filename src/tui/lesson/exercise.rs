@@ -1,5 +1,5 @@
-//! The exercise of a lesson. After a successful check, the run continues, and its result is compared with the run without
-//! the learner's actions.
+//! A lesson's exercise. After a successful check, the run plays on, and its result is compared with a run without the learner's
+//! actions.
 
 use super::{LessonPlayer, Stage, words};
 use crate::base::Dur;
@@ -8,7 +8,7 @@ use crate::scenario::lesson::exam::{Change, changes};
 use crate::tui::model::{Model, SPEEDS};
 use crate::tui::panel::Panel;
 
-/// Maximum wall-clock time for playing the rest of a solved exercise, if the highest speed allows it.
+/// Target wall-clock time for playing out a solved exercise. It is exceeded only if the top speed is too slow.
 const PROOF: Dur = Dur::secs(12);
 
 impl LessonPlayer {
@@ -54,7 +54,7 @@ impl LessonPlayer {
         if self.changes.iter().any(writes) {
             m.show_panel(Panel::Writes);
         }
-        // Use the exercise's end. The model's end is later if the learner has acted in the last five seconds.
+        // Use the exercise's end time rather than the model's, which is later if the learner acted in the last five seconds.
         let end = m.timeline().formed_at().unwrap_or_default() + self.lesson.exercise.end;
         let left = end.0.saturating_sub(m.now().0);
         let soon = |&(mul, div): &(u64, u64)| left * div <= PROOF.0 * mul;
@@ -65,7 +65,7 @@ impl LessonPlayer {
         }
     }
 
-    /// Applies the next step of the solution at its time, or now if the run is already past that time.
+    /// Applies the next solution step at its scheduled time, or immediately if that time has passed.
     pub(super) fn show_step(&mut self) {
         let Some(formed) = self.model.timeline().formed_at() else { return };
         if self.pending.is_some() {

@@ -1,4 +1,4 @@
-//! The text of the lesson's panel and dialogs, in lines.
+//! Formats the text of the lesson's panel and dialogs into lines.
 
 use super::words::{self, Localized};
 use super::wrap::{width, wrap};
@@ -18,7 +18,7 @@ struct Page<'a> {
     lines: Vec<Line>,
 }
 
-/// Whether the panel shows the captions in this stage. The latest one is at the end.
+/// Returns whether the panel shows captions in this stage, with the latest at the bottom.
 pub(super) fn is_narration(stage: Stage) -> bool {
     matches!(stage, Stage::Watch | Stage::Free)
 }
@@ -54,7 +54,7 @@ pub(super) fn panel(c: &LessonPlayer, room: usize, height: usize) -> Vec<Line> {
 pub(super) fn newest(c: &LessonPlayer, room: usize, height: usize) -> Vec<Line> {
     let mut p = Page { c, room, lines: Vec::new() };
     p.narration();
-    // There are empty lines between captions.
+    // Captions are separated by empty lines.
     let texts = p.lines.split(|(text, _)| text.is_empty()).rev();
     let mut lines: Vec<Line> = Vec::new();
     for text in texts {
@@ -68,7 +68,7 @@ pub(super) fn newest(c: &LessonPlayer, room: usize, height: usize) -> Vec<Line> 
     lines
 }
 
-/// Returns the number of lines of the longest caption.
+/// Returns the height of the longest caption, in lines.
 pub(super) fn longest_text(c: &LessonPlayer, room: usize) -> usize {
     let all = c.lesson.says.iter().map(|say| wrap(say.text.get(c.lang), room - VOICE.len()).len());
     all.max().unwrap_or(0)
@@ -101,7 +101,7 @@ impl Page<'_> {
 
     /// Inserts the latest captions above a question or its answer, as many complete ones as fit.
     fn earlier_texts(&mut self, height: usize) {
-        // When the panel's preferred size is computed, earlier captions don't count.
+        // Earlier captions don't count towards the panel's preferred size.
         let mut room = if height == usize::MAX { 0 } else { height.saturating_sub(self.lines.len()) };
         for i in self.c.narration.at.map_or(0..0, |i| 0..i + 1).rev() {
             let mut p = Page { c: self.c, room: self.room, lines: Vec::new() };
@@ -209,7 +209,7 @@ impl Page<'_> {
         if let Some(v) = c.verdicts.iter().find(|v| !v.ok) {
             self.add(Ink::Warn, &words::FAILED.with(c.lang, &[&moment(v.at)]));
         }
-        // Unmet goals come first, in case not all fit.
+        // List unmet goals first, in case they don't all fit.
         let (good, bad): (Vec<_>, Vec<_>) = c.verdicts.iter().partition(|v| v.ok);
         for v in bad.into_iter().chain(good) {
             let (sign, ink) = if v.ok { ("✓", Ink::Good) } else { ("✗", Ink::Bad) };
@@ -229,7 +229,7 @@ impl Page<'_> {
         self.changes();
     }
 
-    /// Adds the comparison of the exercise without and with the learner's actions.
+    /// Adds a comparison of the exercise with and without the learner's actions.
     fn changes(&mut self) {
         let c = self.c;
         if !c.changes.is_empty() {
@@ -273,7 +273,7 @@ impl Page<'_> {
         let room = self.room.saturating_sub(6);
         for text in &l.commands {
             let command = command(text, c.lang);
-            // Long commands continue in an indented line. Their comment gets its own line.
+            // Long commands wrap onto an indented line, and their comment moves to a line of its own.
             let parts = match command.split_once('#').filter(|_| width(&command) > room) {
                 _ if width(&command) + 2 <= self.room => vec![command],
                 Some((line, what)) => [wrap(line.trim_end(), room), wrap(&format!("#{what}"), room)].concat(),

@@ -37,7 +37,7 @@ use crate::world::plan::{self, Plan};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// Shows the subject of the lesson.
+    /// Introduces the lesson's topic.
     Goal,
     /// Plays the run with explanations.
     Watch,
@@ -61,17 +61,16 @@ pub enum Stage {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reply {
     pub asked: bool,
-    /// `None` if the question is still open or was skipped.
+    /// The learner's answer, or `None` if the question is still open or was skipped.
     pub given: Option<Truth>,
     pub truth: Option<Truth>,
     pub right: bool,
 }
 
-/// New text can't be closed until it has been visible for this time, because a key press before that was probably meant for
-/// the previous text.
+/// How long new text must be visible before it can be dismissed. An earlier key press was probably meant for the previous text.
 const LOCK_TIME: Dur = Dur::ms(700);
 
-/// Saves the progress in the lesson with this name. The error is a message for the user.
+/// A callback that saves progress for the named lesson. Errors are user-facing messages.
 pub type Keeper = Box<dyn Fn(&str, Mark) -> Result<(), String> + Send + Sync>;
 
 /// The state of a lesson.
@@ -79,7 +78,7 @@ pub struct LessonPlayer {
     pub model: Model,
     pub lang: Lang,
     pub lesson: Arc<Lesson>,
-    /// Number of lessons.
+    /// Total number of lessons.
     pub of: usize,
     pub stage: Stage,
     pub replies: Vec<Reply>,
@@ -90,15 +89,15 @@ pub struct LessonPlayer {
     /// The result of the last check.
     pub verdicts: Vec<Verdict>,
     pub size: (u16, u16),
-    /// Scroll position in lines. For narration, it is counted from the end, otherwise from the beginning.
+    /// Scroll position in lines, counted from the bottom during narration and from the top otherwise.
     pub scroll: u16,
     /// Whether the exercise is solved.
     pub passed: bool,
     /// The effects of the learner's actions in the exercise.
     pub changes: Vec<Change>,
-    /// Saves the progress. Without it, nothing is saved.
+    /// The callback that saves progress. If `None`, nothing is saved.
     pub keeper: Option<Keeper>,
-    /// Why the progress could not be saved.
+    /// The error message, if progress could not be saved.
     pub unkept: Option<String>,
     /// The evidence for the correct answer to the latest question.
     proof: Vec<Found>,
@@ -109,11 +108,11 @@ pub struct LessonPlayer {
     end: Dur,
     /// Number of solution steps that the lesson has applied for the learner.
     shown: usize,
-    /// An action to apply when the run has reached the requested moment.
+    /// An action to apply once the current seek completes.
     pending: Option<plan::Action>,
-    /// Keys that wait until the run has reached the requested moment.
+    /// Key presses queued until the current seek completes.
     queued_keys: Vec<KeyEvent>,
-    /// Remaining time during which the current text can't be closed. See [`LOCK_TIME`].
+    /// Time left until the current text can be dismissed. See [`LOCK_TIME`].
     locked_for: Dur,
     /// Whether the last key press answered a question.
     answered: bool,
@@ -205,7 +204,7 @@ impl LessonPlayer {
         self.update_panel_size();
     }
 
-    /// Adapts the size of the panel to its text. The player gets the rest of the screen.
+    /// Resizes the panel to fit its text. The player gets the rest of the screen.
     fn update_panel_size(&mut self) {
         self.model.only_looked_at = matches!(self.stage, Stage::Ask(_) | Stage::Known(_));
         self.model.reserved = draw::reserved(self);
@@ -251,7 +250,7 @@ impl LessonPlayer {
     }
 
     fn key(&mut self, key: KeyEvent) {
-        // A choice needs no Enter. Ignore the key if the learner presses it anyway to confirm the answer.
+        // Picking a choice takes effect immediately, so swallow the Enter that the learner may press to confirm it.
         if std::mem::take(&mut self.answered) && self.stage == Stage::Watch && key.code == KeyCode::Enter {
             return;
         }
@@ -272,7 +271,7 @@ impl LessonPlayer {
         let at = Position { x: mouse.column, y: mouse.row };
         let click = mouse.kind == MouseEventKind::Down(MouseButton::Left);
         if !self.has_dialog() && !draw::panel_area(self).contains(at) {
-            // Clicks can't change the time while a question or its answer is visible.
+            // Ignore clicks that would seek while a question or its answer is visible.
             let areas = layout::areas(&self.model);
             let goes = areas.chart.contains(at) || areas.is_log(&self.model, at);
             if !goes || !matches!(self.stage, Stage::Ask(_) | Stage::Known(_)) {
@@ -367,8 +366,8 @@ impl LessonPlayer {
         }
     }
 
-    /// Whether the player accepts an action now. While a question or its answer is visible, only the view can change. After
-    /// the exercise is solved, the run can't be changed.
+    /// Returns whether the player currently accepts an action. While a question or its answer is visible, only the view can
+    /// change. Once the exercise is solved, the run can't be modified.
     fn accepts(&self, action: Option<Action>) -> bool {
         let group = KEYMAP.iter().find(|b| Some(b.action) == action).map(|b| b.group);
         let looks = group.is_some_and(Group::looks);
@@ -385,13 +384,12 @@ impl LessonPlayer {
         self.model.play();
     }
 
-    /// Whether the run hasn't reached the requested moment, or an action is still pending there.
+    /// Returns whether a seek is in progress, or an action is waiting to be applied after one.
     fn is_seeking(&self) -> bool {
         self.model.is_waiting() || self.pending.is_some()
     }
 
-    /// Handles a key press while a question is open. Returns false if the question does not use the key, so that the caller
-    /// can handle it.
+    /// Handles a key press while a question is open. Returns false if the key was not consumed.
     fn answer(&mut self, i: usize, code: KeyCode) -> bool {
         let given = match (&self.lesson.predictions[i].answer, code) {
             (_, KeyCode::Esc) => None,
@@ -425,7 +423,7 @@ impl LessonPlayer {
         true
     }
 
-    /// Once the run has reached the requested moment, applies the pending action, updates the text and handles queued keys.
+    /// Once the seek completes, applies the pending action, updates the text and handles any queued keys.
     fn continue_pending(&mut self) {
         if self.model.is_waiting() {
             return;
@@ -452,7 +450,7 @@ impl LessonPlayer {
         let truth = p.truth(w, book);
         self.proof = truth.map_or(Vec::new(), |truth| p.proof(w, book, truth, self.lang));
         let r = &mut self.replies[i];
-        // A changed run may not have an answer. Mark the question as answered anyway.
+        // The question may have no answer if the learner changed the run. Mark it as answered anyway.
         r.truth = truth.or(Some(Truth::Choice(usize::MAX)));
         r.right = truth.zip(r.given).is_some_and(|(truth, given)| p.is_right(given, truth));
         self.keep();

@@ -14,18 +14,18 @@ use crate::world::probe::view::Observer;
 pub(super) struct Narration {
     /// Index of the current caption.
     pub at: Option<usize>,
-    /// How long each caption was visible.
+    /// How long each caption has been visible.
     seen: Vec<Dur>,
-    /// Whether the run is paused until the caption is read.
+    /// Whether playback is paused to give the learner time to read the caption.
     pub waits: bool,
-    /// Whether the run continues playing when it reaches the requested moment.
+    /// Whether playback resumes once the current seek completes.
     resumes: bool,
     /// Whether the learner has asked for the next caption.
     pub by_key: bool,
     overrides: Overrides,
 }
 
-/// The player's settings that a caption has changed, each with the learner's value and the caption's value.
+/// The player settings that a caption has overridden, each as (learner's value, caption's value).
 #[derive(Default)]
 struct Overrides {
     panel: Option<[Panel; 2]>,
@@ -81,7 +81,7 @@ impl LessonPlayer {
         self.model.marked(formed + say.at, say.text.get(self.lang).to_string())
     }
 
-    /// Returns how much longer the current caption has to be visible.
+    /// Returns the reading time left for the current caption.
     pub(super) fn unread(&self) -> Dur {
         self.narration.at.map_or(Dur::ZERO, |i| {
             Dur(reading_time(&self.text(i)).0.saturating_sub(self.narration.seen[i].0))
@@ -93,9 +93,9 @@ impl LessonPlayer {
         self.stage == Stage::Watch && self.unread() > Dur::ZERO
     }
 
-    /// Adds wall-clock time to the reading time of the current caption.
+    /// Counts `passed` (wall-clock time) towards reading the current caption.
     pub(super) fn count_reading_time(&mut self, passed: Dur) {
-        // While the learner reads earlier captions, this one isn't visible.
+        // The current caption isn't visible while the learner is scrolled back to earlier ones.
         if let Some(i) = self.narration.at.filter(|_| self.stage == Stage::Watch && self.scroll == 0) {
             self.narration.seen[i].0 = self.narration.seen[i].0.saturating_add(passed.0);
         }
@@ -118,8 +118,8 @@ impl LessonPlayer {
         self.lesson.says.get(self.narration.at.map_or(0, |i| i + 1)).map(|say| say.at)
     }
 
-    /// Returns when the run stops next, and the index of the question that is asked or whose answer is shown at that time. `None` means
-    /// that the run stops because it ends.
+    /// Returns the time of the next stop, and the index of the question that is asked or answered there. The index is `None` if the
+    /// stop is the end of the run.
     fn next_stop(&self) -> (Dur, Option<usize>) {
         let all = self.lesson.predictions.iter().zip(&self.replies).enumerate();
         let due = all.filter_map(|(i, (p, r))| match (r.asked, r.truth.is_some()) {
@@ -133,7 +133,7 @@ impl LessonPlayer {
         }
     }
 
-    /// Shows the caption for the current moment. Stops the run for questions and unread captions.
+    /// Shows the caption for the current time. Pauses playback for questions and unread captions.
     pub(super) fn update_text(&mut self) {
         if std::mem::take(&mut self.narration.resumes) {
             self.model.play();

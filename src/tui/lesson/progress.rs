@@ -1,4 +1,4 @@
-//! The file with the learner's progress. It has one line per lesson.
+//! The learner's progress file, with one line per lesson.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, io, time::Duration};
 
 use crate::files::{lock_within, write_whole};
 
-/// The progress in a lesson.
+/// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mark {
     /// The highest number of correct answers so far.
@@ -16,7 +16,7 @@ pub struct Mark {
     pub passed: bool,
 }
 
-/// The progress in each lesson, by name.
+/// The learner's progress, keyed by lesson name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress(pub BTreeMap<String, Mark>);
 
@@ -27,13 +27,13 @@ pub fn path(state: Option<String>, home: Option<String>) -> Option<PathBuf> {
     Some(state.join("slotscope").join("lessons"))
 }
 
-/// Maximum time to wait for another process that is writing the file. After that, the file is written anyway.
+/// How long to wait for another process to release the lock before writing the file anyway.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Adds the progress in a lesson to the file. Several processes can do this at the same time.
+/// Merges one lesson's progress into the file. Safe to call from several processes at once.
 ///
 /// # Errors
-/// Fails if the file cannot be read or written. In this case, the file is unchanged.
+/// Fails if the file cannot be read or written, in which case it is left unchanged.
 pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), String> {
     let fail = |e: io::Error| format!("{}: {e}", path.display());
     if let Some(dir) = path.parent() {
@@ -51,7 +51,7 @@ pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), String> {
     if all == before {
         return Ok(());
     }
-    // Keep lines that later versions have written.
+    // Preserve unrecognised lines, which may have been written by a newer version.
     let others = text.lines().filter(|l| line(l).is_none()).map(|l| format!("{l}\n"));
     write_whole(path, others.chain([all.text()]).collect::<String>().as_bytes())
 }
@@ -63,7 +63,7 @@ fn lock(path: &Path) -> Option<File> {
 }
 
 impl Progress {
-    /// Reads the file. Missing files and unknown lines are ignored.
+    /// Reads the file. A missing file counts as empty, and unrecognised lines are ignored.
     pub fn load(path: &Path) -> Progress {
         Progress::read(&String::from_utf8_lossy(&fs::read(path).unwrap_or_default()))
     }
@@ -91,7 +91,7 @@ impl Progress {
         self.0.iter().map(line).collect()
     }
 
-    /// Updates the progress in a lesson. A worse result than before changes nothing except the number of questions.
+    /// Records a result for a lesson, keeping the best so far. The number of questions is always updated.
     pub fn note(&mut self, name: &str, now: Mark) {
         let m = self.0.entry(name.replace('\n', " ")).or_default();
         m.right = m.right.max(now.right);

@@ -1,4 +1,4 @@
-//! The text that is the same in all lessons: titles, keys and hints in the panel.
+//! Text shared by all lessons: the panel's titles, key hints and tips.
 
 pub(super) use crate::player::answers::{PAIR, SEMICOLON};
 pub(super) use crate::tui::words::Localized;
@@ -57,7 +57,7 @@ localized! {
     CHOOSE: "pick a lesson or scenario", "请选择课程或场景";
 }
 
-/// Lines that describe the keys. The panel reserves space for the longest one, so shorter variants are left out.
+/// Key hint lines, used to size the panel. Only the longest matters, so shorter variants are omitted.
 pub(super) const PANEL_KEYS: [Localized; 12] = [
     KEYS_GOAL,
     KEYS_READING,

@@ -10,7 +10,7 @@ pub fn width(text: &str) -> usize {
     Span::raw(text).width()
 }
 
-/// Breaks text into lines of at most `room` columns. There is an empty line between paragraphs.
+/// Wraps text to at most `room` columns, with an empty line between paragraphs.
 pub fn wrap(text: &str, room: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for (i, paragraph) in text.split("\n\n").enumerate() {
@@ -64,7 +64,7 @@ fn broken(piece: &str, room: usize) -> Vec<&str> {
     out
 }
 
-/// Splits text into parts that stay together: a word with its space, or a wide character with the punctuation after it.
+/// Splits text into unbreakable pieces: a word with its space, or a wide character with any trailing punctuation.
 fn pieces(text: &str) -> Vec<&str> {
     let mut out = Vec::new();
     let mut start = 0;

@@ -15,13 +15,13 @@ use crate::world::{plan::Action, probe::view::Process, timeline::Timeline};
 /// A branch of the run.
 #[derive(Default)]
 pub struct Future {
-    /// Empty for the original run.
+    /// The branch name, which is empty for the original run.
     pub name: String,
-    /// `None` for the current branch, whose timeline is in the model.
+    /// The branch's timeline. `None` for the current branch, whose timeline is held by the model.
     pub timeline: Option<Timeline>,
     /// When the branch diverged from its parent.
     pub parted: Option<SimTime>,
-    /// Write counts, outages and takeovers of the branch. `None` for the current branch, because the model has them.
+    /// The branch's write counts, outages and takeovers. `None` for the current branch, whose figures are held by the model.
     pub(super) accounts: Option<Accounts>,
 }
 
@@ -103,7 +103,7 @@ impl Model {
         self.stale = true;
     }
 
-    /// Applies actions at the current moment, in a new branch if one is needed. See [`branches::is_needed`].
+    /// Applies actions at the current time, starting a new branch if needed. See [`branches::is_needed`].
     pub(super) fn do_all(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
             return self.notify(localized("Wait until the cluster is formed.", "请等集群组建完成。"), &[]);
@@ -124,9 +124,9 @@ impl Model {
         self.reset_derived();
     }
 
-    /// Starts a branch at the current moment and leaves the existing one unchanged.
+    /// Starts a new branch at the current time, leaving the existing one unchanged.
     fn fork(&mut self, name: String) {
-        // While the picture of the cluster is visible, the notification would hide the key hints.
+        // Skip the notification while the cluster picture is visible, because it would hide the key hints.
         if !self.has_picture() {
             let new =
                 localized("New branch (X switches, | compares): {0}", "新的分支（X 切换，| 并排比较）：{0}");
@@ -141,7 +141,7 @@ impl Model {
         self.other = Some(parent - usize::from(dropped.is_some_and(|i| i < parent)));
     }
 
-    /// Shows another branch at the current moment.
+    /// Switches to another branch, keeping the current time.
     pub(super) fn switch_to(&mut self, i: usize) {
         if i == self.future || i >= self.futures.len() {
             let none = localized(
@@ -166,7 +166,7 @@ impl Model {
         self.switch_to((self.future + 1) % self.futures.len());
     }
 
-    /// Goes to the moment before the user's last action.
+    /// Rewinds to just before the user's last action.
     pub(super) fn undo(&mut self) {
         let now = self.now();
         let Some((at, action)) = self.timeline.actions().iter().rfind(|(at, _)| *at <= now) else {
@@ -183,7 +183,7 @@ impl Model {
         self.notify(back, &[&words]);
     }
 
-    /// Selects a slot by its number or by a key in it.
+    /// Selects a slot, given its number or a key that hashes to it.
     pub(super) fn choose_slot(&mut self, text: &str) {
         let text = text.trim();
         if text.is_empty() {
@@ -251,8 +251,8 @@ impl Model {
         });
     }
 
-    /// Returns the lines of the console up to now, including those that `help` has printed. The flag marks lines that the
-    /// user typed.
+    /// Returns the console transcript up to the current time, including `help` output. The flag is true for lines that the user
+    /// typed.
     pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
         let mut out = transcript(&self.timeline, self.lang);
         let printed = self.printed.iter().filter(|(at, _)| *at <= self.now());
@@ -261,14 +261,14 @@ impl Model {
         out
     }
 
-    /// Opens the console and puts a line into its input.
+    /// Opens the console with `line` prefilled.
     pub(crate) fn open_console(&mut self, line: String) {
         self.show_panel(Panel::Console);
         self.overlay = Overlay::Asking(Ask::Console, line);
         self.hold_for_overlay();
     }
 
-    /// Returns an earlier or later line of the history.
+    /// Moves `by` entries through the command history and returns the line there.
     pub(super) fn recall(&mut self, by: i64) -> Option<String> {
         let at = self.recalled.unwrap_or(self.history.len()) as i64 + by;
         let at = usize::try_from(at).ok()?.min(self.history.len());

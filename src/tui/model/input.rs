@@ -37,8 +37,8 @@ impl Model {
         }
     }
 
-    /// Returns whether a key has to wait until the run has reached the requested moment, because the key would change the
-    /// run or earlier keys are already waiting.
+    /// Returns whether a key must be queued until the current seek completes, either because it would change the run or because
+    /// earlier keys are already queued.
     pub(super) fn must_wait(&self, key: KeyEvent) -> bool {
         let action = keys::action(key);
         let acts = match &self.overlay {
@@ -197,7 +197,7 @@ impl Model {
             Action::GoTo => self.ask(Ask::GoTo, String::new()),
             Action::Home => self.seek(self.timeline.formed_at().unwrap_or_default()),
             Action::End => self.seek(self.end()),
-            // The picture of the cluster has no chart to zoom.
+            // There is no chart to zoom while the cluster picture is shown.
             Action::ZoomIn | Action::ZoomOut | Action::ZoomAll if self.has_picture() => {}
             Action::ZoomIn => self.zoom = (self.zoom + 1).min(ZOOM_MAX),
             Action::ZoomOut => self.zoom = self.zoom.saturating_sub(1),
@@ -308,7 +308,7 @@ impl Model {
         };
     }
 
-    /// Moves the selection by `by` nodes, in the order in which the screen shows them.
+    /// Moves the selection by `by` nodes, in display order.
     fn walk(&mut self, by: isize) {
         let order: Vec<usize> = match self.has_picture() {
             true => self.shards.iter().flat_map(|s| &s.nodes).copied().collect(),

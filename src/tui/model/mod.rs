@@ -38,8 +38,7 @@ pub use totals::Totals;
 use wait::Awaited;
 
 const REAL_TIME: usize = 9;
-/// Narration stays visible for at least this long in simulated time. Notes disappear after the same wall-clock time of
-/// playback.
+/// Minimum simulated time for which narration stays visible. Also the wall-clock playback time after which a note disappears.
 const READING: Dur = Dur::secs(5);
 const ZOOM_MAX: u8 = 16;
 
@@ -49,7 +48,7 @@ pub enum Msg {
     Term(TermEvent),
     /// Wall-clock time has passed.
     Tick(Dur),
-    /// Continue the simulation by about this number of events.
+    /// Advance the simulation by roughly this many events.
     Work(u64),
     /// Prepare the state for drawing.
     Present,
@@ -76,7 +75,7 @@ impl Ask {
             Ask::Slot => words::SLOT,
             Ask::Save => words::SAVE,
             Ask::Name => words::NAME,
-            // The console shows the name of the selected node instead of this question.
+            // The console displays the selected node's name instead of this prompt.
             Ask::Console => words::ASK_CONSOLE,
         }
     }
@@ -94,24 +93,24 @@ pub enum Overlay {
     Acts,
     /// The user's actions as steps of a scenario.
     Steps,
-    /// The terms of the lessons, with the scroll position in lines.
+    /// The glossary, with its scroll position in lines.
     Glossary(u16),
     Asking(Ask, String),
 }
 
 impl Overlay {
-    /// Returns whether this overlay pauses the run, so that the user misses nothing. All do except the list of an event's
-    /// causes.
+    /// Returns whether this overlay pauses playback so that the user doesn't miss anything. Every overlay does, except the list
+    /// of an event's causes.
     fn pauses_run(&self) -> bool {
         !matches!(self, Overlay::None | Overlay::Why)
     }
 }
 
-/// The filter of the list of events.
+/// The filter applied to the event list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Filter {
     pub level: Level,
-    /// Show only events of this node and events that mention it.
+    /// Show only events that occur on this node or mention it.
     pub node: Option<usize>,
     pub search: String,
 }
@@ -121,11 +120,11 @@ pub struct Model {
     pub seed: u64,
     /// Time from the formation of the deployment to the end of the scenario.
     end: Dur,
-    /// The latest moment that was shown.
+    /// The furthest simulation time shown so far.
     reached: SimTime,
     pub theme: Theme,
     pub lang: Lang,
-    /// The lesson of this run, if there is one.
+    /// The lesson that this run belongs to, if any.
     pub lesson: Option<Arc<Lesson>>,
     /// Size of the terminal in cells.
     pub size: (u16, u16),
@@ -133,13 +132,13 @@ pub struct Model {
     pub reserved: (u16, u16),
     timeline: Timeline,
     pub lanes: Lanes,
-    /// The lanes as the observer sees them. Empty for the true view.
+    /// The lanes as the observer sees them. Empty when the true state is shown.
     pub seen: Vec<Vec<(SimTime, LaneState)>>,
-    /// The observer's view at the current moment.
+    /// The observer's view at the current time.
     pub shot: ClusterView,
     pub details: Details,
     packets: Packets,
-    /// Number of events that had happened at the moment that `details.failovers` describes.
+    /// Number of trace events that `details.failovers` was computed from.
     analysed: usize,
     /// Number of keys in each cell of the slot map.
     pub keys_by_cell: Vec<u64>,
@@ -149,27 +148,27 @@ pub struct Model {
     /// The selected slot.
     pub slot: u16,
     pub playing: bool,
-    /// Index in [`SPEEDS`].
+    /// The playback speed, as an index into [`SPEEDS`].
     pub speed: usize,
-    /// Whether the run continues playing when the popup closes.
+    /// Whether playback resumes when the popup closes.
     held: bool,
-    /// Playing stops at this time.
+    /// The time at which playback stops, if any.
     pub hold: Option<SimTime>,
-    /// Remainder of the conversion from wall-clock time to simulated time.
+    /// Rounding remainder carried over when converting wall-clock time to simulated time.
     carry: u64,
     goal: Goal,
     pub filter: Filter,
     /// Indices of the listed events in the trace.
     pub listed: Vec<usize>,
     listed_done: usize,
-    /// The observer for whom `listed` was made.
+    /// The observer that `listed` was built for.
     listed_for: Observer,
     /// The selected event. `None` selects the latest listed event at or before the current time.
     cursor: Option<usize>,
     said: Option<String>,
     /// Whether narration is hidden because a lesson shows it.
     pub muted: bool,
-    /// Whether to hide the keys that change the run or the time, because a lesson has disabled them.
+    /// Whether a lesson has disabled the keys that seek or change the run, so that their hints are hidden.
     pub only_looked_at: bool,
     zoom: u8,
     pub overlay: Overlay,
@@ -178,40 +177,39 @@ pub struct Model {
     pub expanded: bool,
     /// Scroll position of the panel in lines.
     pub scroll: u16,
-    /// Sorted by time.
+    /// The user's bookmarks, sorted by time.
     pub bookmarks: Vec<SimTime>,
-    /// All branches of the run. The timeline of the current one is in the model.
+    /// All branches of the run. The current branch's timeline is stored in `timeline` instead.
     pub futures: Vec<Future>,
     /// Index of the current branch.
     pub future: usize,
-    /// The branch that is compared with the current one.
+    /// The branch being compared with the current one.
     pub other: Option<usize>,
     pub accounts: Accounts,
-    /// The unfinished command that the user is waiting for. Until it finishes, time runs even if the user has paused the run.
+    /// The command whose result the user is waiting for. Time keeps running until it finishes, even if playback is paused.
     awaited: Option<Awaited>,
     history: Vec<String>,
     /// Index in `history` of the line that the user has recalled.
     recalled: Option<usize>,
-    /// Output of the console's own commands.
+    /// Output of the console's built-in commands.
     pub printed: Vec<(SimTime, String)>,
     /// The scenario file. Without it, the run cannot be saved.
     pub source: Option<crate::scenario::Source>,
-    /// The files that the scenario refers to, as they were at the start. If `None`, they are read again when saving.
+    /// A snapshot of the files that the scenario refers to, taken at the start. If `None`, they are re-read when saving.
     pub named: Option<Vec<crate::scenario::Named>>,
-    /// A message that disappears with the next key, or after a while if the run plays.
+    /// A transient message, cleared by the next key press or after a few seconds of playback.
     pub note: Option<String>,
     /// How long the run has been playing while the note was visible. Pausing resets this to zero.
     noted: Dur,
-    /// Key presses to handle once the run has reached the requested moment.
+    /// Key presses queued until the current seek completes.
     queued_keys: Vec<KeyEvent>,
     pub quit: bool,
-    /// Whether `lanes` has the roles of the nodes at formation.
+    /// Whether `lanes` has been given the nodes' initial roles.
     roles_known: bool,
-    /// The roles at formation. They are the same in all branches.
+    /// Each node's role when the deployment was formed. This is the same in all branches.
     formed_roles: Vec<Role>,
     stale: bool,
-    /// Whether the user wants to see the picture of the cluster instead of the tables. `None` if this player only has
-    /// tables.
+    /// Whether the user wants the cluster picture rather than the tables. `None` if this player has no picture mode.
     pub(crate) picture: Option<bool>,
     pub(crate) shards: Vec<Shard>,
     /// The situation that the picture explains.
@@ -220,9 +218,9 @@ pub struct Model {
     pub(crate) failover: Option<Failover>,
     /// The last known master of each node.
     masters: Vec<Option<usize>>,
-    /// The speed that the picture of the cluster sets, unless the user has selected another one.
+    /// The playback speed chosen automatically for the cluster picture. It applies unless the user has selected a speed.
     automatic: (u64, u64),
-    /// How long the current narration has been visible while the run played.
+    /// How long the current narration has been visible during playback.
     narrated: Dur,
     /// The lessons that the screen suggests.
     pub(crate) offers: Offers,
@@ -310,7 +308,7 @@ impl Model {
         }
     }
 
-    /// Shows the picture of the cluster from the start.
+    /// Starts the player with the cluster picture shown.
     pub(crate) fn with_picture(mut self) -> Model {
         self.picture = Some(true);
         self
@@ -389,11 +387,11 @@ impl Model {
         let (w, h) = self.size;
         Rect::new(0, 0, w.saturating_sub(self.reserved.0), h.saturating_sub(self.reserved.1))
     }
-    /// Whether the user is waiting for a computation.
+    /// Returns whether the user is waiting for the simulation, for example during a seek or search.
     pub fn is_waiting(&self) -> bool {
         self.goal != Goal::Nothing
     }
-    /// Returns whether there is anything to compute.
+    /// Returns whether there is any pending work, in the foreground or the background.
     pub fn is_working(&self) -> bool {
         self.is_waiting() || self.has_background()
     }
@@ -448,7 +446,7 @@ impl Model {
     fn translated<'a>(&'a self, text: &'a str) -> &'a str {
         self.timeline.world().plan.text_in(text, self.lang)
     }
-    /// Marks text from the scenario if the user has changed the run before `at`, because the text describes the original run.
+    /// Flags scenario text if the user changed the run before `at`, because the text describes the original run.
     pub fn marked(&self, at: SimTime, written: String) -> String {
         let mut before = self.timeline.actions().iter().take_while(|(t, _)| *t <= at);
         match before.any(|(_, action)| steps::changes(action)) {
@@ -483,7 +481,7 @@ impl Model {
         self.said.as_deref().filter(|_| !self.muted)
     }
 
-    /// Returns the latest narration. It disappears after a while if something has happened since.
+    /// Returns the latest narration, unless it has timed out and a landmark event has happened since.
     fn current_narration(&self) -> Option<String> {
         let past = self.past();
         let (i, text) = past.iter().enumerate().rev().find_map(|(i, e)| match &e.fact {
@@ -503,7 +501,7 @@ impl Model {
         self.timeline.formed_at().unwrap_or_default() + self.end
     }
 
-    /// Returns the first and the last moment of the chart.
+    /// Returns the time range that the chart covers.
     pub fn window(&self) -> (SimTime, SimTime) {
         let (from, to) = self.full_window();
         if self.zoom == 0 {
@@ -550,7 +548,7 @@ pub fn update(m: &mut Model, msg: Msg) {
     }
 }
 
-/// Handles a character as if the user had typed it. For pictures and tests.
+/// Simulates a key press. Used for screenshots and tests.
 pub fn press(m: &mut Model, c: char) {
     let code = match c {
         '\t' => KeyCode::Tab,
@@ -562,14 +560,14 @@ pub fn press(m: &mut Model, c: char) {
 }
 
 impl Model {
-    /// Plays the run. If a popup is pausing it, playback starts when the popup closes.
+    /// Starts playback. If a popup is open, playback starts when it closes.
     pub fn play(&mut self) {
         self.playing = true;
         self.cursor = None;
         self.hold_for_overlay();
     }
 
-    /// Pauses the run while a popup needs the user's attention, and continues it afterwards.
+    /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
     pub(super) fn hold_for_overlay(&mut self) {
         if !self.overlay.pauses_run() {
             self.playing |= std::mem::take(&mut self.held);
@@ -578,7 +576,7 @@ impl Model {
         }
     }
 
-    /// Applies an action at the current moment.
+    /// Applies an action at the current time.
     pub fn action(&mut self, action: crate::world::plan::Action) {
         self.do_all(vec![action]);
         self.stale = true;
@@ -621,7 +619,7 @@ impl Model {
         self.stale = true;
     }
 
-    /// Reads new events of the trace into the lanes.
+    /// Feeds new trace events into the lanes.
     fn read_trace(&mut self) {
         if self.timeline.record().len() < self.lanes.done() {
             self.reset_derived();
@@ -775,7 +773,7 @@ impl Model {
     }
 }
 
-/// Estimates the end of a scenario: its last step, and time to recover from it.
+/// Estimates when a scenario ends: the time of its last step, plus time to recover from it.
 fn estimated_end(plan: &Plan) -> Dur {
     let last = plan.steps.iter().map(|s| s.at).max().unwrap_or_default();
     let timeout = plan.nodes.iter().map(|n| n.conf.cluster_node_timeout).max().unwrap_or(0);

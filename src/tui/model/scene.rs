@@ -15,22 +15,22 @@ use crate::world::probe::view::{Observer, Process, Role};
 
 /// Maximum number of nodes for which the picture of the cluster is drawn.
 const MAX_NODES: usize = 200;
-/// Minimum wall-clock time for which a message in transit stays visible. Without it, most messages would be invisible,
-/// because they take less than a millisecond. Shorter if the simulation runs faster than real time.
+/// Minimum wall-clock time for which an in-flight message stays visible. Most take under a millisecond and would otherwise
+/// never be seen. The minimum is shorter when playing faster than real time.
 const VISIBLE: Dur = Dur::ms(800);
-/// Messages that take longer than this simulated time are not shown.
+/// Messages that spend longer than this in flight (simulated time) are not shown.
 const LONGEST: Dur = Dur::ms(200);
-/// A PING that has been unanswered for this time is shown.
+/// How long a PING must go unanswered before it is shown.
 const SILENCE: Dur = Dur::ms(200);
 /// Maximum wall-clock time for showing the votes of an election.
 const VOTE: Dur = Dur::secs(10);
 /// Playback speeds for elections, as fractions of real time. The user cannot select speeds this slow.
 const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
 
-/// A master with its replicas, or several nodes that don't belong to a shard.
+/// A master with its replicas, or a group of nodes that don't belong to any shard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Shard {
-    /// Ranges of slots.
+    /// The shard's slot ranges.
     pub slots: Vec<(u16, u16)>,
     /// The current or last master. `None` if the nodes don't belong to a shard.
     pub owner: Option<usize>,
@@ -38,7 +38,7 @@ pub(crate) struct Shard {
     pub nodes: Vec<usize>,
 }
 
-/// The current situation of the cluster. Numbers are indices of nodes.
+/// The cluster's current situation. The `usize` values are node indices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Scene {
     #[default]
@@ -52,7 +52,7 @@ pub(crate) enum Scene {
     Suspected(usize),
     /// A majority agrees that the master has failed (FAIL).
     Failed(usize),
-    /// A replica asks for votes.
+    /// A replica is requesting votes.
     Voting {
         victim: usize,
         candidate: usize,
@@ -62,18 +62,18 @@ pub(crate) enum Scene {
         victim: usize,
         winner: usize,
     },
-    /// Writes succeed again. `took` is the time from the fault to the first of them.
+    /// Writes are succeeding again. `took` is the time from the fault to the first successful write.
     Recovered {
         victim: usize,
         winner: usize,
         took: Dur,
     },
-    /// The old master runs again, as a replica.
+    /// The old master has rejoined as a replica.
     Returned {
         victim: usize,
         winner: usize,
     },
-    /// Only replicas are down. This one went down last.
+    /// Only replicas are down. Holds the one that went down most recently.
     ReplicaDown(usize),
     /// All nodes of a shard are down.
     ShardLost(usize),
@@ -85,10 +85,10 @@ pub(crate) enum Scene {
 #[derive(Clone, Debug)]
 pub(crate) struct Failover {
     pub victim: usize,
-    /// Whether the victim's process ended. Otherwise, the victim only became unreachable.
+    /// True if the failed master's process is down, false if it is merely unreachable.
     pub is_down: bool,
-    /// Whether another master refused writes just before a replica asked for votes. If none has asked yet, whether one
-    /// refuses them now.
+    /// Whether another master was refusing writes just before a replica requested votes or, if none has yet, is refusing them
+    /// now.
     pub refuses: bool,
     /// All steps in order. The time is `None` if the step has not happened yet.
     pub steps: [(StepKind, Option<SimTime>); 6],
@@ -113,16 +113,16 @@ impl Failover {
     }
 }
 
-/// A replica's election.
+/// The state of a replica's election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Election {
     /// Time left until the replica asks for votes.
     Due(Dur),
-    /// Number of votes that have arrived, and the majority if it is known.
+    /// Votes received so far, and the number needed to win, if known.
     Votes(u32, Option<u32>),
 }
 
-/// A message in flight, as the picture of the cluster shows it.
+/// An in-flight message, as drawn in the cluster picture.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Message {
     pub from: usize,
@@ -134,12 +134,12 @@ pub(crate) struct Message {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MessageKind {
-    /// A PING without a reply.
+    /// An unanswered PING.
     Ping,
     Fail,
     VoteRequest,
     Vote,
-    /// A slot whose keys are moving.
+    /// A slot whose keys are being migrated.
     Slot(u16),
 }
 
@@ -162,7 +162,7 @@ impl Model {
         std::iter::successors(Some(node), next).take(self.nodes()).last().unwrap_or(node)
     }
 
-    /// Groups the nodes into shards, such that a failover does not move nodes on the screen.
+    /// Groups the nodes into shards in a way that keeps them in the same place on screen across a failover.
     pub(super) fn group(&mut self) {
         let count = self.nodes();
         if self.picture.is_none() || count > MAX_NODES {
@@ -204,7 +204,7 @@ impl Model {
         };
         let lone: Vec<usize> = shards.iter().filter(|s| is_lone(s)).map(|s| s.nodes[0]).collect();
         shards.retain(|s| !is_lone(s));
-        // Arrange the remaining nodes in columns that are no higher than the highest shard.
+        // Arrange the remaining nodes in columns no taller than the largest shard.
         let deep = shards.iter().map(|s| s.nodes.len()).max().unwrap_or(0).max(2);
         let columns = lone.len().div_ceil(deep);
         shards.extend((0..columns).map(|first| {
@@ -214,7 +214,7 @@ impl Model {
         self.shards = shards;
     }
 
-    /// Returns whether to show the picture of the cluster instead of the tables, if there is enough space.
+    /// Returns whether the cluster picture should be shown instead of the tables, space permitting.
     pub(crate) fn wants_picture(&self) -> bool {
         self.picture == Some(true)
             && self.nodes() <= MAX_NODES
@@ -224,7 +224,7 @@ impl Model {
             && self.filter.node.is_none()
     }
 
-    /// Returns whether the screen shows the picture of the cluster.
+    /// Returns whether the cluster picture is currently on screen.
     pub(crate) fn has_picture(&self) -> bool {
         self.wants_picture() && areas(self).picture.is_some()
     }
@@ -308,7 +308,7 @@ impl Model {
 
     // ---- the situation --------------------------------------------------------------------------------
 
-    /// Returns when a node last went down or was paused, or when the cut that isolates it now began, whichever is later.
+    /// Returns when a node last went down, was paused, or was isolated by a cut that is still in place, whichever is latest.
     fn fault(&self, node: usize) -> Option<SimTime> {
         let marks = self.lanes.lanes.get(node)?.marks.iter().rev();
         let is_fault = |kind| matches!(kind, MarkKind::Down | MarkKind::Paused);
@@ -320,7 +320,7 @@ impl Model {
         down.max(cut.max().filter(|_| self.is_cut_off(node)))
     }
 
-    /// Returns a replica that does not replace this failed master, because its data is too old.
+    /// Returns a replica that cannot take over from this failed master because its data is too stale.
     pub(crate) fn stale_replica(&self, master: usize) -> Option<String> {
         let w = self.timeline.world();
         let (host, node) = last_owners(w).0.into_iter().find(|(host, _)| host.index() == master)?;
@@ -337,7 +337,7 @@ impl Model {
         self.lanes.failovers.iter().filter(done).max_by_key(|f| f.won)
     }
 
-    /// Returns whether a shard owns a slot. Outside a cluster, a shard has all keys.
+    /// Returns whether a shard owns a slot. Always true without cluster mode.
     fn owns(&self, shard: &Shard, slot: u16) -> bool {
         self.shot.slots.is_empty() || shard.slots.iter().any(|(a, b)| (*a..=*b).contains(&slot))
     }
@@ -504,7 +504,7 @@ impl Model {
         None
     }
 
-    /// Returns the candidate for whom a master has just voted.
+    /// Returns the candidate that a master has just voted for.
     pub(crate) fn voted_for(&self, node: usize) -> Option<usize> {
         let (asked, _) = self.vote().filter(|(_, end)| self.now() < *end + self.on_screen())?;
         let since = &self.record()[self.record().partition_point(|e| e.at < asked)..];
@@ -534,7 +534,7 @@ impl Model {
     /// Returns the messages to draw now: vote requests, votes, FAIL messages, unanswered PINGs, and slots that are moving.
     pub(crate) fn messages(&self) -> Vec<Message> {
         let (now, record, least) = (self.now(), self.record(), self.on_screen());
-        // The automatic speed is slow during votes, so their messages need no minimum time on the screen.
+        // Automatic speed already slows playback during a vote, so vote messages need no minimum display time.
         let votes = if self.has_automatic_speed() { Dur::ZERO } else { least };
         let mut out = Vec::new();
         let mut add = |from: HostId, to: HostId, kind, sent: SimTime, read: SimTime| {
@@ -576,7 +576,7 @@ impl Model {
         out
     }
 
-    /// Returns the PINGs of masters to nodes that have not replied for a while.
+    /// Returns the PINGs that masters have sent to nodes that have been silent for a while.
     fn unanswered_pings(&self) -> Vec<Message> {
         let world = self.timeline.world();
         let waits = if world.is_cluster() { world.waits() } else { Vec::new() };
@@ -613,8 +613,8 @@ impl Model {
 
     // ---- the speed ------------------------------------------------------------------------------------
 
-    /// Returns the playback speed to use if the user has not selected one. It is slow during a vote and just after a master
-    /// was marked as failed, when all masters refuse writes. It is fast while nothing important happens.
+    /// Returns the playback speed to use if the user has not selected one. It slows down during a vote and just after a master
+    /// is marked as failed (when all masters refuse writes), and speeds up while nothing important is happening.
     pub(super) fn automatic_speed(&self) -> (u64, u64) {
         let now = self.now();
         if let Some((asked, end)) = self.vote().filter(|(_, end)| now < *end) {
@@ -646,15 +646,15 @@ impl Model {
         Some((asked, won.unwrap_or(asked + LONGEST) + Dur::us(300)))
     }
 
-    /// Returns the time of the scenario's next step whose action matches `is`.
+    /// Returns the time of the scenario's next step whose action satisfies the predicate `is`.
     pub(super) fn next_step(&self, is: impl Fn(&Action) -> bool) -> Option<SimTime> {
         let formed = self.timeline.formed_at()?;
         let steps = self.timeline.world().plan.steps.iter().filter(|s| is(&s.action));
         steps.map(|s| formed + s.at).find(|at| *at > self.now())
     }
 
-    /// Whether the run can play fast: nothing important has happened in the last three seconds, the next step of the
-    /// scenario is not due soon, and the narration has been read.
+    /// Returns whether playback can speed up: nothing important has happened in the last three seconds, no scenario step is due
+    /// soon, and the narration has been read.
     fn is_quiet(&self) -> bool {
         let next = self.next_step(|_| true).unwrap_or(self.end());
         !self.is_sandbox()
@@ -663,14 +663,13 @@ impl Model {
             && !self.recent(Dur::secs(3)).any(|e| super::is_landmark(&e.fact))
     }
 
-    /// Returns how much longer the current narration has to be visible.
+    /// Returns the reading time left for the current narration.
     pub(super) fn unread(&self) -> Dur {
         let needed = self.narration().map_or(Dur::ZERO, reading_time);
         Dur(needed.0.saturating_sub(self.narrated.0))
     }
 
-    /// If a replica has asked for votes since `before`, goes back to the moment of its request, so that the vote can be
-    /// watched.
+    /// If a replica has requested votes since `before`, rewinds to that request so that the user can watch the vote.
     pub(super) fn stop_at_vote(&mut self, before: SimTime) {
         let since = self.record().partition_point(|e| e.at <= before);
         let asks = |fact: &Fact| matches!(fact, Fact::ElectionStarted { .. });

@@ -1,4 +1,4 @@
-//! Moves through a run: play, seek, and jumps to the next or previous event of a kind.
+//! Navigation through a run: playback, seeking, and jumping to the next or previous event of a given kind.
 
 use super::{Model, READING};
 use crate::base::{Dur, Id, SimTime};
@@ -9,9 +9,9 @@ use crate::world::probe::messages::{Flight, Search, flights, ticks};
 use crate::world::probe::view::{Observer, Opinion, Process};
 use crate::world::{World, plan::Action};
 
-/// Maximum simulated time to search for the next event.
+/// How far ahead to search for the next event, in simulated time.
 const SEARCH_LIMIT: Dur = Dur::secs(600);
-// How far to search for a packet or a call of serverCron. There are several per second, so the short distance usually suffices.
+// Search ranges for a packet or a serverCron call. Both happen several times a second, so the short range usually suffices.
 const NEAR: Dur = Dur::ms(300);
 const FAR: Dur = Dur::secs(3);
 
@@ -21,15 +21,15 @@ pub(super) enum Goal {
     Nothing,
     Formed,
     At(SimTime),
-    /// Find the next event of a kind.
+    /// Find the next event of kind `what`.
     Find {
         what: Kind,
         /// Index in the trace of the first event to look at.
         from: usize,
-        /// The moment at which the user started the search. If nothing is found, the player returns there.
+        /// The simulation time at which the search started. The player returns here if nothing is found.
         after: SimTime,
         until: SimTime,
-        /// Whether the run was playing.
+        /// Whether the run was playing when the search started.
         plays: bool,
     },
 }
@@ -43,7 +43,7 @@ pub(super) enum Kind {
     Failure,
     Election,
     Disagreement,
-    /// An acknowledged write is lost.
+    /// The loss of an acknowledged write.
     Loss,
 }
 
@@ -60,8 +60,8 @@ impl Kind {
     }
 }
 
-/// The packets around the current moment. Finding them requires running a copy of the simulation, so this happens in the
-/// background, and for a whole interval at once.
+/// The packets sent around the current time. Finding them means running a copy of the simulation, so it is done in the
+/// background, one interval at a time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Packets {
     of: Option<Interval>,
@@ -69,7 +69,7 @@ pub(super) struct Packets {
     search: Option<(Interval, Search)>,
 }
 
-/// Identifies an interval: index of the branch, number of the user's actions in it, and number of the interval since the start of the run.
+/// Identifies a time interval, as (branch index, number of user actions in the branch, interval index from the start of the run).
 type Interval = (usize, usize, u64);
 
 impl Model {
@@ -78,7 +78,7 @@ impl Model {
         (self.future, self.timeline.actions().len(), self.now().0 / step)
     }
 
-    /// Returns whether the packets around the current moment are known.
+    /// Returns whether the packets around the current time have been computed.
     pub fn has_packets(&self) -> bool {
         self.packets.of == Some(self.interval())
     }
@@ -97,8 +97,8 @@ impl Model {
         }
     }
 
-    /// Returns up to `rows` packets around now: two thirds before, the rest after. While the search runs, returns packets
-    /// from a neighbouring interval that has already been searched, because neighbouring searches overlap.
+    /// Returns up to `rows` packets around the current time, two thirds of them before it. While a search is running, falls
+    /// back to the results for a neighbouring interval, since neighbouring searches overlap.
     pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
         let (branch, actions, number) = self.interval();
         let reach = |of: &Interval| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
@@ -110,8 +110,8 @@ impl Model {
     }
 }
 
-/// Returns a duration in which about sixty packets are sent, but at least 20 ms and at most two seconds. Nodes send more
-/// packets in larger clusters.
+/// Returns an interval long enough for about sixty packets, clamped to between 20 ms and 2 s. Larger clusters send more
+/// packets, so their interval is shorter.
 fn interval(nodes: u64) -> Dur {
     Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
 }
@@ -124,7 +124,7 @@ pub(super) enum Untraced {
 }
 
 impl Model {
-    /// Whether the run hasn't reached the requested moment yet.
+    /// Returns whether a seek or search is still in progress.
     pub(super) fn is_seeking(&self) -> bool {
         !self.playing && self.awaited.is_none() && matches!(self.goal, Goal::At(_) | Goal::Find { .. })
     }
@@ -144,8 +144,8 @@ impl Model {
         self.goal = Goal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
     }
 
-    /// Returns when a scenario has to stop playing: just before the next narration if the current one is still unread,
-    /// otherwise at the end.
+    /// Returns the time at which playback of a scenario must stop: just before the next narration if the current one is still
+    /// unread, otherwise at the end.
     fn story_hold(&self) -> Option<SimTime> {
         if !self.is_story() {
             return None;
@@ -155,14 +155,14 @@ impl Model {
         next.map(|at| SimTime(at.0 - 1)).or(Some(self.end()).filter(|end| *end > self.now()))
     }
 
-    /// Whether nothing happens in this run unless the user acts.
+    /// Returns whether this run has no scripted steps, so that nothing happens unless the user acts.
     pub(crate) fn is_sandbox(&self) -> bool {
-        // The steps of the plan include the user's actions. If the counts are equal, there are no other steps.
+        // The plan's steps include the user's actions, so equal counts mean that there are no scripted steps.
         let done = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now()).count();
         self.timeline.world().plan.steps.len() == done
     }
 
-    /// Returns whether this is a scenario that a user watches from its beginning to its end.
+    /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
     fn is_story(&self) -> bool {
         self.picture.is_some() && self.lesson.is_none() && !self.is_sandbox()
     }
@@ -253,7 +253,7 @@ impl Model {
         }
     }
 
-    /// Continues until all processes that start with the deployment accept connections, but for at most a second.
+    /// Runs until all processes that start with the deployment are accepting connections, for at most one second.
     fn wait_for_processes(&mut self) {
         const MAX_START: Dur = Dur::secs(1);
         let starts = |w: &World, h: HostId| {
@@ -268,7 +268,7 @@ impl Model {
         }
     }
 
-    /// Starts moving to a time. The following [`Msg::Work`](super::Msg::Work) messages do the computing.
+    /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual simulation.
     pub fn seek(&mut self, t: SimTime) {
         (self.playing, self.held) = (false, false);
         self.awaited = None;
@@ -317,7 +317,8 @@ impl Model {
         }
     }
 
-    /// Moves to the next event of a kind in the trace so far. If there is none and `not_found` is true, ends the search.
+    /// Jumps to the next event of kind `what` among those already simulated. If there is none and `not_found` is set, ends the
+    /// search.
     fn look(&mut self, what: Kind, from: usize, not_found: bool) {
         if what == Kind::Loss {
             let ready = self.accounts.are_ready(&self.timeline);
@@ -341,7 +342,7 @@ impl Model {
         }
     }
 
-    /// Ends an unsuccessful search, returns to the moment at which it started, and informs the user.
+    /// Ends an unsuccessful search, returns to where it started, and notifies the user.
     fn not_found(&mut self, what: Kind) {
         if let Goal::Find { after, plays, .. } = self.goal {
             self.goal = Goal::At(after);
@@ -371,7 +372,7 @@ impl Model {
 
     // ---- packets and serverCron -------------------------------------------------------------------
 
-    /// Jumps to the next or previous moment at which a packet is read or serverCron is called.
+    /// Jumps to the next or previous packet read or serverCron call.
     pub(super) fn jump_to_untraced(&mut self, what: Untraced, forward: bool) {
         let now = self.now();
         for reach in [NEAR, FAR] {
@@ -451,8 +452,7 @@ impl Model {
         }
     }
 
-    /// Returns the changes of node `believer`'s opinion of node `about` up to now. Each has its time, the new opinion, and
-    /// the index of the event.
+    /// Returns how `believer`'s opinion of `about` has changed so far, as (time, new opinion, event index).
     fn opinions(&self, believer: usize, about: usize) -> Vec<(SimTime, Opinion, usize)> {
         let mut out = vec![(SimTime::ZERO, Opinion::Fine, 0)];
         let names = &self.timeline.world().names;
@@ -466,8 +466,8 @@ impl Model {
         out
     }
 
-    /// Goes to the last moment at which node `believer` had this opinion of node `about`. If `opinion` is `None`, goes to
-    /// the last time that `believer` changed its opinion of `about`.
+    /// Jumps to the last time that `believer` held `opinion` of `about` or, if `opinion` is `None`, the last time it changed
+    /// its opinion of `about`.
     pub(super) fn when(&mut self, believer: usize, about: usize, opinion: Option<Opinion>) {
         let all = self.opinions(believer, about);
         let (who, whom) = (self.node_name(believer).to_string(), self.node_name(about).to_string());
@@ -502,8 +502,8 @@ impl Model {
         localized("The last moment when {0} saw {1} as {2}.", "{0} 认为 {1} 是 {2} 的最后一刻。")
     }
 
-    /// Goes to the last time when the observing node changed its opinion of the selected node. With [`Observer::Truth`], any
-    /// node's change counts.
+    /// Jumps to the last time the observing node changed its opinion of the selected node. With [`Observer::Truth`], a change
+    /// by any node counts.
     pub(super) fn believed(&mut self) {
         if let Observer::Node(h) = self.observer {
             return self.when(h.index(), self.node, None);
@@ -546,7 +546,7 @@ fn changed_opinion(e: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
     }
 }
 
-/// Whether an event is important for following the run.
+/// Returns whether an event is a landmark: a key event for following the run.
 pub fn is_landmark(fact: &Fact) -> bool {
     is_failure(fact)
         || is_election(fact)

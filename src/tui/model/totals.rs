@@ -1,4 +1,4 @@
-//! The totals of each branch, for comparing them: writes, outage, failovers, and the user's actions.
+//! Per-branch totals for comparing branches: writes, outage, failovers and the user's actions.
 
 use super::{Future, Model};
 use crate::base::{Dur, SimTime};
@@ -10,19 +10,19 @@ use crate::world::{World, plan::Action, timeline::Timeline};
 /// The totals of a branch up to now.
 #[derive(Clone, Copy, Debug)]
 pub struct Totals<'a> {
-    /// `None` if no client writes, or if nothing has been counted yet.
+    /// The write counts. `None` if no client writes, or if nothing has been counted yet.
     pub writes: Option<&'a Ledger>,
-    /// The longest time in which a client had no successful write. In a cluster, this is measured separately for each group of slots.
+    /// The longest time that a client went without a successful write. In a cluster, this is measured per group of slots.
     pub outage: Option<Dur>,
     /// The replicas that replaced their masters, sorted by time.
     pub takeovers: &'a [Takeover],
-    /// Whether everything up to now is counted.
+    /// Whether the totals have caught up with the current time.
     pub is_counted: bool,
 }
 
 impl Model {
-    /// Returns the totals of a branch up to now, as far as they have been counted. Branches other than the current one are
-    /// only counted while the panel for branches is open.
+    /// Returns a branch's totals up to the current time, which may still be incomplete. Branches other than the current one are
+    /// only counted while the branches panel is open.
     pub fn totals(&self, branch: usize) -> Totals<'_> {
         let (accounts, now) = (self.accounts_of(branch), self.now());
         let writes = accounts.filter(|a| a.clients() > 0).and_then(|a| a.at(now));
@@ -34,7 +34,7 @@ impl Model {
         }
     }
 
-    /// Returns the user's actions that are in `branch` but not in `other`. Commands that only read are left out.
+    /// Returns the user's actions that are in `branch` but not in `other`, excluding read-only commands.
     pub fn own_actions(&self, branch: usize, other: Option<usize>) -> Vec<&(SimTime, Action)> {
         let of = |i: usize| self.timeline_of(i).map_or(&[][..], Timeline::actions);
         let (mine, theirs) = (of(branch), other.map_or(&[][..], of));

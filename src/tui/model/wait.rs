@@ -1,5 +1,4 @@
-//! Waits for commands that take time. If the run is paused, it continues until the command has finished, and then pauses
-//! again.
+//! Waits for slow commands. A paused run resumes until the command has finished, and then pauses again.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
@@ -17,7 +16,8 @@ const MOMENT: Dur = Dur::ms(100);
 const MAX_WAIT: Dur = Dur::secs(120);
 /// How often to check whether the command has finished.
 const STEP: Dur = Dur::ms(1);
-/// The speed doubles after this wall-clock time, and then every second, up to `FASTEST` times real time.
+/// How long (wall-clock) playback runs at normal speed. After that, the speed doubles every second, up to `FASTEST` times real
+/// time.
 const NORMAL_SPEED_FOR: Dur = Dur::secs(2);
 const FASTEST: u64 = 64;
 
@@ -33,7 +33,7 @@ const DONE: Localized = localized("Done after {0}.", "{0} 后完成。");
 const NOT_DONE: Localized =
     localized("Not done after {0}. Press Space to continue.", "{0} 后仍未完成。按空格继续。");
 
-/// An unfinished command that the user is waiting for. Until it finishes, time runs even if the user has paused the run.
+/// A command whose result the user is waiting for. Time keeps running until it finishes, even if playback is paused.
 #[derive(Clone, Debug)]
 pub(super) struct Awaited {
     at: SimTime,
@@ -45,8 +45,8 @@ pub(super) struct Awaited {
 }
 
 impl Model {
-    /// Lets time run until the last command has finished, unless the run is already playing. In a paused lesson, time does
-    /// not run, because the learner may have to do something else at the same moment.
+    /// Lets time run until the last command has finished, unless the run is already playing. A paused lesson stays paused,
+    /// because the learner may need to take another action at the same simulation time.
     pub(super) fn wait_for_answer(&mut self) {
         let Some((at, action)) = self.timeline.actions().last().cloned() else { return };
         if self.lesson.is_some() && !self.held {
@@ -55,7 +55,7 @@ impl Model {
             }
             return;
         }
-        // If only a menu has paused the run, it continues by itself.
+        // If the run was only paused by a menu, it resumes by itself.
         let runs = self.playing || self.held && !self.overlay.pauses_run();
         if at == self.now() && !runs && self.is_pending(at, &action) {
             self.awaited = Some(Awaited { at, action, watched: Dur::ZERO, seen: (0, 0) });
@@ -63,7 +63,7 @@ impl Model {
         }
     }
 
-    /// Runs the simulation until the awaited command has finished or `t` is reached, but only for about `events` events.
+    /// Runs the simulation until the awaited command finishes or `t` is reached, processing at most about `events` events.
     pub(super) fn go_to_answer(&mut self, t: SimTime, events: u64) {
         let begun = self.timeline.world().dispatched();
         while self.timeline.world().dispatched() - begun < events {
@@ -81,7 +81,7 @@ impl Model {
         }
     }
 
-    /// Starts playing the run, because the command takes longer than [`MOMENT`].
+    /// Starts playback once the command has taken longer than [`MOMENT`].
     fn show_waiting(&mut self) {
         let Some(awaited) = &self.awaited else { return };
         if self.now() >= awaited.at + MAX_WAIT {
@@ -102,7 +102,7 @@ impl Model {
         }
     }
 
-    /// Stops waiting for a command to finish. Returns true if the key should have no other effect.
+    /// Stops waiting for a command to finish. Returns true if the key was consumed.
     pub(super) fn interrupt_wait(&mut self, key: KeyEvent) -> bool {
         let waits = self.awaited.is_some();
         self.end_wait(NOT_DONE);
@@ -116,14 +116,14 @@ impl Model {
         }
     }
 
-    /// Returns whether the speed is automatic. It is if the player has a picture of the cluster, and the user has not
-    /// selected another speed.
+    /// Returns whether the speed is chosen automatically, which is the case if the player has a cluster picture and the user
+    /// has not selected another speed.
     pub(super) fn has_automatic_speed(&self) -> bool {
         self.picture.is_some() && self.speed == REAL_TIME
     }
 
-    /// Returns the speed relative to real time, as a numerator and a denominator. While the user waits for a command, the
-    /// speed is at least 1 and increases.
+    /// Returns the speed relative to real time, as (numerator, denominator). While the user is waiting for a command, it starts
+    /// at real time or faster and ramps up.
     pub(super) fn pace(&self) -> (u64, u64) {
         let Some(awaited) = &self.awaited else {
             return if self.has_automatic_speed() { self.automatic } else { SPEEDS[self.speed] };
@@ -133,7 +133,7 @@ impl Model {
         ((mul << doublings).min(mul.max(FASTEST)), div)
     }
 
-    /// Whether the command is still running. Checks only if something new has happened.
+    /// Returns whether the command is still running. Only rechecks if there are new events or replies.
     fn is_unanswered(&mut self) -> bool {
         let Some(awaited) = &mut self.awaited else { return false };
         let seen = (self.timeline.record().len(), self.timeline.world().replies.len());

@@ -1,4 +1,4 @@
-//! Draws a matrix that shows how each node sees the others, and who owns the slots in its view.
+//! Draws a matrix of how each node sees the others, and which node it believes owns each slot.
 
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
@@ -24,7 +24,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     };
     let columns = usize::from(area.width.saturating_sub(name + 14) / cell).min(n);
     let first_column = (m.node + 1).saturating_sub(columns).min(n - columns);
-    // Narrow columns show only the last digit of a name, so there is a row with the tens above them.
+    // Narrow columns show only the last digit of a name, so add a ruler above them that marks the tens.
     let ruled = cell == 1;
     let top = if ruled { 3 } else { 2 };
     let rows = usize::from(area.height.saturating_sub(top + 1)).min(n);
@@ -93,7 +93,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Returns the heading above narrow columns. It contains only the first name and the names that end in 0.
+/// Returns the ruler above narrow columns, which shows only the first name and names that end in 0.
 fn tens<'a>(names: impl Iterator<Item = &'a str>) -> String {
     let mut line = String::new();
     for (i, name) in names.enumerate() {
@@ -108,7 +108,7 @@ fn tens<'a>(names: impl Iterator<Item = &'a str>) -> String {
 fn fit(text: &str, cell: u16) -> String {
     let cell = usize::from(cell);
     let shown: String = if cell <= 2 && text.chars().count() > cell {
-        // The end of a name distinguishes nodes better than its beginning.
+        // Keep the end of the name, because that is where node names differ.
         let skip = text.chars().count() - cell;
         text.chars().skip(skip).collect()
     } else {
@@ -146,7 +146,7 @@ fn content(b: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
     }
 }
 
-/// Whether all nodes name the same owner of a slot.
+/// Returns whether all nodes agree on a slot's owner.
 fn agree(beliefs: &[SlotBelief]) -> bool {
     beliefs.windows(2).all(|pair| pair[0].owner == pair[1].owner)
 }

@@ -19,7 +19,7 @@ const ONLY_ONE: Localized = localized(
     "目前只有一个分支。在现在或过去做点改变：K 杀死选中的节点，! 列出更多操作，: 打开控制台。然后这个面板会把新的分支和原来的运行并排比较。",
 );
 
-/// Columns with numbers: heading, width, and the minimum width of the panel for showing them.
+/// The numeric columns, as (heading, width, minimum panel width at which the column is shown).
 const COLUMNS: [(Localized, usize, u16); 5] = [
     (localized("outage", "中断"), 8, 0),
     (localized("lost", "丢失"), 7, 0),
@@ -107,7 +107,7 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     (shown.len() as u16 + 1).min(area.height)
 }
 
-/// Formats the longest outage. Less than a second counts as none, because such gaps between writes are normal.
+/// Formats the longest outage. Gaps under a second are normal between writes, so they are shown as no outage.
 fn outage(m: &Model, longest: Option<Dur>) -> (String, Ink) {
     match longest {
         None => ("-".into(), Ink::Faint),

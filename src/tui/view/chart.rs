@@ -11,7 +11,7 @@ use crate::tui::{layout::Areas, model::Model, theme::Ink};
 use crate::world::probe::lanes::{FailoverPhases, LaneState, MarkKind};
 use crate::world::probe::view::{Process, Role};
 
-/// Converts time to columns.
+/// Maps simulation time to screen columns.
 struct Scale {
     from: SimTime,
     to: SimTime,
@@ -26,7 +26,7 @@ impl Scale {
         let span = self.to.since(self.from).0.max(1);
         Some(((t.since(self.from).0 * u64::from(self.width) / span) as u16).min(self.width - 1))
     }
-    /// Returns the column of a time, or the nearest edge.
+    /// Returns the column for time `t`, clamped to the chart's edges.
     fn clamped(&self, t: SimTime) -> u16 {
         self.column(t.clamp(self.from, self.to)).unwrap_or(0)
     }
@@ -54,7 +54,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     failovers(m, frame, a, &scale);
 }
 
-/// Returns the time between two ticks in microseconds: 1, 2 or 5 times a power of ten, with space for labels.
+/// Returns the tick spacing in microseconds: 1, 2 or 5 times a power of ten, wide enough to fit the labels.
 fn tick(span: u64, width: u16) -> u64 {
     let least = span * 11 / u64::from(width.max(1));
     let mut steps = (3..).flat_map(|power| [1, 2, 5].map(|k| k * 10u64.pow(power)));
@@ -157,7 +157,7 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
     }
 }
 
-/// Returns the rank, symbol and colour of a mark. Marks with a higher rank cover the others.
+/// Returns the rank, symbol and colour of a mark. Where marks overlap, the one with the highest rank is shown.
 pub fn mark(kind: MarkKind) -> (u8, char, Ink) {
     match kind {
         MarkKind::Command => (0, '»', Ink::Accent),
@@ -263,7 +263,7 @@ fn phase_ink(name: &str) -> Ink {
     }
 }
 
-/// Draws labels next to a bar that is too short for them. They are on the right, unless only the left side has enough space.
+/// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on the left.
 fn outside_labels(frame: &mut Frame<'_>, area: Rect, labels: Vec<(String, Style)>, bar: (u16, u16)) {
     let needed: u16 = labels.iter().map(|(l, _)| Span::raw(l.as_str()).width() as u16 + 2).sum();
     let right = area.width.saturating_sub(bar.1 + 1);

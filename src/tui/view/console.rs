@@ -30,7 +30,7 @@ const FORMS: [(&str, Localized); 5] = [
     ("help", localized("list all commands", "列出全部命令")),
 ];
 
-/// Width of the column with the times of commands.
+/// Width of the timestamp column.
 const MARGIN: usize = 14;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {

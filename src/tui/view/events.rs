@@ -27,7 +27,7 @@ pub fn filter_text(m: &Model) -> String {
     more
 }
 
-/// Returns the position in the list, such as `12/340`. The active filter precedes it if the title doesn't show the filter.
+/// Returns the position in the list, such as `12/340`, preceded by the active filter unless the title already shows it.
 pub fn count(m: &Model) -> Span<'static> {
     let at = if m.listed.is_empty() { 0 } else { m.current_row() + 1 };
     let what = if m.panel == Panel::Events { format!("{} ", filter_text(m)) } else { String::new() };
@@ -59,7 +59,7 @@ fn event(m: &Model, frame: &mut Frame<'_>, area: Rect, i: usize, selected: bool)
     }
 }
 
-/// Returns time, symbol, host and text of an event.
+/// Returns an event's time, symbol, host and text as styled spans.
 fn spans(m: &Model, e: &Event, width: usize) -> Vec<Span<'static>> {
     let t = m.theme;
     let ink = ink_of(&e.fact);

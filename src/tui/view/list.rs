@@ -64,7 +64,7 @@ pub fn draw(l: &List, frame: &mut Frame<'_>) {
             let text = wrap(e.about.get(l.lang), room);
             let last = usize::from(rows).saturating_sub(1);
             for (row, line) in text.iter().take(usize::from(rows)).enumerate() {
-                // The text may be cut off here, because the lesson itself shows all of it.
+                // Truncating is fine here, because the lesson itself shows the full text.
                 let more = if row == last && text.len() > last + 1 { " …" } else { "" };
                 let line = format!("   {}{more}", shorten(line, room - more.len().min(2)));
                 put(frame, all, all.height - 1 - rows + row as u16, &line, t.style(Ink::Faint));
@@ -108,7 +108,7 @@ fn spans(l: &List, row: Row, chosen: bool, room: usize) -> Vec<Span<'static>> {
                 Some(m) => ("…", Ink::Warn, format!("{}/{}", m.right, m.questions)),
                 None => (" ", Ink::Text, String::new()),
             };
-            // Lessons have a number. Scenarios have a name, which the command line accepts.
+            // Lessons are labelled with their number, and scenarios with the name used on the command line.
             let (number, last) = match e.number {
                 Some(n) => (format!(" {n:>2}  "), score),
                 // There is no space for the name, but the description beside the list shows it.

@@ -45,7 +45,8 @@ pub fn view(m: &Model, frame: &mut Frame<'_>) {
     sanitize(frame.buffer_mut());
 }
 
-/// Removes characters that would change the text direction of the terminal. ratatui itself removes only control characters.
+/// Removes bidirectional control characters, which would change the terminal's text direction. ratatui only strips ordinary
+/// control characters.
 pub(super) fn sanitize(buffer: &mut Buffer) {
     for cell in buffer.content.iter_mut().filter(|cell| cell.symbol().len() > 1) {
         if cell.symbol().contains(acts) {
@@ -154,14 +155,14 @@ fn tabs(m: &Model, frame: &mut Frame<'_>, a: &Areas, area: Rect, right: Vec<Span
     }
 }
 
-/// Draws the lines of a panel from its scroll position.
+/// Draws a panel's lines, starting at its scroll position.
 fn lines(m: &Model, frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'_>>) {
     let hidden = (lines.len() as u16).saturating_sub(area.height);
     let skip = m.scroll.min(hidden);
     let mut more = words::MORE_LINES.with(m.lang, &[&(hidden - skip)]);
     let mut shown: Vec<Line<'_>> =
         lines.into_iter().skip(usize::from(skip)).take(usize::from(area.height)).collect();
-    // The hint about more lines replaces the last line if both don't fit.
+    // If the "more lines" hint doesn't fit next to the last line, it replaces it.
     let room = usize::from(area.width).saturating_sub(width(&more) + 1);
     if hidden > skip && shown.len() > 1 && shown.last().is_some_and(|line| line.width() > room) {
         shown.pop();
@@ -183,13 +184,13 @@ fn head<'a>(m: &Model, name: &str, more: &str) -> Line<'a> {
     ])
 }
 
-/// Returns a progress bar that is `cells` wide. `part` of `whole` is filled.
+/// Returns a progress bar `cells` wide, filled to `part / whole`.
 fn bar(m: &Model, part: u64, whole: u64, cells: u16, ink: Ink) -> Vec<Span<'static>> {
     let full = if whole == 0 { 0 } else { (part.min(whole) * u64::from(cells)).div_ceil(whole) as usize };
     vec![m.theme.span("█".repeat(full), ink), m.theme.span("░".repeat(usize::from(cells) - full), Ink::Faint)]
 }
 
-/// Asks for a larger terminal.
+/// Draws a message asking the user to enlarge the terminal.
 pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: Localized, least: (u16, u16)) {
     let lines = [
         words::SMALL_IS.with(m.lang, &[&all.width, &all.height]),
@@ -201,7 +202,7 @@ pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: Loca
     }
 }
 
-/// Writes text in a row of an area and cuts it off at the edge.
+/// Writes text to one row of `area`, truncating it at the edge.
 fn put(frame: &mut Frame<'_>, area: Rect, row: u16, text: &str, style: Style) {
     if row < area.height {
         let y = area.y + row;
@@ -255,7 +256,7 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         (_, false) => "‖ ",
     };
     let h = &m.shot.health;
-    // The nodes notice a partition only after a while.
+    // Nodes take a while to notice a partition, so show it even if they still report a healthy cluster.
     let ((ink, dot), health) = match m.is_split() && h.level == HealthLevel::Healthy {
         true => ((Ink::Warn, '◐'), localized("partitioned", "网络分区")),
         false => (health_ink(h.level), words::health(h.level)),
@@ -266,7 +267,7 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     ];
     if area.width >= 110 && !m.shot.slots.is_empty() {
         let state = if h.state_ok { "ok" } else { "fail" };
-        // In the true view, say that the nodes report this state, because it may differ from the real one.
+        // When showing the true state, make clear that this is what the nodes report, which may differ from reality.
         let said = match m.observer {
             Observer::Truth if h.level == HealthLevel::Healthy => {
                 localized("  slots {1}/16384", "  槽 {1}/16384")
@@ -324,7 +325,7 @@ fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let t = m.theme;
     if let Overlay::Asking(ask, line) = &m.overlay {
         let question = match ask {
-            // The prompt names no node, because the line itself does.
+            // The line already names a node, so leave it out of the prompt.
             Ask::Console if crate::tui::console::named(line).is_some() => " ".into(),
             Ask::Console => format!(" {}> ", m.node_name(m.node)),
             ask => format!(" {}", m.say(ask.question())),
@@ -410,7 +411,7 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
     spans
 }
 
-/// Clears a part of the screen for a popup, including wide characters that reach into it.
+/// Clears an area for a popup, including any wide characters that straddle its left edge.
 pub(super) fn clear(frame: &mut Frame<'_>, r: Rect) {
     frame.render_widget(Clear, r);
     let Some(left) = r.x.checked_sub(1) else { return };
@@ -435,7 +436,7 @@ fn popup(t: Theme, frame: &mut Frame<'_>, area: Rect, size: (u16, u16), name: &s
     inside
 }
 
-/// Pads text with spaces to a number of columns.
+/// Pads text with spaces to a width of `columns`.
 fn padded(text: &str, columns: usize) -> String {
     format!("{text}{}", " ".repeat(columns.saturating_sub(Span::raw(text).width())))
 }
@@ -455,7 +456,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Truncates text that needs more than this number of cells, and ends it with an ellipsis.
+/// Truncates text to at most `cells` columns, ending it with an ellipsis if anything was cut.
 pub fn shorten(text: &str, cells: usize) -> String {
     if width(text) <= cells {
         return text.to_string();

@@ -101,7 +101,7 @@ fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
     }
 }
 
-/// Returns the status of a node: the observer's opinion, or its real state in the true view.
+/// Returns a node's status as the observer sees it, or its actual status when the true state is shown.
 fn status(m: &Model, n: &NodeView) -> (String, Ink) {
     let by = |word: &str| if n.doubts > 0 { format!("{word} {}", n.doubts) } else { word.to_string() };
     if m.observer == Observer::Truth {

@@ -26,7 +26,7 @@ pub fn glossary_height(m: &Model) -> u16 {
     glossary_lines(m).len() as u16 + 2
 }
 
-/// Draws the terms that the lessons explain. `skip` is the scroll position.
+/// Draws the glossary. `skip` is the scroll position.
 pub fn glossary(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     let lines = glossary_lines(m);
     let size = (glossary_width(m) as u16 + 4, (lines.len() as u16 + 2).min(all.height));
@@ -70,12 +70,12 @@ fn help_columns(screen: u16) -> (u16, usize) {
     if screen >= WIDE { (108, 52) } else { (screen.min(78), usize::from(screen.min(78)).saturating_sub(2)) }
 }
 
-/// Returns the number of rows that the keys, followed by the symbols, need in two columns.
+/// Returns the number of rows needed to lay out the keys and then the symbols in two columns.
 fn two_columns(keys: usize, signs: usize) -> usize {
     (keys + signs).div_ceil(2).max(signs)
 }
 
-/// Draws the help: keys by group, then the symbols of the screen. `skip` is the scroll position.
+/// Draws the help: the keys by group, then a legend of the symbols. `skip` is the scroll position.
 pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     let two = all.width >= WIDE;
     let (width, column) = help_columns(all.width);
@@ -216,7 +216,7 @@ pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     frame.render_widget(Text::from_iter(shown).style(m.theme.style(Ink::Text)), inside);
 }
 
-/// Draws the chain of causes of the current event. The first cause is at the top.
+/// Draws the current event's causal chain, with the root cause at the top.
 pub fn why(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     let t = m.theme;
     let Some(i) = m.current() else { return };

@@ -10,7 +10,7 @@ use crate::tui::text::{about, seconds};
 use crate::tui::{model::Model, theme::Ink, words::localized};
 use crate::world::probe::messages::Flight;
 
-/// Widths of the time on the left and of the travel time on the right, in columns.
+/// Widths of the timestamp column on the left and the latency column on the right.
 const TIME: u16 = 13;
 const TOOK: u16 = 9;
 
@@ -117,7 +117,7 @@ fn flight(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, f: &Flight, ends
     };
     let (left, right) = (from.min(to), from.max(to));
     let inner = usize::from(right - left).saturating_sub(1);
-    // The name is in the middle of the arrow if there is space.
+    // Centre the name in the arrow if there is room.
     let body = if inner >= name.len() + 4 {
         let pad = inner - name.len() - 2;
         format!("{} {name} {}", "─".repeat(pad / 2), "─".repeat(pad - pad / 2))

@@ -26,7 +26,7 @@ pub fn draw(f: &Palette, t: Theme, frame: &mut Frame<'_>) {
     for (row, (i, item)) in f.shown().enumerate().skip(skip).take(rows).enumerate() {
         let chosen = i == f.chosen;
         let key = format!("{}{}", item.key, " ".repeat(KEY.saturating_sub(width(&item.key))));
-        // The description gets the space that the name leaves.
+        // The description gets whatever space is left after the name.
         let name = shorten(&item.name, room.saturating_sub(KEY + 4));
         let left = room.saturating_sub(KEY + 6 + width(&name));
         let what = if left > 8 { shorten(&item.what, left) } else { String::new() };

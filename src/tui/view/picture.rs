@@ -1,5 +1,5 @@
-//! Draws the picture of the cluster: each master above its replicas, the rate of writes, messages on their way, the steps of a
-//! failover, and lines that explain the situation.
+//! Draws the cluster picture: each master above its replicas, the write rate, messages in flight, the steps of a failover, and
+//! an explanation of the situation.
 
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, BorderType};
@@ -28,7 +28,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas, p: &Picture) {
     }
     let count = p.columns.first().map_or(0, |(.., bars)| usize::from(bars.width));
     let writes: Vec<Vec<u32>> = m.shards.iter().map(|s| m.writes(s, INTERVAL, count)).collect();
-    // The highest bar fills the height.
+    // Scale the bars so that the tallest fills the available height.
     let peak = writes.iter().flatten().copied().max().unwrap_or(1).max(1);
     for (column, (shard, (title, nodes, area))) in m.shards.iter().zip(&p.columns).enumerate() {
         heading(m, frame, *title, shard);
@@ -74,7 +74,7 @@ fn has_writes(m: &Model, shard: &Shard) -> bool {
     shard.owner.is_some() && m.has_writers()
 }
 
-/// Returns the narration or, if there is none, lines that explain the situation and suggest what to do or to watch.
+/// Returns the narration or, if there is none, lines that explain the situation and suggest what to do or watch for.
 fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
     if let Some(said) = m.narration() {
         return wrap(said, room).into_iter().map(|line| (line, Ink::Voice)).collect();
@@ -85,7 +85,7 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
             "Slotscope starts Redis nodes, which form a cluster…",
             "Slotscope 正在启动 Redis 节点，它们会组成集群……",
         ),
-        // The following sentences are about clusters.
+        // The remaining messages only apply in cluster mode.
         _ if m.shot.slots.is_empty() => return Vec::new(),
         Scene::Healthy if !m.is_sandbox() => return Vec::new(),
         Scene::Healthy => localized(
@@ -180,7 +180,7 @@ fn where_time_went(m: &Model, took: Dur) -> String {
     text.with(m.lang, &[&about(took), &about(silence), &about(agreement), &about(delay), &about(vote)])
 }
 
-/// Suggests what to do or to watch.
+/// Suggests what to do or watch for next.
 fn hint(m: &Model) -> Option<String> {
     let text = match m.scene {
         Scene::Healthy => localized("Press K to kill a master.", "按 K 杀死一个主节点。"),
@@ -271,7 +271,7 @@ fn replication(m: &Model, frame: &mut Frame<'_>, shard: &Shard, row: usize, (abo
     let Some(master) = shard.owner.and_then(|owner| shard.nodes.iter().position(|i| *i == owner)) else {
         return;
     };
-    // Writes cross this gap only if a replica on the other side from the master receives them.
+    // Show writes crossing this gap only if a replica on the far side from the master is receiving them.
     let (upper, lower) = shard.nodes.split_at(row + 1);
     let down = master <= row;
     let receives = |i: &usize| {
@@ -336,7 +336,7 @@ fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, nod
     let role = t.span(format!("  {}", role.get(lang)), if answers { Ink::Text } else { Ink::Bad });
     let used = 3 + width(&n.name) + role.width();
     let has_rows = inside.height > 1;
-    // In a single row, the detail is more important than the role.
+    // If there is only one row and both don't fit, show the detail rather than the role.
     if has_rows || more.is_empty() || used + 2 + width(&more) <= room {
         head.push(role);
     }
@@ -350,7 +350,7 @@ fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, nod
     }
 }
 
-/// Returns whether a master rejects writes to its own slots.
+/// Returns whether a master is rejecting writes to its own slots.
 fn refuses_writes(n: &NodeView) -> bool {
     n.role == Role::Master && n.state_ok == Some(false) && n.slots > 0
 }
@@ -443,8 +443,8 @@ fn bars(m: &Model, frame: &mut Frame<'_>, r: Rect, writes: &[u32], peak: u32, in
 
 // ---- messages -----------------------------------------------------------------------------------------
 
-/// Returns the cells that a message between two nodes passes. They are in the gaps between the rows of nodes, and beside
-/// the column of the receiver.
+/// Returns the cells along a message's path between two nodes. The path runs through the gaps between rows of nodes and
+/// alongside the receiver's column.
 fn route(m: &Model, p: &Picture, from: usize, to: usize) -> Option<Vec<(u16, u16)>> {
     let place = |node: usize| {
         m.shards.iter().enumerate().find_map(|(column, s)| {
@@ -453,7 +453,7 @@ fn route(m: &Model, p: &Picture, from: usize, to: usize) -> Option<Vec<(u16, u16
         })
     };
     let ((column, row, a), (goal, end, b)) = (place(from)?, place(to)?);
-    // Messages leave and enter beside the stream of writes, on the side that faces the other node.
+    // Messages leave and enter next to the replication stream, on the side facing the other node.
     let x = |r: Rect| r.x + (r.width / 2 + 4).min(r.width - 1);
     let gap = |row: usize, other: usize| if row >= other { row.saturating_sub(1) } else { row };
     let (leaves, enters) = (p.gaps.get(gap(row, end))?, p.gaps.get(gap(end, row))?);
@@ -474,7 +474,7 @@ fn route(m: &Model, p: &Picture, from: usize, to: usize) -> Option<Vec<(u16, u16
     Some(cells)
 }
 
-/// Draws the trail of a message. Returns its label with the position.
+/// Draws a message's trail, and returns its label and where to put it.
 fn fly(m: &Model, frame: &mut Frame<'_>, p: &Picture, message: &Message) -> Option<(Rect, String, Ink)> {
     let cells = route(m, p, message.from, message.to)?;
     let (text, ink) = match message.kind {
@@ -484,7 +484,7 @@ fn fly(m: &Model, frame: &mut Frame<'_>, p: &Picture, message: &Message) -> Opti
         MessageKind::Vote => (localized("yes", "同意").get(m.lang).to_string(), Ink::Good),
         MessageKind::Slot(slot) => (localized("slot {0}", "槽 {0}").with(m.lang, &[&slot]), Ink::Accent),
     };
-    // A PING without a reply stops in front of the other node.
+    // An unanswered PING stops just short of its target.
     let head = match message.kind {
         MessageKind::Ping => cells.iter().rposition(|(_, y)| p.gaps.contains(y)).unwrap_or(0),
         _ => (cells.len() - 1) * message.way as usize / 1000,
@@ -494,7 +494,7 @@ fn fly(m: &Model, frame: &mut Frame<'_>, p: &Picture, message: &Message) -> Opti
         frame.buffer_mut()[(x, y)].set_char('·').set_style(m.theme.style(ink));
     }
     let (x, y) = cells[head];
-    // Text only fits between the rows of nodes. Elsewhere, the message is a diamond.
+    // A label only fits between the rows of nodes. Elsewhere, draw the message as a diamond.
     let text = if p.gaps.contains(&y) { text } else { "◆".to_string() };
     let wide = width(&text) as u16;
     let x = x.saturating_sub(wide / 2).min(area.right().saturating_sub(wide));
@@ -535,7 +535,7 @@ fn steps(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Describes a step of a failover and the reason for its duration, in the terms of Redis Cluster or of Sentinel.
+/// Describes a failover step and why it takes as long as it does, in Redis Cluster or Sentinel terms.
 fn step(m: &Model, failover: &Failover, what: StepKind) -> Localized {
     let is_cluster = !m.shot.slots.is_empty();
     match what {

@@ -1,4 +1,4 @@
-//! Draws the map of the 16,384 slots. Each cell represents a few dozen slots, in the colour and glyph of their owner.
+//! Draws the map of all 16,384 slots. Each cell covers a few dozen slots and uses their owner's colour and glyph.
 
 use ratatui::{Frame, style::Modifier, text::Span};
 
@@ -36,7 +36,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     labels(m, frame, a, cells, u32::from(width));
 }
 
-/// Returns the modifier for the number of keys in a cell: dim without keys, bold with more than twice the average.
+/// Returns the style for a cell's key density: dim if it has no keys, bold if it has more than twice the average.
 fn key_density(m: &Model, cell: usize, total: u64) -> Modifier {
     let keys = m.keys_by_cell.get(cell).copied().unwrap_or(0);
     match keys * m.keys_by_cell.len() as u64 {
@@ -64,7 +64,7 @@ pub fn run_style(m: &Model, run: &SlotRun) -> (char, ratatui::style::Style) {
     }
 }
 
-/// Writes the owners' names at the beginning of their slots, if there is space.
+/// Labels the start of each slot range with its owner's name, if there is room.
 fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
     for run in &m.shot.slots {
         let Some(owner) = run.owner else { continue };
@@ -82,7 +82,7 @@ fn labels(m: &Model, frame: &mut Frame<'_>, a: &Areas, cells: u32, width: u32) {
     }
 }
 
-/// Lists the owners with their numbers of slots.
+/// Lists the slot owners with their slot counts.
 fn legend(m: &Model, room: usize) -> Vec<Span<'static>> {
     let mut spans = Vec::new();
     let mut used = 0;

@@ -1,4 +1,4 @@
-//! Panels that consist of text.
+//! Draws the text-only panels.
 
 use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
@@ -26,7 +26,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             _ => all.push(line.into_iter().map(|(text, ink)| m.theme.span(text, ink)).collect()),
         }
     }
-    // Columns are filled one after the other. If not all lines fit, the user can scroll.
+    // Fill the columns left to right. If the lines don't all fit, the user can scroll.
     let rows = all.len().div_ceil(usize::from(columns)).max(usize::from(area.height)).max(1);
     for (i, part) in all.chunks(rows).enumerate() {
         let (x, width) = (area.x + i as u16 * width, width.saturating_sub(u16::from(columns > 1)));

@@ -41,7 +41,7 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
     let nodes = &m.shot.nodes;
     let mut out = Vec::new();
     let mut shown = vec![false; nodes.len()];
-    // The role of a stopped master is unknown, but its replicas still name it.
+    // A stopped master's role is unknown, but its replicas still list it as their master.
     let leads = |n: &NodeView| {
         n.role == Role::Master
             || (n.role == Role::Unknown && nodes.iter().any(|r| r.master.as_ref() == Some(&n.name)))
@@ -153,14 +153,14 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
     Line::from(spans)
 }
 
-/// Returns the number of a node's slots in the observer's view.
+/// Returns how many slots a node owns, according to the observer.
 fn owned(m: &Model, i: usize) -> u32 {
     let mine = m.shot.slots.iter().filter(|r| r.owner == Some(i));
     mine.map(|r| u32::from(r.last - r.first) + 1).sum()
 }
 
-/// Returns a node's slots as short text. For [`Observer::Truth`], these are the slots that the node itself claims, because
-/// two masters may claim the same slots until they hear of each other.
+/// Formats a node's slots compactly. For [`Observer::Truth`], these are the slots that the node itself claims, because two
+/// masters may claim the same slots until they hear from each other.
 fn ranges(m: &Model, i: usize) -> String {
     let claimed = match (m.observer, m.shot.nodes[i].host) {
         (Observer::Truth, Some(host)) => m.timeline().world().claimed(host),
@@ -182,7 +182,7 @@ fn cell(m: &Model) -> u16 {
     if m.nodes() <= 12 { 3 } else { 2 }
 }
 
-/// Returns a matrix with the connections between all nodes, and their faults.
+/// Returns a matrix of the links between all nodes, showing any faults.
 fn links(m: &Model) -> Vec<Line<'static>> {
     let t = m.theme;
     let n = m.nodes();
@@ -234,14 +234,14 @@ fn link(m: &Model, a: usize, b: usize) -> (char, Ink) {
         (_, _, true, _) => ('«', Ink::Accent),
         _ if l.slow.0 > 0 => ('~', Ink::Warn),
         (.., 2..) => ('═', Ink::Good),
-        // Outside a cluster, nodes need only one connection.
+        // Without cluster mode there is no bus, so having fewer than two bus connections is normal.
         (.., 0 | 1) if m.shot.slots.is_empty() => ('─', Ink::Good),
         (.., 1) => ('─', Ink::Warn),
         (.., 0) => ('·', Ink::Warn),
     }
 }
 
-/// Lists up to 40 cut or slow links, if there is no space for the matrix.
+/// Lists up to 40 cut or slow links. Used when there is no room for the matrix.
 fn broken_links(m: &Model) -> Vec<Line<'static>> {
     let all = &m.details.links;
     let whole = all.iter().filter(|l| l.bus >= 2).count();

@@ -11,10 +11,10 @@ pub enum ConnState {
     Established,
 }
 
-/// Acknowledgements of the data that the client end sends.
+/// ACK state for the data sent by the client end.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Acks {
-    /// When the sender gets the acknowledgement of all its data. `MAX` if that is not known yet.
+    /// When the sender will have all its data acknowledged, or `MAX` if that is not known yet.
     pub(super) acked_at: SimTime,
     pub(super) last_received: SimTime,
     /// Microseconds from `last_received` to the delayed acknowledgement. Zero if there is nothing to acknowledge.
@@ -39,9 +39,9 @@ const WINDOW: u32 = 100 << 10;
 pub(super) const LOCAL_ACK: Dur = Dur::us(4);
 
 impl Acks {
-    /// Updates the estimate of a full segment's length when a segment is received. A longer segment raises it. Two shorter
-    /// segments in a row with the same length lower it to that length. The second one is then not acknowledged as soon as it
-    /// is read, because more data may follow.
+    /// Updates the estimate of the full segment length when a segment arrives. A longer segment raises it. Two consecutive
+    /// shorter segments of equal length lower it to that length, and the second is then not acknowledged on read, because more
+    /// data may follow.
     /// linux: tcp_measure_rcv_mss
     pub(super) fn measure(&mut self) {
         let len = std::mem::take(&mut self.on_way);
@@ -75,9 +75,9 @@ impl Acks {
 pub struct Conn {
     pub hosts: [HostId; 2],
     pub tags: [u32; 2],
-    /// When the last message of each side arrives.
+    /// Arrival time of the last message sent by each side.
     pub last_arrival: [SimTime; 2],
-    /// For each side, when all data that it has sent so far has left its host. Only relevant if the bandwidth is limited.
+    /// For each side, the time at which it finishes transmitting everything sent so far. Only relevant if bandwidth is limited.
     pub(super) wire_busy: [SimTime; 2],
     pub(super) acks: Acks,
     pub(super) rng: Counter,
@@ -93,11 +93,11 @@ pub(super) mod bit {
     /// The connection exists, so its id is in use.
     pub const USED: u16 = 1;
     pub const ESTABLISHED: u16 = 1 << 1;
-    /// A cluster bus link. Nagle's algorithm applies to its client end.
+    /// The connection is a cluster bus link, so Nagle's algorithm applies to its client end.
     pub const BUS: u16 = 1 << 2;
     /// The ends are in different zones.
     pub const ZONES: u16 = 1 << 3;
-    /// Interactive mode: the server end replies quickly, so its kernel delays acknowledgements to send them with data.
+    /// Interactive mode: the server end replies quickly, so its kernel delays ACKs to piggyback them on data.
     /// linux: inet_csk_in_pingpong_mode
     pub const INTERACTIVE: u16 = 1 << 4;
     /// The client is a real program outside the simulation. Shares its bit with `INTERACTIVE`, which only bus links use.
@@ -106,10 +106,10 @@ pub(super) mod bit {
     pub const OPEN: u16 = 1 << 5;
     /// Data that this side sent was lost and has to be retransmitted.
     pub const STUCK: u16 = 1 << 7;
-    /// This side has messages that wait to be sent or retransmitted.
+    /// This side has messages waiting to be sent or retransmitted.
     pub const WAITING: u16 = 1 << 9;
-    /// The lowest bit of a 5-bit counter. While connecting, it counts retransmitted SYNs. Later, it holds the number of
-    /// segments from the client end that the server's kernel will still acknowledge immediately.
+    /// The lowest bit of a 5-bit counter. While connecting, it counts SYN retransmissions. After that, it holds the number of
+    /// quick ACKs that the server's kernel has left.
     pub const COUNT: u16 = 1 << 11;
 }
 
@@ -144,7 +144,7 @@ impl Conn {
     pub fn is_real(&self) -> bool {
         self.bits & (bit::BUS | bit::REAL) == bit::REAL
     }
-    /// Returns whether `side` has not closed the connection.
+    /// Returns whether `side` still has its end of the connection open.
     pub fn open(&self, side: usize) -> bool {
         self.is(bit::OPEN << side)
     }
@@ -171,7 +171,7 @@ impl Conn {
     pub fn side_of(&self, host: HostId) -> usize {
         usize::from(self.hosts[CLIENT] != host)
     }
-    /// Returns whether Nagle's algorithm applies to `side`: only to the client end of a bus link.
+    /// Returns whether Nagle's algorithm applies to `side`, which is true only for the client end of a bus link.
     pub fn has_nagle(&self, side: usize) -> bool {
         side == CLIENT && self.is_bus()
     }
@@ -181,11 +181,11 @@ impl Conn {
         let held = (bit::STUCK | bit::WAITING) << side;
         self.bits & (bit::ESTABLISHED | held) == bit::ESTABLISHED && !self.holds(side, now)
     }
-    /// Returns whether Nagle's algorithm holds back a small segment of `side` now.
+    /// Returns whether Nagle's algorithm would currently hold back a small segment from `side`.
     pub fn holds(&self, side: usize, now: SimTime) -> bool {
         self.has_nagle(side) && self.acks.acked_at > now
     }
-    /// Returns when the client end gets the acknowledgement of all its data, or `MAX` if that is not known yet.
+    /// Returns when the client end will have all its data acknowledged, or `MAX` if that is not known yet.
     pub fn acked_at(&self) -> SimTime {
         self.acks.acked_at
     }
@@ -199,7 +199,7 @@ impl Conn {
             self.write = write;
         }
     }
-    /// Notes that the server end sends data, which arrives at `arrival` and also acknowledges the client's data.
+    /// Records that the server end sent data, which arrives at `arrival` and piggybacks an ACK for the client's data.
     /// linux: tcp_event_data_sent
     pub(super) fn piggyback(&mut self, now: SimTime, arrival: SimTime) {
         self.see_delayed_ack(now);
@@ -216,7 +216,7 @@ impl Conn {
     #[inline]
     pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
         let size = u64::from(bytes) * 1_000_000;
-        // Less than 1 us counts as zero, which saves the division.
+        // Anything under 1 us rounds down to zero, so skip the division.
         let on_wire = Dur(if size < bandwidth { 0 } else { size / bandwidth });
         let busy = &mut self.wire_busy[side];
         if on_wire == Dur::ZERO && *busy <= at {

@@ -1,8 +1,8 @@
-//! Latency, loss and bandwidth of a network without faults.
+//! Latency, loss and bandwidth of a fault-free network.
 
 use crate::base::{Dur, Quantiles};
 
-/// The properties of a network without faults.
+/// The properties of a fault-free network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetModel {
     pub preset: &'static str,
@@ -10,20 +10,20 @@ pub struct NetModel {
     pub latency: Quantiles,
     /// One-way latency between hosts in different zones.
     pub latency_zones: Quantiles,
-    /// Whether messages arrive sooner if the reader was idle only briefly, because waking it takes most of the latency. Does
-    /// not apply to the cluster bus, where processing the packet takes most of the latency.
+    /// Whether latency is dominated by waking the reader, so that messages arrive sooner if it was only briefly idle. Does not
+    /// apply to the cluster bus, where packet processing dominates.
     pub wakes: bool,
     /// Lost packets per million.
     pub loss_ppm: u32,
-    /// Bytes per second of one connection. Zero means unlimited.
+    /// Bandwidth per connection, in bytes per second. Zero means unlimited.
     pub bandwidth: u64,
-    /// Bytes of data in a full segment.
+    /// Maximum segment size, in bytes of payload.
     pub mss: u16,
     /// If set, host names do not resolve while their node is down, as in Kubernetes. A failed lookup takes this long.
     pub lost_names: Option<Dur>,
 }
 
-/// Payload of a 1,500-byte packet, the maximum on Ethernet.
+/// TCP payload of a 1,500-byte packet, which is the Ethernet MTU.
 const ETHERNET_MSS: u16 = 1448;
 
 impl NetModel {

@@ -6,7 +6,7 @@ use crate::redis::{bus::node::flag, data::keyspace::Object};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// The belief of one node about another.
+/// What one node believes about another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Belief {
     pub opinion: Opinion,
@@ -22,19 +22,19 @@ pub struct Belief {
     pub is_self: bool,
 }
 
-/// The beliefs of all nodes about all nodes, in the order of the plan.
+/// What every node believes about every other, in plan order.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Beliefs {
     /// One row per node, with its beliefs about all nodes. `None` if the node is down or not a cluster node.
     pub rows: Vec<Option<Vec<Option<Belief>>>>,
 }
 
-/// The belief of one node about a slot.
+/// What one node believes about a slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SlotBelief {
     pub believer: HostId,
     pub owner: Option<HostId>,
-    /// `configEpoch` of the owner, according to the node in `believer`.
+    /// The owner's `configEpoch`, according to `believer`.
     pub epoch: u64,
     pub migrating_to: Option<HostId>,
     pub importing_from: Option<HostId>,
@@ -46,7 +46,7 @@ impl Beliefs {
     pub fn get(&self, believer: usize, about: usize) -> Option<Belief> {
         *self.rows.get(believer)?.as_ref()?.get(about)?
     }
-    /// Returns whether running nodes disagree about the failure, role or master of the node with index `about`.
+    /// Returns whether running nodes disagree about the failure state, role or master of the node at index `about`.
     pub fn differ_about(&self, about: usize) -> bool {
         let all = || (0..self.rows.len()).filter_map(|i| self.get(i, about));
         let Some(a) = all().find(|b| !b.is_self) else { return false };
@@ -101,7 +101,7 @@ impl World {
         self.servers().filter_map(of).collect()
     }
 
-    /// Returns up to `at_most` keys of a slot from the data of a node.
+    /// Returns up to `at_most` of the keys that a node stores in a slot.
     pub fn keys_of_slot(&self, host: HostId, slot: u16, at_most: usize) -> Vec<String> {
         let Some(server) = self.server(host) else { return Vec::new() };
         let keys = server.db.keys_in_slot(slot);

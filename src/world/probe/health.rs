@@ -49,13 +49,14 @@ impl Overall {
 pub struct Health {
     pub overall: Overall,
     pub issues: Vec<String>,
-    /// Whether the node refuses commands (its `cluster_state` is not ok) although `overall` is not [`Overall::Unhealthy`].
+    /// Whether the node is refusing commands (its `cluster_state` is not ok) even though `overall` is not
+    /// [`Overall::Unhealthy`].
     pub hides_a_failure: bool,
 }
 
 impl Health {
-    /// Judges the health of a cluster from CLUSTER INFO, by the rule at the top of this file. If several checks find a
-    /// problem, the last one determines the result.
+    /// Assesses cluster health from CLUSTER INFO, using the rule in the module documentation. If several checks find a problem,
+    /// the last one determines the result.
     pub fn of(info: &ClusterInfo) -> Health {
         Health::described_in(info, Lang::En)
     }
@@ -102,7 +103,7 @@ impl fmt::Display for Health {
 }
 
 impl World {
-    /// Returns the health that a monitor reads from this node, or `None` if the node does not reply.
+    /// Returns the health that a monitor would report after querying this node, or `None` if the node does not reply.
     pub fn health(&self, host: HostId) -> Option<Health> {
         self.health_in(host, Lang::En)
     }
@@ -130,7 +131,7 @@ mod tests {
         let of = |i: ClusterInfo| Health::of(&i);
         assert_eq!(of(info(true, 16_384, 0, 0)).overall, Overall::Healthy);
         assert_eq!(of(info(false, 16_384, 0, 5_461)).overall, Overall::Unhealthy);
-        // A third of the slots is on nodes marked PFAIL, and the cluster still counts as healthy.
+        // A third of the slots are on PFAIL nodes, yet the cluster still counts as healthy.
         assert_eq!(of(info(true, 16_384, 5_461, 0)).overall, Overall::Healthy);
         // The node refuses all commands, but the cluster counts only as degraded.
         let hidden = of(info(false, 16_383, 0, 0));

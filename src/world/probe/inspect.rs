@@ -1,4 +1,4 @@
-//! All details of one node or of one link, as lines of text.
+//! Detailed information about one node or link, as lines of text.
 
 use std::fmt::Display;
 
@@ -9,12 +9,12 @@ use crate::redis::{repl::LinkState, server::Server};
 use crate::trace::{HostId, text::cannot_said};
 use crate::world::{World, net::ConnState};
 
-/// A line with a name and a value. The value of a heading is empty.
+/// A name-value line. Headings have an empty value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub name: String,
     pub value: String,
-    /// Whether the value is good or bad news; `None` if neither.
+    /// Whether the value indicates a healthy or an unhealthy state. `None` if it is neutral.
     pub level: Option<HealthLevel>,
 }
 
@@ -25,11 +25,11 @@ pub struct LinkView {
     pub b: HostId,
     /// Number of cluster bus connections that are up. Normally two.
     pub bus: u8,
-    /// Whether data is in flight or waits to be sent, from a to b, and from b to a.
+    /// Whether data is in flight or queued, from a to b and from b to a.
     pub moving: [bool; 2],
     /// Whether packets are dropped from a to b, and from b to a.
     pub cut: [bool; 2],
-    /// Latency that a fault adds.
+    /// Extra latency added by a fault.
     pub slow: Dur,
 }
 
@@ -37,7 +37,7 @@ fn entry(name: &str, value: impl Display) -> Entry {
     Entry { name: name.to_string(), value: value.to_string(), level: None }
 }
 
-/// Builds a list of entries with names in one language.
+/// Builds a list of entries whose names are in the given language.
 struct Entries {
     lang: Lang,
     all: Vec<Entry>,
@@ -50,7 +50,7 @@ impl Entries {
     fn add(&mut self, name: Localized, value: impl Display) {
         self.all.push(entry(name.get(self.lang), value));
     }
-    /// Adds a field with a name from Redis, which is not translated.
+    /// Adds a field under its Redis name, which is not translated.
     fn field(&mut self, name: &str, value: impl Display) {
         self.all.push(entry(name, value));
     }

@@ -12,14 +12,14 @@ use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 use crate::world::plan::{NodeSpec, Plan};
 use crate::world::timeline::Timeline;
 
-/// The state of a node during a part of the run.
+/// A node's state during one interval of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LaneState {
     pub process: Process,
     pub role: Role,
     /// Whether the node reports cluster_state:ok.
     pub state_ok: bool,
-    /// Whether a full resynchronization is in progress.
+    /// Whether a full resynchronisation is in progress.
     pub syncing: bool,
     /// Number of running nodes that consider this node PFAIL.
     pub suspected_by: u16,
@@ -53,15 +53,15 @@ pub struct Mark {
 /// The history of one node.
 #[derive(Clone, Debug, Default)]
 pub struct Lane {
-    /// Each state with the time from which it applies.
+    /// The node's states, each with its start time.
     pub states: Vec<(SimTime, LaneState)>,
     pub marks: Vec<Mark>,
-    /// Changes in what others believe about the node: the time, the other node, and whether that node now considers it FAIL
-    /// (`true`), PFAIL (`false`) or neither (`None`).
+    /// Changes in other nodes' opinions of this one, as (time, other node, opinion). The opinion is `Some(true)` for FAIL,
+    /// `Some(false)` for PFAIL and `None` for neither.
     pub opinions: Vec<(SimTime, HostId, Option<bool>)>,
 }
 
-/// The times of one failover. `None` if a phase has not been reached, or was not observed.
+/// The timestamps of one failover's phases. Each is `None` if the phase has not been reached or was not observed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FailoverPhases {
     pub victim: HostId,
@@ -75,7 +75,7 @@ pub struct FailoverPhases {
     /// When the winner's election began. With sentinels, when the latest election began, even if nobody has won yet.
     pub election: Option<SimTime>,
     pub won: Option<SimTime>,
-    /// The latest time at which a node or sentinel learned about the new master, or a node reported ok again.
+    /// The last time a node or sentinel learned of the new master, or a node's cluster state returned to ok.
     pub spread: Option<SimTime>,
 }
 
@@ -99,7 +99,7 @@ impl FailoverPhases {
         }
         out
     }
-    /// Returns the first and the last known time.
+    /// Returns the earliest and latest of the known timestamps.
     pub fn extent(&self) -> Option<(SimTime, SimTime)> {
         let times = [self.fault, self.suspected, self.failed, self.election, self.won, self.spread];
         times.into_iter().flatten().next().zip(times.into_iter().flatten().next_back())
@@ -115,7 +115,7 @@ pub struct Lanes {
     pub lanes: Vec<Lane>,
     pub failovers: Vec<FailoverPhases>,
     addresses: Vec<Addr>,
-    /// Whether each node is outside of the cluster, such as a sentinel.
+    /// For each node, whether it is not a cluster node, as with a sentinel.
     bare: Vec<bool>,
     /// Events that started a disagreement between nodes about a failure, the owner of slots, or the cluster state.
     pub disagreements: Vec<FactId>,
@@ -124,11 +124,10 @@ pub struct Lanes {
     states_differ: bool,
     /// Number of facts read so far.
     done: usize,
-    /// Whether a node considers another one FAIL (`true`) or PFAIL (`false`). The key is the suspected node, then the
-    /// observer.
+    /// Current suspicions, keyed by (suspected node, observer): `true` for FAIL, `false` for PFAIL.
     opinions: BTreeMap<(HostId, HostId), bool>,
     faults: BTreeMap<HostId, SimTime>,
-    /// When each link between nodes was cut, by sender and receiver.
+    /// When each link was cut, keyed by (sender, receiver).
     cuts: BTreeMap<(HostId, HostId), SimTime>,
     elections: BTreeMap<HostId, SimTime>,
 }
@@ -163,16 +162,16 @@ impl Lanes {
         self.done
     }
 
-    /// Returns the state of a node at a time.
+    /// Returns a node's state at time `t`.
     pub fn at(&self, node: usize, t: SimTime) -> LaneState {
         let states = &self.lanes[node].states;
         states[states.partition_point(|(at, _)| *at <= t).saturating_sub(1)].1
     }
 
-    /// Returns the history of a node as another node sees it, except for the role, which is always the actual one.
+    /// Returns the history of `node` as seen by `by`, except for the role, which is always the actual one.
     ///
-    /// The process counts as up while the other node runs, and as off otherwise. `suspected_by` and `failed_by` are 1 if the
-    /// other node considers this node PFAIL or FAIL.
+    /// The process is shown as up while `by` is running, and as off otherwise. `suspected_by` and `failed_by` are 1 if `by`
+    /// considers the node PFAIL or FAIL, respectively.
     pub fn as_seen(&self, node: usize, by: usize) -> Vec<(SimTime, LaneState)> {
         let lane = &self.lanes[node];
         if node == by {
@@ -209,7 +208,7 @@ impl Lanes {
         out
     }
 
-    /// Reads all events up to the formation of the deployment, then sets the nodes' initial roles, which no event contains.
+    /// Reads all events up to the formation of the deployment, then sets the nodes' initial roles, which are not in the trace.
     pub fn begin(&mut self, run: &Timeline, formed: SimTime, roles: &[Role]) {
         let upto = run.record().partition_point(|e| e.at <= formed);
         self.read(&run.record()[..upto], run.names());
@@ -218,12 +217,12 @@ impl Lanes {
         }
     }
 
-    /// Sets the role that a node has from `at` on.
+    /// Sets a node's role from time `at` onwards.
     pub fn set_role(&mut self, node: usize, at: SimTime, role: Role) {
         self.change(HostId::new(node), at, |s| s.role = role);
     }
 
-    /// Reads the facts that are new since the last call. `events` are all facts of the run.
+    /// Processes the facts added since the last call. `events` is the run's complete trace.
     pub fn read(&mut self, events: &[Event], names: &Registry) {
         for (i, e) in events.iter().enumerate().skip(self.done) {
             self.read_fact(FactId::new(i), e, names);
@@ -234,7 +233,8 @@ impl Lanes {
 
     fn change(&mut self, host: HostId, at: SimTime, f: impl Fn(&mut LaneState)) {
         let Some(lane) = self.lanes.get_mut(host.index()) else { return };
-        // The end of a slow command is recorded in advance, so there may be later states. The change applies to them, too.
+        // The end of a slow command is recorded in advance, so there may already be later states. Apply the change to those
+        // too.
         let later = lane.states.partition_point(|(since, _)| *since <= at);
         lane.states[later..].iter_mut().for_each(|(_, state)| f(state));
         let (last_at, last) = lane.states[later - 1];
@@ -287,7 +287,7 @@ impl Lanes {
 
     fn process(&mut self, host: HostId, at: SimTime, process: Process) {
         self.change(host, at, |s| s.process = process);
-        // The opinions of a node count only while it runs.
+        // A node's opinions only count while it is running.
         let about: Vec<HostId> =
             self.opinions.keys().filter(|(_, holder)| *holder == host).map(|(about, _)| *about).collect();
         about.into_iter().for_each(|a| self.recount(a, at));
@@ -316,7 +316,7 @@ impl Lanes {
             Fact::Ready { .. } | Fact::SentinelNote(SentinelNote::Running { .. }) => {
                 self.process(host, at, Process::Up);
                 if self.bare.get(host.index()).copied().unwrap_or(false) {
-                    // A node outside the cluster has no cluster state, so it counts as ok.
+                    // A node without cluster mode has no cluster state, so it counts as ok.
                     self.change(host, at, |s| s.state_ok = true);
                 }
             }
@@ -419,7 +419,7 @@ impl Lanes {
         host.index() < self.lanes.len() && self.now(host).role == Role::Master && !self.is_replaced(host)
     }
 
-    /// Returns whether another node has replaced this one. A late failure report then does not start a new failover.
+    /// Returns whether another node has replaced this one, in which case a late failure report does not start a new failover.
     fn is_replaced(&self, host: HostId) -> bool {
         let last = self.failovers.iter().rfind(|f| f.victim == host || f.winner == Some(host));
         last.is_some_and(|f| f.victim == host && f.is_over())
@@ -430,7 +430,7 @@ impl Lanes {
         self.addresses.iter().position(|a| *a == addr).map(HostId::new)
     }
 
-    /// Reads an event of a sentinel. S_DOWN counts as PFAIL, and O_DOWN as FAIL.
+    /// Processes a sentinel event, treating S_DOWN as PFAIL and O_DOWN as FAIL.
     fn sentinel(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
         let about = e.about.as_ref().and_then(|s| Some((self.host_at(s.at)?, s.kind == Watched::Master)));
         match (e.event, about) {
@@ -522,7 +522,7 @@ impl Lanes {
         (0..self.lanes.len()).map(HostId::new).filter(|&h| self.now(h).process == Process::Up)
     }
 
-    /// Extends recent failovers to `at`, the time when a node reports ok again. Does nothing if another running node does not report ok.
+    /// Extends recent failovers to `at`, when a node's cluster state returned to ok, provided that all running nodes now report ok.
     fn spread(&mut self, at: SimTime) {
         let all =
             (0..self.lanes.len()).map(|i| self.now(HostId::new(i))).all(|s| s.state_ok || !s.process.runs());

@@ -1,7 +1,7 @@
-//! Cluster bus packets of a short period, for a space-time diagram.
+//! The cluster bus packets in a short time window, for a space-time diagram.
 //!
-//! There are too many packets to record all of them, so a copy of the world replays the period. Sent and received packets
-//! are matched in order, per pair of nodes, type and length.
+//! There are too many packets to record them all, so a copy of the world replays the window. Sends are matched to receives in
+//! order, for each combination of node pair, type and length.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -15,14 +15,14 @@ use crate::world::timeline::{Replay, Timeline};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Flight {
     pub from: HostId,
-    /// `None` if the addressed node id no longer exists.
+    /// The destination host, or `None` if the destination node id no longer exists.
     pub to: Option<HostId>,
     /// The message type, from `redis::bus::packet::kind`.
     pub kind: u16,
     pub bytes: u32,
-    /// When the packet was sent. `None` if that was before the period.
+    /// When the packet was sent, or `None` if that was before the replayed window.
     pub sent: Option<SimTime>,
-    /// When the packet was received. `None` if that was not within the period.
+    /// When the packet was received, or `None` if it was not received within the replayed window.
     pub read: Option<SimTime>,
 }
 
@@ -50,19 +50,19 @@ impl Search {
         Search(timeline.replay(from, to, Level::Packet))
     }
 
-    /// Replays at most `events` events. When the replay is complete, returns all packets in order of time.
+    /// Replays at most `events` events. Once the replay is complete, returns all packets in chronological order.
     pub fn go_on(&mut self, events: u64) -> Option<Vec<Flight>> {
         let step = |w: &mut World| _ = w.step();
         self.0.go_on(events, step).then(|| recorded(&self.0.world().trace.events, &self.0.world().names))
     }
 }
 
-/// Returns all packets that are sent or received after `from`, up to `to`, in order of time.
+/// Returns all packets sent or received after `from` and up to `to`, in chronological order.
 pub fn flights(timeline: &Timeline, from: SimTime, to: SimTime) -> Vec<Flight> {
     Search::new(timeline, from, to).go_on(u64::MAX).unwrap_or_default()
 }
 
-/// Extracts the packets from a trace of [`Level::Packet`].
+/// Extracts the packets from a trace recorded at [`Level::Packet`].
 pub fn recorded(events: &[Event], names: &Registry) -> Vec<Flight> {
     let mut out: Vec<Flight> = Vec::new();
     let mut open: BTreeMap<(HostId, HostId, u16, u32), VecDeque<usize>> = BTreeMap::new();

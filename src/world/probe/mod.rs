@@ -70,7 +70,7 @@ impl World {
             _ => None,
         }
     }
-    /// Returns the runs of redis-cli in the order of their start.
+    /// Returns the redis-cli invocations, in the order they were started.
     pub fn tools(&self) -> impl Iterator<Item = &Admin> {
         self.hosts.iter().filter_map(|h| match &h.program {
             Some(Program::Admin(a)) => Some(&**a),
@@ -83,7 +83,7 @@ impl World {
             _ => None,
         }
     }
-    /// Returns the nodes of the plan, without clients and tools.
+    /// Returns the plan's nodes, excluding clients and tools.
     pub fn node_hosts(&self) -> impl Iterator<Item = HostId> + use<> {
         (0..self.plan.nodes.len()).map(HostId::new)
     }
@@ -95,9 +95,9 @@ impl World {
 
 /// Returns whether the deployment is formed, by the same rule as `cluster_recorder.py`.
 ///
-/// All nodes run and report cluster_state:ok, see no failures, and agree on roles and slots. All replicas are in sync.
-/// Sentinels know the whole deployment, except with [`Formation::Replicas`], which does not wait for them. Nodes that a step
-/// starts later do not count.
+/// All nodes must be running, report cluster_state:ok, see no failures, and agree on roles and slots. All replicas must be in
+/// sync. Sentinels must know the whole deployment, except with [`Formation::Replicas`], which does not wait for them. Nodes
+/// that are started later by a step are ignored.
 pub fn is_stable(w: &World) -> bool {
     unsettled(w, None).is_none() && sentinels_are_ready(w)
 }
@@ -106,8 +106,8 @@ pub(super) fn sentinels_are_ready(w: &World) -> bool {
     w.plan.formation == Formation::Replicas || w.sentinels_lack().next().is_none()
 }
 
-/// Returns a server that is not ready yet, if there is one. Checks the previous result `before` first, because that server
-/// is often still not ready.
+/// Returns a server that is not ready yet, if any. Checks `before` (the previous result) first, since it is often still not
+/// ready.
 pub(super) fn unsettled(w: &World, before: Option<HostId>) -> Option<HostId> {
     let count = w.forming_servers().count();
     let first = w.forming_servers().next().and_then(|h| w.bus(h));
@@ -134,7 +134,8 @@ fn is_settled(s: &Server, count: usize, first: Option<&Bus>) -> bool {
         && bus.in_order().all(is_fine)
 }
 
-/// Lays out `n` nodes: the first `masters` share the slots as redis-cli would, and the others are their replicas in turn.
+/// Lays out `n` nodes: the first `masters` split the slots as redis-cli would, and the rest are assigned round-robin as
+/// replicas.
 pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
     let masters = masters.clamp(1, n.max(1));
     let node_layout = |i: u32| match i.checked_sub(masters) {
@@ -147,7 +148,7 @@ pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
     (0..n).map(node_layout).collect()
 }
 
-/// Writes the nodes.conf of a formed cluster to the disk of each node that starts without a step. Config epochs begin at 1.
+/// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config epochs begin at 1.
 pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
     let plan = w.plan.clone();
     let forming = plan.nodes.iter().enumerate().filter(|(_, node)| node.start.is_by_itself());

@@ -1,4 +1,4 @@
-//! The view of a deployment that is not a cluster but has masters, replicas and sentinels. Shows the true state, or what one node knows.
+//! The view of a non-cluster deployment of masters, replicas and sentinels. Shows either the true state or what one node knows.
 
 use super::view::{ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags};
 use crate::base::{Id, Lang, localized};
@@ -14,12 +14,12 @@ impl World {
         self.plan.nodes.iter().any(|n| n.conf.cluster_enabled && n.sentinel.is_none())
     }
 
-    /// Returns the node of the plan at an address.
+    /// Returns the node in the plan that has this address.
     pub fn host_at(&self, addr: Addr) -> Option<HostId> {
         self.plan.nodes.iter().position(|n| n.is_at(addr.ip, addr.port)).map(HostId::new)
     }
 
-    /// Returns the node at an address, or the last one that was there before it moved.
+    /// Returns the node at an address, falling back to the last node that moved away from it.
     pub fn last_host_at(&self, addr: Addr) -> Option<HostId> {
         let now = self.plan.nodes.iter().position(|n| n.addr() == addr).map(HostId::new);
         now.or_else(|| self.former.get(&addr).copied())
@@ -126,7 +126,7 @@ impl World {
         }
     }
 
-    /// Judges the health of the deployment, which should have exactly one running master.
+    /// Assesses the health of the deployment, which should have exactly one running master.
     fn watched_health(&self, observer: Observer, runs: bool, nodes: &[NodeView], lang: Lang) -> Health {
         use HealthLevel::{Degraded, Healthy, Unhealthy};
         let is_up = |n: &&NodeView| match observer {

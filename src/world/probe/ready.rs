@@ -1,6 +1,7 @@
-//! Checks whether the sentinels are ready, that is, know all running processes that concern them.
+//! Checks whether the sentinels are ready, meaning that they have discovered all the running processes relevant to them.
 //!
-//! Leftovers in their configuration do not matter: real sentinels run for years with a replica or another sentinel that no longer exists.
+//! Stale entries in their configuration are ignored: real sentinels run for years with entries for replicas or sentinels that no longer
+//! exist.
 
 use std::sync::Arc;
 
@@ -22,14 +23,15 @@ pub(crate) enum Lack {
     Connection { group: Arc<str>, to: Addr },
     /// The sentinel does not know all sentinels that monitor this master. `known` and `of` include the sentinel itself.
     Sentinels { group: Arc<str>, known: usize, of: usize },
-    /// The sentinel knows a different number of replicas than the master has.
+    /// The number of replicas that the sentinel knows differs from the number that the master has.
     Replicas { master: Addr, known: usize, of: usize },
     /// The sentinel `with` monitors a different address under the same name, or knows a different number of replicas.
     Agreement { group: Arc<str>, with: HostId },
 }
 
 impl World {
-    /// Returns whether the node is expected to run. False only if a step has to start it and it is [`Power::Stopped`] now.
+    /// Returns whether the node is expected to be running. False only if it needs a step to start it and is currently
+    /// [`Power::Stopped`].
     pub(super) fn takes_part(&self, h: HostId) -> bool {
         self.plan.nodes[h.index()].start.is_by_itself() || self.hosts[h].power != Power::Stopped
     }
@@ -63,7 +65,7 @@ impl World {
         let sentinels = sentinels.filter(|&x| match with_id(&s.instances[x].runid) {
             0 => self.exists(s, x),
             1 => true,
-            // Several sentinels with the same id displace each other, so the connections to them come and go.
+            // Sentinels that share an id keep replacing each other, so connections to them come and go.
             _ => false,
         });
         let replicas = || group.replicas.iter().copied().filter(|&x| self.exists(s, x));
@@ -97,7 +99,7 @@ impl World {
         out
     }
 
-    /// Returns whether an instance that a sentinel knows belongs to the running deployment.
+    /// Returns whether an instance known to a sentinel is part of the running deployment.
     fn exists(&self, s: &Sentinel, x: InstanceId) -> bool {
         self.host_at(s.instances[x].addr).is_some_and(|h| self.takes_part(h))
     }

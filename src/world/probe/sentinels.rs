@@ -8,7 +8,7 @@ use crate::redis::sentinel::state::{Group, InstanceId, State};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// A running timeout of a sentinel, such as `down-after`.
+/// A sentinel timeout that is currently counting down, such as `down-after`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wait {
     pub name: &'static str,
@@ -22,12 +22,13 @@ pub struct WatchedView {
     pub name: String,
     pub s_down: bool,
     pub o_down: bool,
-    /// For another sentinel, whether it reports the master as down.
+    /// If this is another sentinel, whether it reports the master as down.
     pub agrees: bool,
-    /// For another sentinel, the sentinel that it voted for.
+    /// If this is another sentinel, the sentinel it voted for.
     pub voted_for: Option<String>,
-    /// The time that sentinels compare with `down-after-milliseconds`. It counts from the oldest unanswered PING. If there
-    /// is none, it counts from the last reply while the link is down, and is zero while the link is up.
+    /// How long the instance has been silent, as compared against `down-after-milliseconds`. Measured from the oldest
+    /// unanswered PING. With no PING outstanding, it is measured from the last reply if the link is down, and is zero if the
+    /// link is up.
     pub silent: Dur,
     /// Replication offset of a replica.
     pub offset: u64,
@@ -41,7 +42,7 @@ pub struct GroupView {
     pub name: String,
     pub master: WatchedView,
     pub quorum: i64,
-    /// Number of sentinels with a vote, including this one.
+    /// Number of sentinels eligible to vote, including this one.
     pub voters: usize,
     /// Number of sentinels that consider the master down, including this one.
     pub agreeing: usize,

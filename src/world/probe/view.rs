@@ -1,4 +1,4 @@
-//! The deployment at one moment: the true state, or what one node believes.
+//! A snapshot of the deployment: either the true state, or what one node believes.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::slot::SLOTS;
 use crate::trace::{HostId, NodeId};
 use crate::world::{World, host::Power};
 
-/// The point of view.
+/// Whose view of the deployment is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observer {
     /// The true state, which no node knows completely.
@@ -33,7 +33,7 @@ pub enum Process {
 }
 
 impl Process {
-    /// Returns the English name of the state, which is a single word.
+    /// Returns the state's one-word English name.
     pub fn word(self) -> &'static str {
         self.text().en
     }
@@ -67,7 +67,7 @@ pub enum Role {
     Unknown,
 }
 
-/// A node's opinion on whether another node has failed. The variants are sorted by severity.
+/// A node's opinion on whether another node has failed. The variants are ordered by severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Opinion {
     Fine,
@@ -102,7 +102,7 @@ pub struct NodeView {
     pub role: Role,
     /// For a replica, the name of its master.
     pub master: Option<String>,
-    /// The true state of the node's process, whatever the observer believes.
+    /// The true state of the node's process, regardless of what the observer believes.
     pub process: Process,
     /// The observer's opinion. For [`Observer::Truth`], the most severe opinion of any running node.
     pub opinion: Opinion,
@@ -116,7 +116,7 @@ pub struct NodeView {
     pub epoch: u64,
     /// Replication offset in bytes.
     pub offset: i64,
-    /// For a replica, how many bytes its data is behind its master's.
+    /// For a replica, its replication lag in bytes.
     pub lag: Option<i64>,
     pub slots: u16,
     /// Whether the observer has a link to the node. For [`Observer::Truth`], whether a replica is in sync with its master.
@@ -133,7 +133,7 @@ pub enum SlotState {
     Served,
     /// The owner is suspected (PFAIL).
     Suspected,
-    /// The owner is FAIL. For [`Observer::Truth`], its process does not respond.
+    /// The owner is marked FAIL or, for [`Observer::Truth`], its process is not responding.
     Failed,
     Unassigned,
 }
@@ -143,7 +143,7 @@ pub enum SlotState {
 pub struct SlotRun {
     pub first: u16,
     pub last: u16,
-    /// Index into [`ClusterView::nodes`].
+    /// The owner, as an index into [`ClusterView::nodes`].
     pub owner: Option<usize>,
     pub state: SlotState,
 }
@@ -152,11 +152,10 @@ pub struct SlotRun {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HealthLevel {
     Healthy,
-    /// Not all slots are assigned. In a deployment without a cluster, there are several masters, or a sentinel considers a
-    /// node down.
+    /// Not all slots are assigned. Without cluster mode: there are several masters, or a sentinel considers a node down.
     Degraded,
-    /// The cluster state is fail, or slots have no available owner. In a deployment without a cluster, no master is
-    /// available. Also used for the view of a node that is not running.
+    /// The cluster state is fail, or some slots have no available owner. Without cluster mode: no master is available. Also
+    /// used when the observing node is not running.
     Unhealthy,
 }
 
@@ -170,7 +169,7 @@ impl HealthLevel {
     }
 }
 
-/// The health of a cluster, with the numbers of CLUSTER INFO that it is based on.
+/// The health of a cluster, with the CLUSTER INFO figures that it is based on.
 ///
 /// For [`Observer::Truth`], slots whose owner does not respond count as failed, and the state is ok if all running nodes report
 /// ok.
@@ -194,14 +193,14 @@ impl Health {
     }
 }
 
-/// The state of the whole deployment at one moment, as the observer sees it.
+/// A snapshot of the whole deployment, as the observer sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterView {
     pub at: SimTime,
     pub observer: Observer,
     /// Whether the observer is running.
     pub observer_runs: bool,
-    /// The nodes in the order of the plan, then node ids without a host.
+    /// The nodes in plan order, followed by any node ids that have no host.
     pub nodes: Vec<NodeView>,
     /// All slots in order. Empty if the deployment is not a cluster.
     pub slots: Vec<SlotRun>,

@@ -1,11 +1,11 @@
-//! The remaining time until a node or sentinel suspects a silent one.
+//! How long it will be before a node or sentinel starts to suspect a silent peer.
 
 use crate::base::{Dur, Id};
 use crate::redis::sentinel::state::flag::S_DOWN;
 use crate::trace::HostId;
 use crate::world::World;
 
-/// A node that waits for another's reply.
+/// A node that is waiting for a reply from another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wait {
     pub by: HostId,
@@ -15,7 +15,7 @@ pub struct Wait {
 }
 
 impl World {
-    /// Returns each pair of nodes in which one waits for the other's reply and does not suspect it yet.
+    /// Returns every pair of nodes in which one is waiting for the other's reply but does not suspect it yet.
     pub fn waits(&self) -> Vec<Wait> {
         let mut out = Vec::new();
         for by in self.node_hosts() {

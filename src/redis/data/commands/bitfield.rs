@@ -40,7 +40,7 @@ impl Field {
             _ => return Err(error(wrong)),
         };
         let bits = integer(&kind[1..]).filter(|bits| (1..=max).contains(bits)).ok_or_else(|| error(wrong))?;
-        // `#2` is the third integer of this width.
+        // An offset of the form `#N` is counted in fields of this width, not in bits.
         let (unit, digits) = offset.strip_prefix(b"#").map_or((1, offset), |digits| (bits, digits));
         let at = integer(digits).and_then(|n| n.checked_mul(unit)).and_then(|n| usize::try_from(n).ok());
         let at = at.filter(|at| at >> 3 < MAX_LEN);

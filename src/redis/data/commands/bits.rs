@@ -96,7 +96,7 @@ pub fn bitpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     let to = granted!(args.get(4).map_or(Ok(-1), |w| int(w)));
     let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else { return Some(Value::Int(-1)) };
     for at in from >> 3..=to >> 3 {
-        // Invert the byte to find a zero, so that the search is always for a one.
+        // When looking for a zero, invert the byte so that the search is always for a one.
         let mut byte = if on { value[at] } else { !value[at] };
         if at == from >> 3 {
             byte &= 0xff >> (from & 7);
@@ -108,7 +108,7 @@ pub fn bitpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
             return Some(Value::Int(at as i64 * 8 + i64::from(byte.leading_zeros())));
         }
     }
-    // Without an explicit end, the string is treated as if zeros followed it.
+    // Without an explicit end, the string is treated as padded with zeros on the right.
     Some(Value::Int(if on || args.len() > 4 { -1 } else { to as i64 + 1 }))
 }
 

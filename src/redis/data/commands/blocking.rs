@@ -1,4 +1,4 @@
-//! Commands that pop from the first non-empty key of several: LMPOP, ZMPOP, and the blocking ones like BLPOP.
+//! Commands that pop from the first non-empty key in a list of keys: LMPOP, ZMPOP, and blocking commands such as BLPOP.
 
 use super::lists::{is_left, move_element, pop_elements};
 use super::zsets::{double, pop_members};
@@ -7,7 +7,7 @@ use super::{
     variants, wrong_type,
 };
 
-/// The elements to pop, and their destination.
+/// Describes what to pop and where it goes.
 #[derive(Clone, Debug)]
 pub struct Pop {
     pub kind: Kind,
@@ -73,8 +73,8 @@ pub fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &Bytes, pop: &Pop) 
     Ok(Value::Array(std::iter::once(Value::bulk(key)).chain(reply).collect()))
 }
 
-/// Pops from the first key that exists. If there is none, blocks the client until the deadline. Returns null instead if
-/// `deadline_ms` is `None`, or in a transaction or script.
+/// Pops from the first key that exists, or else blocks the client until the deadline. Returns null instead of blocking if
+/// `deadline_ms` is `None`, or inside a transaction or script.
 ///
 /// redis: blockingPopGenericCommand, blockingGenericZpopCommand, blmoveGenericCommand, mpopGenericCommand @7.0.15
 fn pop_or_block(
@@ -102,7 +102,7 @@ fn pop_or_block(
     }
 }
 
-/// Parses a timeout in seconds. Returns the deadline in ms of Unix time, or 0 for none.
+/// Parses a timeout in seconds. Returns the deadline as a Unix time in ms, or 0 for no timeout.
 ///
 /// redis: getTimeoutFromObjectOrReply @7.0.15
 fn deadline(cx: &Cx<'_>, seconds: &[u8]) -> Result<u64, Value> {

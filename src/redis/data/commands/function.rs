@@ -1,5 +1,5 @@
-//! The subcommands of FUNCTION that redis-cli needs to add a node, because it copies the cluster's functions to the new
-//! node. The simulator has no functions, so the copy is always empty.
+//! The FUNCTION subcommands that redis-cli uses to copy the cluster's functions to a node it is adding. The simulator does not
+//! support functions, so the copy is always empty.
 
 use super::super::keyspace::rdb::{seal, verify};
 use super::{Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, refuse, shown, sub};

@@ -56,7 +56,7 @@ reads! { Object::hash;
 /// HGETALL key
 ///
 /// redis: genericHgetallCommand @7.0.15
-/// deviates: fields of a large hash come in the order of a fixed hash function; the hash function of Redis has a random seed.
+/// deviates: fields of a large hash are ordered by a fixed hash function; Redis seeds its hash function randomly.
 pub fn hgetall(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let hash = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::hash));
     let pairs = hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (Value::bulk(&**k), Value::bulk(&**v)));

@@ -154,8 +154,7 @@ pexpireat = expire_generic(PXAT);
 /// Converts a key's expiry time and the current time, both in ms, to the reply.
 type Format = fn(u64, u64) -> u64;
 
-/// Implements TTL and its variants. `format` calculates the reply from the expiry and the current time, which are both in
-/// ms of Unix time.
+/// Implements TTL and its variants. `format` computes the reply from the expiry and the current time, both as Unix times in ms.
 ///
 /// redis: ttlGenericCommand @7.0.15
 fn ttl_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, format: Format) -> Reply {
@@ -189,7 +188,7 @@ pub fn persist(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
 /// KEYS pattern
 ///
 /// redis: keysCommand @7.0.15
-/// deviates: keys come in the order of slots and a fixed hash; the hash of Redis has a random seed.
+/// deviates: keys are ordered by slot, then by a fixed hash; Redis seeds its hash function randomly.
 pub fn keys(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let now = cx.now.ms();
     let matches =
@@ -200,7 +199,7 @@ pub fn keys(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
 /// redis: randomkeyCommand, dbRandomKey @7.0.15
 /// deviates: every key is equally likely; Redis picks a random bucket first.
 pub fn randomkey(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    // After 100 tries, a replica returns an expired key. It cannot delete expired keys, and may have no other keys.
+    // A replica cannot delete expired keys and may have no live ones, so after 100 tries it returns an expired key.
     for tries in 0.. {
         if s.visible_keys(&s.db).0 == 0 {
             break;

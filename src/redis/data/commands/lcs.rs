@@ -36,7 +36,7 @@ struct Match {
     len: usize,
 }
 
-/// Returns the longest common subsequence, and its parts that are contiguous in both strings. The last part comes first.
+/// Returns the longest common subsequence and its contiguous matching runs, last run first.
 fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
     let (mut i, mut j) = (a.len(), b.len());
     let (mut text, mut matches) = (Vec::new(), Vec::<Match>::new());

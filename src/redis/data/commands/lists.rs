@@ -29,7 +29,7 @@ variants! {
     rpushx = push(false, true);
 }
 
-/// Removes up to `count` elements from an end of a list, and returns them.
+/// Removes and returns up to `count` elements from one end of a list.
 pub(super) fn pop_elements(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -168,7 +168,7 @@ pub(super) fn is_left(word: &[u8]) -> Result<bool, Value> {
     }
 }
 
-/// Moves an element between two lists. For each list, `left` tells whether to use its head or its tail.
+/// Moves an element between two lists. `left` selects the head (true) or tail (false) of the source and the destination.
 ///
 /// redis: lmoveGenericCommand @7.0.15
 pub(super) fn move_element(
@@ -183,7 +183,7 @@ pub(super) fn move_element(
     }
     typed(s.lookup_write(cx, caller, to), Object::list)?;
     let item = if from == to {
-        // Rotate in place, so that a list with one element is not deleted in between.
+        // Rotate in place, so that a single-element list is not deleted between the pop and the push.
         change_existing(s, cx, caller, from, LIST, |list| {
             let item = list.pop(left[0])?;
             list.push(item.clone(), left[1]);

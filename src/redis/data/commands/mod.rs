@@ -30,7 +30,7 @@ use crate::redis::server::commands::{
 use crate::redis::{Cx, request::Command, server::Server};
 use crate::resp::{Protocol, Value, integer};
 
-/// Defines commands that call the same function and only differ in its last arguments.
+/// Defines commands that share one function and differ only in the trailing arguments passed to it.
 macro_rules! variants {
     ($($name:ident = $function:ident($($argument:expr),+);)+) => {$(
         pub fn $name(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -52,14 +52,14 @@ macro_rules! reads {
 }
 use reads;
 
-/// A type of collection, and the accessor for its contents.
+/// A collection type, paired with the accessor for its contents.
 type View<T> = (Kind, fn(&mut Object) -> Option<&mut T>);
 
 pub(super) fn wrong_type() -> Value {
     Value::error("WRONGTYPE Operation against a key holding the wrong kind of value")
 }
 
-/// Parses an integer of at least 1, or fails with the message `why`.
+/// Parses a positive integer, or fails with the message `why`.
 pub(super) fn positive(word: &[u8], why: &str) -> Result<usize, Value> {
     not_negative(word, why).and_then(|n| if n == 0 { Err(error(why)) } else { Ok(n) })
 }
@@ -97,11 +97,11 @@ impl Server {
         self.client(caller.conn).is_some_and(|c| c.protocol == Protocol::Resp3)
     }
 
-    /// Returns up to `count` different random indexes below `len`, in ascending order. If `count` is negative, returns
-    /// `-count` indexes, which may repeat.
+    /// Returns up to `count` distinct random indexes below `len`, in ascending order. If `count` is negative, returns `-count`
+    /// indexes, which may repeat.
     ///
     /// redis: srandmemberWithCountCommand, hrandfieldWithCountCommand @7.0.15
-    /// deviates: returns at most 1,048,576 elements that may repeat.
+    /// deviates: a negative count yields at most 1,048,576 elements.
     pub(super) fn random_indexes(&mut self, len: usize, count: i64) -> Vec<usize> {
         if len == 0 {
             return Vec::new();
@@ -123,7 +123,7 @@ impl Server {
     }
 }
 
-/// Returns the value as the type that a command works on, or WRONGTYPE. redis: checkType @7.0.15
+/// Downcasts a value to the type that the command expects, or fails with WRONGTYPE. redis: checkType @7.0.15
 pub(super) fn typed<'a, T: ?Sized>(
     found: Option<&'a Object>,
     view: fn(&'a Object) -> Option<&'a T>,
@@ -131,7 +131,7 @@ pub(super) fn typed<'a, T: ?Sized>(
     found.map(|object| view(object).ok_or_else(wrong_type)).transpose()
 }
 
-/// Changes the collection of a key. Creates a missing key if `change` adds elements.
+/// Modifies the collection stored at `key`. A missing key is created if `change` adds elements.
 pub(super) fn change<T, R>(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -155,7 +155,7 @@ pub(super) fn change<T, R>(
     Ok(done.expect("it is there"))
 }
 
-/// Changes the collection of a key, and deletes the key if no element is left. Returns `None` if the key is missing.
+/// Modifies the collection stored at `key`, and deletes the key if it ends up empty. Returns `None` if the key is missing.
 pub(super) fn change_existing<T, R>(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -185,7 +185,7 @@ pub(super) fn signal_modified(s: &mut Server, key: &[u8], elements: u64) {
     }
 }
 
-/// Removes elements from a collection with `remove`, which returns their number. Replies with that number.
+/// Calls `remove` on a collection and replies with the number of elements it removed.
 fn remove_elements<T>(
     s: &mut Server,
     cx: &Cx<'_>,

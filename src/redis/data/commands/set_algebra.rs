@@ -14,7 +14,7 @@ pub(super) enum Op {
     Diff,
 }
 
-/// Returns the set of each key, or `None` for a missing key.
+/// Returns the set stored at each key, or `None` for a missing key.
 fn sets(s: &mut Server, cx: &Cx<'_>, caller: Caller, keys: &[Bytes]) -> Result<Vec<Option<Object>>, Value> {
     let set = |key: &Bytes| {
         let object = s.lookup_read(cx, caller, key);
@@ -24,7 +24,7 @@ fn sets(s: &mut Server, cx: &Cx<'_>, caller: Caller, keys: &[Bytes]) -> Result<V
 }
 
 /// redis: sinterGenericCommand, sunionDiffGenericCommand @7.0.15
-/// deviates: unless all members are integers, they come in the order of a fixed hash; the hash of Redis has a random seed.
+/// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its hash function randomly.
 fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
     let set_or_empty = |o: &Option<Object>| o.as_ref().and_then(Object::set).cloned().unwrap_or_default();
     let mut all: Vec<Set> = sets.iter().map(set_or_empty).collect();
@@ -42,8 +42,8 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
             if first.len() * existing / 2 <= all.iter().map(Set::len).sum() {
                 out.add_all(first.iter().filter(|m| !rest.iter().any(|set| set.contains(m))));
             } else {
-                // This finds the same members as the other branch, but can result in another encoding. The result starts as
-                // a copy of the first set, and removing members does not change its encoding.
+                // This yields the same members as the other branch, but possibly a different encoding: the result starts as a
+                // copy of the first set, and removing members never changes the encoding.
                 out.add_all(first.iter());
                 rest.iter().flat_map(Set::iter).for_each(|m| _ = out.remove(&m));
             }

@@ -35,7 +35,7 @@ reads! { Object::set;
 /// SMEMBERS key
 ///
 /// redis: sinterCommand @7.0.15
-/// deviates: unless all members are integers, they come in the order of a fixed hash; the hash of Redis has a random seed.
+/// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its hash function randomly.
 pub fn smembers(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::set));
     Some(Value::Set(set.into_iter().flat_map(Set::iter).map(Value::Bulk).collect()))
@@ -59,7 +59,7 @@ pub fn smove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     Some(Value::Int(1))
 }
 
-/// SPOP key \[count\]. It is replicated as SREM or DEL, because a replica would pick other members.
+/// SPOP key \[count\]. Replicated as SREM or DEL, because a replica would pick different members.
 ///
 /// redis: spopCommand, spopWithCountCommand @7.0.15
 pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {

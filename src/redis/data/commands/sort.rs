@@ -89,7 +89,7 @@ fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can
         Some(Object::ZSet(set)) => set.iter().map(|(_, member)| member.clone()).collect(),
         Some(Object::Set(set)) => {
             if !sorts && o.store.is_some() {
-                // The order of a set differs between master and replica, so the stored list has to be sorted.
+                // Master and replica iterate a set in different orders, so the stored list must be sorted to match on both.
                 (sorts, o.alpha, o.by) = (true, true, None);
             }
             set.iter().map(Bytes::from).collect()
@@ -145,7 +145,7 @@ variants! {
     sort_ro = sort_generic(false);
 }
 
-/// Returns the positions of the sorted key and of the key after the last STORE. redis: sortGetKeys @7.0.15
+/// Returns the argument positions of the source key and of the last STORE destination. redis: sortGetKeys @7.0.15
 pub fn find_keys(args: &[Bytes]) -> Vec<usize> {
     let mut keys = vec![1];
     let mut i = 2;

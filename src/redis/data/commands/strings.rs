@@ -262,7 +262,7 @@ pub fn getrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     let (from, to) = (granted!(int(&args[2])), granted!(int(&args[3])));
     let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::bulk("")) };
-    // redis: getrangeCommand: unlike in LRANGE, an end before the first byte is moved to the first byte.
+    // redis: getrangeCommand: unlike in LRANGE, an end index before the first byte is clamped to the first byte.
     let len = value.len() as i64;
     if from < 0 && to < 0 && from > to {
         return Some(Value::bulk(""));
@@ -304,7 +304,7 @@ pub fn decrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     }
 }
 
-/// Sets the string of a key and its encoding. The key keeps its expiry.
+/// Stores a string with the given encoding, preserving the key's expiry.
 pub(super) fn set_string(s: &mut Server, key: &[u8], value: Bytes, encoding: StringEncoding) {
     s.db.set(key, Object::String(value));
     s.db.set_string_encoding(key, encoding);
@@ -345,7 +345,7 @@ pub(super) fn long_double(word: &[u8]) -> Result<LongDouble, Value> {
     LongDouble::parse(word).ok_or_else(|| error("value is not a valid float"))
 }
 
-/// Returns the sum as a decimal number. redis: incrbyfloatCommand @7.0.15
+/// Returns the sum formatted as a decimal string. redis: incrbyfloatCommand @7.0.15
 pub(super) fn float_sum(a: LongDouble, b: LongDouble) -> Result<String, &'static str> {
     let sum = a.plus(b);
     if sum.is_finite() { Ok(sum.text()) } else { Err("increment would produce NaN or Infinity") }

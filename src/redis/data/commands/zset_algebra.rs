@@ -61,7 +61,7 @@ struct Request {
     sources: Vec<Source>,
     aggregate: Aggregate,
     with_scores: bool,
-    /// 0 means no limit.
+    /// The value of the LIMIT option, or 0 for no limit.
     limit: usize,
 }
 

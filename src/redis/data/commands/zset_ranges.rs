@@ -17,7 +17,7 @@ enum By {
 
 #[derive(Clone, Debug)]
 enum Range<'a> {
-    /// Negative ranks count from the end.
+    /// Start and stop ranks. Negative ranks count from the end.
     Rank(i64, i64),
     Score(ScoreBound, ScoreBound),
     Lex(LexBound<'a>, LexBound<'a>),
@@ -58,7 +58,7 @@ impl<'a> LexBound<'a> {
             _ => None,
         }
     }
-    /// Returns whether `member` is in a range that starts at this bound and has no end.
+    /// Returns whether `member` satisfies this bound when it is used as the lower bound.
     fn is_below(self, member: &[u8]) -> bool {
         match self {
             LexBound::Min => true,
@@ -67,7 +67,7 @@ impl<'a> LexBound<'a> {
             LexBound::Exclusive(end) => member > end,
         }
     }
-    /// Whether a member is in range if this is the upper bound.
+    /// Returns whether `member` satisfies this bound when it is used as the upper bound.
     fn is_above(self, member: &[u8]) -> bool {
         match self {
             LexBound::Min => false,
@@ -101,8 +101,8 @@ impl<'a> Range<'a> {
         match *self {
             Range::Rank(from, to) => by_rank(set, range(set.len(), from, to), reverse),
             Range::Score(min, max) => {
-                // The set is ordered by score, then by member, and the empty member comes first. So a score with the empty
-                // member is a bound just before all members with that score.
+                // The set is ordered by score, then by member, and the empty string sorts first. So `(score, "")` is a bound
+                // just before all members with that score.
                 let from = if min.exclusive { min.score.next_up() } else { Some(min.score) };
                 let below = if max.exclusive { Some(max.score) } else { max.score.next_up() };
                 let Some(from) = from else { return Vec::new() };
@@ -144,8 +144,8 @@ fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Sc
     chosen
 }
 
-/// Selects a lexicographical range from members with different scores. Redis documents the result as unspecified. Like
-/// Redis, this starts at the first member within one bound, and stops before the next one beyond the other bound.
+/// Selects a lexicographical range when the members' scores differ, a case that Redis documents as unspecified. Like Redis, it
+/// starts at the first member that satisfies one bound and stops at the first that violates the other.
 ///
 /// redis: zzlFirstInLexRange, zzlLastInLexRange, genericZrangebylexCommand @7.0.15
 fn lex_with_different_scores<'z>(

@@ -12,8 +12,8 @@ pub(super) fn double(score: Score) -> Value {
     Value::Double(score.text())
 }
 
-/// Builds a reply with members and optionally their scores. If `nested`, as in RESP3, each member and its score form an
-/// array.
+/// Builds a reply listing members, optionally with their scores. If `nested` is set (RESP3), each member and its score form a
+/// separate array.
 pub(super) fn members_reply<'a>(
     members: impl Iterator<Item = (Score, &'a [u8])>,
     with_scores: bool,
@@ -47,7 +47,7 @@ enum Added {
     New(Score),
     Updated(Score),
     Unchanged(Score),
-    /// Refused by an option such as NX.
+    /// Skipped because of an option such as NX.
     Refused,
 }
 

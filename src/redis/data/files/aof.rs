@@ -1,4 +1,4 @@
-//! Append-only files of commands.
+//! Reads and writes the commands in an append-only file.
 
 use memchr::memchr;
 
@@ -34,7 +34,7 @@ impl<'a> AofReader<'a> {
         }
         let expected = "expected a command, which begins with '*' and the number of its words";
         let count = self.number(&mut at, b'*', expected)?;
-        // Allocate nothing in advance, because the count may be wrong.
+        // Don't preallocate, because the count may be corrupt.
         let mut words = Vec::new();
         for _ in 0..count {
             let len = self.number(&mut at, b'$', "expected a word, which begins with '$' and its length")?;
@@ -87,7 +87,8 @@ pub struct AofWriter {
 }
 
 impl AofWriter {
-    /// Appends a command for a database to `out`, after a SELECT if needed. With `now`, in Unix seconds, also writes timestamps.
+    /// Appends a command for database `db` to `out`, preceded by a SELECT if needed. If `now` (Unix seconds) is given, also
+    /// writes timestamp annotations.
     ///
     /// redis: feedAppendOnlyFile, genAofTimestampAnnotationIfNeeded @7.0.15
     pub fn push(&mut self, out: &mut Vec<u8>, db: u32, command: &[Bytes], now: Option<u64>) {

@@ -1,5 +1,4 @@
-//! The manifest of the append-only files. It lists the base file, and the incremental files with the commands that follow
-//! the base file's data.
+//! The AOF manifest, which lists the base file and the incremental files to replay on top of it.
 
 use super::{FileError, Position};
 use crate::redis::AofImage;
@@ -19,7 +18,7 @@ pub struct Part {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Manifest {
     pub base: Option<Part>,
-    /// Files that a rewrite has replaced, and that will be deleted.
+    /// Files superseded by a rewrite and awaiting deletion.
     pub history: Vec<Part>,
     /// The incremental files, which contain commands, in ascending order.
     pub commands: Vec<Part>,
@@ -41,7 +40,7 @@ impl Manifest {
         Manifest { base: Some(part(image.sequence, "base.rdb")), history: Vec::new(), commands }
     }
 
-    /// Returns a manifest for the single append-only file that servers before Redis 7 wrote. It becomes the base file.
+    /// Returns a manifest that uses a single pre-Redis 7 append-only file as its base file.
     ///
     /// redis: aofUpgradePrepare @7.0.15
     pub fn of_single(appendfilename: &str) -> Manifest {

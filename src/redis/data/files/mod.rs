@@ -14,7 +14,7 @@ mod tests;
 
 use std::fmt;
 
-/// A file is invalid or truncated.
+/// An error for an invalid or truncated file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct FileError {
     /// The name of the file, or empty if only one file was read.
@@ -29,7 +29,7 @@ pub struct FileError {
 pub enum Position {
     /// The offset in bytes.
     Byte(u64),
-    /// The line number, which starts at 1.
+    /// The 1-based line number.
     Line(usize),
 }
 

@@ -7,7 +7,7 @@ use crate::base::{Bytes, Hex, Release};
 use crate::redis::data::keyspace::rdb::{Input, Output, Reason, TRUNCATED, VERSION, checksum, kind, kind_of};
 use crate::redis::{Databases, Keyspace, Rdb, ReplId, registry::NodeName};
 
-/// The versions that can be read. Redis 3.2 to 7.2 write them.
+/// The RDB versions that can be read, as written by Redis 3.2 to 7.2.
 const SUPPORTED: std::ops::RangeInclusive<u16> = 7..=11;
 const MAGIC: &[u8] = b"REDIS";
 
@@ -30,11 +30,11 @@ mod opcode {
 #[derive(Clone, Debug)]
 pub struct RdbFile {
     pub rdb: Rdb,
-    /// The code of each function library. The simulator ignores it, but writes it back.
+    /// The source code of each function library. The simulator does not use it, but preserves it when writing.
     pub libraries: Vec<Bytes>,
     /// When the file was written, in Unix seconds.
     pub written: u64,
-    /// The memory that the server used, in bytes.
+    /// The server's memory usage when the file was written, in bytes.
     pub used_memory: u64,
     /// Whether the file is the base of an append-only file.
     pub is_base: bool,
@@ -174,12 +174,12 @@ pub enum Item<'a> {
     End,
 }
 
-/// A key with its value, which is not parsed yet.
+/// A key and its unparsed value.
 #[derive(Debug)]
 pub struct Entry<'a> {
     pub db: u32,
     pub key: Vec<u8>,
-    /// In ms of Unix time.
+    /// The expiry as a Unix time in ms.
     pub expire_at: Option<u64>,
     kind: u8,
     pub value: &'a [u8],
@@ -224,8 +224,7 @@ impl Entry<'_> {
     }
 }
 
-/// Reads an RDB file item by item. The input can be incomplete. If an error has `truncated` set, the caller can try again
-/// with more bytes.
+/// A streaming RDB parser that reads one item at a time. If an error has `truncated` set, the caller can retry with more bytes.
 #[derive(Clone, Debug)]
 pub struct RdbReader {
     /// The number of bytes read.
@@ -262,7 +261,7 @@ impl RdbReader {
         }
     }
 
-    /// Reads the header if there is no reader yet, or else the next item. Returns `None` for the header.
+    /// Reads the next item. If `reader` is `None`, reads the header to initialise it instead, and returns `None`.
     pub fn step<'a>(
         reader: &mut Option<RdbReader>,
         rest: &mut &'a [u8],
@@ -334,7 +333,7 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
     }
 }
 
-/// Decodes the ID of a module: nine letters of six bits, and a version. See `moduleTypeNameByID`.
+/// Decodes a module's name from its ID, which packs nine 6-bit characters and a version. See `moduleTypeNameByID`.
 fn module_name(id: u64) -> String {
     const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     (0..9).rev().map(|i| char::from(LETTERS[(id >> (10 + 6 * i)) as usize & 63])).collect()

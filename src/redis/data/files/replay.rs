@@ -1,4 +1,4 @@
-//! Restores the data from append-only files, by running their commands on a server outside any simulated world.
+//! Restores a dataset by replaying append-only files on a server outside any simulated world.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -13,8 +13,8 @@ use crate::redis::{
 };
 use crate::trace::{FactId, HostId, Level, Trace};
 
-/// The name of a truncated file, and the length of its valid part. The caller has to shorten the file to this length,
-/// because the server appends to it.
+/// The name of a truncated file and the length of its valid prefix. The caller must truncate the file to this length, because
+/// the server will append to it.
 pub type Truncation = (String, u64);
 
 /// Reads the files of a manifest. `open` returns the contents of a file. `allow_truncated` is the setting
@@ -57,13 +57,13 @@ pub fn load(
     Ok((image, truncation))
 }
 
-/// Runs the commands of several files, one file after the other.
+/// Replays the commands from a sequence of files.
 pub struct Replay {
     server: Server,
     env: Env,
 }
 
-/// The values that a [`Cx`] refers to. The server is the only process, so there are no other hosts.
+/// Owns the values that a [`Cx`] borrows. The server is the only process, so there are no other hosts.
 struct Env {
     names: Registry,
     trace: Trace,
@@ -110,7 +110,7 @@ impl Default for Replay {
             rewrite: Quantiles::default(),
         };
         env.names.add_host("files", Ipv4Addr::LOCALHOST);
-        // Allow any number of databases here. The server that receives the data checks their number.
+        // Allow any number of databases here. The server that receives the data enforces its own limit.
         let mut conf = Config::default();
         conf.databases = u32::MAX;
         let mut server = env.run(|cx| Server::boot(cx, Arc::new(conf), &Disk::default(), 1));
@@ -120,12 +120,12 @@ impl Default for Replay {
 }
 
 impl Replay {
-    /// Runs the commands of an append-only file, which may begin with an RDB part. Returns the length of the valid part of
-    /// the file. It is shorter than the file only if the file is truncated and `allow_truncated` is set.
+    /// Replays an append-only file, which may begin with an RDB preamble. Returns the length of its valid prefix, which is the
+    /// whole file unless the file is truncated and `allow_truncated` is set.
     ///
     /// redis: loadSingleAppendOnlyFile @7.0.15
-    /// deviates: ignores an incomplete transaction. If the file ends within a command, Redis keeps the beginning of the
-    /// transaction in the file, and later treats the commands after it as part of the transaction.
+    /// deviates: ignores an incomplete transaction. If the file ends mid-command, Redis leaves the start of the transaction in
+    /// the file and treats commands appended later as part of it.
     pub fn file(&mut self, file: &[u8], allow_truncated: bool) -> Result<usize, FileError> {
         let mut reader = AofReader::new(file, 0);
         // Every file starts in database 0.

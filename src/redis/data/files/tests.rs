@@ -49,7 +49,7 @@ fn sample_rdb(databases: Databases) -> RdbFile {
     }
 }
 
-/// Writes commands for two databases, with a transaction.
+/// Builds an AOF that writes to two databases and includes a transaction.
 fn sample_aof() -> Vec<u8> {
     let mut writer = AofWriter::default();
     let mut out = Vec::new();

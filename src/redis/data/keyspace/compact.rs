@@ -5,7 +5,7 @@
 use super::Bytes;
 use crate::resp::integer;
 
-/// Why a value is invalid. Error messages end with this.
+/// The reason a value is invalid, used as the last part of an error message.
 pub type Reason = &'static str;
 pub const TRUNCATED: Reason = "it is truncated";
 const CORRUPT: Reason = "its listpack, ziplist or intset is corrupt";
@@ -225,7 +225,7 @@ pub fn from_intset(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
 mod tests {
     use super::*;
 
-    /// Parses the example in `ziplist.c`, and an entry of every other encoding.
+    /// Parses the example from `ziplist.c`, plus one entry for each remaining encoding.
     #[test]
     fn parses_a_ziplist() {
         let words = |blob: &[u8]| -> Vec<String> {

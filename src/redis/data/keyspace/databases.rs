@@ -13,7 +13,7 @@ use crate::slot::{SlotSet, key_slot};
 pub struct Databases {
     pub(super) selected: Keyspace,
     number: u32,
-    /// All databases except the selected one. A database that is missing here is empty.
+    /// All databases except the selected one. A database with no entry is empty.
     others: BTreeMap<u32, Keyspace>,
     /// Slots that are being imported, with the id of each migration. Clients can't see their keys yet.
     pub(crate) arrivals: Vec<(ReplId, Arc<SlotSet>)>,
@@ -64,8 +64,8 @@ impl Databases {
         }
     }
 
-    /// Selects the data of database `next`, and stores the previously selected data as database `last`. The journal stays
-    /// with the selected database.
+    /// Selects database `next` and stores the previously selected one under `last`. The journal is carried over
+    /// to the newly selected database.
     #[cold]
     fn exchange(&mut self, next: u32, last: u32) {
         let next = self.others.remove(&next).unwrap_or_default();
@@ -94,7 +94,7 @@ impl Databases {
         self.others.iter().map(|(&number, db)| (number, db))
     }
 
-    /// Iterates over the databases with keys, in ascending order.
+    /// Iterates over the non-empty databases in ascending order.
     pub fn each(&self) -> impl Iterator<Item = (u32, &Keyspace)> {
         let below = self.others().take_while(|&(number, _)| number < self.number);
         let above = self.others().skip_while(|&(number, _)| number < self.number);
@@ -125,7 +125,7 @@ impl Databases {
         self.each().map(|(_, db)| db.count_in_slot(slot)).sum()
     }
 
-    /// Iterates over the slots that have keys in any database. The selected database's slots come first. Both parts are in
+    /// Iterates over the slots that have keys in any database: first the selected database's slots, then the rest, each in
     /// ascending order.
     pub fn used_slots(&self) -> impl Iterator<Item = u16> + '_ {
         let others = self.others().flat_map(|(_, db)| db.used_slots());
@@ -135,7 +135,7 @@ impl Databases {
         self.selected.used_slots().chain(rest)
     }
 
-    /// Removes the keys of a slot from every database and returns their number. redis: delKeysInSlot @7.0.15
+    /// Removes a slot's keys from every database and returns how many were removed. redis: delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
         let (here, mut removed) = (self.number, 0);
         for number in self.each().map(|(number, _)| number).collect::<Vec<_>>() {
@@ -166,7 +166,7 @@ impl Databases {
         self.arrivals.iter().for_each(|(_, slots)| all.insert_all(slots));
         all
     }
-    /// Whether clients can't see the key yet.
+    /// Returns whether the key is hidden from clients because its slot is still being imported.
     pub(crate) fn hides(&self, key: &[u8]) -> bool {
         !self.arrivals.is_empty() && self.arrivals.iter().any(|(_, slots)| slots.contains(key_slot(key)))
     }

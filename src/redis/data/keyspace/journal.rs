@@ -1,8 +1,8 @@
-//! Records changes to a dataset, so that an earlier state can be restored. The simulator uses this to find out what an
-//! append-only file contains, which matters only when the process restarts.
+//! An undo journal from which earlier states of a dataset can be restored. The simulator uses it to reconstruct the contents of
+//! an append-only file, which are only needed when the process restarts.
 //!
-//! A snapshot after each write to the file would be simpler, but every write would then copy nodes of the [`Trie`]. That took
-//! a third more instructions in a scenario with `appendonly yes`.
+//! Taking a snapshot after each write to the file would be simpler, but every write would then copy [`Trie`] nodes. That cost a
+//! third more instructions in a scenario with `appendonly yes`.
 
 use std::collections::VecDeque;
 
@@ -70,7 +70,7 @@ fn record_key(journal: &mut Arc<Journal>, expires: &Trie<u64>, key: &Bytes, entr
 }
 
 impl Keyspace {
-    /// Drops all states before this moment.
+    /// Discards the journal entries from before `moment`.
     pub fn forget_before(&mut self, moment: Moment) {
         let Some(journal) = self.journal.as_mut().map(Arc::make_mut) else { return };
         let outdated = (moment.0.saturating_sub(journal.dropped) as usize).min(journal.changes.len());
@@ -78,12 +78,12 @@ impl Keyspace {
         journal.dropped += outdated as u64;
     }
 
-    /// Drops all earlier states, and stops recording changes.
+    /// Discards the journal and stops recording changes.
     pub fn forget(&mut self) {
         self.journal = None;
     }
 
-    /// Whether changes are recorded.
+    /// Returns whether changes are being journalled.
     pub fn remembers(&self) -> bool {
         self.journal.is_some()
     }
@@ -153,15 +153,15 @@ impl Keyspace {
 }
 
 impl Databases {
-    /// Starts or continues recording changes, so that [`at`](Self::at) can return to the current state.
+    /// Starts the journal if needed, and returns a marker from which [`at`](Self::at) can restore the current state.
     pub fn remember(&mut self) -> Moment {
         let number = self.number();
         let new = || Arc::new(Journal { selected: number, latest: number, ..Journal::default() });
         self.selected.journal.get_or_insert_with(new).now()
     }
 
-    /// Returns the state at a moment, with database 0 selected. If that state was dropped, returns the earliest one that is
-    /// left.
+    /// Reconstructs the dataset as of `moment`, with database 0 selected. If the journal no longer reaches back that far,
+    /// returns the earliest state available.
     pub fn at(&self, moment: Moment) -> Databases {
         let mut then = self.snapshot();
         let Some(journal) = &self.journal else { return then };

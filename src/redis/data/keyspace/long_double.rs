@@ -48,7 +48,7 @@ impl LongDouble {
         let (mantissa, exponent) = (bits as u64, (bits >> 64) as i32 & 0x7fff);
         let exponent = exponent - 16_383 - 63;
         if exponent >= 0 {
-            // A whole number: print all of its digits, 4,933 at most.
+            // The value is an integer, so print all of its digits (at most 4,933).
             return format!("{:5000.5000}", self.0);
         }
         let shift = exponent.unsigned_abs();

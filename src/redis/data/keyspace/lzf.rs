@@ -1,12 +1,12 @@
-//! LZF, which compresses long strings in the RDB format. The output is the same as in Redis, byte for byte, which no crate
-//! offers. Compressed data consists of runs of literals, and references to earlier bytes.
+//! LZF compression, used for long strings in the RDB format. The output matches Redis byte for byte, which no existing crate
+//! does. Compressed data consists of literal runs and back-references.
 //!
 //! redis: lzf_compress, lzf_decompress @7.0.15
-//! deviates: the hash table starts empty; Redis does not initialise it, which rarely changes the output.
+//! deviates: the hash table starts empty; Redis leaves it uninitialised, which occasionally changes the output.
 
-/// The maximum distance from a reference back to the bytes that it repeats.
+/// The maximum distance of a back-reference.
 const MAX_DISTANCE: usize = 1 << 13;
-/// The maximum number of bytes that a reference repeats.
+/// The maximum length of a back-reference, in bytes.
 const MAX_MATCH: usize = (1 << 8) + (1 << 3);
 /// The maximum number of literals in a run.
 const MAX_RUN: usize = 1 << 5;
@@ -18,7 +18,7 @@ fn slot(text: &[u8], at: usize) -> usize {
     (h >> 8).wrapping_sub(h.wrapping_mul(5)) as usize & (TABLE_SIZE - 1)
 }
 
-/// Ends a run of literals by setting the length before it. Removes an empty run.
+/// Ends a literal run by filling in its length prefix, or removes the prefix if the run is empty.
 fn end_run(out: &mut Vec<u8>, literals: usize) {
     match literals {
         0 => _ = out.pop(),
@@ -42,7 +42,7 @@ fn push_literal(out: &mut Vec<u8>, literals: &mut usize, byte: u8) {
 /// Compresses strings. The hash table is reused, because clearing it takes longer than compressing a short string.
 #[derive(Default)]
 pub struct Compressor {
-    /// The latest offset of each sequence of three bytes. Offsets continue from one string to the next, so offsets below
+    /// The most recent offset of each three-byte sequence. Offsets keep growing from one string to the next, so those below
     /// `begin` belong to earlier strings.
     table: Vec<u32>,
     begin: u32,
@@ -116,7 +116,7 @@ fn match_len(text: &[u8], earlier: usize, at: usize) -> usize {
     (3..end).find(|&len| !equal(len)).unwrap_or(end)
 }
 
-/// Decompresses a string that was `full` bytes long. Returns `None` if the input is corrupt.
+/// Decompresses a string whose original length is `full`. Returns `None` if the input is corrupt.
 pub fn decompress(compressed: &[u8], full: usize) -> Option<Vec<u8>> {
     let mut rest = compressed;
     let mut out = Vec::new();

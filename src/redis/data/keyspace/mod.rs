@@ -37,12 +37,12 @@ pub use zset::ZSet;
 pub struct Keyspace {
     /// Ordered by slot, then by hash. See [`place`].
     keys: Trie<Entry>,
-    /// Expiries in ms of Unix time.
+    /// Expiry times, as Unix times in ms.
     expires: Trie<u64>,
     /// The number of keys inserted since the database was last cleared.
     inserted: u64,
     bytes: u64,
-    /// Recent changes, if an earlier state may be needed.
+    /// The undo journal, present only while an earlier state may be needed.
     journal: Option<Arc<Journal>>,
     /// The time of the current command in Unix seconds. Keys that it reads or writes get this as their last use.
     pub(crate) now: u32,
@@ -51,7 +51,7 @@ pub struct Keyspace {
 #[derive(Clone, Debug)]
 struct Entry {
     object: Object,
-    /// The value of `Keyspace::inserted` when this key was inserted. It orders the keys of a slot.
+    /// The insertion sequence number (from `Keyspace::inserted`), which orders the keys within a slot.
     number: u64,
     encoding: StringEncoding,
     /// The time of the last use in Unix seconds. Zero for a key that was loaded from a real file and not used since.
@@ -107,7 +107,7 @@ impl Keyspace {
     pub fn string_encoding(&self, key: &[u8]) -> StringEncoding {
         self.entry(key).map_or(StringEncoding::default(), |e| e.encoding)
     }
-    /// Sets how the string of a key is encoded. This applies until the string changes.
+    /// Sets the encoding of the string stored at `key`. It lasts until the string changes.
     pub fn set_string_encoding(&mut self, key: &[u8], encoding: StringEncoding) {
         if encoding == self.string_encoding(key) {
             return;
@@ -158,7 +158,7 @@ impl Keyspace {
         self.keys.insert_at(place, key, entry);
     }
 
-    /// Removes a key with its expiry. redis: dbGenericDelete @7.0.15
+    /// Removes a key and its expiry. redis: dbGenericDelete @7.0.15
     pub fn remove(&mut self, key: &[u8]) -> Option<Object> {
         if !self.contains(key) {
             return None;
@@ -175,7 +175,7 @@ impl Keyspace {
     pub fn expires_len(&self) -> u64 {
         self.expires.len()
     }
-    /// Returns the expiry of a key in ms of Unix time. redis: getExpire @7.0.15
+    /// Returns a key's expiry as a Unix time in ms. redis: getExpire @7.0.15
     pub fn expire_at(&self, key: &[u8]) -> Option<u64> {
         if self.expires.is_empty() {
             return None;
@@ -209,8 +209,8 @@ impl Keyspace {
         self.bytes -= EXPIRY_BYTES;
         true
     }
-    /// Iterates over keys with an expiry in the order of the database, starting at the position `place`. Yields the
-    /// position, the key, and its expiry in ms of Unix time.
+    /// Iterates over the keys that have an expiry, in keyspace order, starting at position `place`. Yields the position, the
+    /// key, and its expiry as a Unix time in ms.
     pub fn expires_from(&self, place: u64) -> impl Iterator<Item = (u64, &Bytes, u64)> {
         self.expires.from_place(place).map(|(h, k, at)| (h, k, *at))
     }
@@ -239,7 +239,7 @@ impl Keyspace {
         keys.sort_unstable_by_key(|(_, entry)| std::cmp::Reverse(entry.number));
         keys.into_iter().map(|(key, _)| key).collect()
     }
-    /// Removes all keys of a slot and returns their number. redis: delKeysInSlot @7.0.15
+    /// Removes all keys in a slot and returns how many there were. redis: delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
         let keys: Vec<Bytes> = self.keys_in_slot(slot).into_iter().cloned().collect();
         keys.iter().for_each(|key| {
@@ -264,7 +264,7 @@ impl Keyspace {
     pub fn iter(&self) -> impl Iterator<Item = (&Bytes, &Object)> {
         self.keys.iter().map(|(key, entry)| (key, &entry.object))
     }
-    /// Returns the next cursor and some keys: see [`Trie::scan`].
+    /// Returns the next cursor and a batch of keys. See [`Trie::scan`].
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Vec<(&Bytes, &Object)>) {
         let (next, found) = self.keys.scan(cursor, count, |entry| entry);
         (next, found.into_iter().map(|(key, entry)| (key, &entry.object)).collect())
@@ -281,14 +281,14 @@ impl Keyspace {
 const SLOT_BITS: u32 = 14;
 const HASH_BITS: u32 = 64 - SLOT_BITS;
 
-/// Returns the position of a key in the order of the database: its slot, then the highest bits of its hash.
+/// Returns a key's sort position in the keyspace: its slot in the top bits, followed by the high bits of its hash.
 pub fn place(key: &[u8]) -> u64 {
     first_place(key_slot(key)) | trie::hash(key) >> SLOT_BITS
 }
 fn first_place(slot: u16) -> u64 {
     u64::from(slot) << HASH_BITS
 }
-/// Returns the slot of the keys at a [`place`].
+/// Extracts the slot from a [`place`].
 pub fn slot_of(place: u64) -> u16 {
     (place >> HASH_BITS) as u16
 }

@@ -1,7 +1,7 @@
-//! The values of keys: strings, lists, hashes, sets and sorted sets.
+//! Value types: strings, lists, hashes, sets and sorted sets.
 //!
-//! Small hashes and small sets of integers iterate in the same order as in Redis. Other hashes and sets iterate in the order
-//! of a fixed hash function, because the hash function of Redis has a random seed.
+//! Small hashes and small integer sets iterate in the same order as in Redis. Other hashes and sets are ordered by a fixed hash
+//! function, since Redis's own order depends on a random seed.
 
 #![allow(clippy::len_without_is_empty)] // keys are deleted with their last element
 
@@ -11,9 +11,9 @@ use super::{score::Score, trie::Trie, zset::ZSet};
 use crate::base::Bytes;
 use crate::resp::integer;
 
-/// The limits for a hash in a listpack: the number of fields, and the size in bytes of a field or value.
+/// Limits for a listpack-encoded hash: the number of fields, and the size in bytes of a field or value.
 /// redis: server.h hash_max_listpack_entries, hash_max_listpack_value @7.0.15
-/// deviates: the limits are those of the default configuration.
+/// deviates: the limits are fixed at their default values.
 pub const HASH_LISTPACK_ENTRIES: usize = 512;
 pub const LISTPACK_VALUE: usize = 64;
 /// redis: server.h set_max_intset_entries @7.0.15
@@ -24,10 +24,10 @@ pub const ZSET_LISTPACK_ENTRIES: usize = 128;
 /// redis: object.c OBJ_ENCODING_EMBSTR_SIZE_LIMIT @7.0.15
 const MAX_EMBSTR: usize = 44;
 
-/// Declares the collections, which are all types of values except strings: `Type "name" accessor mutable_accessor;`
+/// Declares the collection types (every value type except strings): `Type "name" accessor mutable_accessor;`
 macro_rules! collections {
     ($($type:ident $name:literal $get:ident $get_mut:ident;)*) => {
-        /// The value of a key. Cloning it copies a pointer.
+        /// The value of a key. Cloning only copies a pointer.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub enum Object {
             String(Bytes),
@@ -88,7 +88,7 @@ collections! {
     ZSet "zset" zset zset_mut;
 }
 
-/// The possible encodings of a string. They depend on the command that created it.
+/// How a string is encoded, which depends on the command that created it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum StringEncoding {
     /// `int`, `embstr` or `raw`. redis: tryObjectEncoding @7.0.15
@@ -96,15 +96,15 @@ pub enum StringEncoding {
     Shortest,
     /// `embstr` or `raw`. redis: createStringObject @7.0.15
     Text,
-    /// `raw`, after a change in place. redis: dbUnshareStringValue @7.0.15
+    /// `raw`, after an in-place modification. redis: dbUnshareStringValue @7.0.15
     Raw,
 }
 
-/// Elements, with the value of a hash field or the score of a sorted set member.
+/// A collection's elements, each paired with its value (for a hash) or its score (for a sorted set).
 type Elements = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
 impl Object {
-    /// Whether the value is a collection without elements. Keys with such values do not exist in Redis.
+    /// Whether the value is an empty collection, which Redis never keeps as a key.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -125,7 +125,7 @@ impl Object {
             Object::ZSet(_) => "skiplist",
         }
     }
-    /// Returns the next cursor and some elements, like [`Trie::scan`]. Returns all elements of a small collection at once.
+    /// Returns the next cursor and a batch of elements, like [`Trie::scan`]. A small collection is returned in one batch.
     ///
     /// redis: db.c scanGenericCommand @7.0.15
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Elements) {
@@ -157,8 +157,8 @@ impl Object {
     }
 }
 
-/// Returns the size of a string in an RDB file, with its length prefix. Ignores that Redis packs integers and
-/// compresses long strings. redis: rdbSaveLen @7.0.15
+/// Returns the size of a string in an RDB file, including its length prefix. Does not account for integer packing or
+/// compression. redis: rdbSaveLen @7.0.15
 pub fn stored(len: usize) -> u64 {
     let prefix = match len {
         0..64 => 1,

@@ -1,7 +1,7 @@
-//! The RDB format of values. RDB files contain it; DUMP, RESTORE and MIGRATE add a version and a checksum.
+//! RDB serialisation of values, as used in RDB files. DUMP, RESTORE and MIGRATE payloads add a version and a checksum.
 //!
 //! redis: createDumpPayload, rdbSaveObject, rdbLoadObject @7.0.15
-//! deviates: a list is split into nodes from its head, whatever the nodes were before.
+//! deviates: a list is split into nodes starting from its head, regardless of its previous node boundaries.
 
 use std::sync::Arc;
 
@@ -54,7 +54,7 @@ pub fn checksum(bytes: &[u8]) -> u64 {
     CRC.checksum(bytes)
 }
 
-/// Returns the payload of a reply to DUMP.
+/// Serialises a value into a DUMP payload.
 pub fn dump(object: &Object) -> Vec<u8> {
     let mut out = Output::default();
     out.bytes.push(kind_of(object));
@@ -102,7 +102,7 @@ pub fn digest_of_all(all: &Databases) -> String {
     format!("{first:016x}{second:016x}{bytes:08x}")
 }
 
-/// Checks the version and the checksum of a payload, and returns the rest. redis: verifyDumpPayload @7.0.15
+/// Checks a payload's version and checksum, and returns its body. redis: verifyDumpPayload @7.0.15
 pub fn verify(payload: &[u8]) -> Option<&[u8]> {
     let (signed, sum) = payload.split_last_chunk()?;
     let (body, version) = signed.split_last_chunk()?;
@@ -111,8 +111,7 @@ pub fn verify(payload: &[u8]) -> Option<&[u8]> {
     (version <= VERSION && (sum == 0 || sum == checksum(signed))).then_some(body)
 }
 
-/// Parses the value in a payload that [`verify`] has checked. Returns `None` if it is corrupt or has a type that the
-/// simulator lacks.
+/// Parses the body of a payload that [`verify`] has checked. Returns `None` if it is corrupt or its type is unsupported.
 pub fn restore(body: &[u8]) -> Option<Object> {
     let (&kind, rest) = body.split_first().filter(|(kind, _)| **kind < kind::SET_LISTPACK)?;
     let object = Input(rest).value(kind).ok()?;
@@ -263,7 +262,7 @@ impl Input<'_> {
             _ => return Err(INVALID_LENGTH),
         })
     }
-    /// Reads a number that is encoded like a length.
+    /// Reads an integer stored in the RDB length encoding.
     pub fn count(&mut self) -> Result<u64, Reason> {
         match self.any_len()? {
             Len::Plain(n) => Ok(n),
@@ -290,7 +289,7 @@ impl Input<'_> {
         let n = self.length()?.saturating_mul(per_element);
         (0..n).map(|_| Ok(Bytes::from(self.string()?))).collect()
     }
-    /// Reads a score in the format before Redis 4. redis: rdbLoadDoubleValue @7.0.15
+    /// Reads a score in the pre-Redis 4 format. redis: rdbLoadDoubleValue @7.0.15
     fn score(&mut self) -> Result<Score, Reason> {
         match self.byte()? {
             255 => Ok(Score::MIN),
@@ -390,7 +389,7 @@ pub(crate) mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// Compares with payloads that redis-server 7.0.15 returned.
+    /// Compares our payloads with ones captured from redis-server 7.0.15.
     #[test]
     fn dumps_the_payloads_of_redis() {
         let bytes = |text: &str| -> Bytes { Bytes::from(text.as_bytes()) };

@@ -1,12 +1,12 @@
-//! The score of a member of a sorted set.
+//! Sorted set scores.
 //!
-//! Only scores and scripts use floating point in the simulation. The operations here give the same bits on every
-//! machine, because IEEE 754 and the standard library define them exactly.
+//! Scores and scripts are the only places where the simulation uses floating point. The operations here are bit-identical on
+//! every machine, because IEEE 754 and the standard library specify them exactly.
 #![allow(clippy::disallowed_types)]
 
 use std::cmp::Ordering;
 
-/// A double that is not NaN. Zeros of both signs are equal.
+/// A double that is never NaN. Positive and negative zero compare equal.
 #[derive(Clone, Copy, Debug)]
 pub struct Score(f64);
 
@@ -34,7 +34,7 @@ impl Score {
         (n.abs() < i64::MAX as f64).then_some(n as i64)
     }
 
-    /// Returns `None` for the sum of opposite infinities.
+    /// Returns the sum, or `None` if the operands are opposite infinities.
     pub fn plus(self, other: Score) -> Option<Score> {
         let sum = self.0 + other.0;
         (!sum.is_nan()).then_some(Score(sum))

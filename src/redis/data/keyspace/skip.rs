@@ -1,5 +1,4 @@
-//! Finds the end of a value in an RDB file without parsing it. This also works for types that the simulator lacks,
-//! such as streams.
+//! Finds the end of a value in an RDB file without decoding it. This also works for unsupported types such as streams.
 
 use super::rdb::{Input, Len, Reason, check_len, kind};
 
@@ -60,7 +59,7 @@ impl<'a> Input<'a> {
         self.skip_string()?;
         self.skip_string()
     }
-    /// Reads a count, then skips this number of elements.
+    /// Reads a count, then skips that many elements.
     fn skip_each(&mut self, skip: fn(&mut Input<'a>) -> Result<(), Reason>) -> Result<(), Reason> {
         (0..self.count()?).try_for_each(|_| skip(self))
     }
@@ -70,7 +69,7 @@ impl<'a> Input<'a> {
 
     /// redis: rdbSaveObject, rdbSaveStreamPEL, rdbSaveStreamConsumers @7.0.15
     fn skip_stream(&mut self, kind: u8) -> Result<(), Reason> {
-        // The stream's entries: listpacks, each after the ID of its first entry.
+        // The stream's entries are stored as listpacks, each preceded by the ID of its first entry.
         self.skip_each(Input::skip_pair)?;
         let newer = kind != kind::STREAM;
         self.skip_counts(if newer { 8 } else { 3 })?;

@@ -1,14 +1,14 @@
-//! A map from bytes to values that is cheap to clone. Clones share their nodes, and a write copies only the nodes on
-//! the way to its key.
+//! A copy-on-write map keyed by byte strings. Clones share their nodes, and a write copies only the nodes on the path to its
+//! key.
 //!
-//! Items are ordered by their place: a number that the caller chooses, or else a fixed hash of the key. So the order
-//! is the same in every run.
+//! Items are ordered by their `place`, which is either a sort key chosen by the caller or a fixed hash of the key. The order is
+//! therefore the same in every run.
 
 use triomphe::Arc;
 
 use crate::base::Bytes;
 
-/// Number of bits of `Item::place` that select the child of a branch.
+/// The number of bits of `Item::place` consumed at each level of the trie.
 const BITS: u32 = 4;
 const CHILDREN: usize = 1 << BITS;
 /// Maximum number of items in a leaf. A leaf with more items is split.
@@ -34,12 +34,12 @@ struct Item<T> {
     value: T,
 }
 
-/// Returns the index of a key in a leaf, or the index at which to insert it.
+/// Binary-searches a leaf. Returns `Ok` with the key's index, or `Err` with the insertion point.
 fn search<T>(leaf: &[Item<T>], place: u64, key: &[u8]) -> Result<usize, usize> {
     leaf.binary_search_by(|item| item.place.cmp(&place).then_with(|| (*item.key).cmp(key)))
 }
 
-/// Returns the index of the child at this depth.
+/// Returns which child of a branch at `depth` contains `place`.
 fn child(place: u64, depth: u32) -> usize {
     (place >> (64 - BITS * (depth + 1))) as usize & (CHILDREN - 1)
 }
@@ -124,13 +124,13 @@ impl<T> Trie<T> {
         iter.map(|item| (item.place, &item.key, &item.value))
     }
 
-    /// Returns the next cursor, or 0 at the end, and the items from `cursor` on: at least `count`, unless fewer are left.
+    /// Returns the next cursor (0 at the end) and the items starting at `cursor`: at least `count`, if that many remain.
     ///
-    /// An item that exists during the whole scan is returned at least once. Cursors have 48 bits, because some
-    /// clients parse them as doubles.
+    /// An item that exists throughout the scan is returned at least once. Cursors are limited to 48 bits, because some clients
+    /// parse them as doubles.
     ///
     /// redis: dict.c dictScan @7.0.15
-    /// deviates: scans in the order of places; Redis increments the reversed bits of the bucket index.
+    /// deviates: scans in `place` order; Redis increments the bit-reversed bucket index.
     pub fn scan<'a, R>(
         &'a self,
         cursor: u64,
@@ -234,7 +234,7 @@ impl<T: PartialEq> PartialEq for Trie<T> {
 impl<T: Eq> Eq for Trie<T> {}
 
 struct Iter<'a, T> {
-    /// The unvisited children of each node on the way to the next item.
+    /// The unvisited children of each node on the path to the next item.
     stack: Vec<Level<'a, T>>,
 }
 

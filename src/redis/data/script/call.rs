@@ -13,10 +13,9 @@ use crate::slot::key_slot;
 use crate::redis::server::{Server, commands::absent::absent, dispatch::Props};
 use crate::redis::{Cx, request::Command, users::Denial};
 
-/// The cost of a command, in instructions.
+/// The cost of running a Redis command, in Lua instructions.
 const COMMAND_COST: u64 = 20;
-/// The cost of TIME, in instructions. It is high, so that a script that polls the clock until a deadline is quick to
-/// simulate.
+/// The cost of TIME, in Lua instructions. Set high so that a script that busy-waits on the clock is quick to simulate.
 const TIME_COST: u64 = 10_000;
 
 /// The context of a running script. redis: script.h scriptRunCtx @7.0.15
@@ -25,22 +24,22 @@ pub struct RunCtx<'a, 'b> {
     pub cx: &'a mut Cx<'b>,
     pub caller: Caller,
     pub read_only: bool,
-    /// Whether the script may use keys of several slots, if this node serves them all.
+    /// Whether the script may access keys in multiple slots, provided this node serves them all.
     pub cross_slot: bool,
     /// The slot of the keys that the script has declared or used so far, or `None` if there are none.
     pub slot: Option<u16>,
-    /// Whether the script has written. If so, its later writes skip `check_write`, which could stop the script half way.
+    /// Whether the script has written anything. Later writes then skip `check_write`, which could abort the script halfway.
     pub has_written: bool,
-    /// The latest error of a command, which INFO has not counted yet. If the script returns this error, it is counted with
-    /// the script's reply, otherwise when the next command fails or the script ends.
+    /// The most recent command error, not yet counted in INFO. If the script returns this error, it is counted with the
+    /// script's reply. Otherwise it is counted when the next command fails or the script ends.
     pub last_error: Option<String>,
 }
 
 impl RunCtx<'_, '_> {
-    /// Runs a command and returns its reply. Fails with a message if the script may not run it.
+    /// Runs a command and returns its reply. Fails with a message if the script is not allowed to run it.
     ///
     /// redis: scriptCall @7.0.15
-    /// deviates: MIGRATE is refused, because it would have to wait.
+    /// deviates: MIGRATE is refused, because it would have to block.
     fn run(&mut self, words: Command) -> std::result::Result<resp::Value, String> {
         let (release, whose) = (self.cx.release(), self.cx.rules.texts.command_of_whom);
         let Some(found) = find(&words).filter(|found| found.is_in(self.cx.rules.version)) else {
@@ -79,7 +78,7 @@ impl RunCtx<'_, '_> {
         Ok(reply.unwrap_or(resp::Value::Nil))
     }
 
-    /// Returns why the user who runs the script may not run a command. redis: scriptVerifyACL @7.0.15
+    /// Returns the error if ACL rules forbid the script's user to run this command. redis: scriptVerifyACL @7.0.15
     fn denial(&self, found: &Found, words: &Command) -> Option<String> {
         self.server.denial(self.cx, self.caller.conn, found, words, Denial::in_script)
     }
@@ -93,8 +92,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         why.map_or(Ok(()), |why| Err(why.to_string()))
     }
 
-    /// Fails if this node does not serve the command's keys. Also fails if they are in another slot than the script's
-    /// earlier keys, unless the script may access several slots.
+    /// Fails if this node does not serve the command's keys, or if they are in a different slot from the script's earlier keys
+    /// and cross-slot access is not allowed.
     ///
     /// redis: scriptVerifyClusterState @7.0.15
     fn check_slots(&mut self, spec: &Spec, words: &Command) -> std::result::Result<(), String> {
@@ -142,7 +141,7 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         let before = self.server.also_propagate.len();
         let start = self.cx.now;
         if words[0].eq_ignore_ascii_case(b"time") {
-            // Only TIME returns the current time. All other commands use the time at which the script began.
+            // Only TIME sees the clock advance. All other commands use the time at which the script started.
             spend(lua, TIME_COST)?;
             self.cx.now += with(lua, |s| s.time());
         }
@@ -171,7 +170,7 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         allowed.map_err(|why| redis_error(lua, why, false))
     }
 
-    /// Counts the latest error for INFO, because the script continued after it.
+    /// Counts the pending command error in INFO, since the script carried on instead of returning it.
     pub fn count_last_error(&mut self) {
         if let Some(error) = self.last_error.take() {
             self.server.stats.error(&error);
@@ -183,7 +182,7 @@ fn refuse<T>(why: &str) -> std::result::Result<T, String> {
     Err(format!("ERR {why}"))
 }
 
-/// Converts arguments to the words of a command. redis: luaArgsToRedisArgv @7.0.15
+/// Converts Lua arguments to a Redis command. redis: luaArgsToRedisArgv @7.0.15
 fn words(args: &Args<'_>) -> std::result::Result<Command, &'static str> {
     if args.len() == 0 {
         return Err("ERR Please specify at least one argument for this redis lib call");

@@ -1,5 +1,5 @@
-//! The library `cjson`. It is not quite JSON: it escapes `/`, reads NaN, infinity and hexadecimal numbers, and accepts
-//! strings that are not UTF-8. So `serde_json` cannot replace it.
+//! The Lua library `cjson`. It cannot be built on `serde_json`, because it is not strict JSON: it escapes `/`, parses NaN,
+//! infinity and hexadecimal numbers, and accepts strings that are not UTF-8.
 
 use mlua::{Function, Lua, MultiValue, Result, Table, Value};
 
@@ -9,7 +9,7 @@ use super::state::{spend, with};
 use crate::redis::data::keyspace::Score;
 
 /// redis: lua_cjson.c lua_cjson_new @7.0.15
-/// deviates: options last until the end of the script, not of the process; `new` is missing.
+/// deviates: options last only until the script ends, not for the life of the process; `new` is not implemented.
 pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("decode", decode),
     ("decode_invalid_numbers", |args| args.results(enum_option(args, 1, |o| &mut o.decode_invalid, &["off", "on"])?)),
@@ -374,8 +374,8 @@ Token::Number(value)
         Ok(Token::String(text))
     }
 
-    /// Decodes an escape like `\u20ac`, or a surrogate pair of two escapes. Returns the character in UTF-8, and the length
-    /// of the escape in bytes.
+    /// Decodes an escape such as `\u20ac`, or a surrogate pair of two escapes. Returns the character as UTF-8 and the number of
+    /// input bytes consumed.
     ///
     /// redis: lua_cjson.c json_append_unicode_escape, codepoint_to_utf8 @7.0.15
     fn escape(&self) -> Option<(Vec<u8>, usize)> {

@@ -13,7 +13,7 @@ pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("unpack_one", |args| unpack(args, 1, args.integer_or(2, 0)?)),
 ];
 
-/// Deeper tables are encoded as nil. redis: lua_cmsgpack.c LUACMSGPACK_MAX_NESTING @7.0.15
+/// Tables nested deeper than this are encoded as nil. redis: lua_cmsgpack.c LUACMSGPACK_MAX_NESTING @7.0.15
 const MAX_PACK_DEPTH: usize = 16;
 /// Maximum nesting depth of the tables that `cmsgpack.unpack` decodes.
 const MAX_UNPACK_DEPTH: usize = 200;
@@ -65,8 +65,8 @@ Value::Number(n) => out.extend([0xcb].into_iter().chain(n.to_be_bytes())),
     Ok(())
 }
 
-/// Writes a type byte and a length. A length up to `max` is part of the type byte `short`; `long` has the type bytes
-/// for lengths of 8, 16 and 32 bits.
+/// Writes a type byte and a length. A length up to `max` is packed into the type byte `short`. `long` holds the type bytes for
+/// 8-, 16- and 32-bit lengths.
 fn encode_len(out: &mut Vec<u8>, len: usize, (short, max): (u8, usize), long: [Option<u8>; 3]) {
     match (len, long) {
         _ if len <= max => out.push(short | len as u8),
@@ -180,7 +180,7 @@ impl<'a> Decoder<'a> {
 /// Decodes up to `limit` values, starting at `offset`. If both are 0, decodes all values.
 ///
 /// redis: lua_cmsgpack.c mp_unpack_full @7.0.15
-/// deviates: tables can nest 200 deep, not a few thousand.
+/// deviates: nesting is limited to 200 levels; Redis allows a few thousand.
 fn unpack(args: &Args<'_>, limit: i64, offset: i64) -> Result<MultiValue> {
     let text = args.string(1)?;
     let text = &*text.as_bytes();

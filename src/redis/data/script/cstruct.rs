@@ -26,7 +26,7 @@ struct Format<'a> {
 struct Item {
     letter: u8,
     size: usize,
-    /// Number of padding bytes before the value, which align it.
+    /// Number of alignment padding bytes before the value.
     padding: usize,
 }
 

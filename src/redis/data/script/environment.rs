@@ -13,7 +13,7 @@ use crate::redis::rules::Rules;
 /// The chunk name of `prelude.lua`.
 pub const PRELUDE: &str = "=prelude";
 
-/// Libraries that are created when a script first uses them.
+/// Libraries that are loaded lazily, on first use.
 const LAZY_LIBRARIES: [(&str, &[(&str, LibraryFn)]); 4] = [
     ("bit", bit::FUNCTIONS),
     ("cjson", cjson::FUNCTIONS),
@@ -21,14 +21,14 @@ const LAZY_LIBRARIES: [(&str, &[(&str, LibraryFn)]); 4] = [
     ("struct", cstruct::FUNCTIONS),
 ];
 
-/// Functions of Lua that Redis removes. The original 7.0.15 still has `getfenv`, `setfenv` and `newproxy`; the security
-/// fixes of 2025, which distributions include, remove them.
+/// Lua functions that Redis removes. Upstream 7.0.15 still has `getfenv`, `setfenv` and `newproxy`, but distributions ship the
+/// 2025 security fixes that remove them.
 const REMOVED: [&str; 6] = ["dofile", "getfenv", "loadfile", "newproxy", "print", "setfenv"];
 
-/// Makes an interpreter with everything except `redis.call`, `redis.pcall` and `redis.acl_check_cmd`.
+/// Creates an interpreter with everything except `redis.call`, `redis.pcall` and `redis.acl_check_cmd`.
 ///
 /// redis: luaRegisterRedisAPI, luaSetTableProtectionRecursively @7.0.15
-/// deviates: `pairs` returns no entries of built-in tables such as `string`.
+/// deviates: `pairs` yields nothing for built-in tables such as `string`.
 pub fn interpreter(random: Rand48, limit_ms: u64, rules: &Rules) -> Result<Lua> {
     let lua = Lua::new_with(StdLib::TABLE | StdLib::STRING | StdLib::MATH, LuaOptions::default())?;
     State::attach(&lua, random, limit_ms)?;
@@ -70,15 +70,15 @@ pub fn protect_globals(lua: &Lua, keys: Table, args: Table) -> Result<()> {
     lua.set_globals(read_only_proxy(lua, globals)?)
 }
 
-/// Returns an empty table that looks up its fields in `table`. Since it has no fields of its own, every assignment
-/// would create one, which is refused.
+/// Returns a read-only proxy for `table`. The proxy itself is empty, so every assignment goes through `__newindex` and is
+/// rejected.
 fn read_only_proxy(lua: &Lua, table: Table) -> Result<Table> {
     let proxy = lua.create_table()?;
     make_read_only(lua, &proxy, Value::Table(table))?;
     Ok(proxy)
 }
 
-/// Makes a table refuse new fields. Missing fields are looked up in `index`.
+/// Makes a table reject new fields. Lookups of missing fields fall back to `index`.
 fn make_read_only(lua: &Lua, table: &Table, index: Value) -> Result<()> {
     let meta = lua.create_table()?;
     let refuse = |lua: &Lua, _: MultiValue| -> Result<()> { Err(lua_error(lua, READ_ONLY)) };
@@ -91,7 +91,7 @@ fn make_read_only(lua: &Lua, table: &Table, index: Value) -> Result<()> {
 
 const READ_ONLY: &str = "Attempt to modify a readonly table";
 
-/// Creates a library when it is first used, and refuses any other unknown global.
+/// Handles access to an undefined global: loads a lazy library, or raises an error for any other name.
 fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
     let Some(name) = lua.coerce_string(name)? else {
         return Err(lua_error(lua, "Second argument to luaProtectedTableError must be a string or number"));
@@ -111,7 +111,7 @@ fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
     Ok(Value::Table(library))
 }
 
-/// Implements the function `caught`, which `prelude.lua` describes. redis: luaRedisPcall @7.0.15
+/// Implements the `caught` function described in `prelude.lua`. redis: luaRedisPcall @7.0.15
 fn caught(lua: &Lua, (message_only, error): (bool, Value)) -> Result<Value> {
     spend(lua, 0)?;
     let error = to_value(lua, error)?;
@@ -159,7 +159,7 @@ _ => lua.coerce_string(value.clone())?.map_or_else(|| lua.create_string(type_nam
     }
 }
 
-/// Calls a function of the script, and passes its errors on unchanged.
+/// Calls a script function and propagates its errors unchanged.
 fn call(lua: &Lua, function: &Function, args: impl IntoLuaMulti) -> Result<Value> {
     let pcall = state::with(lua, |s| s.pcall.clone());
     let mut all = args.into_lua_multi(lua)?;
@@ -275,7 +275,7 @@ fn sha1hex(args: &Args<'_>) -> Result<MultiValue> {
 }
 
 /// redis: luaLogCommand @7.0.15
-/// deviates: the line is not written.
+/// deviates: nothing is written to the log.
 fn log(args: &Args<'_>) -> Result<MultiValue> {
     match args.to_number(1).map(to_i64) {
         _ if args.len() < 2 => refuse(args, "redis.log() requires two arguments or more."),

@@ -1,16 +1,16 @@
-//! Errors of scripts: how library functions raise them, and how scripts and clients see them.
+//! Script errors: how library functions raise them, and how scripts and clients see them.
 
 use mlua::{Error, Lua, Result, Table, Value};
 
 use super::environment::PRELUDE;
 use crate::resp;
 
-/// The value of an error that a library function raises. mlua can only raise its own error type, which wraps this one.
+/// A Lua value raised as an error by a library function. mlua can only raise its own error type, so this is wrapped in one.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("an error raised by a script")]
 struct Raised(Value);
 
-/// The error of a script that exceeds its time limit. The simulator then ends the script as if a user had sent SCRIPT KILL.
+/// The error for a script that exceeds its time limit, which the simulator aborts as if by SCRIPT KILL.
 pub const KILLED: &str = "ERR Script killed by user with SCRIPT KILL...";
 
 pub fn raise(value: Value) -> Error {
@@ -32,7 +32,7 @@ pub fn lua_error(lua: &Lua, text: impl AsRef<str>) -> Error {
     lua.create_string(text).map_or_else(|e| e, |text| raise(Value::String(text)))
 }
 
-/// Makes the table that `redis.pcall` returns for an error. `counted` tells whether INFO has counted the error already.
+/// Creates the error table that `redis.pcall` returns. `counted` is true if the error has already been counted in INFO.
 ///
 /// redis: luaPushErrorBuff @7.0.15
 pub fn error_table(lua: &Lua, text: &str, counted: bool) -> Result<Table> {
@@ -47,7 +47,7 @@ table.raw_set("err", if text.contains(' ') { text.to_string() } else { format!("
 
 const COUNTED: &str = "ignore_error_stats_update";
 
-/// Whether INFO has counted the error of this table already.
+/// Returns whether this error has already been counted in INFO.
 pub fn is_counted(error: &Table) -> bool {
     error.raw_get(COUNTED).unwrap_or(false)
 }
@@ -116,10 +116,10 @@ fn position(lua: &Lua) -> Option<(String, i64)> {
     frame(level).map(|(source, _, line)| (source, line))
 }
 
-/// Returns the reply for a script that failed, and whether INFO has counted the error already.
+/// Returns the reply for a failed script, and whether its error has already been counted in INFO.
 ///
 /// redis: luaCallFunction, luaExtractErrorInformation @7.0.15
-/// deviates: a table without a message makes Redis crash.
+/// deviates: tolerates an error table without a message, which crashes Redis.
 pub fn failure_reply(lua: &Lua, sha1: &str, error: &Value) -> (resp::Value, bool) {
     let Value::Table(table) = error else {
         let what = match error {

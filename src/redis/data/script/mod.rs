@@ -12,7 +12,7 @@
 
 mod shebang;
 
-// The interpreter is written in C, so it is missing in a browser. There, `no_lua` rejects scripts.
+// The interpreter is written in C and is not available in the browser, where `no_lua` rejects scripts instead.
 macro_rules! interpreter {
     ($($name:ident)*) => { $(#[cfg(not(target_family = "wasm"))] mod $name;)* };
 }
@@ -33,7 +33,7 @@ pub fn sha1(text: &[u8]) -> Sha1 {
     sha1_smol::Sha1::from(text).digest().bytes()
 }
 
-/// Parses a SHA-1 in 40 hex digits. redis: evalCalcFunctionName @7.0.15
+/// Parses a SHA-1 digest given as 40 hex digits. redis: evalCalcFunctionName @7.0.15
 pub fn parse_sha1(digits: &[u8]) -> Option<Sha1> {
     let (pairs, []) = digits.as_chunks::<2>() else { return None };
     let byte = |pair: &[u8; 2]| {
@@ -43,7 +43,7 @@ pub fn parse_sha1(digits: &[u8]) -> Option<Sha1> {
     pairs.iter().map(byte).collect::<Option<Vec<u8>>>()?.try_into().ok()
 }
 
-/// The script cache of a server, by the SHA-1 of the sources. redis: eval.c luaCtx, server.h luaScript @7.0.15
+/// A server's script cache, keyed by the SHA-1 of the source. redis: eval.c luaCtx, server.h luaScript @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Scripts {
     cache: Arc<BTreeMap<Sha1, Script>>,

@@ -1,4 +1,4 @@
-//! Rejects scripts in a browser, which has no Lua interpreter.
+//! A stub for browser builds, which have no Lua interpreter. Rejects all scripts.
 
 use super::Request;
 use crate::redis::Cx;

@@ -9,8 +9,8 @@ use super::{arguments::to_i64, state::spend};
 
 /// Maximum nesting depth of a script's result.
 const MAX_DEPTH: usize = 256;
-/// The cost of an element in a result, in instructions. Without it, a table that contains itself twice would become a reply
-/// that fills all memory.
+/// The cost of each element of a result, in Lua instructions. Without this charge, a table that contains itself twice would
+/// expand until memory ran out.
 const ELEMENT_COST: u64 = 32;
 
 /// Converts the reply of a command to the Lua value that the script gets. redis: redisProtocolToLuaType @7.0.15
@@ -62,11 +62,11 @@ pub fn from_reply(lua: &Lua, reply: &resp::Value, resp3: bool) -> Result<Value> 
     }
 }
 
-/// Converts the result of a script for the client. `resp3` tells whether the script selected RESP3. The client's own
-/// protocol does not matter here.
+/// Converts a script's result to a reply. `resp3` is true if the script selected RESP3; the client's own protocol is irrelevant
+/// here.
 ///
 /// redis: luaReplyToRedisReply @7.0.15
-/// deviates: tables can nest 256 deep, not a few thousand; a large number is returned as a string.
+/// deviates: nesting is limited to 256 levels instead of a few thousand; a large number is returned as a string.
 pub fn to_reply(lua: &Lua, value: &Value, resp3: bool, depth: usize) -> Result<resp::Value> {
     spend(lua, ELEMENT_COST)?;
     if depth > MAX_DEPTH {

@@ -17,7 +17,7 @@ use super::{Flags, Rand48, Request, shebang, state, call::RunCtx};
 /// The first byte of Lua bytecode, which Redis rejects.
 const BYTECODE: u8 = 0x1b;
 
-/// Compiles a script without its shebang. The line break stays, so that errors have the right line number.
+/// Compiles a script with its shebang stripped. The line break is kept so that errors report the right line numbers.
 fn compile(lua: &Lua, source: &[u8]) -> mlua::Result<Function> {
     let code = &source[shebang::parse(source).map_or(0, |(_, len)| len)..];
     if code.first() == Some(&BYTECODE) {
@@ -34,7 +34,7 @@ pub fn check(source: &[u8]) -> Result<(), String> {
 
 struct Outcome {
     reply: resp::Value,
-    /// Whether the reply is an error that INFO has counted already.
+    /// Whether the reply is an error that has already been counted in INFO.
     counted: bool,
     random: Rand48,
     time: Dur,
@@ -57,14 +57,14 @@ impl Server {
         writes.then_some("ERR Can not execute a script with write flag using *_ro command.")
     }
 
-    /// Runs a script to its end and restores the database and protocol of the client.
+    /// Runs a script to completion, then restores the client's database and protocol.
     ///
-    /// Time is counted in Lua instructions. A single call of a string function, such as a pattern that backtracks
-    /// exponentially, can block the simulator, as it blocks Redis.
+    /// Time is measured in Lua instructions, so a single call to a string function, such as a pattern match with exponential
+    /// backtracking, can hang the simulator just as it hangs Redis.
     ///
     /// redis: evalGenericCommand, luaCallFunction, scriptResetRun @7.0.15
-    /// deviates: clients never get BUSY, because a script that reaches busy-reply-threshold is ended as if by SCRIPT
-    /// KILL, even if it has written.
+    /// deviates: clients never get BUSY, because a script that reaches busy-reply-threshold is aborted as if by SCRIPT KILL,
+    /// even if it has written data.
     pub(crate) fn run_script(
         &mut self,
         cx: &mut Cx<'_>,

@@ -1,4 +1,4 @@
-//! The first line of a script: `#!lua flags=no-writes,allow-stale`.
+//! Parses a script's shebang line, such as `#!lua flags=no-writes,allow-stale`.
 
 use crate::redis::server::command::prop;
 use crate::resp::split_args;
@@ -30,8 +30,8 @@ impl Flags {
         self.0 & any.0 != 0
     }
 
-    /// Returns the command flags of EVAL or EVALSHA for a script with these script flags. `own` contains the command's flags
-    /// in the command table.
+    /// Returns the effective command flags of EVAL or EVALSHA for a script with these flags. `own` holds the flags from the
+    /// command table.
     ///
     /// redis: scriptFlagsToCmdFlags @7.0.15
     pub fn props(self, own: u32) -> u32 {

@@ -28,7 +28,7 @@ pub struct State {
     pub next: Function,
     /// Addresses of read-only tables.
     pub read_only: Vec<usize>,
-    /// Addresses that `tostring` has printed. They are made up, because real ones differ from run to run.
+    /// The addresses that `tostring` has printed. They are fake, because real ones would differ from run to run.
     addresses: Table,
     last_address: usize,
     /// Number of instructions that the script has run.
@@ -70,12 +70,12 @@ impl State {
     }
 }
 
-/// Gives access to the state. `f` must not call Lua.
+/// Calls `f` with the script's state. `f` must not call back into Lua.
 pub fn with<T>(lua: &Lua, f: impl FnOnce(&mut State) -> T) -> T {
     f(&mut lua.app_data_mut::<State>().expect("every interpreter has a state"))
 }
 
-/// Adds to the number of instructions that the script has run. Once the script has exceeded its limit, every call fails.
+/// Charges `instructions` to the script's budget. Once the budget is exceeded, every call fails.
 pub fn spend(lua: &Lua, instructions: u64) -> Result<()> {
     let is_over = with(lua, |s| {
         s.done += instructions;
@@ -84,7 +84,7 @@ pub fn spend(lua: &Lua, instructions: u64) -> Result<()> {
     if is_over { Err(redis_error(lua, KILLED, false)) } else { Ok(()) }
 }
 
-/// Returns the made-up address that `tostring` shows for an object.
+/// Returns the fake address that `tostring` shows for an object.
 pub fn address(lua: &Lua, object: &Value) -> Result<usize> {
     let addresses = with(lua, |s| s.addresses.clone());
     if let Some(known) = addresses.raw_get::<Option<usize>>(object)? {

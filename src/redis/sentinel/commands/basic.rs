@@ -9,7 +9,7 @@ use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
 use crate::redis::{pubsub::pong, sentinel::clients::Client, server::commands::help_of};
 
 /// redis: clientCommand @7.0.15
-/// deviates: CLIENT KILL has no LADDR; there is no CLIENT PAUSE, and nothing that concerns keys.
+/// deviates: CLIENT KILL has no LADDR; CLIENT PAUSE and the key-related subcommands are not supported.
 pub const CLIENT: &[Spec] = &[
     cmd("caching", 3, not_simulated),
     cmd("getname", 2, |s, _, conn, _| {

@@ -61,7 +61,7 @@ pub const CATALOG: Catalog = Catalog {
 
 fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     let name = container.map_or_else(|| spec.name.to_string(), |c| format!("{}|{}", c.name, spec.name));
-    // The catalog of servers already describes the commands that servers and sentinels have in common.
+    // The server catalog already describes the commands that sentinels share with servers.
     let subs = spec.subs.iter().map(|sub| entry(Some(spec), sub)).collect();
     match catalog::CATALOG.named(name.as_bytes(), Release::default()) {
         Some(same) => Entry { arity: spec.arity, subs, ..same },
@@ -73,7 +73,7 @@ fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     }
 }
 
-/// Returns the flags of a sentinel's command that is missing from the server's command table.
+/// Returns the flags of a sentinel command that is not in the server's command table.
 fn props(name: &str) -> u32 {
     match name.split_once('|') {
         None if name == "acl" => 0,
@@ -84,8 +84,7 @@ fn props(name: &str) -> u32 {
     }
 }
 
-/// Returns the summary of a command that the catalog of servers lacks. For subcommands of SENTINEL, it is the text of
-/// SENTINEL HELP.
+/// Returns the summary of a command that is not in the server catalog. SENTINEL subcommands use their SENTINEL HELP text.
 fn summary(name: &str) -> String {
     let Some(("sentinel", sub)) = name.split_once('|') else {
         let text =

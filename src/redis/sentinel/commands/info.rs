@@ -1,11 +1,11 @@
-//! INFO and ROLE of a sentinel.
+//! INFO and ROLE for sentinels.
 
 use super::{ConnId, Cx, Reply, Sentinel, Value, Words, text};
 use crate::redis::sentinel::state::{Ms, flag};
 use crate::redis::server::commands::info::server::{Held, Process, write_clients};
 use crate::redis::{pubsub::Table, sentinel::HZ, server::commands::info::Fields};
 
-/// The sections of INFO. The reply always has this order. redis: sentinelInfoCommand @7.0.15
+/// The sections of INFO, in the order in which they always appear. redis: sentinelInfoCommand @7.0.15
 const SECTIONS: [(&str, &str); 5] = [
     ("server", "Server"),
     ("clients", "Clients"),
@@ -17,7 +17,7 @@ const SECTIONS: [(&str, &str); 5] = [
 /// INFO [section...]
 ///
 /// redis: sentinelInfoCommand @7.0.15
-/// deviates: the section on statistics is incomplete, and CPU time is always zero.
+/// deviates: the Stats section is incomplete, and CPU time is always zero.
 pub fn info(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let asked: Vec<String> = words[1..].iter().map(|w| text(w).to_ascii_lowercase()).collect();
     let every = ["default", "all", "everything"];

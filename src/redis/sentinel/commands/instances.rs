@@ -64,7 +64,7 @@ pub fn info_cache(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -
     for &g in s.order.iter().filter(|&&g| wanted.iter().any(|w| **w == *s.groups[g].name)) {
         let group = &s.groups[g];
         out.push(Value::bulk(&*group.name));
-        // As in Redis, all ages are 0 until the first INFO reply of the master has arrived.
+        // As in Redis, all ages are 0 until the master's first INFO reply has arrived.
         let known = s.master(g).info_refresh != 0;
         let entry = |x: InstanceId| {
             let x = &s.instances[x];

@@ -23,9 +23,9 @@ pub(super) use crate::resp::integer;
 use crate::resp::{Protocol, Value};
 use crate::trace::ConnId;
 
-/// The words of a command, starting with its name.
+/// A command's name followed by its arguments.
 pub(super) type Words = [Bytes];
-/// The reply of a command, or `None` if there is nothing left to send.
+/// The reply to a command, or `None` if there is nothing left to send.
 pub(super) type Reply = Option<Value>;
 type Run = fn(&mut Sentinel, &mut Cx<'_>, ConnId, &Words) -> Reply;
 
@@ -35,7 +35,7 @@ pub(super) struct Spec {
     pub arity: i32,
     pub run: Run,
     pub subs: &'static [Spec],
-    /// Details for the reply of COMMAND. Not needed for commands that servers have too.
+    /// Metadata for the COMMAND reply. Not needed for commands shared with servers.
     pub metadata: &'static str,
 }
 
@@ -171,7 +171,7 @@ fn unsubscribe(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words, t
     None
 }
 
-/// PUBLISH, which accepts only hello messages of other sentinels. redis: sentinelPublishCommand @7.0.15
+/// PUBLISH, which accepts only hello messages from other sentinels. redis: sentinelPublishCommand @7.0.15
 fn publish(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     if words[1] != HELLO_CHANNEL.as_bytes() {
         return refuse("Only HELLO messages are accepted by Sentinel instances.");

@@ -6,8 +6,8 @@ use crate::resp::glob_match;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
 
 impl Sentinel {
-    /// The number of reachable sentinels including this one, whether they reach the quorum, and whether they are the majority
-    /// that a failover needs. redis: sentinelIsQuorumReachable @7.0.15
+    /// Returns the number of reachable sentinels (including this one), whether they meet the quorum, and whether they form the
+    /// majority needed to authorise a failover. redis: sentinelIsQuorumReachable @7.0.15
     pub fn quorum_reachable(&self, g: GroupId) -> (usize, bool, bool) {
         let group = &self.groups[g];
         let up = group.sentinels.iter().filter(|&&s| !self.instances[s].is(flag::S_DOWN | flag::O_DOWN));
@@ -50,7 +50,7 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
     let group = s.groups[g].name.clone();
     s.note(cx, SentinelNote::Manual { group });
     s.groups[g].because = cx.cause;
-    // Mark the master as down, because other sentinels are asked for votes only then.
+    // Mark the master SDOWN, because votes are only requested for a master that is down.
     if coordinated || cx.rules.sentinel.marks_sdown {
         s.instances[me].flags |= flag::S_DOWN;
         s.instances[me].s_down_since = now;
@@ -63,7 +63,7 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
     Some(Value::ok())
 }
 
-/// Saves the configuration and replies whether that worked. redis: sentinelFlushConfigAndReply @7.0.15
+/// Saves the configuration and replies with OK or an error. redis: sentinelFlushConfigAndReply @7.0.15
 pub fn flush_and_reply(s: &mut Sentinel, cx: &mut Cx<'_>) -> Reply {
     if s.flush(cx) { Some(Value::ok()) } else { refuse("Failed to save config file. Check server logs.") }
 }

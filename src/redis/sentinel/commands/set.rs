@@ -40,7 +40,7 @@ pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply
     flush_and_reply(s, cx)
 }
 
-/// Sets one option. Returns the number of arguments that were used as its value.
+/// Sets one option. Returns the number of arguments consumed as its value.
 fn set_one(
     s: &mut Sentinel,
     cx: &mut Cx<'_>,

@@ -1,4 +1,4 @@
-//! The reply of SENTINEL MASTERS, REPLICAS and SENTINELS for one instance.
+//! Builds one instance's entry in the reply to SENTINEL MASTERS, REPLICAS or SENTINELS.
 
 use super::{Sentinel, Value};
 use crate::base::address;

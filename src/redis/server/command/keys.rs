@@ -23,7 +23,7 @@ pub enum Begin {
     Unknown,
 }
 
-/// Which arguments are keys, counted from the position that [`Begin`] gives.
+/// Which arguments are keys, relative to the position found by [`Begin`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Find {
     /// Every `step`th argument up to position `last`, which counts from the first key or, if it is negative, from the end.
@@ -105,14 +105,14 @@ impl KeySpec {
 /// The positions of all keys and channels in a request, with their flags. Empty if the request is malformed.
 ///
 /// redis: getKeysFromCommandWithSpecs, getKeysUsingKeySpecs @7.0.15
-/// deviates: keys that only the code of a command can find are left out.
+/// deviates: keys that only command-specific code can locate are left out.
 pub fn key_positions(specs: &[KeySpec], words: &[Bytes]) -> Vec<(usize, &'static str)> {
     let mut all = Vec::new();
     for spec in specs {
         match spec.positions(words) {
             Some(positions) => {
                 if let Begin::Keyword(..) = spec.begin {
-                    // MIGRATE with KEYS has an empty argument in the place of its single key. Only the keys after KEYS count.
+                    // With KEYS, MIGRATE's single-key argument is an empty string, so only the keys after KEYS count.
                     all.clear();
                 }
                 all.extend(positions.map(|at| (at, spec.flags)));
@@ -125,12 +125,12 @@ pub fn key_positions(specs: &[KeySpec], words: &[Bytes]) -> Vec<(usize, &'static
 }
 
 impl Spec {
-    /// Returns the positions of all keys with their flags, as ACL permissions need them.
+    /// Returns the positions and flags of all keys, for ACL checks.
     pub fn key_flags(&self, words: &[Bytes]) -> Vec<(usize, &'static str)> {
         let mut keys = key_positions(self.keys, words);
         for at in self.find_keys.map_or(Vec::new(), |find| find(words)) {
             if !keys.iter().any(|&(known, _)| known == at) {
-                // The key after STORE in a SORT command.
+                // This is the destination of SORT ... STORE.
                 keys.push((at, "oU"));
             }
         }

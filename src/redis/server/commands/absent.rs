@@ -2,7 +2,7 @@
 
 use crate::base::{Bytes, Release};
 
-/// Unsupported commands, by the first version that has them. Commands older than Redis 6.2 are listed under 6.2.
+/// Unsupported commands, grouped by the version that introduced them. Anything older than Redis 6.2 is listed under 6.2.
 const NAMES: [(&str, &str); 15] = [
     (
         "Redis 6.2",
@@ -34,7 +34,7 @@ const NAMES: [(&str, &str); 15] = [
     ),
 ];
 
-/// Returns the name of the requested command if this release has it, but the simulator does not.
+/// Returns the name of the requested command if it exists in this release but is not simulated.
 pub fn absent(words: &[Bytes], release: Release) -> Option<&'static str> {
     let is_named = |name: &str| {
         let mut parts = name.split('|').zip(words);
@@ -45,7 +45,7 @@ pub fn absent(words: &[Bytes], release: Release) -> Option<&'static str> {
     known.into_iter().find(|(since, name)| is_named(name) && release.has(since)).map(|(_, name)| name)
 }
 
-/// Returns whether some release has a command or subcommand of this name, and the simulator does not.
+/// Returns whether a command or subcommand with this name exists in some release but is not simulated.
 pub fn is_absent(name: &str) -> bool {
     let container = |name: &str| name.split('|').next().map(str::to_string);
     let is_meant = |known: &str| {

@@ -236,7 +236,7 @@ fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
     )
 }
 
-/// The description of a client in the log. redis: catClientInfoString @7.0.15
+/// Describes a client for a log message. redis: catClientInfoString @7.0.15
 pub(crate) fn described(s: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::Arc<str> {
     let line = s.client(caller.conn).map(|c| line(s, cx, caller.conn, c));
     line.unwrap_or_default().trim_end().into()
@@ -280,8 +280,8 @@ pub fn hello(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     greeting(cx, client.protocol, client.id, mode, Some(role))
 }
 
-/// Calls `apply` with the arguments of each option of HELLO: user and password for AUTH, or the name for SETNAME. Stops at
-/// the first error and returns it.
+/// Calls `apply` with the arguments of each HELLO option: user and password for AUTH, or the name for SETNAME. Stops at the
+/// first error and returns it.
 pub(crate) fn hello_options(args: &[Bytes], mut apply: impl FnMut(&[Bytes]) -> Reply) -> Reply {
     let mut rest = args.get(2..).unwrap_or_default();
     while let Some(option) = rest.split_off_first() {

@@ -69,7 +69,7 @@ pub fn resetstat(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Repl
 /// deviates: every simulated server has a configuration file.
 pub fn rewrite(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let mut conf = (*s.conf).clone();
-    // The file gets the current master, which may differ from the configured one. redis: rewriteConfigReplicaOfOption @7.0.15
+    // Save the current master, which may differ from the configured one. redis: rewriteConfigReplicaOfOption @7.0.15
     conf.replicaof = s.repl.masterhost.map(|m| ReplicaOf { host: address::shown(m.ip), port: m.port });
     s.conf = Arc::new(conf);
     cx.persist(DiskWrite::Conf(s.conf.clone()));

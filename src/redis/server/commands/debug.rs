@@ -9,7 +9,7 @@ use crate::redis::data::commands::keys::idle_time;
 use crate::redis::data::keyspace::rdb::{Output, digest, digest_of_all};
 use crate::redis::{Effect, bus::packet, data::keyspace::Object};
 
-/// The upper limit of DEBUG SLEEP, one year.
+/// The longest that DEBUG SLEEP can block: one year.
 const LONGEST_SLEEP: Dur = Dur::secs(365 * 86_400);
 
 /// The subcommands of Redis 7.0 that the simulator does not support.

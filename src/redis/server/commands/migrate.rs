@@ -1,4 +1,4 @@
-//! The arguments of MIGRATE. The exchange with the target server is in `server::migrate`.
+//! Argument parsing for MIGRATE. The exchange with the target server is in `server::migrate`.
 
 use super::super::migrate::Request;
 use super::{Bytes, Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse};
@@ -7,7 +7,7 @@ use crate::base::Dur;
 /// The timeout if the argument is 0 or negative.
 const DEFAULT_TIMEOUT: Dur = Dur::secs(1);
 
-/// Returns the positions of the keys in a MIGRATE request, or none if it has both a single key and the option KEYS.
+/// Returns the key positions in a MIGRATE request. Empty if it has both a single key and the KEYS option.
 ///
 /// redis: migrateGetKeys @7.0.15
 pub fn find_keys(args: &[Bytes]) -> Vec<usize> {

@@ -1,4 +1,4 @@
-//! Commands that are not about data: connections, cluster, replication, persistence and administration.
+//! Commands that do not operate on data: connections, cluster, replication, persistence and administration.
 
 pub mod absent;
 pub mod acl;
@@ -43,7 +43,7 @@ pub(crate) fn refuse(text: impl AsRef<str>) -> Reply {
     Some(Value::Error(format!("ERR {text}")))
 }
 
-/// Returns the error for too many arguments of a subcommand whose arity in the command table is only a minimum.
+/// Returns the error for passing too many arguments to a subcommand whose arity only specifies a minimum.
 ///
 /// redis: addReplySubcommandSyntaxError @7.0.15
 pub(crate) fn too_many_words(args: &Command) -> Reply {
@@ -54,8 +54,8 @@ pub(crate) fn too_many_words(args: &Command) -> Reply {
     ))
 }
 
-/// Returns the error for a wrong number of arguments. Needed by commands such as MSET, for which checking the arity in the
-/// command table is not enough. `name` is the full name of the command.
+/// Returns the wrong-number-of-arguments error, for commands such as MSET that need more than the arity check in the command
+/// table. `name` is the command's full name.
 ///
 /// redis: addReplyErrorArity @7.0.15
 pub(crate) fn wrong_arity(name: &str) -> Reply {
@@ -87,14 +87,14 @@ pub(crate) fn int(word: &[u8]) -> Result<i64, Value> {
     integer(word).ok_or_else(|| error(NOT_AN_INTEGER))
 }
 
-/// Parses an integer of at least 0, or fails with the message `why`.
+/// Parses a non-negative integer, or fails with the message `why`.
 ///
 /// redis: getPositiveLongFromObjectOrReply @7.0.15
 pub(crate) fn not_negative(word: &[u8], why: &str) -> Result<usize, Value> {
     integer(word).and_then(|n| usize::try_from(n).ok()).ok_or_else(|| error(why))
 }
 
-/// HELP of a container command. redis: addReplyHelp @7.0.15
+/// The HELP subcommand of a container command. redis: addReplyHelp @7.0.15
 pub fn help(_: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     help_of(&args[0], cx.rules.version)
 }

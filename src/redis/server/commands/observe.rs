@@ -33,7 +33,7 @@ pub const SLOWLOG: &[Spec] = &[
     help_sub(ANY, "server 6.2.0 O(1)"),
 ];
 
-/// The subcommands of LATENCY, in the order of LATENCY HELP. DOCTOR and GRAPH are missing. redis: latencyCommand @7.0.15
+/// The subcommands, in the order of LATENCY HELP. DOCTOR and GRAPH are not supported. redis: latencyCommand @7.0.15
 #[rustfmt::skip]
 pub const LATENCY: &[Spec] = &[
     sub("history", 3, ADMIN | ANY | NOSCRIPT, latency_history, "HISTORY <event>",
@@ -71,9 +71,9 @@ struct Slow {
     name: String,
 }
 
-/// Latency samples by event. redis: latency.h latencyTimeSeries @7.0.15
+/// Latency samples, keyed by event name. redis: latency.h latencyTimeSeries @7.0.15
 pub type Latency = BTreeMap<&'static str, Samples>;
-/// Samples (Unix time in seconds, latency in ms) from oldest to newest, and the highest latency ever.
+/// Samples (Unix time in seconds, latency in ms) from oldest to newest, and the all-time maximum latency.
 type Samples = (VecDeque<(u64, u64)>, u64);
 
 /// redis: latency.h LATENCY_TS_LEN @7.0.15
@@ -81,7 +81,7 @@ const SAMPLES: usize = 160;
 /// redis: slowlog.h SLOWLOG_ENTRY_MAX_ARGC, SLOWLOG_ENTRY_MAX_STRING @7.0.15
 const MOST_WORDS: usize = 32;
 const LONGEST_WORD: usize = 128;
-/// An upper bound for the duration of ordinary commands, in µs. The slow log can contain them only if its threshold is lower.
+/// An upper bound on the duration of ordinary commands, in µs. They can reach the slow log only if its threshold is lower.
 const ORDINARY: i64 = 1000;
 
 impl Server {
@@ -252,7 +252,7 @@ fn latency_reset(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> R
 /// LATENCY HISTOGRAM [command...]
 ///
 /// redis: fillCommandCDF, latencyAllCommandsFillCDF, latencySpecificCommandsFillCDF @7.0.15
-/// deviates: all calls of a command have its usual duration.
+/// deviates: every call to a command is reported with that command's typical duration.
 fn latency_histogram(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let called = s.stats.by_command().iter().filter(|(_, calls)| calls.done > 0);
     let mut all = Vec::new();
@@ -265,7 +265,7 @@ fn latency_histogram(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
         if args.len() > 2 && !args[2..].iter().any(is_meant) {
             continue;
         }
-        // Each bucket holds twice the time of the one before it, and its name is its upper end.
+        // Bucket sizes double each time, and each bucket is labelled with its upper bound.
         let ns = s.work_of_command(cx.machine, Some(spec)).next_power_of_two().max(1024);
         let bucket = Value::Int(((ns + ns / 128 - 1) / 1000) as i64);
         let times = Value::Map(vec![(bucket, count.clone())]);

@@ -46,8 +46,8 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
             b"capa" => s.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof"),
             b"ack" => {
                 if s.persist.job() == Some(Job::Sockets) {
-                    // The first acknowledgement after a diskless transfer may arrive before the cron notices that the child
-                    // has ended.
+                    // The first acknowledgement after a diskless transfer may arrive before the cron notices that the child has
+                    // exited.
                     s.reap_child(cx);
                 }
                 s.repl.ack(cx, caller.conn, number(&pair[1]).unwrap_or(0));
@@ -182,7 +182,7 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
 /// REPLICAOF host port, REPLICAOF NO ONE
 ///
 /// redis: replicaofCommand @7.0.15
-/// deviates: rejects unknown host names; Redis tries to connect once a second.
+/// deviates: rejects unknown host names; Redis accepts them and retries once a second.
 pub fn replicaof(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if s.cluster_enabled {
         return refuse("REPLICAOF not allowed in cluster mode.");

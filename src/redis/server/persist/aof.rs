@@ -1,22 +1,21 @@
 //! The append-only file (AOF): writing, fsync and rewrites.
 //!
-//! The model keeps the size of the file and the dataset that its commands produce, not the commands. A server writes at the
-//! end of each turn of the event loop, so the file always matches an earlier state of the dataset. The dataset journals its
-//! changes and restores that state when the process ends.
+//! Instead of storing the commands, the model tracks the file's size and the dataset that replaying it would produce. A server
+//! writes at the end of each turn of the event loop, so the file always matches some earlier state of the dataset. When the
+//! process exits, that state is reconstructed from the dataset's journal.
 
 use super::{Child, Command, Cx, Databases, Effect, Fact, Job, Server, Timer};
 use crate::params::AppendFsync;
 use crate::redis::{AofImage, DiskWrite, Held, data::files::aof::AofWriter, repl::select};
 
-/// Maximum time in seconds that a write waits for a running fsync. redis: flushAppendOnlyFile @7.0.15
+/// Maximum time in seconds that a write is postponed while an fsync is in progress. redis: flushAppendOnlyFile @7.0.15
 const LONGEST_POSTPONEMENT: u64 = 2;
 /// Number of consecutive failures after which rewrites are delayed. redis: AOF_REWRITE_LIMITE_THRESHOLD @7.0.15
 const FAILURES: u64 = 3;
 const LONGEST_PAUSE_MINUTES: u64 = 60;
-/// Maximum number of changes in the dataset's journal, unless the dataset has more keys. A longer journal is replaced by a copy
-/// of the dataset.
+/// The journal is replaced by a copy of the dataset once its length exceeds both this limit and the number of keys.
 const MAX_JOURNAL: u64 = 4096;
-/// Size in bytes of an RDB file without keys.
+/// Size in bytes of an empty RDB file.
 pub const EMPTY_BASE: u64 = 88;
 
 /// Commands not yet written to a real file on the user's disk.
@@ -43,16 +42,16 @@ pub struct Aof {
     pub bytes: u64,
     /// Size in bytes of the base file, which the last rewrite created.
     pub base_bytes: u64,
-    /// Size in bytes of the commands that have not been written yet.
+    /// Size in bytes of the buffered commands that have not been written yet.
     pub buffer: u64,
     /// The database selected at the end of the file. `None` at the start of a file.
     selected: Option<u32>,
-    /// The dataset that the file contained after the last write.
+    /// The dataset that the file represented as of the last write.
     written: Held,
     /// The dataset that is known to be on disk, after an fsync or a write-back by the kernel.
     synced: Held,
     synced_bytes: u64,
-    /// Number of bytes that are on disk because this process called fsync. The kernel may have written more.
+    /// Number of bytes known to be on disk because this process called fsync. The kernel may have written back more.
     known_bytes: u64,
     /// The sequence number in the name of the base file.
     pub sequence: u64,
@@ -61,10 +60,10 @@ pub struct Aof {
     has_incremental: bool,
     /// See [`AofImage::offsets`].
     offsets: (i64, Option<i64>),
-    /// Whether `DiskWrite::AofWritten` has reported data that the kernel has yet to write to disk. While this is true, further
+    /// Whether `DiskWrite::AofWritten` has reported data that the kernel has not yet written back. While this is set, further
     /// writes are not reported.
     dirty: bool,
-    /// The content and size of the file when the running fsync started.
+    /// The file's contents and size at the start of the fsync in progress, if any.
     pub syncing: Option<(Held, u64)>,
     /// Time of the last fsync, in Unix seconds.
     last_fsync: u64,
@@ -79,7 +78,8 @@ pub struct Aof {
     pub cow: u64,
     next_try: u64,
     pause_minutes: u64,
-    /// The file size after the last rewrite or at startup. Growth is measured from it. redis: aof_rewrite_base_size @7.0.15
+    /// The file size at startup or after the last rewrite, used as the baseline for growth. redis: aof_rewrite_base_size
+    /// @7.0.15
     pub base_size: u64,
     commands: Option<CommandLog>,
 }
@@ -89,7 +89,7 @@ impl Aof {
         Aof { last_fsync: unix, write_ok: true, rewrite_ok: true, ..Aof::default() }
     }
 
-    /// From now on, also reports the content of the written commands, as [`DiskWrite::AofCommands`].
+    /// Enables reporting of the written commands themselves, as [`DiskWrite::AofCommands`].
     pub fn keep_commands(&mut self) {
         self.commands = Some(CommandLog::default());
     }
@@ -107,7 +107,7 @@ impl Aof {
         }
     }
 
-    /// Continues with the sequence numbers of the existing files. redis: aofLoadManifestFromDisk @7.0.15
+    /// Resumes numbering from the existing files' sequence numbers. redis: aofLoadManifestFromDisk @7.0.15
     pub(super) fn continue_numbers(&mut self, image: &AofImage) {
         (self.sequence, self.incremental) = (image.sequence, image.incremental);
         self.has_incremental = image.incremental > 0;
@@ -125,8 +125,7 @@ impl Aof {
         self.dirty = false;
     }
 
-    /// Adds the latest writes to an image of the file. The image lacks them if `dirty` is set, because they are not reported
-    /// then.
+    /// Brings `image` up to date with the writes that went unreported while `dirty` was set.
     pub fn complete(&self, image: &mut AofImage) {
         if self.dirty {
             (image.written, image.bytes) = (self.written.clone(), self.bytes);
@@ -137,8 +136,8 @@ impl Aof {
         [&mut self.written, &mut self.synced].into_iter().chain(self.syncing.as_mut().map(|(held, _)| held))
     }
 
-    /// Drops the part of the dataset's journal that the file no longer needs. If the journal is too long, copies of the dataset
-    /// replace it.
+    /// Trims the journal entries that the file no longer needs. If the journal is too long, replaces it with copies of the
+    /// dataset.
     fn release(&mut self, db: &mut Databases) {
         if db.remembered() > db.total().0.max(MAX_JOURNAL) {
             let now = Some(db.remember());
@@ -185,7 +184,7 @@ impl Server {
             Some(image) => aof.continue_numbers(image),
             None => aof.sequence = 1,
         }
-        // Appends to the last incremental file, or creates the first one.
+        // Append to the last incremental file, or create the first one.
         let begun = !aof.has_incremental;
         aof.incremental += u64::from(begun);
         aof.has_incremental = true;
@@ -237,7 +236,7 @@ impl Server {
         }
     }
 
-    /// Writes the buffer and calls fsync as configured. With `forced`, the write does not wait for a running fsync.
+    /// Writes the buffer and calls fsync as configured. With `forced`, the write is not postponed by an fsync in progress.
     ///
     /// redis: flushAppendOnlyFile @7.0.15
     pub(crate) fn flush_aof(&mut self, cx: &mut Cx<'_>, forced: bool) {
@@ -323,7 +322,7 @@ impl Server {
         }
     }
 
-    /// The growth of the file in percent, if an automatic rewrite is due. redis: serverCron, aofRewriteLimited @7.0.15
+    /// Returns the file's growth in percent if an automatic rewrite is due. redis: serverCron, aofRewriteLimited @7.0.15
     pub(crate) fn rewrite_due(&self, now: u64) -> Option<u64> {
         let aof = &self.persist.aof;
         let percent = u64::from(self.conf.auto_aof_rewrite_percentage);
@@ -386,8 +385,8 @@ impl Server {
         }
         aof.incremental += u64::from(aof.on);
         aof.has_incremental = aof.on;
-        // Convert sizes of the old file to sizes of the new one. The new base is already on disk. Later commands are on disk
-        // only if they were synced in the old file.
+        // Translate offsets in the old file to offsets in the new one. The new base is already on disk, but later commands are
+        // on disk only if they were synced in the old file.
         let still = |there: u64| there.saturating_sub(child.aof_bytes) + aof.base_bytes;
         (aof.synced_bytes, aof.known_bytes) = (still(aof.synced_bytes), still(aof.known_bytes));
         if let Some((_, bytes)) = &mut aof.syncing {
@@ -424,7 +423,7 @@ impl Server {
         }
     }
 
-    /// Rewrites the file after a full synchronization has replaced the dataset. redis: restartAOFAfterSYNC @7.0.15
+    /// Rewrites the file after a full synchronisation has replaced the dataset. redis: restartAOFAfterSYNC @7.0.15
     pub(super) fn restart_aof(&mut self, cx: &mut Cx<'_>) {
         if self.conf.appendonly {
             self.stop_aof(cx);

@@ -13,7 +13,7 @@ pub struct Loading {
     pub bytes: u64,
     time: Dur,
     left: Dur,
-    /// The value of `key-load-delay` with which `time` was calculated.
+    /// The `key-load-delay` value from which `time` was calculated.
     delay: i64,
     /// The loaded data. `None` while a diskless transfer is still arriving.
     data: Option<Arc<Databases>>,
@@ -71,8 +71,8 @@ impl Server {
         }
         let Some(rdb) = &disk.rdb else { return self.serve(cx) };
         if let Some((id, offset, db)) = rdb.repl {
-            // A restarted replica can continue from the offset in its file. A restarted master lets its replicas continue with
-            // the old replication id.
+            // A restarted replica can resume from the offset in its file. A restarted master lets its replicas resume under the
+            // old replication id.
             self.repl.offset = offset;
             if !self.is_master() {
                 self.repl.cached = Some(History { replid: id, offset });
@@ -96,7 +96,7 @@ impl Server {
         let time = loading.time;
         self.persist.loading = Some(loading);
         if bytes <= self.conf.loading_process_events_interval_bytes {
-            // Small files are loaded without processing events in between, so no client sees LOADING.
+            // Small files are loaded in one go, without processing events, so no client sees LOADING.
             cx.work(time);
             self.end_loading(cx);
         } else {
@@ -105,10 +105,10 @@ impl Server {
         }
     }
 
-    /// Advances loading by a second, or finishes it.
+    /// Advances loading by one second, or finishes it.
     ///
     /// redis: rdbLoadProgressCallback, processEventsWhileBlocked @7.0.15
-    /// deviates: rejects requests immediately; Redis does so only between parts of the file.
+    /// deviates: rejects requests immediately; Redis does so only between chunks of the file.
     pub(crate) fn load_step(&mut self, cx: &mut Cx<'_>) {
         let Some(l) = self.persist.loading.as_mut().filter(|l| l.data.is_some()) else { return };
         l.left = l.left.saturating_sub(Dur::secs(1));
@@ -195,11 +195,11 @@ impl Server {
         self.loading = !swap;
     }
 
-    /// Loads a full synchronization that has been received completely. redis: readSyncBulkPayload @7.0.15
+    /// Loads the dataset from a full synchronisation once all of it has arrived. redis: readSyncBulkPayload @7.0.15
     pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
         let (_, bytes) = data.total();
         if parsed {
-            // The data was parsed while it arrived. Only a configured delay takes more time.
+            // The data was parsed as it arrived, so only a configured delay adds any time.
             if let Some(l) = &mut self.persist.loading {
                 (l.data, l.bytes, l.time, l.left) = (Some(data), bytes, Dur::us(1), Dur::us(1));
                 l.set_delay(self.conf.key_load_delay);

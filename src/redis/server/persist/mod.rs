@@ -15,19 +15,19 @@ use crate::redis::repl::{master::Job, part_len};
 use crate::redis::{ABORTED, Cx, Databases, Effect, Message, Rdb, ReplId, Timer, request::Command};
 use crate::trace::Fact;
 
-/// Seconds between log lines of a replica that cannot write to its disk.
+/// Minimum interval in seconds between a replica's disk error log lines.
 const DISK_ERROR_LOG_INTERVAL: u64 = 10;
 /// Size of a memory page in bytes. Copy-on-write copies whole pages.
 const PAGE: u64 = 4096;
 
-/// A forked process.
+/// A forked child process.
 #[derive(Clone, Debug)]
 pub struct Child {
     pub job: Job,
     /// The dataset as it was at the fork.
     pub data: Arc<Databases>,
     pub bytes: u64,
-    /// Replication id, offset and selected database that belong to the data.
+    /// The replication id, offset and selected database at the time of the snapshot.
     pub history: Option<(ReplId, i64, u32)>,
     /// Start time in Unix seconds.
     pub since: u64,
@@ -39,16 +39,16 @@ pub struct Child {
     pub sent: u64,
     /// Time of the last write to the pipe, in Unix seconds.
     pub moved: u64,
-    /// Whether the child succeeded. `None` while it runs. The parent notices the end later, usually in its cron.
+    /// Whether the child succeeded, or `None` while it is running. The parent only notices the exit later, usually in its cron.
     pub ended: Option<bool>,
     pub killed: bool,
 }
 
-/// State of persistence. redis: redisServer rdb_*, aof_* @7.0.15
+/// Persistence state. redis: redisServer rdb_*, aof_* @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Persist {
     pub child: Option<Child>,
-    /// Whether a BGSAVE is scheduled for when the current child has ended.
+    /// Whether a BGSAVE is scheduled to start once the current child exits.
     pub scheduled: bool,
     /// Whether the last save succeeded.
     pub bgsave_ok: bool,
@@ -60,7 +60,7 @@ pub struct Persist {
     pub rdb_cow: u64,
     pub aof: Aof,
     pub loading: Option<Loading>,
-    /// When a replica last logged that it cannot write, in Unix seconds.
+    /// When this replica last logged a disk write error, in Unix seconds.
     pub disk_error_logged: u64,
 }
 
@@ -135,7 +135,7 @@ impl Server {
         let keys = child.data.total().0;
         let file = last.then(|| file_of(child));
         self.repl.relay(cx, len.max(1), file);
-        // The next part follows when the child has produced it and the slowest replica has read this part.
+        // Send the next chunk once the child has produced it and the slowest replica has read this one.
         let share = |n: u64| (u128::from(n) * u128::from(len) / u128::from(total.max(1))) as u64;
         let made = cx.machine.dump(share(keys), len, false).saturating_sub(cx.machine.dump(0, 0, false));
         let made = made + key_delay(self.conf.rdb_key_save_delay, share(keys));
@@ -143,7 +143,7 @@ impl Server {
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.served()));
     }
 
-    /// Checks whether the child has ended, and handles its result. redis: checkChildrenDone @7.0.15
+    /// Checks whether the child has exited and, if so, handles its result. redis: checkChildrenDone @7.0.15
     pub(super) fn reap_child(&mut self, cx: &mut Cx<'_>) {
         let Some(child) = self.persist.child.take_if(|c| c.ended.is_some()) else { return };
         let worked = child.ended == Some(true);
@@ -163,13 +163,13 @@ impl Server {
         }
         self.persist.rdb_cow = self.copied(&child);
         self.count_good_replicas(cx.now.unix());
-        // Replicas may have waited for the child to end. redis: replicationStartPendingFork @7.0.15
+        // Replicas may have been waiting for the child to exit. redis: replicationStartPendingFork @7.0.15
         if self.repl.has_waited_enough(&self.conf, cx.now.unix()) {
             self.fork_for_replicas(cx);
         }
     }
 
-    /// Bytes copied on write since the fork.
+    /// Returns the number of bytes duplicated by copy-on-write since the fork.
     ///
     /// redis: sendChildInfo @7.0.15
     /// deviates: assumes one page per change; Redis asks the kernel.
@@ -209,8 +209,7 @@ impl Server {
         self.flush_aof(cx, false);
     }
 
-    /// Returns when [`Server::persist_cron`] has something to do next, in ms. 0 means in every run, and `u64::MAX` means
-    /// never.
+    /// Returns when [`Server::persist_cron`] is next due, in ms: 0 for every run, or `u64::MAX` for never.
     pub(super) fn persist_due(&self) -> u64 {
         let Persist { child, scheduled, aof, .. } = &self.persist;
         let flushes = aof.on && !aof.is_flushed();
@@ -227,7 +226,7 @@ impl Server {
         due
     }
 
-    /// Starts a save for the replicas that wait for a full synchronization. redis: startBgsaveForReplication @7.0.15
+    /// Starts a save for the replicas waiting for a full synchronisation. redis: startBgsaveForReplication @7.0.15
     pub(super) fn fork_for_replicas(&mut self, cx: &mut Cx<'_>) {
         if self.persist.child.is_some() {
             return;
@@ -258,10 +257,10 @@ impl Server {
         }
     }
 
-    /// Whether a diskless transfer has made no progress for longer than repl-timeout.
+    /// Returns whether a diskless transfer has made no progress for longer than `repl-timeout`.
     ///
     /// redis: replicationCron, repl_last_partial_write @7.0.15
-    /// deviates: drops all replicas of the transfer, not only the one that does not read.
+    /// deviates: drops all replicas in the transfer, not only the stalled one.
     pub(super) fn transfer_stalls(&self, now: u64) -> bool {
         let timeout = u64::from(self.conf.repl_timeout);
         let Some(c) = &self.persist.child else { return false };
@@ -289,7 +288,7 @@ impl Server {
         self.good_replicas = self.repl.good_replicas(now, lag);
     }
 
-    /// Handles a write from the master while the disk of this replica is failing. Returns true if the process ends.
+    /// Handles a write from the master while this replica's disk is failing. Returns true if the process exits.
     ///
     /// redis: processCommand, serverPanic @7.0.15
     pub(super) fn replica_disk_error(&mut self, cx: &mut Cx<'_>) -> bool {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use super::{Child, Cx, Fact, Job, Rdb, Server, file_of};
 use crate::redis::{DiskWrite, repl::ReplicaState};
 
-/// Seconds until the next automatic save after a failed one. redis: server.h CONFIG_BGSAVE_RETRY_DELAY @7.0.15
+/// Seconds to wait before retrying a failed automatic save. redis: server.h CONFIG_BGSAVE_RETRY_DELAY @7.0.15
 const RETRY_DELAY: u64 = 5;
 
 impl Server {
-    /// Returns the changes and seconds of the first save point that is due.
+    /// Returns the `(changes, seconds)` thresholds of the first save point that is due.
     ///
     /// redis: the save points of serverCron @7.0.15
     pub(crate) fn save_point_due(&self) -> Option<(u64, u64)> {

@@ -1,11 +1,11 @@
-//! Blocked clients. They wait for the end of a pause, for replicas (WAIT) or for an element of a key (BLPOP).
+//! Clients that are blocked waiting for a pause to end, for replicas (WAIT) or for an element to pop (BLPOP).
 
 use super::{Bytes, Caller, Command, ConnId, Cx, Message, Server, Value, key_waits::KeyWait};
 use crate::redis::data::commands::blocking::{self, Pop};
 use crate::redis::{data::keyspace::Kind, server::commands::cluster::setslot};
 use crate::slot::key_slot;
 
-/// A client that WAIT or CLUSTER SETSLOT blocks until enough replicas have acknowledged an offset.
+/// A client blocked by WAIT or CLUSTER SETSLOT until enough replicas have acknowledged an offset.
 #[derive(Clone, Debug)]
 pub struct ReplicaWait {
     pub conn: ConnId,
@@ -103,8 +103,7 @@ impl Server {
         }
     }
 
-    /// Ends the pause that a failover or shutdown has caused. Postponed commands run at the end of this event loop
-    /// iteration.
+    /// Ends a pause caused by a failover or shutdown. Postponed commands run at the end of this event loop iteration.
     ///
     /// redis: unpauseClients, unblockPostponedClients @7.0.15
     pub(crate) fn unpause(&mut self) {

@@ -12,7 +12,7 @@ use crate::trace::NodeId;
 /// One client connection. redis: server.h client @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Client {
-    /// The number that CLIENT ID returns. Each process counts its clients from 1.
+    /// The id returned by CLIENT ID. Each process numbers its clients from 1.
     pub id: u64,
     pub peer: Addr,
     /// Set by CLIENT SETNAME. Empty if unset.
@@ -27,7 +27,7 @@ pub struct Client {
     pub since: u64,
     /// Time of the last request, in Unix seconds.
     pub last_io: u64,
-    /// The last command. `None` if it was unknown.
+    /// The last command, or `None` if it was not recognised.
     pub last_command: Option<Found>,
     pub no_evict: bool,
     pub(crate) debugs_scripts: bool,
@@ -37,7 +37,7 @@ pub struct Client {
     pub authenticated: bool,
     /// The ACL user. `None` means the default user.
     pub user: Option<Arc<str>>,
-    /// The transaction between MULTI and EXEC.
+    /// The open transaction, between MULTI and EXEC.
     pub multi: Option<Box<Transaction>>,
     pub watched: Vec<Watched>,
     /// Whether a watched key has changed. EXEC then runs nothing and returns nil. redis: CLIENT_DIRTY_CAS @7.0.15
@@ -56,11 +56,11 @@ pub struct Client {
     pub channel: crate::redis::repl::Channel,
 }
 
-/// All clients, sorted by connection.
+/// All clients, sorted by connection id.
 #[derive(Clone, Debug, Default)]
 pub struct Clients {
     all: Vec<(ConnId, Box<Client>)>,
-    /// The index of the client looked up last. A command looks up its own client repeatedly.
+    /// The index of the last client looked up, cached because a command looks up its own client repeatedly.
     latest: usize,
 }
 
@@ -69,7 +69,7 @@ impl Clients {
         self.all.len()
     }
 
-    /// The index of a client, or the index at which to insert it.
+    /// Returns `Ok` with the client's index, or `Err` with the insertion point.
     #[inline]
     fn place(&self, conn: ConnId) -> Result<usize, usize> {
         match self.all.get(self.latest) {

@@ -19,7 +19,7 @@ pub struct KeyWait {
 /// The clients blocked on one key.
 #[derive(Clone, Debug, Default)]
 struct Queue {
-    /// The blocked clients, sorted by waiting time, longest first.
+    /// The blocked clients in FIFO order, longest-waiting first.
     conns: VecDeque<ConnId>,
     ready: bool,
 }
@@ -30,11 +30,11 @@ struct Queue {
 #[derive(Clone, Debug, Default)]
 pub struct KeyWaits {
     clients: BTreeMap<ConnId, KeyWait>,
-    /// The clients blocked on each key, by database.
+    /// The queue of blocked clients for each key, keyed by database.
     queues: BTreeMap<u32, Trie<Queue>>,
     /// Keys with new elements, in the order in which the elements arrived.
     ready: VecDeque<(u32, Bytes)>,
-    /// The deadlines of clients in ms of Unix time, earliest first.
+    /// Client deadlines as Unix times in ms, earliest first.
     deadlines: Vec<(u64, ConnId)>,
 }
 
@@ -127,14 +127,14 @@ impl KeyWaits {
         Some((db, key))
     }
 
-    /// Returns the client that has waited longest for a value of this type at the key.
+    /// Returns the longest-waiting client blocked on `key` that wants a value of this type.
     pub fn first(&self, db: u32, key: &[u8], kind: Kind) -> Option<ConnId> {
         let queue = self.queues.get(&db)?.get(key)?;
         let fits = |conn: &ConnId| self.clients.get(conn).is_some_and(|w| w.want.kind == kind);
         queue.conns.iter().copied().find(fits)
     }
 
-    /// Returns the client whose wait timed out first, if any has timed out. redis: handleBlockedClientsTimeout @7.0.15
+    /// Returns the client with the earliest deadline, if that deadline has passed. redis: handleBlockedClientsTimeout @7.0.15
     pub fn late(&self, now_ms: u64) -> Option<ConnId> {
         self.deadlines.first().filter(|(deadline, _)| *deadline < now_ms).map(|&(_, conn)| conn)
     }

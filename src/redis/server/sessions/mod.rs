@@ -22,21 +22,21 @@ use crate::redis::{Cx, Message, pubsub::PubSub, request::Command};
 use crate::resp::Value;
 use crate::trace::ConnId;
 
-/// The part of a server's state that concerns its clients. The fields that every turn of the event loop reads come first.
+/// The client-related part of a server's state. Fields that are read on every turn of the event loop come first.
 #[derive(Clone, Debug, Default)]
 #[repr(C)]
 pub struct Sessions {
-    /// Writes are paused until this time in ms, for a failover or a shutdown. 0 if they are not.
+    /// When the write pause for a failover or shutdown ends, in ms, or 0 if there is none.
     pub paused_until: u64,
     pub(crate) client_pause: Pause,
-    /// Clients blocked until replicas acknowledge a write, the most recently blocked one first.
+    /// Clients blocked until replicas acknowledge a write, most recent first.
     pub(crate) replica_waits: Vec<ReplicaWait>,
     /// Clients to resume at the end of the event loop iteration.
     unblocked: Vec<ConnId>,
     /// Clients blocked by BLPOP and similar commands.
     pub(crate) key_waits: KeyWaits,
     pub(crate) tracking: Tracking,
-    /// Clients that watch a key, by database and key.
+    /// The clients watching each key, keyed by database and key.
     pub(crate) watchers: BTreeMap<(u32, Bytes), Vec<ConnId>>,
     /// Clients with CLIENT REPLY OFF or SKIP.
     pub(crate) mutes: Vec<(ConnId, Mute)>,
@@ -49,9 +49,9 @@ pub struct Sessions {
     pub(crate) monitors: Vec<ConnId>,
     /// Commands that are held back until a pause ends.
     pub(crate) postponed: Vec<(ConnId, Command)>,
-    /// Error replies set by the scenario, by command.
+    /// Error replies forced by the scenario, keyed by command name.
     pub(crate) forced_errors: BTreeMap<String, String>,
-    /// The transaction that is suspended until a MIGRATE in it has finished.
+    /// A transaction that is suspended until its MIGRATE finishes.
     suspended_exec: Option<SuspendedExec>,
     pub access: Access,
     pub(crate) slow_log: SlowLog,
@@ -61,7 +61,7 @@ pub struct Sessions {
 }
 
 impl Sessions {
-    /// Returns whether no client is blocked or tracks keys.
+    /// Returns true if no client is blocked or using CLIENT TRACKING.
     fn is_quiet(&self) -> bool {
         self.replica_waits.is_empty()
             && self.unblocked.is_empty()
@@ -69,8 +69,8 @@ impl Sessions {
             && self.tracking.is_idle()
     }
 
-    /// Returns when the next pause ends, in ms of Unix time, or `u64::MAX` if nothing is paused. Returns 0 if any client
-    /// is blocked or uses CLIENT TRACKING.
+    /// Returns the Unix time in ms at which the next pause ends, or `u64::MAX` if nothing is paused. Returns 0 if any client is
+    /// blocked or using CLIENT TRACKING.
     #[inline]
     pub(super) fn due(&self) -> u64 {
         let pauses = [self.paused_until, self.client_pause.until_ms].into_iter().filter(|&end| end != 0);

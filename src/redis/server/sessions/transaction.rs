@@ -12,9 +12,9 @@ pub struct Transaction {
     pub queue: Vec<(Found, Command)>,
     /// Whether a command was rejected instead of queued. EXEC then fails. redis: CLIENT_DIRTY_EXEC @7.0.15
     pub spoiled: bool,
-    /// Command flags that at least one queued command has.
+    /// The union of the queued commands' flags.
     pub any_props: u32,
-    /// Command flags that all queued commands have.
+    /// The intersection of the queued commands' flags.
     pub all_props: u32,
 }
 
@@ -88,8 +88,8 @@ impl Server {
         Some(Value::Array(running.replies))
     }
 
-    /// Continues the transaction that was suspended for a MIGRATE, and returns its reply. Without such a transaction,
-    /// returns `answer`, the reply to MIGRATE.
+    /// Resumes the transaction that was suspended for a MIGRATE, and returns its reply. If there is none, returns `answer`, the
+    /// reply to MIGRATE itself.
     pub(crate) fn resume_transaction(&mut self, cx: &mut Cx<'_>, answer: Value) -> Reply {
         let Some(mut running) = self.sessions.suspended_exec.take() else { return Some(answer) };
         running.replies.push(answer);
@@ -176,8 +176,8 @@ impl Server {
         self.all_touched(None, now_ms);
     }
 
-    /// Fails transactions that watch a key of the selected database, if the key exists there or in `new`. The caller then
-    /// replaces the data with `new`, or deletes it.
+    /// Invalidates WATCH on every key that exists in the selected database or in `new`. Called just before the database is
+    /// emptied or replaced with `new`.
     ///
     /// redis: touchAllWatchedKeysInDb @7.0.15
     pub(crate) fn all_touched(&mut self, new: Option<&Keyspace>, now_ms: u64) {
@@ -197,8 +197,8 @@ impl Server {
                     && (w.expired || !was)
                     && (is_over || !comes)
                 {
-                    // Clients could not see the key before, because it was missing or expired, and will not see it afterwards. So
-                    // the transaction does not fail.
+                    // The key is missing or expired both before and after, so clients see no change and the transaction can
+                    // proceed.
                     w.expired = comes;
                 } else {
                     client.touched = true;

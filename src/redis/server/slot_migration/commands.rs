@@ -1,4 +1,4 @@
-//! Commands for slot migrations, of Redis, Valkey or both.
+//! Slot migration commands that are common to Redis and Valkey, or dispatch to one of them.
 
 use super::{Caller, Command, ConnId, Cx, Reply, Server, SlotMigrations, redis, valkey};
 
@@ -6,7 +6,7 @@ pub use redis::commands::migration;
 pub use valkey::commands::{cancelslotmigrations, getslotmigrations, migrateslots};
 
 impl SlotMigrations {
-    /// Returns the flag that CLIENT LIST shows for a connection of a slot migration. valkey: catClientInfoString @9.1
+    /// Returns the flag that CLIENT LIST shows for a slot migration connection. valkey: catClientInfoString @9.1
     pub fn mark(&self, conn: ConnId) -> Option<char> {
         let imports = self.jobs.iter().any(|job| job.conn == conn);
         let exports = self.task.as_ref().is_some_and(|task| task.has(conn));

@@ -39,8 +39,8 @@ impl Server {
         keys
     }
 
-    /// Sends the next part of the snapshot, or ends the child after the last part. Parts take as long as in a diskless
-    /// synchronization. Each waits until the previous one has been sent.
+    /// Sends the next chunk of the snapshot, or ends the child after the last one. Chunks are paced as in a diskless
+    /// synchronisation, and each waits until the previous one has been sent.
     pub(crate) fn slot_copy_step(&mut self, cx: &mut Cx<'_>) {
         let Some(child) = &mut self.persist.child else { return };
         let Some(copy) = &mut self.slot_migrations.copy else { return child.ended = Some(true) };

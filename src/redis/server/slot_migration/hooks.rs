@@ -1,5 +1,5 @@
-//! Hooks that the rest of the server calls for events on migration connections, after each iteration of the event loop, and
-//! when the role or the data changes.
+//! Hooks that the rest of the server calls: on events on migration connections, after each event loop iteration, and when the
+//! role or the dataset changes.
 
 use super::{ConnId, Cx, Message, Server, SlotMigrations};
 
@@ -38,7 +38,7 @@ impl Server {
         }
     }
 
-    /// Sends the writes of this turn to the targets.
+    /// Sends this turn's writes to the migration targets.
     pub(crate) fn flush_slot_migrations(&mut self, cx: &mut Cx<'_>) {
         self.jobs_flush(cx);
         let moves = &mut self.slot_migrations;
@@ -67,7 +67,7 @@ impl Server {
         }
     }
 
-    /// Cleans up the migrations of the old master after this replica was promoted.
+    /// Cleans up the old master's migrations after this replica is promoted.
     pub(crate) fn slot_migrations_after_promotion(&mut self, cx: &mut Cx<'_>) {
         self.fail_imports(cx, "A failover occurred during slot import");
         self.task_after_promotion(cx);
@@ -103,7 +103,7 @@ impl Server {
         self.slot_migrations.under_way |= !self.slot_migrations.is_idle();
     }
 
-    /// Handles the loss of a slot. Returns false if no migration has exported the slot. The caller must then delete its keys.
+    /// Handles the loss of a slot. Returns false if no migration exported it, in which case the caller must delete its keys.
     pub(crate) fn delete_exported_slot(&mut self, slot: u16) -> bool {
         self.delete_exported_by_job(slot)
             || self.slot_migrations.task.as_ref().is_some_and(|task| task.exports(slot))

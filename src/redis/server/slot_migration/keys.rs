@@ -1,4 +1,4 @@
-//! The commands that recreate keys on another node.
+//! Generates the commands that recreate keys on another node.
 
 use super::{Bytes, Command};
 use crate::redis::data::keyspace::{Databases, Object};

@@ -1,12 +1,13 @@
 //! Atomic slot migration, in Redis since 8.4 and in Valkey since 9.0.
 //!
-//! The source sends a snapshot of the keys and then the later writes, much like a full synchronization. When little is left, it
-//! pauses writes, and the target claims all slots with a new config epoch. Clients never see ASK redirections.
+//! The source sends a snapshot of the keys and then streams subsequent writes, much like a full synchronisation. Once the
+//! target has nearly caught up, the source pauses writes and the target claims all the slots with a new config epoch. Clients
+//! never see ASK redirections.
 //!
 //! In Valkey, the source starts the migration (`valkey`). In Redis, the target does (`redis`). The rest of the server calls the
-//! functions in `hooks`. `copy` is the child process that sends the snapshot, and `keys` creates the commands in it.
+//! functions in `hooks`. `copy` is the child process that sends the snapshot, and `keys` generates the snapshot's commands.
 
-/// Writes a log line, which is a warning if `warning` is true.
+/// Writes a log line, at warning level if `warning` is true.
 macro_rules! log {
     ($cx:expr, $warning:expr, $($text:tt)+) => {
         $cx.note($crate::trace::Level::Notice, || $crate::trace::Fact::SlotMoveLog {
@@ -59,12 +60,12 @@ const OWN_BUFFER: u64 = 16 << 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct SlotMigrations {
-    /// Writes are paused for a migration until this time in ms. 0 if they are not.
+    /// When the write pause for a migration ends, in ms, or 0 if there is none.
     pub paused_until: u64,
     /// Whether any migration or its cleanup is unfinished.
     pub under_way: bool,
     copy: Option<SlotCopy>,
-    /// The migrations of a Valkey server, newest first.
+    /// A Valkey server's migration jobs, newest first.
     jobs: Vec<Job>,
     /// Flags of `bus::todo` for newly claimed slots, to be handled in the next event loop iteration.
     pending_todo: u8,
@@ -74,7 +75,7 @@ pub(super) struct SlotMigrations {
     archive: Vec<Task>,
     /// Slots whose keys will be deleted as soon as writes are no longer paused.
     trims: Vec<Ranges>,
-    /// Slots of the latest export by this replica's master, unless the export failed.
+    /// On a replica: the slots of its master's latest export, unless that export failed.
     leaving: Option<Ranges>,
     /// Connections from other nodes, authenticated by the cluster secret.
     nodes: Vec<(ConnId, NodeId)>,
@@ -84,7 +85,7 @@ pub(super) struct SlotMigrations {
     holds_takeover: bool,
 }
 
-/// Writes waiting to be sent to the target. Each command is stored with its database, not with a replication offset.
+/// Writes waiting to be sent to the target. Here each command is paired with its database instead of a replication offset.
 #[derive(Clone, Debug, Default)]
 struct PendingWrites {
     commands: Stretch,
@@ -136,7 +137,7 @@ impl Server {
         }
     }
 
-    /// Executes the write commands that arrive for slots that this node is importing, and replicates them unchanged.
+    /// Applies incoming writes for slots that this node is importing, and replicates them unchanged.
     fn apply_to_import(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
         let mut work = 0;
         for (db, command) in commands {
@@ -165,7 +166,7 @@ impl Server {
         });
     }
 
-    /// Deletes the keys of all `slots` that this node does not own, also on the replicas. Returns the number of keys.
+    /// Deletes the keys in those `slots` that this node does not own, here and on the replicas. Returns the number deleted.
     fn delete_foreign_keys(&mut self, slots: &SlotSet) -> u32 {
         let me = self.bus.as_ref().map(|bus| bus.me().id);
         let foreign = |slot: &u16| self.bus.as_ref().and_then(|bus| bus.owners.get(*slot)) != me;
@@ -173,7 +174,7 @@ impl Server {
         foreign.into_iter().map(|slot| self.delete_slot_keys(slot, true)).sum()
     }
 
-    /// Deletes the keys of a slot here and, with DEL or UNLINK, on the replicas. Returns the number of deleted keys.
+    /// Deletes a slot's keys and replicates the deletions as DEL or UNLINK. Returns the number of keys deleted.
     ///
     /// redis: propagateTrimSlots @8.4
     /// deviates: replicates the deletion of each key, not of whole slots.
@@ -197,8 +198,8 @@ impl Server {
 
     // ---- keys that are being imported -----------------------------------------------------------
 
-    /// Whether commands such as CLUSTER COUNTKEYSINSLOT ignore the slot's keys because it is being imported. Only Redis does
-    /// that.
+    /// Returns whether commands such as CLUSTER COUNTKEYSINSLOT ignore the slot's keys because it is being imported (Redis
+    /// only).
     pub(super) fn hides_slot(&self, cx: &Cx<'_>, slot: u16) -> bool {
         !cx.release().valkey && self.db.arriving().contains(slot)
     }

@@ -1,4 +1,4 @@
-//! The slot ranges of a migration, in the order in which the request names them.
+//! The slot ranges of a migration, in the order given in the request.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ impl Ranges {
         Ranges::new(slots.ranges().into_iter().map(|range| (*range.start(), *range.end())).collect())
     }
 
-    /// The bounds as arguments of a command.
+    /// Returns the range bounds as command arguments.
     pub fn words(&self) -> impl Iterator<Item = Bytes> + '_ {
         self.list.iter().flat_map(|&(first, last)| [first, last]).map(|slot| Bytes::decimal(slot.into()))
     }

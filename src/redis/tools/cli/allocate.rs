@@ -65,7 +65,7 @@ pub(super) fn allocate(t: &mut Tool, cx: &mut Cx<'_>) -> bool {
 }
 
 impl Layout {
-    /// Returns the nodes in an order that takes one from each host in turn.
+    /// Returns the nodes in round-robin order across hosts.
     fn interleave(&self) -> Vec<usize> {
         let mut hosts: Vec<(Ipv4Addr, VecDeque<usize>)> = Vec::new();
         for (i, ip) in self.ips.iter().enumerate() {
@@ -83,7 +83,7 @@ impl Layout {
         out
     }
 
-    /// Gives each master `count` of the remaining nodes as replicas, preferably from other hosts.
+    /// Assigns `count` of the remaining nodes to each master as replicas, preferring nodes on other hosts.
     fn follow(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize], count: usize) {
         for &m in masters {
             for _ in 0..count {
@@ -95,8 +95,8 @@ impl Layout {
         }
     }
 
-    /// Returns a penalty, which is zero if no shard has two nodes on the same host. Also returns one replica from each group
-    /// of nodes that share a shard and a host.
+    /// Returns the anti-affinity penalty, which is zero if no shard has two nodes on the same host. Also returns one offending
+    /// replica from each group of nodes that share a shard and a host.
     ///
     /// redis: redis-cli.c clusterManagerGetAntiAffinityScore @7.0.15
     fn score(&self, masters: &[usize], rank: &[usize], members: &mut Vec<Member>) -> (u64, Vec<usize>) {
@@ -120,8 +120,7 @@ impl Layout {
     ///
     /// redis: redis-cli.c clusterManagerOptimizeAntiAffinity @7.0.15
     ///
-    /// deviates: the number of swaps is at most 4,000, and on a single host 10 times the number of nodes. redis-cli tries 500
-    /// times the number of nodes.
+    /// deviates: tries at most 4,000 swaps, and only 10 per node if all nodes share a host. redis-cli tries 500 per node.
     fn spread(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
         let mut rank = vec![usize::MAX; self.ips.len()];
         masters.iter().enumerate().for_each(|(k, &m)| rank[m] = k);
@@ -133,8 +132,8 @@ impl Layout {
         t.println(cx, ">>> Trying to optimize slaves allocation for anti-affinity");
         let mut rng: Rng = cx.stream("anti-affinity");
         let replicas: Vec<usize> = (0..self.ips.len()).filter(|&i| self.master[i].is_some()).collect();
-        // If all nodes are on one host, no swap improves the score. The loop then only shuffles, so fewer steps are enough.
-        // Their number must be even, as in Redis, because its parity decides which half of the permutations can occur.
+        // If all nodes are on one host, no swap can improve the score and the loop merely shuffles, so fewer steps suffice. The
+        // step count must be even, as in Redis, because its parity decides which half of the permutations is reachable.
         let one_host = self.ips.iter().all(|ip| *ip == self.ips[0]);
         let steps = if one_host { 10 } else { 500 } * self.ips.len();
         for _ in 0..steps.min(4000) {
@@ -142,7 +141,7 @@ impl Layout {
                 break;
             }
             let first = offenders[rng.below(offenders.len() as u32) as usize];
-            // Any replica other than `first`.
+            // Pick any replica other than `first`.
             let second = rng.below(replicas.len() as u32 - 1) as usize;
             let second = replicas[second + usize::from(replicas[second] >= first)];
             self.master.swap(first, second);
@@ -162,7 +161,7 @@ impl Layout {
     }
 }
 
-/// Returns the slots of master `i` of `masters`. Gives the same result as redis-cli, which adds 16384/masters to a float and
+/// Returns the slot range of master `i` out of `masters`. Matches redis-cli, which accumulates 16384/masters in a float and
 /// rounds.
 pub fn master_range(i: u32, masters: u32) -> (u16, u16) {
     let (n, slots) = (u64::from(masters), u64::from(SLOTS));

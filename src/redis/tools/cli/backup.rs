@@ -7,8 +7,8 @@ use std::sync::Arc;
 use super::node::{Node, ranges};
 use crate::redis::{DiskWrite, Effect, File};
 
-/// Fetches the data of each master with SYNC, as a replica does. Asks one master at a time, so the files are not from the
-/// same moment.
+/// Fetches each master's data with SYNC, as a replica would. Masters are dumped one at a time, so the files are not a
+/// consistent snapshot.
 ///
 /// redis: redis-cli.c clusterManagerCommandBackup, getRDB, sendSync @7.0.15
 #[derive(Clone, Debug)]
@@ -18,7 +18,7 @@ pub(super) struct Backup {
     at: Option<usize>,
     /// Number of errors that the check found.
     errors: usize,
-    /// The JSON of each node so far.
+    /// The JSON for each node processed so far.
     nodes: Vec<String>,
     begun: bool,
 }

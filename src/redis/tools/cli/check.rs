@@ -45,15 +45,15 @@ impl ShowInfo {
 
 /// Checks that all nodes agree, that no slot is open, and that each slot has an owner. `fix` also repairs these problems.
 ///
-/// [`Tool::ok`] contains the result.
+/// The result is stored in [`Tool::ok`].
 ///
 /// redis: redis-cli.c clusterManagerCommandCheck, clusterManagerCommandFix, clusterManagerCheckCluster @7.0.15
 ///
-/// deviates: open and uncovered slots come in ascending order. redis-cli uses the order of a hash table.
+/// deviates: open and uncovered slots are listed in ascending order. redis-cli uses hash table order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Check {
     quiet: bool,
-    /// Whether the subcommand fails if the check does.
+    /// Whether a failed check makes the subcommand fail.
     decides: bool,
     at: At,
     result: bool,
@@ -82,7 +82,7 @@ impl Check {
         Check { quiet, result: true, ..Check::default() }
     }
 
-    /// Creates the check for the subcommands `check` and `fix`. They fail if it does.
+    /// Creates the check for the `check` and `fix` subcommands, where a failed check makes the subcommand fail.
     pub fn decisive() -> Check {
         Check { decides: true, ..Check::new(false) }
     }

@@ -11,7 +11,7 @@ pub(super) struct Create {
     at: At,
 }
 
-/// The progress of `create`. The numbers are indices of [`Tool::list`].
+/// The progress of `create`. The numbers are indices into [`Tool::list`].
 #[derive(Clone, Copy, Debug, Default)]
 enum At {
     #[default]
@@ -107,7 +107,7 @@ impl Create {
     }
 }
 
-/// Returns the address of a node as arguments for CLUSTER MEET. The bus port is included only if it is not the usual one.
+/// Returns a node's address as arguments for CLUSTER MEET. The bus port is included only if it is not the default.
 pub(super) fn meeting_point(t: &Tool, node: usize) -> String {
     let n = &t.nodes[node];
     let usual = n.addr.port.wrapping_add(10_000);

@@ -1,4 +1,4 @@
-//! `fix` for open slots, which are in migrating or importing state.
+//! The part of `fix` that repairs open slots, meaning slots in migrating or importing state.
 
 use super::move_slot::{DelSlot, MostKeys, MoveOptions, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool};
@@ -14,10 +14,10 @@ pub(super) struct FixOpen {
     owners: Vec<usize>,
     migrating: Vec<usize>,
     importing: Vec<usize>,
-    /// The addresses of the migrating and of the importing nodes, for messages.
+    /// The addresses of the migrating nodes and of the importing nodes, formatted for output.
     states: [String; 2],
     owner: Option<usize>,
-    /// In case 3, the importing node that the migrating node names as its target. It gets the slot.
+    /// In case 3, the importing node that the migrating node names as its target, and that will receive the slot.
     target: Option<usize>,
 }
 
@@ -128,8 +128,8 @@ impl FixOpen {
         }
     }
 
-    /// Collects the owners of the slot. Asks the other masters whether they have keys in it, because those that do are
-    /// treated as owners, too.
+    /// Collects the slot's owners. The other masters are asked whether they have keys in it, because any that do count as
+    /// owners too.
     fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             if !t.nodes[node].slots.contains(self.slot) {
@@ -190,7 +190,7 @@ impl FixOpen {
         Flow::Again(vec![SetSlot::stable(owner, slot).into(), SetOwner::new(owner, slot, false).into()])
     }
 
-    /// Leaves only one owner of the slot. The other owners give up the slot and mark it as importing.
+    /// Reduces the slot to a single owner. The other owners give it up and mark it as importing.
     fn make_single(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let (slot, owner) = (self.slot, self.owner.unwrap_or_default());
         self.at = At::Single;
@@ -248,8 +248,8 @@ impl FixOpen {
         Flow::Then(steps)
     }
 
-    /// Case 3: one node migrates the slot, and several import it but have no keys in it. Moves the slot to the migrating
-    /// node's target if this is one of the importing nodes. Otherwise, closes the slot on all these nodes.
+    /// Case 3: one node is migrating the slot, and several are importing it but have no keys in it. Moves the slot to the
+    /// migrating node's target if that is one of the importing nodes, and otherwise closes the slot on all of them.
     fn next_importing(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if let Some(&node) = self.importing.get(self.asked) {
             return Flow::count_keys(node, self.slot);
@@ -270,7 +270,7 @@ impl FixOpen {
         Flow::Then(steps)
     }
 
-    /// Case 4: no node imports the slot, and the migrating node is the owner or has no keys.
+    /// Case 4: no node is importing the slot, and the migrating node is the owner or has no keys.
     fn close(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let (slot, node) = (self.slot, self.migrating[0]);
         say!(t, cx, ">>> Case 4: Closing slot {slot} on {addr}", addr = t.addr(node));

@@ -1,4 +1,4 @@
-//! The command line of `redis-cli --cluster`.
+//! Command-line parsing for `redis-cli --cluster`.
 
 use super::single::Single;
 use crate::base::address;
@@ -50,7 +50,7 @@ pub struct Options {
     pub atomic: bool,
 }
 
-/// A whole command line.
+/// A parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     pub operation: Operation,

@@ -4,9 +4,9 @@ use super::node::{Node, signature};
 use super::{Addr, Cx, Dur, Event, Flow, Step, Tool, Value};
 use crate::text::{NodeFlags, parse_nodes};
 
-/// Pause before the first check whether all nodes agree, so that they have time to start joining.
+/// Delay before the first check for agreement, so that the nodes have time to start joining.
 const BEFORE_JOIN: Dur = Dur::secs(1);
-/// Interval between checks whether all nodes agree.
+/// Interval at which the nodes are polled for agreement.
 const JOIN_POLL: Dur = Dur::secs(1);
 
 /// Returns the value of a field of an INFO reply. redis: redis-cli.c getInfoField @7.0.15
@@ -21,8 +21,8 @@ fn text_of(value: &Value) -> &str {
     value.as_str().unwrap_or("")
 }
 
-/// Loads the cluster that a node belongs to. Connects to all nodes that the first node knows, and asks each one about its own
-/// state. redis: redis-cli.c clusterManagerLoadInfoFromNode @7.0.15
+/// Loads the cluster's layout starting from one node: connects to every node that it knows and asks each for its own state.
+/// redis: redis-cli.c clusterManagerLoadInfoFromNode @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Load {
     start: usize,
@@ -206,7 +206,7 @@ impl Inspect {
     }
 }
 
-/// Checks whether all nodes agree about the owners of slots. [`Tool::ok`] contains the result.
+/// Checks whether all nodes agree on slot ownership, and stores the result in [`Tool::ok`].
 ///
 /// redis: redis-cli.c clusterManagerIsConfigConsistent @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -238,14 +238,14 @@ impl Consistent {
     }
 }
 
-/// Waits until all nodes agree about the owners of slots. If this takes long, prints which nodes may be unreachable.
+/// Waits until all nodes agree on slot ownership. If that takes too long, prints the nodes that may be unreachable.
 ///
 /// redis: redis-cli.c clusterManagerWaitForClusterJoin, clusterManagerGetLinkStatus @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Join {
     at: JoinAt,
     rounds: u32,
-    /// Unreachable addresses, with the nodes that have no link to them.
+    /// Unreachable addresses, each with the nodes that have no link to it.
     links: Vec<(String, Vec<String>)>,
 }
 
@@ -325,7 +325,7 @@ impl Join {
 
     /// redis: redis-cli.c clusterManagerGetDisconnectedLinks @7.0.15
     ///
-    /// deviates: nodes come in the order in which they were found. redis-cli uses the order of a hash table.
+    /// deviates: nodes are listed in order of discovery. redis-cli uses hash table order.
     fn show_links(&mut self, t: &mut Tool, cx: &mut Cx<'_>) {
         if self.links.is_empty() {
             return;

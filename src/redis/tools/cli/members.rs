@@ -155,7 +155,7 @@ pub(super) struct DelNode {
     node: usize,
 }
 
-/// The progress of `del-node`. The numbers are indices of [`Tool::list`].
+/// The progress of `del-node`. The numbers are indices into [`Tool::list`].
 #[derive(Clone, Copy, Debug)]
 enum DelAt {
     Begin,

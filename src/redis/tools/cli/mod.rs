@@ -1,8 +1,8 @@
 //! A simulated `redis-cli --cluster`. It sends the same commands in the same order as the real one, and prints the same output.
 //!
-//! Each subcommand is a sequence of `Step`s. A step is a state machine, and can run other steps. [`Admin`] keeps all steps
-//! on a stack. A step gets an `Event`, such as a reply, and returns a `Flow`: what to do next. A failure removes steps from
-//! the stack up to one that handles it. If there is none, the exit code is 1.
+//! Each subcommand is a sequence of `Step`s. A step is a state machine, and can run other steps. [`Admin`] keeps all steps on a
+//! stack. A step receives an `Event`, such as a reply, and returns a `Flow` that says what to do next. A failure unwinds the
+//! stack to the nearest step that handles it. If there is none, the exit code is 1.
 //!
 //! Start with [`line`] for the command line, then read [`Admin`], then `members`, `reshard` and `fix`.
 
@@ -46,17 +46,17 @@ use crate::trace::{ConnId, Fact};
 use step::{Event, Flow, Step};
 use tool::Tool;
 
-/// Interval between connection attempts, if the tool waits for nodes to start.
+/// Interval between connection attempts while the tool is waiting for nodes to start.
 const RETRY: Dur = Dur::ms(20);
 const TICK: Timer = Timer::Tick(0);
 
-/// The event that the tool waits for.
+/// What the tool is currently waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Wait {
     /// A reply from the node with this index.
     Reply(usize),
     Connection(usize, ConnId),
-    /// The time of the next attempt to connect to the node with this index.
+    /// The retry timer for connecting to the node with this index.
     Retry(usize),
     Time,
 }
@@ -87,7 +87,7 @@ impl Admin {
         Admin { line, tool, script: Vec::new(), waiting: None, patient: false, exit: None }
     }
 
-    /// Runs `redis-cli --cluster create nodes... --cluster-replicas replicas --cluster-yes` as soon as all nodes listen.
+    /// Runs `redis-cli --cluster create nodes... --cluster-replicas replicas --cluster-yes` as soon as all nodes are listening.
     ///
     /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
     /// deviates: the first nodes become masters. redis-cli picks masters from each host in turn.
@@ -97,7 +97,7 @@ impl Admin {
         Admin { patient: true, ..Admin::new(Ok(line), Vec::new()) }
     }
 
-    /// Sets the password that REDISCLI_AUTH contains.
+    /// Sets the password, as if it had been passed in REDISCLI_AUTH.
     pub fn with_password(mut self, password: Option<String>) -> Admin {
         self.tool.options.password = password;
         self

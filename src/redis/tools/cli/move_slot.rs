@@ -12,9 +12,9 @@ use crate::redis::request::{Command, request};
 pub(super) struct SetSlot {
     node: usize,
     slot: u16,
-    /// `importing`, `NODE` and so on, in the same letter case as redis-cli.
+    /// The state keyword (`importing`, `NODE` and so on), capitalised as redis-cli sends it.
     state: &'static str,
-    /// The node whose id the command contains. `None` for STABLE.
+    /// The node whose id is passed as the last argument. `None` for STABLE.
     target: Option<usize>,
     /// Whether to print errors. Otherwise they go to [`Tool::error`].
     print_errors: bool,
@@ -27,7 +27,7 @@ pub(super) struct SetSlot {
 enum OnError {
     #[default]
     Fail,
-    /// Ignores the error that the node is a replica, because the source may have become one.
+    /// Fails on any error except one saying that the node is a replica, because the source may have become one.
     FailUnlessReplica,
     GoOn,
 }
@@ -183,7 +183,7 @@ impl SetOwner {
     }
 }
 
-/// Finds the master with the most keys in a slot, or the first master if there are no keys. [`Tool::found`] is the result.
+/// Finds the master with the most keys in a slot, or the first master if none has any. Stores the result in [`Tool::found`].
 ///
 /// redis: redis-cli.c clusterManagerGetNodeWithMostKeysInSlot @7.0.15
 #[derive(Clone, Debug)]
@@ -305,7 +305,7 @@ pub(super) struct MigrateKeys {
     at: At,
     /// The database whose keys are being moved.
     db: u32,
-    /// Number of databases of the source.
+    /// Number of databases on the source.
     databases: u32,
     keys: Vec<Bytes>,
     /// The source's reply to DEBUG DIGEST-VALUE.
@@ -327,7 +327,7 @@ enum At {
     SourceDigests,
     TargetDigests,
     Again,
-    /// Selecting the first database again.
+    /// Switching back to database 0.
     End {
         moved: bool,
     },
@@ -381,7 +381,7 @@ impl MigrateKeys {
                 self.at = At::SourceDigests;
                 Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
             }
-            // redis-cli ignores a missing reply and continues. The next request fails for the same reason.
+            // redis-cli ignores a missing reply and carries on. The next request will then fail for the same reason.
             (At::Migrate, Event::Lost) => self.ask_keys(t),
             (At::Migrate, _) => self.sent(t, cx),
             (At::Owner, _) if t.found.is_none() && t.ok => {

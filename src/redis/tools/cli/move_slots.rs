@@ -100,7 +100,7 @@ impl MoveSlots {
     }
 }
 
-/// Returns a field of a map, which RESP2 sends as an array.
+/// Returns a field of a map reply, which RESP2 encodes as an array.
 fn field(job: &Value, name: &str) -> Option<String> {
     let pairs = job.as_pairs()?;
     let (_, value) = pairs.into_iter().find(|(key, _)| key.as_str() == Some(name))?;

@@ -16,21 +16,21 @@ pub(super) struct Node {
     pub flags: NodeFlags,
     /// Whether this node has ever been a replica. redis-cli never resets this.
     pub slave: bool,
-    /// Whether another node reports this one as failed or without an address.
+    /// Whether another node reports this one as failed or as having no address.
     pub failed: bool,
     /// Id of the master that this node replicates or will replicate. `None` for masters.
     pub replicate: Option<String>,
     pub slots: SlotSet,
-    /// Number of slots when the node was loaded, or when `create` assigned them. Moving slots does not change it.
+    /// Number of slots when the node was loaded, or when `create` assigned them. Not updated when slots are moved.
     pub slots_count: u16,
-    /// Slots in migrating and in importing state, each with the id of the other node, in the order of CLUSTER NODES.
+    /// The migrating slots (and below, the importing ones), each with the other node's id, in CLUSTER NODES order.
     pub migrating: Vec<(u16, String)>,
     pub importing: Vec<(u16, String)>,
     pub epoch: u64,
     pub replicas: u32,
     pub weight: Single,
     pub balance: i32,
-    /// Whether the tool has assigned slots or a master to this node, but has not sent them to it yet.
+    /// Whether the tool has assigned slots or a master to this node but not yet sent it that configuration.
     pub dirty: bool,
 }
 
@@ -117,7 +117,7 @@ pub(super) fn ranges(slots: &SlotSet) -> String {
     slots.ranges().iter().map(each).collect::<Vec<_>>().join(",")
 }
 
-/// Returns a string with the owners of all slots in a CLUSTER NODES reply, for comparisons, or `None` if no slot has an owner.
+/// Returns a signature of the slot ownership in a CLUSTER NODES reply, for comparing nodes. `None` if no slot has an owner.
 ///
 /// redis: redis-cli.c clusterManagerGetConfigSignature @7.0.15
 pub(super) fn signature(nodes: &str) -> Option<String> {

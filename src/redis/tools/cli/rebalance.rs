@@ -1,4 +1,4 @@
-//! `rebalance`: moves slots between masters until each has its share, by weight.
+//! `rebalance`: moves slots between masters until each has a share proportional to its weight.
 
 use super::move_slot::{MoveOptions, MoveSlot};
 use super::{Cx, Event, Flow, Tool, check::Check, move_slots::MoveSlots, reshard::table, single::Single};
@@ -7,12 +7,12 @@ use super::{Cx, Event, Flow, Tool, check::Check, move_slots::MoveSlots, reshard:
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rebalance {
     at: At,
-    /// The masters to balance, sorted by their surplus of slots once that is known.
+    /// The masters to balance, sorted by slot surplus once that is known.
     nodes: Vec<usize>,
     total_weight: Single,
     /// Indices of the current target and source in `nodes`.
     ends: (usize, usize),
-    /// Slots of the current transfer.
+    /// The slots to move in the current transfer.
     table: Vec<u16>,
 }
 
@@ -21,7 +21,7 @@ enum At {
     #[default]
     Begin,
     Checked,
-    /// Number of slots of the current transfer that have moved.
+    /// Number of slots moved so far in the current transfer.
     Moved(usize),
 }
 
@@ -80,7 +80,7 @@ impl Rebalance {
         true
     }
 
-    /// Calculates the surplus of slots of each master. Returns whether any master's surplus or deficit exceeds the threshold.
+    /// Calculates each master's slot surplus. Returns whether any surplus or deficit exceeds the threshold.
     fn balance(&mut self, t: &mut Tool) -> bool {
         let threshold = t.options.threshold;
         let part = Single::from_int(16_384).div(self.total_weight);

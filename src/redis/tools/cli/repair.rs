@@ -3,12 +3,11 @@
 use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool, fix::refuses_unreachable, node::ranges};
 
-/// Assigns each uncovered slot to a node that has keys in it, or to a random one. [`Tool::ok`] says whether any slot was
-/// assigned.
+/// Assigns each uncovered slot to a node that has keys in it, or to a random one. Sets [`Tool::ok`] if any slot was assigned.
 ///
 /// redis: redis-cli.c clusterManagerFixSlotsCoverage, clusterManagerNodeMasterRandom @7.0.15
 ///
-/// deviates: the random node comes from the random stream of the run. redis-cli seeds `rand()` with the time.
+/// deviates: the random node is drawn from the simulation's random stream. redis-cli seeds `rand()` with the time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixCoverage {
     uncovered: Vec<u16>,
@@ -20,7 +19,7 @@ pub(super) struct FixCoverage {
     asked: usize,
     /// Masters that have keys in the current slot.
     holders: Vec<usize>,
-    /// Slots with keys on no node, on one node, and on several nodes.
+    /// The uncovered slots, grouped by how many nodes have keys in them: none, one or several.
     groups: [Vec<(u16, Vec<usize>)>; 3],
     fixed: u32,
     chosen: usize,
@@ -31,9 +30,9 @@ enum At {
     #[default]
     Begin,
     Keys,
-    /// Starting with the next slot of a group.
+    /// About to process the next slot in this group.
     Group(usize),
-    /// The current slot of a group has its new owner.
+    /// The current slot in this group has been assigned an owner.
     Covered(usize),
     MostKeys,
 }
@@ -130,8 +129,8 @@ impl FixCoverage {
         let node = match g {
             0 => {
                 let masters = t.masters();
-                // redis-cli seeds `rand()` with the time in seconds before each choice, so choices in the same second are
-                // equal.
+                // redis-cli reseeds `rand()` with the time in seconds before each pick, so all picks within one second are the
+                // same.
                 let mut rng = cx.stream(&format!("random master {}", cx.now.0 / 1_000_000));
                 masters[rng.below(masters.len() as u32) as usize]
             }
@@ -158,8 +157,8 @@ impl FixCoverage {
         let mut steps: Vec<Step> = Vec::new();
         for &node in holders.iter().filter(|&&n| n != target) {
             steps.push(SetSlot::new(node, slot, "NODE", target).into());
-            // The keys still have to leave this node, which no longer owns the slot. In importing state, it accepts MIGRATE
-            // instead of redirecting it.
+            // This node no longer owns the slot but still holds its keys. In importing state, it accepts MIGRATE instead of
+            // redirecting it.
             steps.push(SetSlot::new(node, slot, "IMPORTING", target).into());
             steps.push(MoveSlot::keys_only(node, target, slot).into());
             steps.push(SetSlot::stable(node, slot).into());

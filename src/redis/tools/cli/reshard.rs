@@ -1,4 +1,4 @@
-//! `reshard`: moves a number of slots from some masters to another.
+//! `reshard`: moves a given number of slots from one or more masters to a target master.
 
 use super::move_slot::{MoveOptions, MoveSlot};
 use super::{Cx, Event, Flow, Tool, move_slots::MoveSlots, single::Single};
@@ -10,7 +10,7 @@ pub(super) struct Reshard {
     /// Number of slots that have moved or are moving. `None` until the slots are chosen.
     moved: Option<usize>,
     target: usize,
-    /// The slots to move, with their source.
+    /// The slots to move, each with its source node.
     table: Vec<(usize, u16)>,
 }
 
@@ -100,8 +100,8 @@ fn node_for_resharding(t: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usize>
     found
 }
 
-/// Chooses the slots to move. Each source gives its lowest slots, in proportion to its size. The share of the largest source is
-/// rounded up, the others are rounded down.
+/// Chooses the slots to move. Each source contributes its lowest-numbered slots, in proportion to how many it owns. The largest
+/// source's share is rounded up and the others are rounded down.
 ///
 /// redis: redis-cli.c clusterManagerComputeReshardTable @7.0.15
 ///

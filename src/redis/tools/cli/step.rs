@@ -12,7 +12,7 @@ use crate::redis::request::{Command, request};
 /// An event that a step handles.
 #[derive(Clone, Debug)]
 pub(super) enum Event {
-    /// The step starts, or continues after the steps of [`Flow::Again`].
+    /// The step is starting, or resuming after the steps it started with [`Flow::Again`].
     Go,
     Reply(Value),
     /// A part of the dump that SYNC requested.
@@ -26,7 +26,7 @@ pub(super) enum Event {
     Failed,
 }
 
-/// The next action of a step after an event.
+/// What a step does next after handling an event.
 #[derive(Clone, Debug)]
 pub(super) enum Flow {
     /// Send a command to a node and wait for the reply.

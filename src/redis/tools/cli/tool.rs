@@ -13,23 +13,23 @@ use crate::trace::{Fact, Level};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tool {
     pub options: Options,
-    /// Lines of the standard input.
+    /// The remaining lines of standard input.
     pub answers: VecDeque<String>,
     /// All nodes seen so far. Steps identify nodes by their index here.
     pub nodes: Vec<Node>,
-    /// The nodes of the cluster, in the order of redis-cli: first the one on the command line, then the nodes that it knows.
+    /// The cluster's nodes, in redis-cli's order: the one from the command line first, then the nodes that it knows.
     pub list: Vec<usize>,
     pub unreachable_masters: u32,
-    /// Errors that checks found. Some subcommands refuse to run if there are any.
+    /// Errors found by checks. Some subcommands refuse to run if there are any.
     pub errors: Vec<String>,
     pub fixing: bool,
-    /// The yes-or-no result of the last step that has one.
+    /// The boolean result of the most recent step that produces one.
     pub ok: bool,
     /// Index of the node that the last search step found.
     pub found: Option<usize>,
     /// The last error, for the step that handles the failure.
     pub error: Option<String>,
-    /// The line of output that has no line break yet.
+    /// The current, unterminated line of output.
     text: String,
     /// Whether the unfinished line is one of many similar lines, which the trace records as notices, not as headlines.
     routine: bool,
@@ -99,7 +99,7 @@ impl Tool {
         self.list.iter().copied().find(|&n| self.nodes[n].id.starts_with(&id))
     }
 
-    /// Returns the nodes of the list that have never been replicas.
+    /// Returns the nodes in `list` that have never been replicas.
     pub fn masters(&self) -> Vec<usize> {
         self.list.iter().copied().filter(|&n| !self.nodes[n].slave).collect()
     }
@@ -191,7 +191,7 @@ impl Tool {
         }
     }
 
-    /// Prints an error of a check and adds it to `errors`. redis: redis-cli.c clusterManagerOnError @7.0.15
+    /// Prints an error found by a check and adds it to `errors`. redis: redis-cli.c clusterManagerOnError @7.0.15
     pub fn on_error(&mut self, cx: &mut Cx<'_>, error: String) {
         self.println(cx, &error);
         self.errors.push(error);

@@ -1,7 +1,7 @@
 //! An application with a cluster-aware client library.
 //!
-//! Each command in progress has a `Lane`. The slot map determines the node. Then the command waits for a connection, is sent,
-//! and gets a reply or fails. [`Rules`] decide whether to retry.
+//! Each in-flight command occupies a `Lane`. The command is routed to a node using the slot map, waits for a connection, is
+//! sent, and then either gets a reply or fails. [`Rules`] decide whether to retry.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -29,7 +29,7 @@ pub enum ReadFrom {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AppSpec {
-    /// Nodes to request the first slot map from. Empty means all nodes.
+    /// Nodes to request the initial slot map from. Empty means all nodes.
     pub seeds: Vec<Addr>,
     pub rules: Rules,
     pub load: Load,
@@ -39,7 +39,7 @@ pub struct AppSpec {
     pub keys: Keys,
     /// Size of values in bytes.
     pub value_size: u32,
-    /// Number of replicas and timeout of a WAIT after each write. If fewer replicas confirm a write, it does not count as
+    /// The replica count and timeout for a WAIT sent after each write. A write that fewer replicas confirm does not count as
     /// acknowledged.
     pub wait: Option<(u32, Dur)>,
 }
@@ -53,7 +53,7 @@ impl AppSpec {
         }
     }
 
-    /// Returns key number `n` of the client with this name.
+    /// Returns the `n`th key of the named client.
     pub fn key(&self, client: &str, n: u32) -> Bytes {
         Bytes::numbered(self.key_name(client).as_bytes(), n)
     }
@@ -63,7 +63,7 @@ impl AppSpec {
 pub(super) enum Stage {
     #[default]
     Free,
-    /// Pausing between two commands of a worker.
+    /// Think time between two of a worker's commands.
     Thinking,
     /// Pausing before a retry.
     Sleeping,
@@ -75,14 +75,14 @@ pub(super) enum Stage {
     Waits,
 }
 
-/// One command in progress.
+/// The state of one in-flight command.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lane {
     pub stage: Stage,
     /// Incremented with each attempt. Replies to earlier attempts are ignored.
     pub serial: u32,
     key: u32,
-    /// For a write, its number. For a read, the number of the last write to the key that was acknowledged before the read began.
+    /// For a write, its sequence number. For a read, that of the key's last write acknowledged before the read began.
     version: u32,
     write: bool,
     slot: u16,
@@ -114,7 +114,7 @@ impl Lane {
     }
 }
 
-/// The action at the end of a pause.
+/// What to do when a pause ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Wake {
     Lane(u32),
@@ -122,7 +122,7 @@ pub(super) enum Wake {
     Link(u32),
 }
 
-/// An unfinished request for the slot map.
+/// A pending slot map request.
 #[derive(Clone, Debug)]
 pub(super) struct Refresh {
     /// Nodes to ask if the current one fails, in reverse order.
@@ -130,7 +130,7 @@ pub(super) struct Refresh {
     /// The connection of the current request.
     pub link: u32,
     pub deadline: NodeTime,
-    /// Indices of the commands that wait for the slot map.
+    /// Indices of the commands waiting for the slot map.
     pub waiting: Vec<u32>,
 }
 
@@ -161,7 +161,7 @@ pub struct App {
     next_due: NodeTime,
     chooser: Chooser,
     names: Arc<[Bytes]>,
-    /// Whether the history has grouped the slots by shard. The first slot map determines the groups.
+    /// Whether the history's slots have been grouped by shard, which happens when the first slot map arrives.
     pub(super) grouped: bool,
     keys: Rng,
     pub(super) chance: Rng,
@@ -222,7 +222,7 @@ impl App {
         self.start_refresh(cx, None);
         match self.spec.load {
             Load::Open { interval, .. } => {
-                // A random offset, so that similar clients do not send at the same time.
+                // Start at a random offset, so that identical clients do not all send at the same time.
                 self.next_due = cx.now + Dur(self.keys.below64(interval.0.max(1)));
                 cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
             }
@@ -253,7 +253,7 @@ impl App {
         let write = self.spec.reads == 0 || self.keys.below(1000) >= self.spec.reads;
         let mut key = self.chooser.draw(&mut self.keys) % n.max(1);
         if write && self.history.registers[key as usize].busy {
-            // There is one write at a time per key, so this takes the next free key.
+            // Only one write per key can be in flight, so use the next free key.
             let free =
                 (1..n).map(|step| (key + step) % n).find(|&k| !self.history.registers[k as usize].busy);
             let Some(free) = free else {
@@ -306,8 +306,7 @@ impl App {
 
     // ---- routing --------------------------------------------------------------------------------
 
-    /// Sends the command to the master of its slot according to the slot map, or to a replica if the client reads from
-    /// replicas.
+    /// Routes the command using the slot map: to the slot's master, or to a replica if the client reads from replicas.
     pub(super) fn route(&mut self, cx: &mut Cx<'_>, at: u32) {
         if !self.topology.is_known() {
             return self.await_map(cx, at, None);
@@ -319,7 +318,7 @@ impl App {
                 s.replicas[self.chance.below(s.replicas.len() as u32) as usize]
             }
             Some(s) => s.master,
-            // The slot has no known owner. A random node may redirect us.
+            // The slot has no known owner, so try a random node, which may redirect us.
             None => self.chance.below(self.topology.nodes.len() as u32) as Node,
         };
         self.send_to(cx, at, node);
@@ -501,7 +500,7 @@ impl App {
         }
     }
 
-    /// Uses up one retry. Returns false if none is left.
+    /// Consumes one retry. Returns false if none are left.
     fn may_retry(&mut self, at: u32) -> bool {
         let rules = self.spec.rules;
         let lane = &mut self.lanes[at as usize];

@@ -1,7 +1,7 @@
-//! The outcome of a client's commands.
+//! Tracks the outcomes of a client's commands.
 //!
-//! The writes to each key are numbered 1, 2, 3 and so on, and the number is the value. So any copy of the data shows which
-//! write it contains. The history grows with the number of keys and of failures, not with the number of commands.
+//! The writes to each key are numbered 1, 2, 3 and so on, and that number is the value written, so any copy of the data shows
+//! which write it contains. Memory use grows with the number of keys and failures, not with the number of commands.
 
 use super::{Dur, NodeTime};
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ pub struct Counts {
     /// Writes, not counting retries.
     pub sent: u64,
     pub acked: u64,
-    /// Writes that were certainly not executed.
+    /// Writes that were definitely not executed.
     pub refused: u64,
     /// Writes that may have been executed.
     pub unknown: u64,
@@ -40,14 +40,14 @@ pub struct Register {
     /// Sequence number of the last acknowledged write.
     pub acked: u32,
     pub slot: u16,
-    /// The group of slots that `slot` belongs to.
+    /// The slot group that `slot` belongs to. Outages are measured per group.
     pub part: u16,
     /// The node that last acknowledged a write.
     pub via: Node,
     pub busy: bool,
 }
 
-/// The node that acknowledged a key's writes from number `version` on, until the key's next `Change`.
+/// Records which node acknowledged a key's writes, from write number `version` until the key's next `Change`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
     pub key: u32,
@@ -55,7 +55,7 @@ pub struct Change {
     pub node: Node,
 }
 
-/// The time without successful writes to a group of slots.
+/// Tracks how long a group of slots has gone without a successful write.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Outage {
     last_ok: Option<NodeTime>,
@@ -68,7 +68,7 @@ pub struct Outage {
 pub struct History {
     pub counts: Counts,
     pub registers: Vec<Register>,
-    /// Writes with an unknown outcome, as key and number. Later writes to the same key may have been acknowledged.
+    /// Writes with an unknown outcome, as `(key, write number)`. Later writes to the same key may have been acknowledged.
     pub holes: BTreeSet<(u32, u32)>,
     pub changes: Vec<Change>,
     /// The outages of each group of slots.
@@ -81,7 +81,7 @@ impl History {
         History { registers: slots.map(register).collect(), ..History::default() }
     }
 
-    /// Assigns each key to the group of its slot. [`History::outages`] are measured per group.
+    /// Assigns each key to its slot's group. [`History::outages`] are measured per group.
     pub fn group(&mut self, part: impl Fn(u16) -> u16) {
         self.registers.iter_mut().for_each(|r| r.part = part(r.slot));
     }
@@ -108,7 +108,7 @@ impl History {
         self.counts.acked += 1;
     }
 
-    /// Records a write that was not executed. The next write gets its number.
+    /// Records a write that was not executed. The next write reuses its number.
     pub fn refused(&mut self, key: u32, version: u32) {
         let r = &mut self.registers[key as usize];
         r.busy = false;
@@ -141,13 +141,13 @@ impl History {
         o.ok.replace(ok) != Some(ok)
     }
 
-    /// Returns the longest time in which a group of slots had no successful write.
+    /// Returns the longest period that any group of slots went without a successful write.
     pub fn longest_outage(&self, now: NodeTime) -> Dur {
         let open = |o: &Outage| o.last_ok.map_or(Dur::ZERO, |last| now.since(last));
         self.outages.iter().map(|o| o.longest.max(open(o))).max().unwrap_or_default()
     }
 
-    /// Returns how many of the key's writes `from + 1` to `to` were acknowledged.
+    /// Returns how many of the key's writes numbered `from + 1` to `to` were acknowledged.
     pub fn acked_between(&self, key: u32, from: u32, to: u32) -> u64 {
         let to = to.min(self.registers[key as usize].acked);
         if to <= from {
@@ -157,7 +157,7 @@ impl History {
         u64::from(to - from) - holes as u64
     }
 
-    /// Returns how many bytes a copy of the history needs.
+    /// Returns the memory needed for a copy of the history, in bytes.
     pub fn bytes(&self) -> usize {
         self.registers.len() * size_of::<Register>()
             + self.holes.len() * size_of::<(u32, u32)>()

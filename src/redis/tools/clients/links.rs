@@ -1,4 +1,4 @@
-//! The connections of an application, with their outstanding replies.
+//! An application's connections and their outstanding replies.
 
 use super::{ConnId, Cx, Message};
 use std::collections::VecDeque;
@@ -24,12 +24,12 @@ pub struct Link {
     pub node: Node,
     pub conn: ConnId,
     pub up: bool,
-    /// Whether many commands use the connection at the same time. Only such a connection can be reopened.
+    /// Whether multiple commands are pipelined on this connection. Only a shared connection can be reopened.
     pub shared: bool,
     /// Number of consecutive attempts to open this connection.
     pub attempts: u32,
     pub expected: VecDeque<Expected>,
-    /// Indices of the application's lanes (commands in progress) that wait for this connection to open.
+    /// Indices of the lanes (in-flight commands) waiting for this connection to open.
     pub waiting: Vec<u32>,
 }
 

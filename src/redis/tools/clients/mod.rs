@@ -1,8 +1,8 @@
 //! Simulated clients.
 //!
-//! [`app`] is an application with a cluster-aware library, and `library` has the rules of popular libraries. [`sentinel`]
-//! has clients that find their master through sentinels. `probe` has the simple clients that the recordings of real clusters
-//! use. Start with [`AppSpec`], then read `library`.
+//! [`app`] is an application with a cluster-aware library, and `library` has the rules of popular libraries. [`sentinel`] has
+//! clients that find their master through sentinels. `probe` models the simple clients used when recording real clusters. Start
+//! with [`AppSpec`], then read `library`.
 
 pub mod app;
 pub mod history;
@@ -40,14 +40,14 @@ pub enum ClientSpec {
     App(Box<AppSpec>),
     /// A writer that finds its master through sentinels.
     Sentinel(Box<sentinel::SentinelClientSpec>),
-    /// Real programs that are connected to the simulation. The session contains their earlier actions.
+    /// Real programs connected to the simulation. The session holds their previously recorded actions.
     Outside(Arc<session::Session>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Acked,
-    /// An error reply or a refused connection. The write was certainly not executed.
+    /// An error reply or a refused connection. The write was definitely not executed.
     Refused,
     /// No reply, or WAIT reported too few replicas. The write may have been executed.
     Unknown,
@@ -76,10 +76,10 @@ pub struct Client {
     pub spec: ClientSpec,
     /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until the deployment is formed.
     pub at_once: bool,
-    /// How much later than planned a prober wakes up, as a distribution with the random stream to draw from.
+    /// The distribution of a prober's wake-up latency, and the random stream used to sample it.
     pub late: Option<(Quantiles, Rng)>,
     pub writes: Vec<Write>,
-    /// The times at which the kind of reply to a prober changed, with the new kind.
+    /// Each point at which a prober's outcome changed, with the time and the new outcome.
     pub changes: Vec<(NodeTime, Answer)>,
     probe: probe::State,
     app: Option<Box<App>>,

@@ -1,5 +1,5 @@
-//! The writer and the prober, which work like the clients in recordings of real clusters. Each uses one node, one key and
-//! one connection.
+//! The writer and the prober, which mimic the clients used when recording real clusters. Each uses one node, one key and one
+//! connection.
 
 use super::{
     Answer, Client, ClientSpec, ConnId, Cx, Dur, EXPIRE, Input, Message, NodeTime, Outcome, SEND, Timer,
@@ -9,16 +9,16 @@ use crate::redis::request::request;
 use crate::slot::key_slot;
 use crate::trace::Fact;
 
-/// Timeout of a prober for a reply or a connection.
+/// A prober's timeout for connecting and for replies.
 const PROBE_TIMEOUT: Dur = Dur::secs(1);
 
-/// The state of a writer or prober, besides its history.
+/// The state of a writer or prober, apart from its history.
 #[derive(Clone, Debug, Default)]
 pub(super) struct State {
     conn: ConnId,
     connected: bool,
     next: u64,
-    /// Index of the first write without a reply.
+    /// Index of the oldest write still awaiting a reply.
     oldest: usize,
     began: NodeTime,
     asked_at: NodeTime,
@@ -58,7 +58,7 @@ impl Client {
         }
     }
 
-    /// Handles a lost connection. `unanswered` is the outcome of writes without a reply.
+    /// Handles a lost connection. Writes still awaiting a reply get the outcome `unanswered`.
     fn lost(&mut self, cx: &mut Cx<'_>, unanswered: Outcome) {
         self.probe.conn = ConnId::NONE;
         self.probe.connected = false;
@@ -101,7 +101,7 @@ impl Client {
         }
     }
 
-    /// Sends the write of a prober on its open connection.
+    /// Sends a prober's write over its open connection.
     fn put(&mut self, cx: &mut Cx<'_>) {
         if let ClientSpec::Prober { key, .. } = &self.spec {
             let n = self.probe.next.to_string();
@@ -150,7 +150,7 @@ impl Client {
             self.changes.push((cx.now, a));
         }
         if self.running {
-            // An epoll loop sleeps for whole milliseconds, and at least one.
+            // An epoll loop sleeps in whole milliseconds, with a minimum of one.
             let left = (self.probe.asked_at + period).since(cx.now).ceil_ms().max(Dur::ms(1));
             let late = self.late.as_mut().map_or(Dur::ZERO, |(late, rng)| late.draw(rng));
             cx.arm(Timer::Tick(SEND), left + late);

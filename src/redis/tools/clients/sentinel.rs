@@ -17,11 +17,11 @@ pub enum Preset {
     /// Always uses one address, and never closes an open connection.
     #[default]
     Sticky,
-    /// Asks the sentinels in order before each connection, drops the connection after an error, and retries after 10 ms. The
-    /// client in recordings of real deployments does the same.
+    /// Asks the sentinels in order before each connection, drops the connection after an error, and retries after 10 ms. This
+    /// matches the client used when recording real deployments.
     Resolve,
-    /// redis-py: uses SENTINEL MASTERS and ignores masters that the sentinel considers down. The sentinel that replied is asked
-    /// first the next time.
+    /// redis-py: uses SENTINEL MASTERS and ignores masters that the sentinel considers down. The sentinel that replied is tried
+    /// first next time.
     RedisPy,
     /// Jedis: asks the sentinels once, then follows the `+switch-master` messages of all sentinels.
     Jedis,
@@ -74,7 +74,7 @@ impl Preset {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SentinelClientSpec {
     pub preset: Preset,
-    /// The name of the master in the configuration of the sentinels.
+    /// The master's name in the sentinels' configuration.
     pub group: String,
     pub sentinels: Vec<Addr>,
     /// The address that a client with [`Preset::Sticky`] connects to.
@@ -82,14 +82,14 @@ pub struct SentinelClientSpec {
     /// Keys are `prefix:1`, `prefix:2` and so on.
     pub prefix: String,
     pub interval: Dur,
-    /// Maximum number of requests without a reply.
+    /// Maximum number of requests in flight.
     pub window: usize,
     /// Timeout for connecting and for replies, after which the client closes the connection. A sticky client has no timeout
     /// for replies.
     pub timeout: Dur,
 }
 
-/// Errors of one kind.
+/// Statistics for one kind of error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Errors {
     pub count: u64,
@@ -114,7 +114,7 @@ pub struct SentinelClient {
     pub spec: SentinelClientSpec,
     /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until the deployment is formed.
     pub at_once: bool,
-    /// Number, time and index into `addrs` of each acknowledged write.
+    /// For each acknowledged write: its number, the time, and the index into `addrs`.
     pub acks: Vec<(u64, NodeTime, usize)>,
     pub addrs: Vec<Addr>,
     pub sent: u64,
@@ -128,7 +128,7 @@ pub struct SentinelClient {
     next_send: NodeTime,
     order: Vec<usize>,
     sentinel_conns: Vec<ConnId>,
-    /// Sentinels with a lost subscription, and when to subscribe again.
+    /// Sentinels whose subscription was lost, each with the time at which to resubscribe.
     lost_subscriptions: Vec<(NodeTime, usize)>,
     /// The last known master.
     believed: Option<Addr>,
@@ -150,12 +150,12 @@ const TIMEOUT_CHECK: Dur = Dur::ms(50);
 const MAX_BACKLOG: Dur = Dur::ms(200);
 /// Maximum pause before Lettuce's next attempt. lettuce: Delay.exponential
 const LONGEST_WAIT: Dur = Dur::secs(30);
-/// Pause before Jedis subscribes to a lost sentinel again.
+/// Delay before Jedis resubscribes to a sentinel after losing the connection.
 const RESUBSCRIBE: Dur = Dur::secs(5);
 const DATA_TAG: u32 = 1000;
 
-/// Returns how long a `select` with this timeout really takes. The kernel adds up to 0.1%, and the process takes a moment to
-/// run. So ten checks at intervals of 50 ms take more than half a second.
+/// Returns how long a `select` with this timeout really takes. The kernel adds up to 0.1% of slack, and there is a short
+/// scheduling delay, so ten checks 50 ms apart take more than half a second.
 ///
 /// linux: select_estimate_accuracy
 fn select_time(after: Dur) -> Dur {
@@ -174,7 +174,7 @@ impl SentinelClient {
         }
     }
 
-    /// Stops writing. Writes without a reply remain unacknowledged.
+    /// Stops writing. Writes still in flight remain unacknowledged.
     pub fn stop(&mut self) {
         self.running = false;
         self.unacked.extend(self.inflight.drain(..).map(|(n, _)| n));
@@ -223,7 +223,7 @@ impl SentinelClient {
         }
     }
 
-    /// Returns the number of writes without a reply.
+    /// Returns the number of writes in flight.
     pub fn under_way(&self) -> u64 {
         self.inflight.len() as u64
     }
@@ -339,7 +339,7 @@ impl SentinelClient {
         cx.send(conn, Message::Request(request(&["SUBSCRIBE", "+switch-master"])));
     }
 
-    /// Subscribes again to sentinels whose connection was lost.
+    /// Resubscribes to sentinels whose connection was lost.
     ///
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
     fn listen_again(&mut self, cx: &mut Cx<'_>) {
@@ -415,7 +415,7 @@ impl SentinelClient {
         self.phase = Phase::Resting;
     }
 
-    /// Sends the writes that are due, up to the maximum number without a reply, and schedules the next one.
+    /// Sends the writes that are due, up to the in-flight limit, and schedules the next one.
     fn due(&mut self, cx: &mut Cx<'_>) {
         if self.phase != Phase::Connected {
             return;

@@ -21,12 +21,12 @@ pub enum ClientAction {
     Close,
 }
 
-/// An action with its time. Requests with the same time and connection are sent together.
+/// A timestamped action. Requests with the same time and connection are sent together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimedAction {
     /// Time since the deployment was formed.
     pub at: Dur,
-    /// Number of the connection, from 1.
+    /// The connection number, starting at 1.
     pub conn: u32,
     pub what: ClientAction,
 }
@@ -36,7 +36,7 @@ pub struct TimedAction {
 pub struct Session(pub Vec<TimedAction>);
 
 impl Session {
-    /// Returns the contents of a session file.
+    /// Formats the session as the contents of a session file.
     pub fn text(&self) -> String {
         let mut out =
             format!("{HEAD}\n# seconds, connection, action: + opens it, > sends a command, - closes it\n");
@@ -128,11 +128,11 @@ impl Outside {
         Outside { session: session.clone(), ..Outside::default() }
     }
 
-    /// Starts to collect received data and events for [`Outside::take`].
+    /// Starts collecting received data and events for [`Outside::take`].
     pub fn listen(&mut self) {
         self.heard = Some(Vec::new());
     }
-    /// Returns the data and events received since the last call, with the numbers of their connections.
+    /// Returns the data and events received since the last call, each with its connection number.
     pub fn take(&mut self) -> Vec<(u32, Received)> {
         self.heard.as_mut().map(std::mem::take).unwrap_or_default()
     }
@@ -143,7 +143,7 @@ impl Outside {
     pub fn conn(&self, number: u32) -> Option<ConnId> {
         self.conns.get(&number).copied()
     }
-    /// Sets the actions to carry out when the timer fires.
+    /// Sets the actions to run when the timer fires.
     pub fn schedule(&mut self, actions: Vec<(u32, ClientAction)>) {
         self.due = actions;
     }

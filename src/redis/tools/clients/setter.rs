@@ -16,7 +16,7 @@ pub enum Pick {
     All,
     /// Random keys in random slots.
     Uniform,
-    /// Random keys in the first slot that, according to the client's map, is still at the source.
+    /// Random keys in the first slot that the client's map still assigns to the source node.
     Chaser,
 }
 
@@ -24,7 +24,7 @@ pub enum Pick {
 #[derive(Clone, Debug, Default)]
 pub struct Spec {
     pub pick: Pick,
-    /// Slots with the hash tags of their keys, in the order in which they move.
+    /// The slots in migration order, each with the hash tag for its keys.
     pub slots: Arc<Vec<(u16, String)>>,
     pub keys_per_slot: u32,
     pub value: Vec<u8>,
@@ -79,7 +79,7 @@ enum State {
     Connecting,
     Asking,
     Set,
-    /// Waiting for this many replies of a batch.
+    /// Waiting for this many replies to a batch.
     Batch(u32),
     Pause,
     Done,
@@ -90,8 +90,8 @@ const PAUSE: Timer = Timer::Tick(1);
 /// Pause after an error that is not a redirection.
 const PAUSE_TIME: Dur = Dur::ms(10);
 const TRIES: u32 = 20;
-/// CPU time that the client needs for a command and its reply, in us: the minimum, and the upper limit of a random addition.
-/// Measured as the difference between the recording's client and a plain socket.
+/// The client's CPU time per command and reply in microseconds, as (minimum, maximum jitter). Measured as the difference
+/// between the recorded client and a plain socket.
 const OWN_TIME: (u64, u32) = (60, 80);
 /// Batch size for [`Pick::All`].
 const BATCH: u32 = 500;

@@ -1,4 +1,4 @@
-//! A client's slot map: the nodes it knows and the slots of each.
+//! A client's slot map: the nodes it knows and the slots they serve.
 
 use super::{Addr, Value, address};
 use std::{collections::BTreeMap, sync::Arc};
@@ -10,9 +10,9 @@ pub type Node = u16;
 /// Means "no node" or "no shard".
 pub const NOBODY: u16 = u16::MAX;
 
-/// Largest group number in a [`History`](super::History). All further shards share this group.
+/// Highest group number in a [`History`](super::History). Shards with a higher index share this group.
 const MOST: u16 = 1024;
-/// Maximum number of slot ranges to search one by one. If there are more, the table of all slots is used.
+/// Maximum number of slot ranges to search linearly. Beyond that, the per-slot table is used.
 const FEW: usize = 8;
 
 /// A master and its replicas.
@@ -61,12 +61,12 @@ impl Topology {
         self.shards.get(usize::from(shard))
     }
 
-    /// Returns the number under which the slot's outages are recorded: the index of its shard, at most `MOST`.
+    /// Returns the group in which the slot's outages are recorded: its shard index, capped at `MOST`.
     pub fn group(&self, slot: u16) -> u16 {
         self.of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MOST)
     }
 
-    /// Assigns a slot to a node, after MOVED.
+    /// Reassigns a slot to `node` in response to a MOVED redirect.
     pub fn patch(&mut self, slot: u16, node: Node) {
         if !self.is_known() || self.shard(slot).is_some_and(|s| s.master == node) {
             return;

@@ -88,7 +88,7 @@ impl App {
         }
     }
 
-    /// Reopens a shared connection after a pause. Its commands wait, including those that were sent but got no reply.
+    /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent but not yet answered.
     fn reopen(&mut self, cx: &mut Cx<'_>, link: u32) {
         let l = self.links.get_mut(link);
         l.up = false;
@@ -129,8 +129,8 @@ impl App {
 
     // ---- slot map -------------------------------------------------------------------------------
 
-    /// Makes a command wait for a new slot map. The command is then sent to the node that was already chosen for it or, if
-    /// there is none ([`NOBODY`]), to a node from the new map. If `first` is given, it is the first node to be asked.
+    /// Parks a command until a new slot map arrives, then sends it to the node already chosen for it or, if there is none
+    /// ([`NOBODY`]), routes it using the new map. If `first` is given, that node is asked for the map first.
     pub(super) fn await_map(&mut self, cx: &mut Cx<'_>, lane: u32, first: Option<Node>) {
         let at = &mut self.lanes[lane as usize];
         (at.stage, at.deadline) = (Stage::NeedsMap, NEVER);
@@ -153,7 +153,7 @@ impl App {
         self.start_refresh(cx, None);
     }
 
-    /// Requests the slot map from one node after the other until one replies, beginning with `first` if given.
+    /// Asks each node in turn for the slot map until one replies, starting with `first` if given.
     pub(super) fn start_refresh(&mut self, cx: &mut Cx<'_>, first: Option<Node>) {
         let mut queue: Vec<Node> = (0..self.topology.nodes.len() as Node).collect();
         if self.spec.rules.sources == Sources::Random {
@@ -175,7 +175,7 @@ impl App {
         let Some(node) = self.refresh.as_mut().and_then(|r| r.queue.pop()) else {
             return self.refreshed(cx, false);
         };
-        // If a shared connection is being reopened, another node is asked.
+        // If this node's shared connection is reconnecting, skip to the next node.
         let link = match self.links.take(node, self.spec.rules.sharing == Sharing::Shared) {
             Some(link) if self.links.is_up(link) => link,
             Some(_) => return self.ask_next(cx),
@@ -219,7 +219,7 @@ impl App {
         self.refreshed(cx, true);
     }
 
-    /// Continues the commands that wait for a slot map, after one was received or no node has provided one.
+    /// Resumes the commands waiting for a slot map once the refresh has succeeded or failed.
     fn refreshed(&mut self, cx: &mut Cx<'_>, heard: bool) {
         let Some(r) = self.refresh.take() else { return };
         for lane in r.waiting {
@@ -248,7 +248,7 @@ impl App {
         }
     }
 
-    /// Continues all workers and connections whose pause has ended.
+    /// Wakes all workers and connections whose delay has elapsed.
     pub(super) fn woken(&mut self, cx: &mut Cx<'_>) {
         self.wake_at = NEVER;
         while let Some(&(at, what)) = self.wakes.first().filter(|(at, _)| *at <= cx.now) {
@@ -271,7 +271,7 @@ impl App {
         }
     }
 
-    /// Retries a command after its pause.
+    /// Retries a command after its backoff.
     fn slept(&mut self, cx: &mut Cx<'_>, lane: u32) {
         let node = self.lanes[lane as usize].node;
         let first = self.lanes[lane as usize].failures < 2;

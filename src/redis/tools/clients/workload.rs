@@ -1,4 +1,4 @@
-//! The load of an application: when it sends commands, and for which keys.
+//! An application's workload: when it sends commands and which keys it uses.
 
 use super::{Dur, Rng};
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use crate::base::exponential;
 /// When commands are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Load {
-    /// One command per `interval` on average, without waiting for replies. Commands are dropped while `in_flight` others are in
-    /// progress.
+    /// One command per `interval` on average, without waiting for replies. New commands are dropped while `in_flight` commands
+    /// are outstanding.
     Open { interval: Dur, poisson: bool, in_flight: u32 },
     /// Each worker waits for the reply, pauses for `think`, and sends the next command.
     Closed { workers: u32, think: Dur },
 }
 
 impl Load {
-    /// Returns the maximum number of commands in progress.
+    /// Returns the maximum number of concurrent commands.
     pub fn lanes(&self) -> u32 {
         match *self {
             Load::Open { in_flight, .. } => in_flight,
@@ -33,11 +33,11 @@ impl Load {
     }
 }
 
-/// How often each key is used.
+/// The distribution of accesses across keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spread {
     Uniform,
-    /// Key number n is used 1/n as often as the first.
+    /// The nth key is used 1/n as often as the first.
     Zipf,
 }
 
@@ -46,7 +46,7 @@ pub enum Spread {
 pub struct Keys {
     pub count: u32,
     pub spread: Spread,
-    /// A hash tag for all keys, which puts them into one slot.
+    /// A hash tag shared by all keys, so that they map to the same slot.
     pub tag: Option<String>,
 }
 

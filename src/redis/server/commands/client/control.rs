@@ -117,7 +117,7 @@ pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 /// A pause set by CLIENT PAUSE.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pause {
-    /// The end of the pause. 0 if there is none.
+    /// When the pause ends, or 0 if there is no pause.
     pub until_ms: u64,
     /// True if the pause delays all commands, false if it only delays writes.
     pub all: bool,
@@ -152,7 +152,7 @@ pub fn unpause(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply 
 /// CLIENT UNBLOCK id [TIMEOUT | ERROR]
 ///
 /// redis: clientCommand @7.0.15
-/// deviates: ignores clients that wait for the end of a pause; Redis crashes.
+/// deviates: ignores clients that are blocked by a pause; Redis crashes.
 pub fn unblock(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let error = match args.get(3).map(|w| w.to_ascii_lowercase()).as_deref() {
         None | Some(b"timeout") => false,

@@ -19,7 +19,7 @@ pub struct Tracking {
     clients: BTreeMap<ConnId, Tracker>,
     /// The clients that have read each key since it last changed.
     readers: Trie<Vec<ConnId>>,
-    /// Changed keys for which no messages have been sent yet. `None` means all keys.
+    /// Changed keys whose invalidation messages are still pending. `None` means all keys.
     changed: Vec<Option<Bytes>>,
     /// For BCAST mode: the keys that changed in this turn of the event loop, each with the last client that changed it.
     of_turn: BTreeMap<Bytes, ConnId>,
@@ -37,7 +37,7 @@ pub struct Tracker {
     choice: Choice,
     /// Whether CLIENT CACHING applies to the next command.
     caching: bool,
-    /// Whether the client gets no messages about its own changes (option NOLOOP).
+    /// Whether invalidation messages for the client's own writes are suppressed (NOLOOP).
     no_loop: bool,
 }
 
@@ -46,7 +46,7 @@ pub struct Tracker {
 enum Choice {
     #[default]
     All,
-    /// Only reads of the command that follows CLIENT CACHING YES.
+    /// Only keys read by the command right after CLIENT CACHING YES.
     OptIn,
     /// All reads, unless the command follows CLIENT CACHING NO.
     OptOut,
@@ -78,7 +78,7 @@ impl Tracking {
             *self = Tracking::default();
         }
     }
-    /// Records a changed key, or `None` if all keys are gone.
+    /// Records that a key has changed. `None` means that all keys were flushed.
     ///
     /// redis: trackingInvalidateKey, trackingInvalidateKeysOnFlush @7.0.15
     #[cold]

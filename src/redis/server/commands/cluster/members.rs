@@ -10,7 +10,7 @@ use crate::redis::bus::node::{ME, NO_ROW, flag};
 use crate::redis::bus::{failover::FailoverOption, todo};
 use crate::trace::EpochCause;
 
-/// The default distance between client port and cluster bus port. redis: CLUSTER_PORT_INCR @7.0.15
+/// The default offset of the cluster bus port from the client port. redis: CLUSTER_PORT_INCR @7.0.15
 const PORT_INCR: i64 = 10_000;
 
 fn ok() -> Reply {

@@ -31,8 +31,8 @@ pub fn setslot(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     set_state(s, cx, slot, state)
 }
 
-/// Executes the command, either on a replica or on the master after its replicas have acknowledged it. Returns an error if
-/// the command is no longer valid.
+/// Applies the command, either on a replica or on the master once its replicas have acknowledged it. Returns an error if the
+/// command is no longer valid.
 pub fn finish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (slot, state, _) = granted!(parse(s, cx, caller, args));
     set_state(s, cx, slot, state)
@@ -90,8 +90,8 @@ fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16
     Ok((slot, state, deadline_ms))
 }
 
-/// Sends the command to the replicas first, so that it is not lost with this master. Returns true if the client has to wait for
-/// their acknowledgements. valkey: clusterCommandSetSlot, blockClientForReplicaAck @8.0.0
+/// Replicates the command before applying it, so that it survives the loss of this master. Returns true if the client must wait
+/// for the replicas' acknowledgements. valkey: clusterCommandSetSlot, blockClientForReplicaAck @8.0.0
 fn replicate_first(
     s: &mut Server,
     cx: &mut Cx<'_>,

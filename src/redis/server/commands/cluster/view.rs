@@ -89,7 +89,7 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
                 out.push_str(&format!("cluster_stats_{what}bytes_{way}:{}\r\n", bytes[i]));
             }
         }
-        // There are no modules that could send anything.
+        // Modules are not simulated, so these counters are always zero.
         out.push_str("cluster_stats_module_bytes_sent:0\r\ncluster_stats_module_bytes_received:0\r\n");
     }
     if texts.limits_links {
@@ -99,7 +99,7 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
     out
 }
 
-/// The lines of CLUSTER INFO that count nodes in state PFAIL and FAIL, first among all nodes and then among voters only.
+/// Returns the CLUSTER INFO lines that count PFAIL and FAIL nodes, first overall and then among voters only.
 fn lost_nodes(bus: &Bus) -> String {
     let count = |is: fn(&Row) -> bool| bus.in_order().filter(|row| is(row)).count();
     let (suspected, failed) = (count(|r| !r.failed() && r.timed_out()), count(Row::failed));
@@ -126,7 +126,7 @@ impl Shown<'_> {
     fn hostname(&self) -> Option<Value> {
         self.row.rare().hostname.as_deref().map(Value::bulk)
     }
-    /// Returns the endpoint of the type that `cluster-preferred-endpoint-type` selects, or `unknown` for `unknown-endpoint`.
+    /// Returns the endpoint selected by `cluster-preferred-endpoint-type`, or the `unknown` argument for `unknown-endpoint`.
     /// redis: getPreferredEndpoint @7.0.15
     fn endpoint(&self, unknown: Value) -> Value {
         match self.prefer {
@@ -230,8 +230,7 @@ impl View<'_, '_> {
         masters.map(|&r| std::iter::once(r).chain(self.bus.replicas_as_attached(r)).collect()).collect()
     }
 
-    /// Returns the nodes of each shard. Shards are in the order of Redis's node table, and the nodes of a shard in the order
-    /// in which they became known.
+    /// Groups the nodes by shard. Shards are in node table order, and the nodes within a shard are in order of discovery.
     fn by_shard(&self) -> Vec<Vec<RowIdx>> {
         let mut shards: Vec<(NodeId, Vec<RowIdx>)> = Vec::new();
         for &r in self.bus.nodes.order().iter().filter(|&&r| !self.bus.row(r).in_handshake()) {

@@ -18,7 +18,7 @@ pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     }
     for (i, replica) in r.listed().enumerate() {
         let lag = if replica.state.is_online() { cx.now.unix().saturating_sub(replica.ack_time) } else { 0 };
-        // Sentinels request these lines all the time, so they are written without `std::fmt`.
+        // Sentinels poll these lines constantly, so avoid the overhead of `std::fmt`.
         out.0.push_str("slave");
         i.show(&mut out.0);
         let line = &mut out.0;

@@ -50,7 +50,7 @@ pub fn server(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
 
 impl Process<'_> {
     /// redis: genRedisInfoString @7.0.15
-    /// deviates: build, kernel and paths are made up.
+    /// deviates: the build, kernel and path fields hold dummy values.
     pub(crate) fn write(&self, cx: &Cx<'_>, out: &mut Fields) {
         let uptime = self.now.saturating_sub(self.started);
         let release = cx.release();
@@ -125,7 +125,7 @@ pub(crate) struct Held {
     pub watched_keys: usize,
     pub blocking_keys: usize,
     pub tracking: usize,
-    /// The current pause: its reason, the kind of commands that it delays, and the ms left.
+    /// The current pause: its reason, the kind of commands it delays, and the ms remaining.
     pub pause: Option<(&'static str, &'static str, u64)>,
 }
 

@@ -121,7 +121,7 @@ pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     }
 }
 
-/// Formats `part / whole` in percent, with two decimals.
+/// Formats `part / whole` as a percentage with two decimal places.
 pub(super) fn hundredths(part: u64, whole: u64) -> String {
     let mut text = String::new();
     decimal((u128::from(part) * 20_000 / u128::from(whole.max(1))).div_ceil(2) as u64, &mut text);

@@ -1,4 +1,4 @@
-//! CLUSTER MIGRATION, and CLUSTER SYNCSLOTS between the nodes.
+//! CLUSTER MIGRATION, and the internal CLUSTER SYNCSLOTS command.
 
 use std::sync::Arc;
 
@@ -95,7 +95,7 @@ pub fn migration(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> 
 
 /// redis: clusterMigrationCommandImport, asmCreateImportTask @8.4
 fn import(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
-    // Three words precede the pairs, so the total must be odd.
+    // Three arguments precede the slot pairs, so the total must be odd.
     if args.len().is_multiple_of(2) {
         return wrong_arity("cluster|migration");
     }
@@ -119,7 +119,8 @@ fn import(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
 }
 
 impl Server {
-    /// The lines about slot migrations in CLUSTER INFO. Trimming takes no time in the simulation, so it is never in progress.
+    /// Returns the slot migration lines of CLUSTER INFO. Trimming is instantaneous in the simulation, so it never shows as in
+    /// progress.
     ///
     /// redis: asmCatInfoString @8.4
     pub(crate) fn slot_migration_info(&self) -> String {

@@ -20,7 +20,7 @@ impl Server {
         if !self.slot_migrations.trims.is_empty() || self.is_paused(cx.now.ms()) {
             return;
         }
-        // Deletes leftovers of earlier migrations.
+        // Delete any keys left over from earlier migrations.
         let ranges = task.ranges.clone();
         let (id, slots) = (task.id.clone(), ranges.text.clone());
         self.delete_foreign_keys(&ranges.slots);

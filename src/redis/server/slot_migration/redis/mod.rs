@@ -56,9 +56,9 @@ pub(super) struct Task {
     keys_state: State,
     /// The state that the destination last reported.
     dest_state: State,
-    /// The main channel, for the writes since the snapshot began.
+    /// The main channel, which carries the writes made since the snapshot began.
     main: ConnId,
-    /// The RDB channel, for the snapshot.
+    /// The RDB channel, which carries the snapshot.
     keys: ConnId,
     pub(super) waiting: PendingWrites,
     /// Bytes of writes that the destination has applied.
@@ -73,7 +73,7 @@ pub(super) struct Task {
     paused: i64,
     /// When the snapshot began.
     copied_since: i64,
-    /// When the destination had applied the writes that it buffered during the snapshot.
+    /// When the destination finished applying the writes that it buffered during the snapshot.
     caught_up: i64,
     /// Time of the last message, in Unix seconds.
     heard: u64,
@@ -97,7 +97,7 @@ impl Task {
         }
     }
 
-    /// Returns a new attempt at the same task.
+    /// Returns a fresh copy of this task for the next attempt.
     fn retry(&self) -> Task {
         let ends = (self.source, self.dest);
         let new = Task::new(self.id.clone(), self.imports, self.ranges.clone(), ends, self.created);
@@ -238,7 +238,7 @@ impl Server {
         }
     }
 
-    /// Hides the keys that the task imports, or stops hiding them.
+    /// Sets whether the keys that the task is importing are hidden from clients.
     fn set_task_hidden(&mut self, hides: bool) {
         let Some(task) = &self.slot_migrations.task else { return };
         let Some(name) = NodeName::from_hex(&task.id) else { return };
@@ -340,8 +340,8 @@ impl Server {
         }
     }
 
-    /// Schedules the deletion of keys that a promotion or restart left behind: keys whose import had not finished, and keys
-    /// that had been exported. redis: asmFinalizeMasterTask @8.4
+    /// Schedules the deletion of keys left behind by a promotion or restart, whether from an unfinished import or already
+    /// exported. redis: asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
         self.slot_migrations.trims.extend(self.slot_migrations.leaving.take());
         for (_, slots) in std::mem::take(&mut self.db.arrivals) {

@@ -65,11 +65,11 @@ impl Server {
         if task.state == State::WaitBgsaveStart {
             self.copy_for_task(cx);
         } else if task.state == State::Handoff {
-            // Writes are paused. The last ones are sent before STREAM-EOF.
+            // Writes are paused now, so flush the remaining ones before STREAM-EOF.
             task.flush(cx);
             log!(cx, false, "Slot migration command stream drained, sending STREAM-EOF to the destination");
             cx.send(task.main, Message::Request(request(&["CLUSTER", "SYNCSLOTS", "STREAM-EOF"])));
-            // The destination will close the connection, so the source only forgets it.
+            // The destination will close the connection, so the source just drops its handle.
             (task.main, task.state) = (ConnId::NONE, State::StreamEof);
         }
         let Some(task) = &self.slot_migrations.task else { return };

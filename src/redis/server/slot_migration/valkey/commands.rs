@@ -1,4 +1,4 @@
-//! CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS, and SYNCSLOTS between the nodes.
+//! CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS, and the internal SYNCSLOTS command.
 
 use super::{Bytes, Command, Cx, Job, NodeId, Ranges, SLOTS_TAG, Server, State, Value};
 use crate::base::Hex;
@@ -8,7 +8,7 @@ use crate::redis::server::commands::{SYNTAX, client::described, error, granted, 
 use crate::redis::{ReplId, bus::node::ME, registry::NodeName, repl::random_replid};
 use crate::resp::integer;
 
-/// Fails if no migration can start now. valkey: validateSlotMigrationCanStartOrReply @9.1
+/// Returns an error if a migration cannot be started right now. valkey: validateSlotMigrationCanStartOrReply @9.1
 fn check_start(s: &Server) -> Result<(), Value> {
     let Some(bus) = &s.bus else { return Ok(()) };
     match () {
@@ -95,7 +95,7 @@ pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
         at = next + 2;
     }
     let by = described(s, cx, caller);
-    // The last migration of the request starts first, but the list keeps the order of the request.
+    // Start the migrations in reverse order, but keep the job list in request order.
     for job in new.into_iter().rev() {
         let what = "Slot migration initiated through CLUSTER MIGRATESLOTS command";
         log!(cx, false, "{what}: {} (user request from '{by}')", job.about);

@@ -68,8 +68,8 @@ pub(super) struct Job {
     ranges: Ranges,
     source: NodeId,
     target: NodeId,
-    /// Whether this node only keeps track of the import, because its master runs it or because it was found in a loaded
-    /// dataset. GETSLOTMIGRATIONS then omits source and target.
+    /// Whether this node merely tracks the import, which is run by its master or was found in a loaded dataset.
+    /// GETSLOTMIGRATIONS then omits the source and target.
     tracks_master: bool,
     /// When the job was created. This and the following times are in Unix seconds.
     created: u64,
@@ -77,11 +77,11 @@ pub(super) struct Job {
     acked: u64,
     heard: u64,
     pub(super) state: State,
-    /// The state that the job gets when its cleanup has finished.
+    /// The state to enter once cleanup has finished.
     then: State,
     message: Option<Arc<str>>,
     pub(super) conn: ConnId,
-    /// The job pauses writes until this time, in ms. 0 if it does not pause them.
+    /// When this job's write pause ends, in ms, or 0 if it is not pausing writes.
     paused_until: u64,
     paused_since: u64,
     pub(super) waiting: PendingWrites,
@@ -89,7 +89,7 @@ pub(super) struct Job {
     wrote: bool,
     /// The number of keys deleted after the slots changed owner.
     deleted: u32,
-    /// The description in log lines.
+    /// The job's description, as used in log lines.
     about: Arc<str>,
 }
 
@@ -199,7 +199,7 @@ impl Server {
             self.emit_export_end(cx, i);
             self.unpause_after_exports();
         } else {
-            // Only the master records the failure in the trace. Its replicas would repeat it.
+            // Only the master traces the failure, to avoid duplicates from its replicas.
             if state != State::Success && is_master {
                 let why = job.message.clone().unwrap_or_else(|| "cancelled".into());
                 cx.emit(Fact::SlotMoveFailed { slots, why });

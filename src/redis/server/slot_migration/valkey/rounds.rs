@@ -47,8 +47,8 @@ impl Server {
                 _ if self.slot_migrations.jobs[i].exports => self.check_export_ownership(cx, i),
                 _ => self.check_import_ownership(cx, i),
             }
-            // Exports advance only in the cron, because they may fork a child. Before the fork, all messages to the target
-            // must have been sent.
+            // Exports advance only in the cron, because they may fork a child, and all messages to the target must have been
+            // sent before the fork.
             if matches!(self.slot_migrations.jobs[i].state, State::CleaningUp | State::ImportGranted) {
                 self.advance_job(cx, i);
             }

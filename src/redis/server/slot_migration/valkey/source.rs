@@ -7,7 +7,7 @@ use super::{
 use crate::params::{MANUAL_TIMEOUT, MOST_WRITES_LEFT};
 use crate::redis::access::master_auth;
 
-/// Minimum time in ms that the target gets to claim the slots. valkey: CLUSTER_OPERATION_TIMEOUT @9.1
+/// Minimum time in ms that the target is given to claim the slots. valkey: CLUSTER_OPERATION_TIMEOUT @9.1
 const GRANT_TIMEOUT: u64 = 2000;
 /// Writes are paused for this multiple of `cluster-manual-failover-timeout`. valkey: CLUSTER_MF_PAUSE_MULT @9.1
 const PAUSE_MULT: u64 = 2;
@@ -78,7 +78,7 @@ impl Server {
                 log!(cx, false, "Beginning snapshot of slot migration {about}.");
                 let (slots, conn, to) = (job.ranges.slots.clone(), job.conn, job.target);
                 let keys = self.start_slot_copy(cx, &slots, conn, syncslots("SNAPSHOT-EOF"));
-                // The process id that other log lines show for this child.
+                // Use the same process id that other log lines show for this child.
                 let child = u64::from(self.pid) + 50 + self.persist.forks % 50;
                 log!(cx, false, "Started child process {child} for slot migration {about}");
                 cx.emit(Fact::SlotMoveCopies { keys, to });
@@ -158,7 +158,7 @@ impl Server {
         }
     }
 
-    /// Pauses writes if little data is left to send to the target. valkey: slotExportTryDoPause @9.1
+    /// Pauses writes once the target has nearly caught up. valkey: slotExportTryDoPause @9.1
     fn try_to_pause(&mut self, cx: &mut Cx<'_>, i: usize) {
         let most = self.conf.number_of(MOST_WRITES_LEFT);
         let timeout = self.conf.set_number(MANUAL_TIMEOUT).unwrap_or(cx.rules.cluster.manual_timeout);
@@ -178,7 +178,7 @@ impl Server {
         self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
     }
 
-    /// Resumes writes, unless another job still pauses them. valkey: slotExportTryUnpause @9.1
+    /// Resumes writes, unless another job still needs them paused. valkey: slotExportTryUnpause @9.1
     pub(super) fn unpause_after_exports(&mut self) {
         let pauses = |job: &Job| job.paused_until != 0;
         if self.slot_migrations.paused_until != 0 && !self.slot_migrations.jobs.iter().any(pauses) {

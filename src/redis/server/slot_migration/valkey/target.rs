@@ -51,8 +51,8 @@ impl Server {
         self.finish_job(cx, i, State::Success, None);
     }
 
-    /// Schedules the announcement of claimed slots. Slots are claimed at the end of a turn, after the bus has done its work, so
-    /// the other nodes only learn of it at the end of the next turn. Until then, the old owner keeps writes paused.
+    /// Schedules the announcement of newly claimed slots. Slots are claimed at the end of a turn, after the bus has run, so the
+    /// announcement only goes out at the end of the next turn. Until then, the old owner keeps writes paused.
     ///
     /// valkey: clusterDoBeforeSleep @9.1
     pub(crate) fn announce_taken_slots(&mut self) {
@@ -77,7 +77,7 @@ impl Server {
             return;
         }
         if !self.is_master() {
-            // This node has a master now, which either knows how the import ended, or replaces all data here with its own.
+            // This node is now a replica. Its master either knows how the import ended or will replace this node's dataset.
             self.disconnect_job(cx, i);
             let job = &mut self.slot_migrations.jobs[i];
             job.tracks_master = true;
