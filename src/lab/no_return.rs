@@ -56,8 +56,10 @@ pub enum Operator {
     More,
 }
 
+type Comparison = fn(f64, f64) -> bool;
+
 impl Operator {
-    const ALL: [(&str, Operator, fn(f64, f64) -> bool); 6] = [
+    const ALL: [(&str, Operator, Comparison); 6] = [
         ("<", Operator::Less, |a, b| a < b),
         ("<=", Operator::AtMost, |a, b| a <= b),
         ("=", Operator::Equal, |a, b| a == b),

@@ -83,6 +83,7 @@ impl Proxy {
     }
 
     /// Forwards the connections to a port of 127.0.0.1, and returns its address. `link` names the ends of a connection from an IP.
+    #[allow(clippy::disallowed_methods)] // these threads serve real sockets, not a simulated world
     fn listen(
         &mut self,
         port: u16,

@@ -65,6 +65,6 @@ impl ZSet {
                 from >= to
             }
         };
-        (!inverted).then(|| self.order.range((from, to))).unwrap_or_default()
+        if inverted { Default::default() } else { self.order.range((from, to)) }
     }
 }
