@@ -60,7 +60,8 @@ pub fn free_ports(count: usize) -> Vec<u16> {
     let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     let free = |port: &u16| {
         let taken = |p: u16| TcpListener::bind(("127.0.0.1", p)).is_err();
-        !given.contains(port) && !taken(*port) && !taken(*port + 10_000)
+        // Tests replace ports in replies by names, and 20480 is also the default of `tls-session-cache-size`.
+        *port != 20_480 && !given.contains(port) && !taken(*port) && !taken(*port + 10_000)
     };
     let found: Vec<u16> = (begin..22_700).chain(20_000..begin).filter(free).take(count).collect();
     assert_eq!(found.len(), count, "not enough free ports");
