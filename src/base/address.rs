@@ -60,7 +60,7 @@ pub fn told(text: &str) -> Option<Ipv4Addr> {
     (!matches!(text, "" | "?")).then(|| host(text))
 }
 
-/// Returns the host name behind a placeholder. `None` for real addresses and for the placeholders of IPv6 addresses.
+/// Returns the host name behind a placeholder, or `None` if `ip` is an IPv4 address or an IPv6 placeholder.
 pub fn name(ip: Ipv4Addr) -> Option<Arc<str>> {
     text_of(ip).filter(|text| !text.contains(':'))
 }

@@ -5,7 +5,7 @@ use std::fmt::Display;
 #[doc(hidden)]
 pub use crate::deprecated::base::lang::*;
 
-/// A user interface and lesson language.
+/// A language for the user interface and the lessons.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Lang {
     #[default]

@@ -25,7 +25,8 @@ impl Release {
         Some(Release { valkey: line.starts_with("Valkey"), number: number_of(number)? })
     }
 
-    /// Parses a version such as `7.0.15` of `redis` or `valkey`. Without a name, 9 and later mean Valkey.
+    /// Parses a version number such as `7.0.15`. `server` is `redis` or `valkey`; if it is `None`, versions 9 and later are
+    /// assumed to be Valkey.
     pub fn of(server: Option<&str>, number: &str) -> Option<Release> {
         let number = number_of(number)?;
         let valkey = server.map_or(number[0] >= 9, |name| name.to_ascii_lowercase().starts_with("valkey"));

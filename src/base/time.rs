@@ -162,7 +162,7 @@ impl fmt::Debug for NodeTime {
         write_secs(self.0, f)
     }
 }
-/// Uses the largest of seconds, milliseconds and microseconds that is exact. Round-trips through [`Dur::parse`].
+/// Uses the largest unit (s, ms or us) that represents the duration exactly. Round-trips through [`Dur::parse`].
 impl fmt::Display for Dur {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let us = self.0;

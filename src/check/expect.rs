@@ -70,7 +70,7 @@ impl fmt::Display for Count {
     }
 }
 
-/// The role of a node in its own view.
+/// The role that a node believes it has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Role {
     Master,
@@ -144,14 +144,14 @@ pub(super) const WRITE_COUNTS_IN: [Localized; 7] = {
 pub enum Expect {
     /// `cluster_state` in the node's view.
     ClusterState { node: Option<String>, ok: bool },
-    /// The role of the node in its own view.
+    /// The role that the node believes it has.
     Role { node: String, role: Role },
-    /// The slots that the node owns in its own view.
+    /// The slots that the node believes it owns.
     Slots { node: String, want: SlotsWanted },
     /// `cluster_current_epoch` in the node's view.
     Epoch { node: Option<String>, want: Count },
-    /// A node in `by`, or any node if `by` is empty, took over the slots of the node `of`. `within` is the maximum time
-    /// between the last fault of `of` and the takeover.
+    /// A node in `by`, or any node if `by` is empty, took over the slots of node `of`. `within` limits the time from the last
+    /// fault on `of` to the takeover.
     Failover { of: String, by: Vec<String>, within: Option<Dur> },
     /// No replica took over from the node `of`. `None` means that no failover happened at all.
     NoFailover { of: Option<String> },
@@ -173,7 +173,7 @@ pub enum Expect {
     RedisCli { exit: Option<u8>, prints: Option<String> },
     /// The node's last reply to an operator.
     Reply { node: String, want: ReplyWanted },
-    /// The number of events matching `what` since `since` satisfies `times`.
+    /// The number of events that match `what`, counted from time `since`, satisfies `times`.
     Happened { what: Pattern, times: Count, since: Option<Dur> },
     /// These events happened in this order.
     Order(Vec<Pattern>),

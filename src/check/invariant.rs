@@ -100,7 +100,7 @@ pub const INVARIANTS: &[Invariant] = ROWS;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Held {
     Yes,
-    /// The invariant was violated, for the first time at `at`, or the rare event did not occur.
+    /// The invariant was first violated at time `at`, or the rare event did not occur.
     No {
         at: SimTime,
         seen: String,
@@ -119,7 +119,7 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Returns whether the result is the expected one: a violation if the scenario expects it, otherwise none. Rare events
+    /// Returns whether the result matches the scenario: violated if a violation is expected, and not otherwise. Rare events
     /// always pass.
     pub fn is_ok(&self) -> bool {
         self.invariant.kind == Kind::Sometimes || self.is_broken() == self.expected
@@ -180,9 +180,9 @@ pub struct Monitor {
     epochs: BTreeMap<NodeId, u64>,
     elections: BTreeMap<u64, HostId>,
     asked: BTreeSet<HostId>,
-    /// The time and the replica of the two latest elections, the latest first.
+    /// The start time and candidate of the last two elections, most recent first.
     campaigns: [Option<(SimTime, HostId)>; 2],
-    /// When the last busy process is free again.
+    /// The time by which all busy processes will be idle again.
     busy_until: SimTime,
     /// Replicas whose latest election was part of a manual failover.
     ordered: BTreeSet<HostId>,
@@ -386,7 +386,7 @@ impl Monitor {
         }
     }
 
-    /// Checks that a replica which asks for votes again had a reason to lose its previous election.
+    /// When a replica requests votes again, checks that there was a reason why it lost its previous election.
     fn election(&mut self, w: &World, e: &Event) {
         let [last, earlier] = self.campaigns;
         self.campaigns = [Some((e.at, e.host)), last];
@@ -394,7 +394,7 @@ impl Monitor {
             return;
         };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
-        // These faults do not count for `last_fault`. Messages that they delayed may arrive after they have ended.
+        // Slow links and disks do not update `last_fault`, and delayed messages may still arrive after the slowdown ends.
         let delays = w
             .step_times()
             .filter(|(_, step)| matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. }));
@@ -504,12 +504,12 @@ impl Monitor {
             && w.net.slow.keys().all(|&(a, b)| a != host && b != host)
     }
 
-    /// Checks that a master whose epoch rose from `before` to `now` without a vote did not thereby take slots back from its
-    /// successor. CLUSTER BUMPEPOCH is allowed to do that.
+    /// Checks that a master did not reclaim slots from its successor by raising its epoch from `before` to `now` without an
+    /// election. CLUSTER BUMPEPOCH is exempt.
     fn returned(&mut self, w: &World, e: &Event, (before, slots): (u64, ClaimId), now: u64) {
         let is_bump = |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
         let newer = |(_, bus): &(HostId, &Bus)| (before + 1..=now).contains(&bus.me().config_epoch);
-        // Ignore slots that the master got while it had the epoch `before`. Their previous owners may have newer epochs.
+        // Ignore slots acquired during epoch `before`, because their previous owners may have newer epochs.
         let first = self.first_slots.get(&(e.host, before)).copied().unwrap_or(slots);
         if let Some((other, _)) = rivals(w, e.host, &[first, slots]).find(newer)
             && !w.trace.get(e.cause).is_some_and(is_bump)
@@ -760,7 +760,7 @@ impl Monitor {
         }
     }
 
-    /// Checks that no replica with recent data has failed to take over from a master that is down.
+    /// Checks that a master that is down has been replaced if it has a replica with recent enough data.
     fn served(&mut self, w: &World) {
         let runs = |id: NodeId| w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
         let waits = running(w).find(|&(host, bus)| {
@@ -772,8 +772,7 @@ impl Monitor {
             };
             let clock = w.hosts[host].clock.read(w.now()).unix();
             let age = clock.saturating_sub(server.repl.last_io_for_failover());
-            // The age of the replica's data, in seconds, at the time when an election after the last fault should have
-            // finished.
+            // The age of the replica's data, in seconds, when the election following the last fault should have finished.
             let then =
                 age.saturating_sub((w.now().since(self.last_fault) - election_time(bus)).as_ms() / 1000);
             !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, then)
@@ -855,7 +854,7 @@ fn all_run(w: &World) -> Result<(), &'static str> {
     }
 }
 
-/// Returns whether a host is a master in its own view, or was one according to its disk if it is down.
+/// Returns whether a host considers itself a master or, if it is down, whether its saved state says it was one.
 fn is_or_was_master(w: &World, host: HostId) -> bool {
     if let Some(bus) = w.bus(host) {
         return bus.me().is_master();

@@ -56,8 +56,8 @@ pub struct Script {
 }
 
 impl Script {
-    /// Returns when the run ends, counted from the formation of the deployment. This is `end`, or the time of the last
-    /// expectation if that is later.
+    /// Returns the length of the run, measured from the formation of the deployment: `end`, or the time of the last expectation
+    /// if that is later.
     pub fn over(&self) -> Dur {
         self.expectations.last().map_or(self.end, |e| e.at.max(self.end))
     }
@@ -170,7 +170,7 @@ impl Run {
     }
 }
 
-/// Returns a verdict for each event that steps wait for. It fails if the run ended before these steps were carried out.
+/// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered steps were executed.
 fn triggered(w: &World) -> Vec<Verdict> {
     let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
     let verdict = |Waiting { step, trigger, due }: &Waiting| {

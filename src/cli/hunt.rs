@@ -249,8 +249,9 @@ struct Reports<'a> {
 }
 
 impl Reports<'_> {
-    /// Writes a folder for the defect that a seed exposes. Replaces an existing folder only if its script omits steps that are
-    /// hard to reproduce on real servers and this seed triggers the defect without them.
+    /// Writes a folder for the defect that a seed exposes. If the folder exists, its script may omit steps that are hard to
+    /// reproduce on real servers. It is replaced only in that case, and only if this seed triggers the defect without those
+    /// steps.
     fn add(&self, search: &mut Search, new: &Verdict, broken: &[&'static Invariant]) -> Result<(), String> {
         let s = self.hunt.scenario(new.seed);
         let Some(old) = search.defect(&new.findings).cloned() else {

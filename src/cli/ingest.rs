@@ -153,8 +153,8 @@ fn text(out: &mut impl Write, args: &IngestArgs, all: &Ingested, injected: Optio
     Ok(())
 }
 
-/// Returns whether the logs contain outages but none of them starts with this fault. Always false if the fault's timestamp has
-/// no year.
+/// Returns whether the logs contain outages, none of which starts with this fault. Always false if the fault's timestamp has no
+/// year.
 fn is_unused(fault: &Fault, all: &Ingested) -> bool {
     let is_it = |o: &Outage| o.began == Some((fault.clock, Sign::Fault));
     !all.outages.is_empty() && !is_without_year(fault.clock) && !all.outages.iter().any(is_it)

@@ -210,7 +210,7 @@ fn progress(total: u64, unit: &str) -> ProgressBar {
     ProgressBar::new(total).with_style(ProgressStyle::with_template(&template).expect("a valid template"))
 }
 
-/// Long work with a progress bar. Ctrl-C stops it.
+/// A long-running task that shows a progress bar and can be interrupted with Ctrl-C.
 struct Job {
     bar: ProgressBar,
     stop: Arc<AtomicBool>,
@@ -225,7 +225,7 @@ impl Job {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Counts finished units. Returns whether to continue.
+    /// Advances the progress bar by `units`. Returns false if the job has been interrupted.
     fn advance(&self, units: u64) -> bool {
         self.bar.inc(units);
         !self.is_stopped()

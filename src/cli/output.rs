@@ -17,7 +17,7 @@ macro_rules! complain {
     }};
 }
 
-/// Parses a version argument. Warns if the release is too new to be modelled and falls back to an older one's rules.
+/// Parses a version argument. If the release is too new to be modelled, warns and falls back to an older release's rules.
 pub(super) fn read_version(name: &str) -> Result<Version, String> {
     let version = Version::read(name)?;
     if let Some(note) = version.substitute_note() {
@@ -53,11 +53,11 @@ pub(super) fn json_by(write: impl FnOnce(&mut Out) -> io::Result<()>) -> Result<
     Out::new(escape_json).print(write)
 }
 
-/// Standard output, escaped and written in whole lines.
+/// Line-buffered standard output that escapes control characters.
 pub(super) struct Out {
     stdout: StdoutLock<'static>,
     buffer: Vec<u8>,
-    /// When the buffer holds more bytes than this, its complete lines are written.
+    /// Complete lines are flushed once the buffer exceeds this many bytes.
     capacity: usize,
     escape: fn(&str) -> Cow<'_, str>,
     failed: Option<io::Error>,

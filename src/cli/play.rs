@@ -1,4 +1,4 @@
-//! `slotscope play`: the player in the terminal, or one of its screens as a picture.
+//! `slotscope play`: runs the terminal player, or saves one of its screens as a picture.
 
 use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -37,7 +37,7 @@ pub struct PlayArgs {
     /// Write the screen as an SVG picture instead, like `export --svg` (`-` for standard output)
     #[arg(long, value_name = "OUT.svg", hide_short_help = true)]
     picture: Option<PathBuf>,
-    /// Time to capture, in seconds since the deployment was formed, or e.g. 250ms
+    /// Time to capture since the deployment formed, in seconds or with a unit (250ms)
     #[arg(
         long,
         value_name = "TIME",
@@ -68,7 +68,7 @@ pub fn run(args: &PlayArgs) -> ExitCode {
     finish("play", played.map(|()| ExitCode::SUCCESS))
 }
 
-/// Opens the home screen with the lessons and scenarios. Without a terminal, prints how to start.
+/// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints getting-started hints instead.
 pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
     let lang = lessons::language(lang);
     let opened = theme(palette).and_then(|theme| {
@@ -137,8 +137,8 @@ fn play(args: &PlayArgs, file: &Path, s: &Scenario) -> Result<(), String> {
     }
 }
 
-/// Shows a running `slotscope serve` deployment live, by repeatedly saving its session as a scenario and simulating that to the
-/// end.
+/// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as a scenario and replaying it
+/// to the end.
 fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
     if !is_terminal() {
         return Err(format!(

@@ -1,4 +1,4 @@
-//! Finds masters that went down without triggering a failover, because they came back or the run ended too soon.
+//! Finds masters that went down without triggering a failover, because they came back or the run ended first.
 
 use super::Failover;
 use super::story::{Index, Story};

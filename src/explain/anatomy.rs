@@ -28,15 +28,15 @@ pub(crate) fn failovers_in(trace: &Trace, names: &Registry, plan: &Plan, lang: L
     out
 }
 
-/// Returns a failover without a winner for each failed master that no replica tried to replace. A master counts as failed
-/// if a majority agreed that it had failed, or if it was suspected and is down at the end. `tried` contains all attempts to
-/// replace a master.
+/// Returns a failover without a winner for each failed master that no replica tried to replace. A master counts as failed if a
+/// majority agreed on its failure, or if it was suspected and is down when the run ends. `tried` lists all failovers that were
+/// attempted.
 pub fn unreplaced(trace: &Trace, names: &Registry, plan: &Plan, tried: &[Failover]) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index);
     let formed = trace.time_zero();
-    // For each suspected node, when a majority first agreed that it had failed (`true`) or, failing that, when it was first
-    // suspected (`false`).
+    // For each suspected node, the time at which a majority first agreed on its failure (`true`), or else the time at which it
+    // was first suspected (`false`).
     let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
     for (_, e) in s.between(formed, s.end()) {
         let (Fact::Pfail { node } | Fact::FailQuorum { node, .. }) = e.fact else { continue };
@@ -57,7 +57,7 @@ pub fn unreplaced(trace: &Trace, names: &Registry, plan: &Plan, tried: &[Failove
     suspects.into_iter().filter_map(lost).collect()
 }
 
-/// Returns a failover that no replica has won. `at` is a time at which other nodes already suspected the master.
+/// Builds a failover without a winner. `at` is any time by which other nodes suspected the master.
 fn unwon(s: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> Failover {
     let injected = s.fault(victim, at);
     build(s, Begun { kind: FailoverKind::Automatic, victim, victim_node, injected }, None, s.end())
@@ -97,7 +97,7 @@ fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> F
     build(s, Begun { kind, victim, victim_node, injected }, Some((promoted, winner)), to)
 }
 
-/// Returns the failovers that no replica won, although one scheduled an election or reported why it could not hold one.
+/// Returns the failovers without a winner in which a replica scheduled an election or logged why it could not.
 fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover> {
     // For each victim, the last time at which a replica scheduled an election or could not hold one.
     let mut tried: BTreeMap<NodeId, SimTime> = BTreeMap::new();
@@ -164,7 +164,7 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     f
 }
 
-/// Fills in when each step of a failover happened. Returns the event that shows the winner serving its slots.
+/// Fills in the time of each step of a failover. Returns the event that shows the winner serving its slots.
 fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> Option<FactId> {
     let mut t = Times { won, ..Times::default() };
     let (node, winner) = (f.victim_node, f.winner);

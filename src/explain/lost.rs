@@ -10,7 +10,7 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
-/// A view of the world's current state, for querying which nodes are running and can reach each other.
+/// A view of the world's current state, for querying which nodes are running and which can reach each other.
 #[derive(Clone, Copy)]
 struct Now<'a>(&'a World);
 
@@ -28,14 +28,14 @@ impl Now<'_> {
         self.0.names.owner(row.id).filter(|&h| self.0.node_id(h) == Some(row.id))
     }
 
-    /// Returns whether a node knows the current address of another one.
+    /// Returns whether `from` knows the current address of `to`.
     fn can_find(self, from: HostId, to: HostId) -> bool {
         let endpoint = |bus: &Bus| Some(bus.row(bus.find(self.0.node_id(to)?)?).endpoint);
         let at = self.0.bus(from).and_then(endpoint).map(|at| self.0.names.endpoint_of(at));
         at.and_then(|at| self.0.host_at(Addr { ip: at.ip?, port: at.port })) == Some(to)
     }
 
-    /// Returns whether two nodes can connect. It is enough if one of them knows the other's address.
+    /// Returns whether two nodes can connect. Only one of them needs to know the other's address.
     fn can_talk(self, a: HostId, b: HostId) -> bool {
         a == b || !self.is_cut(a, b) && (self.can_find(a, b) || self.can_find(b, a))
     }

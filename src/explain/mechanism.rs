@@ -20,7 +20,7 @@ pub enum Mechanism {
     SplitVote { candidates: Vec<HostId>, apart: Dur },
     /// Several replicas asked for votes at almost the same time, but one of them won.
     Contested { candidates: Vec<HostId>, apart: Dur },
-    /// A replica held another election after a failed one, normally 4 x cluster-node-timeout later (at least 4 s).
+    /// A replica retried after losing an election, normally 4 x cluster-node-timeout later (at least 4 s).
     Retry { host: HostId, waited: Dur },
     /// The first node that marked the master as FAIL was a replica. Replicas can do that, because they also count the
     /// masters' failure reports.

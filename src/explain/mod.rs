@@ -61,7 +61,7 @@ pub struct Failover {
     pub injected: Option<FactId>,
     pub injected_at: SimTime,
     pub times: Times,
-    /// Ordered by time. The last two both start when the election is won.
+    /// The phases in chronological order. The last two both start when the election is won.
     pub phases: Vec<Phase>,
     /// The causal chain from the trigger to the winner's first write or, without a winner, to the last attempt.
     pub chain: Vec<FactId>,
@@ -147,7 +147,7 @@ impl Failover {
         t.0 as i64 - self.injected_at.0 as i64
     }
 
-    /// Returns how long writes to the victim's slots were impossible, if the trace shows it.
+    /// Returns how long the victim's slots were unavailable for writes, or `None` if the trace does not show it.
     pub fn outage(&self) -> Option<Dur> {
         self.times.slots_served.map(|t| t.since(self.injected_at))
     }

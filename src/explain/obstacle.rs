@@ -27,7 +27,7 @@ pub(crate) enum MasterState {
     CutOff,
     /// The other nodes have no address for the master (`noaddr`), because another node answers at its old one.
     NoAddress,
-    /// The master is running, but after an address change it and most other masters cannot find each other.
+    /// The master is running, but since an address change it can no longer connect to or be reached by most other masters.
     Moved,
     /// The master is not in a cluster, and no sentinel monitors it.
     Unwatched,
@@ -127,7 +127,7 @@ impl Obstacle {
         }
     }
 
-    /// Returns the least drastic cure that works despite this obstacle.
+    /// Returns the least drastic fix that overcomes this obstacle.
     pub fn cure(&self) -> Cure {
         match self {
             Obstacle::Alone
@@ -180,7 +180,7 @@ impl LostMaster<'_> {
         let replica = || r.name.clone();
         let no_failover = r.no_failover.then(|| Obstacle::NoFailover { replica: replica() });
         let data = r.data_too_old.then(|| Obstacle::DataTooOld { replica: replica() });
-        // Since Valkey 8.0.5 and 8.1.2, a master that refuses its vote sends the newer epoch, so the next try can succeed.
+        // Since Valkey 8.0.5 and 8.1.2, a master that denies a vote also sends the newer epoch, so a retry can succeed.
         let is_refused = r.epoch_too_old && !self.rules.denied_vote_sends_update;
         let epoch =
             is_refused.then(|| Obstacle::EpochTooOld { replica: replica(), master: self.name.clone() });

@@ -1,4 +1,4 @@
-//! Answers questions about a trace: which hosts were running, which were masters, and which faults they had at a given time.
+//! Queries on a trace: which hosts were running, which were masters, and which faults affected them at a given time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,9 +33,9 @@ pub(super) struct Index {
     /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the node that they would replace,
     /// or by `None` if a command triggered the election.
     candidates: BTreeMap<Option<NodeId>, BTreeSet<HostId>>,
-    /// When processes start or resume (true), and when they end or pause (false).
+    /// The times at which processes start or resume (true) and stop or pause (false).
     running: Vec<(SimTime, HostId, bool)>,
-    /// When nodes start (true) and stop (false) owning slots.
+    /// The times at which nodes become (true) or cease to be (false) masters with slots.
     masters: Vec<(SimTime, HostId, bool)>,
 }
 
@@ -94,22 +94,22 @@ impl Index {
     }
 }
 
-/// Returns whether a process ends or freezes.
+/// Returns whether the event stops or freezes a process.
 pub(super) fn stops(fact: &Fact) -> bool {
     matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
 }
 
-/// Returns whether a replica schedules or starts an election, or logs why it cannot.
+/// Returns whether the event is a replica scheduling or starting an election, or logging why it cannot.
 pub(super) fn is_candidacy(fact: &Fact) -> bool {
     matches!(fact, Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. })
 }
 
-/// Returns the node that is marked as FAIL.
+/// Returns the node that the event marks as FAIL, if any.
 pub(super) fn failure(fact: &Fact) -> Option<NodeId> {
     if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact { Some(node) } else { None }
 }
 
-/// For the kinds of events that nodes record about each other, returns the host that the event is about.
+/// Returns the host that an event is about, if it is an event that one node records about another.
 fn subject(e: &Event, names: &Registry) -> Option<HostId> {
     match e.fact {
         Fact::Pfail { node }
@@ -208,7 +208,7 @@ impl<'a> Story<'a> {
         self.trace.get(id).map(|e| e.at)
     }
 
-    /// Returns the name of the sentinel with this id, or the start of the id if it is unknown.
+    /// Returns the name of the sentinel with this id, falling back to a prefix of the id.
     pub fn sentinel_name(self, id: &str) -> String {
         self.names.called_by(id).unwrap_or_else(|| id.chars().take(8).collect())
     }
@@ -250,7 +250,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Returns the host's latest fault up to the given time. Of several simultaneous faults, returns the first.
+    /// Returns the host's most recent fault at or before `until`. If several happened at the same time, returns the first.
     pub fn fault(self, host: HostId, until: SimTime) -> Option<FactId> {
         let s = self.in_short();
         let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;

@@ -17,7 +17,7 @@ pub struct Ballot {
     pub denied: Vec<Refusal>,
     /// Running masters that did not respond.
     pub silent: Vec<HostId>,
-    /// Number of votes that reached the candidate. `needed` is the number that it needed to win, or 0 if no vote arrived.
+    /// Number of votes that reached the candidate. `needed` is the number required to win, or 0 if no vote arrived.
     pub received: u32,
     pub needed: u32,
     pub won: bool,
@@ -158,7 +158,7 @@ pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
 }
 
 /// Returns the number of votes needed to win an election: a majority of the masters with slots. If the trace has an earlier
-/// FAIL, uses the number of failure reports that it needed, which is the same majority.
+/// FAIL event, reuses its quorum, which is the same majority.
 fn majority(s: Story<'_>, t: SimTime) -> u32 {
     let fail = s.between(SimTime::ZERO, t).rev().find_map(|(_, e)| match e.fact {
         Fact::FailQuorum { needed, .. } => Some(needed),

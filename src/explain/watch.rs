@@ -16,7 +16,7 @@ pub(crate) struct Watch {
     pub master: String,
     pub is_down: bool,
     pub sentinels: Vec<Sentinel>,
-    /// The host name by which the sentinels know the master, if it does not resolve any more.
+    /// The master's host name as known to the sentinels, if it no longer resolves.
     pub lost_name: Option<LostName>,
     /// Running replicas that could be promoted by hand, with their addresses.
     pub followers: Vec<(String, Addr)>,
@@ -28,8 +28,8 @@ pub(crate) struct LostName {
     pub name: String,
     /// How long a lookup blocks a sentinel.
     pub lookup: Dur,
-    /// Whether other sentinels recognise the master when they are asked about it. Before Redis 6.2.7 they do not, so the
-    /// sentinels cannot agree that it is down.
+    /// Whether other sentinels recognise the master when queried about it. Before Redis 6.2.7 they do not, so the sentinels
+    /// cannot agree that it is down.
     pub is_recognised: bool,
 }
 
@@ -111,7 +111,8 @@ pub(crate) fn in_tilt(names: &[&str]) -> String {
     format!("{} {are} in TILT: until it ends, a sentinel does not report a master as down", listed(names))
 }
 
-/// Explains how the name of a lost node causes TILT. `lookup` is how long a lookup blocks a sentinel, if known.
+/// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup blocks a sentinel, if
+/// known.
 pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
     let long = lookup.map_or_else(String::new, |time| format!(" for {time}"));
     format!(
@@ -134,8 +135,8 @@ impl Watch {
         Watch { group: group.into(), master: master.into(), ..Watch::default() }
     }
 
-    /// Returns the prospects of the sentinel that is best placed to lead a failover. `reaches(a, b)` returns whether two nodes
-    /// can reach each other, and `reaches(a, a)` whether a node is running.
+    /// Returns the potential attempt by the sentinel that is best placed to lead a failover. `reaches(a, b)` tells whether two
+    /// nodes can reach each other, and `reaches(a, a)` whether a node is running.
     pub fn best(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Attempt<'_>> {
         let attempts = self.running(reaches).map(|by| self.attempt(by, reaches)).collect::<Vec<_>>();
         let rank = |a: &Attempt<'_>| (a.succeeds(), a.detects(), a.authorises(), a.heirs > 0);

@@ -50,7 +50,7 @@ pub fn why(fact: &Fact) -> Option<&'static str> {
     })
 }
 
-/// Like [`why`], but takes into account the version rules and node timeout (in ms) of the event's node.
+/// Like [`why`], but accounts for the rules and node timeout (in ms) of the node that recorded the event.
 pub fn why_by(fact: &Fact, rules: &Rules, node_timeout: u64) -> Option<String> {
     let cluster = &rules.cluster;
     Some(match fact {

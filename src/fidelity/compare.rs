@@ -67,7 +67,7 @@ pub struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        // Only one resample in 2,000 lies beyond each end of a 99.9% interval, so many are needed.
+        // Only one resample in 2,000 falls beyond each end of a 99.9% interval, so a large number of resamples is needed.
         let bootstrap = Bootstrap { resamples: 100_000, ..Bootstrap::default() };
         Options { alpha: 0.01, relative: 0.05, absolute_ms: 25.0, level: 0.999, few: false, bootstrap }
     }
@@ -88,7 +88,7 @@ pub struct Comparison {
     pub trials: BTreeMap<String, Trials>,
     /// All metrics, sorted by variant. Within a variant, times come first, sorted by their median.
     pub rows: Vec<Row>,
-    /// Metrics that have no value in either the simulation or the recording, as `variant metric`.
+    /// Metrics that have no value in the simulation and none in the recording, formatted as `variant metric`.
     pub never: Vec<String>,
 }
 
@@ -118,7 +118,7 @@ pub struct Source {
     pub replicas: Option<u64>,
     /// Number of trials that the recorder could not finish.
     pub failed_trials: usize,
-    /// Median and maximum scheduling delay of the recorder in ms, a measure of the noise on its machine.
+    /// The recorder's median and maximum scheduling delay in ms, which indicate how noisy its machine was.
     pub loop_lag_ms: Option<(f64, f64)>,
 }
 
@@ -376,8 +376,8 @@ impl Pair<'_> {
     }
 }
 
-/// Applies Holm's correction and sets each row's verdict. Values and shares are corrected separately, so that the share tests
-/// don't weaken the value tests.
+/// Applies Holm's correction and sets each row's verdict. Value tests and share tests are corrected separately, so that the
+/// share tests do not reduce the power of the value tests.
 fn judge(rows: &mut [Row], options: &Options) {
     for kind in [Kind::Value, Kind::Share] {
         let of_kind = |r: &&mut Row| r.kind == kind && r.p.is_some();
@@ -406,7 +406,7 @@ fn judge(rows: &mut [Row], options: &Options) {
     }
 }
 
-/// Returns a message if the medians are too far apart, which is condition 2 of the rule in the module's documentation.
+/// Returns a message if the medians are too far apart, violating condition 2 of the rule in the module documentation.
 fn medians_apart(row: &mut Row, options: &Options) -> Option<String> {
     let difference = row.median_difference?;
     let recorded = row.recorded.median?;
@@ -450,8 +450,8 @@ mod tests {
         Options { bootstrap: Bootstrap { seed: 3, ..Bootstrap::default() }, ..Options::default() }
     }
 
-    /// Splits the trials of each variant at random into `size` trials and the rest. Each metric is split separately, so the
-    /// metrics become independent. This is the worst case for the number of false alarms.
+    /// Randomly splits each variant's trials into a group of `size` and the rest. Each metric is split separately, which makes
+    /// the metrics independent. This is the worst case for false alarms.
     fn split(all: &Samples, rng: &mut Rng, size: impl Fn(usize) -> usize) -> (Samples, Samples) {
         let (mut one, mut two) = (Samples::default(), Samples::default());
         for (name, v) in &all.variants {
@@ -634,7 +634,7 @@ mod tests {
         let c = compare(&sim, &rec, Options { few: true, ..quick() });
         assert!(c.passes, "{:?}", c.rows);
         assert_eq!(c.rows[0].notes, ["passes by the pooled band, since it has only 2 values"]);
-        // By default, the row fails and mentions the band.
+        // With the default options, the row fails, but a note says that it is within the pooled band.
         let c = compare(&sim, &rec, quick());
         assert!(!c.passes && c.rows[0].notes.iter().any(|n| n.starts_with("within the pooled band")));
         // Values far outside the band fail.

@@ -1,7 +1,7 @@
-//! L5: checks how close the simulator is to real Redis. It compares simulated runs with recordings of real servers, or with real
-//! servers on the same machine.
+//! L5: measures how closely the simulator matches real Redis, by comparing simulated runs with recordings or with live servers
+//! on the same machine.
 //!
-//! Read first: [`mod@compare`] (the rule and its reasons), then [`recording`] and [`report`].
+//! Start with [`mod@compare`] (the pass criteria and their rationale), then [`recording`] and [`report`].
 
 pub mod cluster;
 pub mod compare;

@@ -55,7 +55,7 @@ pub enum Shape {
 #[derive(Clone, Debug, Default, PartialEq, serde::Deserialize)]
 #[serde(default)]
 pub struct Params {
-    /// `cluster-node-timeout`, ms.
+    /// `cluster-node-timeout` in ms.
     #[serde(deserialize_with = "whole")]
     pub node_timeout: Option<u64>,
     #[serde(deserialize_with = "whole")]
@@ -77,7 +77,7 @@ pub struct Params {
     /// `cluster-replica-validity-factor`.
     #[serde(deserialize_with = "whole")]
     pub validity_factor: Option<u64>,
-    /// `repl-diskless-sync-delay`, seconds.
+    /// `repl-diskless-sync-delay` in seconds.
     #[serde(deserialize_with = "whole")]
     pub diskless_delay: Option<u64>,
     /// Number of clusters that ran trials in parallel.
@@ -108,7 +108,7 @@ pub struct Trial {
     pub nodes: Option<u64>,
     /// Metric values, always finite. `None` if the trial has no value for the metric.
     pub metrics: BTreeMap<String, Option<f64>>,
-    /// Metrics of the sentinel recorder that aren't numbers, as JSON.
+    /// The sentinel recorder's non-numeric metrics, as JSON.
     pub other: BTreeMap<String, Box<RawValue>>,
     /// Details such as times per node and votes, as JSON. Their format depends on the scenario.
     pub detail: Option<Box<RawValue>>,
@@ -118,7 +118,7 @@ pub struct Trial {
     pub marks: Option<Box<RawValue>>,
     /// Log lines as JSON, each `[ms, node, level, text]`.
     pub events: Option<Box<RawValue>>,
-    /// The recorder's maximum scheduling delay in ms, a measure of the noise on its machine.
+    /// The recorder's maximum scheduling delay in ms, which indicates how noisy its machine was.
     pub loop_lag_ms: Option<f64>,
 }
 
@@ -273,7 +273,7 @@ impl Recording {
         }
     }
 
-    /// Returns the median and maximum scheduling delay of the recorder in ms, a measure of the noise on its machine.
+    /// Returns the recorder's median and maximum scheduling delay in ms, which indicate how noisy its machine was.
     pub fn loop_lag_ms(&self) -> Option<(f64, f64)> {
         let lags: Vec<f64> = self.trials.iter().filter_map(|t| t.loop_lag_ms).collect();
         let lags = stats::sorted(&lags);
@@ -396,7 +396,7 @@ fn whole<'de, D: Deserializer<'de>>(d: D) -> Result<Option<u64>, D::Error> {
     d.deserialize_any(Number)
 }
 
-/// Reads a list. Null counts as an empty list.
+/// Deserialises a list, treating null as an empty list.
 fn list_or_null<'de, D: Deserializer<'de>>(d: D) -> Result<Vec<String>, D::Error> {
     Ok(Option::deserialize(d)?.unwrap_or_default())
 }
@@ -429,7 +429,7 @@ fn sampling_delay(rows: &RawValue) -> Option<f64> {
     Some(stats::quantile(&gaps, 1.0)? - stats::quantile(&gaps, 0.5)?)
 }
 
-/// The finished trials, and the errors of the others.
+/// One entry per trial: the trial if it finished, or else its error.
 struct Items<const STRICT: bool>(Vec<Result<Trial, String>>);
 
 impl<'de, const STRICT: bool> Deserialize<'de> for Items<STRICT> {

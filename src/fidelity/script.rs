@@ -22,8 +22,8 @@ pub struct Trial {
     pub events: u64,
 }
 
-/// Returns a plan with these nodes, and with the network, the host model and the rules of `base`. Nothing happens in it
-/// unless the script acts.
+/// Returns a plan with these nodes that inherits the network, host model and rules from `base`. It has no steps, so the script
+/// drives everything.
 pub(super) fn empty_plan(base: &Plan, title: &str, nodes: Vec<NodeSpec>) -> Plan {
     let mut plan = Plan { title: title.into(), nodes, formation: Formation::None, ..base.clone() };
     plan.take_rules(base);

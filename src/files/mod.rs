@@ -16,8 +16,8 @@ pub use utf16::Utf16;
 pub(crate) use write::remove_leftovers;
 pub use write::{Output, check_writable, write_by, write_new, write_soon, write_whole};
 
-/// Returns whether a terminal interprets the character instead of displaying it. That is true of control characters, except
-/// newline and tab, and of marks that change the writing direction.
+/// Returns whether a terminal would interpret the character instead of displaying it. This covers control characters other than
+/// newline and tab, as well as bidirectional formatting marks.
 pub fn acts(c: char) -> bool {
     c.is_control() && !matches!(c, '\n' | '\t')
         || matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')

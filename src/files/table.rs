@@ -14,7 +14,7 @@ pub const MAX_ROW_BYTES: usize = 16 << 20;
 /// Maximum number of cells in a row. Spreadsheets have the same limit.
 pub const MAX_CELLS: usize = 16_384;
 
-/// Size of the sample that determines the [`Shape`] of a table.
+/// Number of bytes sampled to detect a table's [`Shape`].
 pub const SAMPLE_BYTES: usize = 64 << 10;
 
 /// Number of rows to search for the header, since an export may have titles and notes above it.
@@ -102,7 +102,7 @@ impl<R: BufRead> Rows<R> {
             if !self.read_row(line)? {
                 return Ok(None);
             }
-            // A line with just `""` has a cell, unlike an empty line or `;;;`.
+            // A line containing only `""` counts as one empty cell, whereas an empty line or `;;;` is skipped.
             let written = self.quoted && self.ends.len() == 1;
             let blank = |b: &u8| *b == self.separator || b.is_ascii_whitespace();
             if written || !self.bytes.iter().all(blank) {
@@ -247,11 +247,11 @@ const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
 impl Shape {
     /// Detects the layout from the first [`SAMPLE_BYTES`] of a table.
     ///
-    /// The header is a row with one of the names in `wanted[0]` and another wanted name, with any separator. On the first line
-    /// and below a title, one of the names in `wanted[0]` is enough. Case and text in brackets are ignored.
+    /// A row counts as the header if, with any separator, it contains a name from `wanted[0]` and one other wanted name. On the
+    /// first line or below a title, a name from `wanted[0]` is enough. Case and text in brackets are ignored.
     ///
-    /// Without a header, the separator is the first one with which all sampled rows pass `fits`, or else a comma. If the
-    /// first line is `sep=;` or similar, only that separator is tried.
+    /// Without a header, uses the first separator for which all sampled rows pass `fits`, falling back to a comma. If the first
+    /// line is `sep=;` or similar, only that separator is tried.
     pub fn of(start: &[u8], wanted: &[&[&str]], fits: impl Fn(&Row<'_>) -> bool) -> Shape {
         let start = &start[..start.len().min(SAMPLE_BYTES)];
         let told = separator_line(start);
@@ -377,7 +377,7 @@ mod tests {
 
     const WANTED: [&[&str]; 3] = [&["node"], &["host"], &["rack"]];
 
-    /// Returns the line number of each row, followed by its cells with `|` between them.
+    /// Formats each row as its line number followed by its cells, separated by `|`.
     fn read(text: &[u8]) -> Result<Vec<String>, String> {
         let shape = Shape::of(text, &WANTED, |row| row.width() > 1);
         let mut rows = shape.rows(text).map_err(|e| e.to_string())?;

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
-/// A file that replaces the old one when it is [finished](Output::finish). Dropping it earlier leaves the old one untouched.
+/// An output file that replaces the old file when it is [finished](Output::finish). If it is dropped before that, the old file
+/// is left untouched.
 #[derive(Debug)]
 pub struct Output {
     /// The path as the caller gave it, for messages.
@@ -111,7 +112,7 @@ pub fn write_soon(path: &Path, bytes: &[u8]) -> Result<(), String> {
     out.end(false)
 }
 
-/// Like [`write_whole`], for content that a closure writes.
+/// Like [`write_whole`], but the contents are written by a closure.
 ///
 /// # Errors
 /// Same as [`write_whole`].

@@ -1,11 +1,11 @@
-//! Helps choose the failover timeout. A short one keeps outages short, but triggers failovers when a master has merely paused.
-//! A long one does the opposite. The timeout is cluster-node-timeout in a cluster, and down-after-milliseconds with sentinels.
+//! Helps choose the failover timeout: cluster-node-timeout in a cluster, or down-after-milliseconds with Sentinel. A shorter
+//! timeout shortens outages, but is more likely to trigger a failover when a master has merely paused.
 //!
-//! For each timeout, the scenario runs with many seeds to measure the outage. Then the deployment runs without the scenario's
-//! steps, and one master pauses for a random time drawn from [`Pauses`], to measure how often that causes a failover. Pauses
-//! shorter than half the timeout never cause one. They are not simulated, but included in the rate.
+//! For each timeout, the scenario is run with many seeds to measure the outage. The deployment is then run without the
+//! scenario's steps, and one master is paused for a random time drawn from [`Pauses`], to measure how often that causes a
+//! failover. Pauses shorter than half the timeout never cause one, so they count towards the rate but are not simulated.
 //!
-//! Read first: [`Pauses`], then [`budget`].
+//! Start with [`Pauses`], then [`budget`].
 
 use std::sync::Arc;
 
@@ -142,8 +142,8 @@ impl Detector {
     }
 }
 
-/// Measures the cost of each of the `timeouts`, which are in ms. `tick` is called after each run. If it returns false, the
-/// measurement stops. The timeout in progress then has fewer runs, and later timeouts are left out.
+/// Measures the cost of each of the `timeouts` (in ms). `tick` is called after each run and can return false to stop. In that
+/// case, the current timeout has fewer runs and later timeouts are omitted.
 ///
 /// # Errors
 /// If a timeout is invalid, or if [`Detector::of`] fails.
@@ -181,7 +181,7 @@ fn masters(plan: &Plan) -> Vec<&str> {
     data().take(count).map(|n| n.name.as_str()).collect()
 }
 
-/// The lengths of the phases of a run's failover, and of the whole outage, in ms.
+/// The duration of each failover phase and of the whole outage in one run, in ms.
 type Lengths = (Vec<(&'static str, f64)>, Option<f64>);
 
 fn lengths(detector: Detector, outcome: &Outcome) -> Lengths {
@@ -293,7 +293,7 @@ fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) ->
     })
 }
 
-/// Returns the timeout with the shortest outage at p99, among those with at most `limit` unnecessary failovers per week.
+/// Returns the timeout with the lowest p99 outage among those that cause at most `limit` unnecessary failovers per week.
 pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
     let fits = costs.iter().filter(|p| p.false_per_week <= limit && !p.outage.is_empty());
     let outage = |p: &Cost| p.outage_at(0.99).unwrap_or(f64::MAX);

@@ -174,7 +174,7 @@ impl Experiment {
         Ok(Experiment { grid, scenarios, files, formed: Formed::default() })
     }
 
-    /// Returns the notes from reading the scenarios, without duplicates.
+    /// Returns the deduplicated notes produced while parsing the scenarios.
     pub fn notes(&self) -> Vec<&str> {
         let notes: BTreeSet<&str> =
             self.scenarios.iter().flat_map(|s| &s.notes).map(String::as_str).collect();
@@ -222,8 +222,8 @@ pub fn samples(rows: &[TrialRow]) -> Samples {
     s
 }
 
-/// The part of an experiment that one machine runs. With all trials of all points numbered from 0, a trial belongs to
-/// the shard if its number modulo `of` is `index`.
+/// The part of an experiment that runs on one machine. Trials are numbered from 0 across all grid points, and a trial belongs
+/// to this shard if `number % of == index`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
     pub index: u64,

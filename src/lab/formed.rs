@@ -9,7 +9,7 @@ use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::plan::Plan;
 
-/// A formed cluster, with the plan and the seed from which it was formed.
+/// A formed cluster, along with the plan and seed used to form it.
 type Cluster = (Arc<Plan>, u64, Arc<OnceLock<Run>>);
 
 /// A cache of the most recently formed clusters, so that several trials can start from the same one.

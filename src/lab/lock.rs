@@ -1,5 +1,5 @@
-//! A lock that allows only one process to write a results file. The kernel releases it when the process ends. A `.pid`
-//! file beside the results names the owner.
+//! A lock that ensures only one process writes to a results file. The kernel releases it when the process exits. A `.pid` file
+//! next to the results identifies the owner.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -18,10 +18,10 @@ pub(super) struct Lock {
 }
 
 impl Lock {
-    /// Locks a results file, and names this process in the `.pid` file beside it.
+    /// Locks a results file and records this process in a `.pid` file next to it.
     ///
     /// # Errors
-    /// If another process holds the lock. The message names that process.
+    /// If another process holds the lock. The message identifies that process.
     pub fn take(file: &File, path: &Path) -> Result<Lock, String> {
         let note = path.with_extension("pid");
         if !lock_within(file, PATIENCE) {

@@ -22,7 +22,7 @@ use crate::world::World;
 
 /// Minimum change in the outcome's probability, in percentage points, that counts as a jump.
 const LEAP: u32 = 20;
-/// A change is significant if its p-value is below this. Otherwise, it may be due to chance.
+/// Significance level: a change with a higher p-value may be due to chance.
 const CHANCE: f64 = 0.05;
 /// Maximum number of jumps in the outcome's probability to examine, largest first.
 const LEAPS: usize = 3;
@@ -104,7 +104,7 @@ impl FromStr for Ending {
     }
 }
 
-/// Returns the end of an error message that suggests the nearest known name, if there is one.
+/// Returns an error message suffix that suggests the closest known name, if there is one.
 fn suggestion<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {
     crate::params::nearest(name, known).map_or_else(String::new, |n| format!("; did you mean `{n}`?"))
 }
@@ -120,10 +120,10 @@ impl fmt::Display for Ending {
 }
 
 impl Ending {
-    /// Returns whether the run ended this way, and the metric's value or an explanation.
+    /// Returns whether the run's outcome meets this condition, along with the metric's value or an explanation.
     ///
     /// # Errors
-    /// If the run lacks the metric.
+    /// If the run did not record the metric.
     fn of(&self, outcome: &Outcome) -> Result<(bool, String), String> {
         let metric = |name: &str| {
             let all = measure(outcome);
@@ -150,7 +150,7 @@ impl Ending {
         })
     }
 
-    /// Returns whether the run ended this way. False if it lacks the metric.
+    /// Returns whether the run's outcome meets this condition, or false if the run did not record the metric.
     fn is_of(&self, outcome: &Outcome) -> bool {
         self.of(outcome).is_ok_and(|(so, _)| so)
     }
@@ -168,7 +168,7 @@ pub struct Question<'a> {
     pub moments: u32,
 }
 
-/// The results of all branches that start at one point in time.
+/// The results of all branches that start from the same point in time.
 #[derive(Clone, Debug, Serialize)]
 pub struct Moment {
     /// Microseconds since the deployment was formed.
@@ -250,12 +250,12 @@ pub struct Stopped {
 }
 
 /// Finds the point of no return by branching the run at several points in time. `go` receives the number of branches completed
-/// since the last call. If it returns false, the search stops, and the result is based on fewer branches. Returns `None` if the
-/// search stopped before every branch point had at least one.
+/// since the last call and can return false to stop early, in which case the result is based on fewer branches. Returns `None`
+/// if the search stopped before every branch point had a completed branch.
 ///
 /// # Errors
-/// If the deployment never forms, if the run lacks the metric, or if the run does not have the requested outcome. In the last
-/// case, the message lists seeds that do.
+/// If the deployment never forms, or if the run does not record the metric or does not have the requested outcome. In the last
+/// case, the message lists seeds that have it.
 pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Option<Answer>, String> {
     let script = &q.scenario.script;
     let formed = Run::new(&q.scenario.plan, q.seed, Level::Headline);
@@ -353,7 +353,7 @@ fn named(w: &World, e: &Event) -> Named {
     }
 }
 
-/// Repeats the run with a full trace and returns up to eight events between the two branch points, including packets.
+/// Reruns the scenario with full tracing and returns up to eight events, including packets, between the two branch points.
 fn packets(q: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
     let mut run = Run::new(&q.scenario.plan, q.seed, Level::Packet);
     run.advance(&q.scenario.script, Dur(after.at_us));
@@ -406,7 +406,7 @@ impl Search<'_> {
         times.iter().enumerate().map(moment).collect()
     }
 
-    /// Returns the events later than `before`, up to and including `after`.
+    /// Returns the events in the time range `(before, after]`.
     fn between<'s>(&'s self, before: &Moment, after: &Moment) -> impl Iterator<Item = &'s Named> + use<'s> {
         let place = |at_us: u64| self.events.partition_point(|e| e.at_us <= at_us as i64);
         self.events[place(before.at_us)..place(after.at_us)].iter()
@@ -471,7 +471,7 @@ do.resume = "n1"
     fn the_outcome_is_certain_after_the_decisive_event() {
         let s = scenario::parse("coin.toml", COIN, Path::new(".")).unwrap();
         let so = |seed| "n_failovers > 0".parse::<Ending>().unwrap().is_of(&s.run(seed, Level::Headline));
-        // With the first seed that fails over, a failover is nearly certain from the start, so take the second one.
+        // Use the second seed that fails over, because with the first, the failover is nearly certain from the start.
         let seed = (1..200).filter(|&seed| so(seed)).nth(1).expect("some pauses end in a failover");
         let ending: Ending = "n_failovers > 0".parse().unwrap();
         let q = Question { scenario: &s, seed, ending, futures: 24, moments: 6 };

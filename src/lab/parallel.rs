@@ -26,10 +26,10 @@ pub(crate) fn par_filter_map<T: Send>(count: usize, f: impl Fn(usize) -> Option<
     in_order(results)
 }
 
-/// Maps `0..count` in parallel. After an error, no further calls start.
+/// Maps `0..count` in parallel. No new calls are started after the first error.
 ///
 /// # Errors
-/// The error with the lowest index.
+/// Returns the error with the lowest index.
 pub(crate) fn try_par_map<T: Send, E: Send>(
     count: usize,
     f: impl Fn(usize) -> Result<T, E> + Sync,
@@ -44,8 +44,8 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
     in_order(results).into_iter().collect()
 }
 
-/// Maps `0..count` in parallel. After a `None`, no further calls start. Returns the results up to the first gap. Later ones are
-/// dropped, because they would be biased towards calls that finish quickly.
+/// Maps `0..count` in parallel, starting no new calls once `f` returns `None`. Returns the results up to the first gap. Later
+/// results are dropped, because they would be biased towards calls that finish quickly.
 pub(crate) fn par_map_while<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
     let results = Results::default();
     par_while(usize::MAX, count, &|i| f(i).map(|value| push(&results, i, value)).is_some());
@@ -70,7 +70,7 @@ fn in_order<T>(results: Results<T>) -> Vec<T> {
     sorted(results).into_iter().map(|(_, value)| value).collect()
 }
 
-/// Calls `f` for `0..count` on at most `max_threads` threads. After `f` returns false, no further calls start.
+/// Calls `f` for each index in `0..count` on at most `max_threads` threads. No new calls are started once `f` returns false.
 pub(crate) fn par_while(max_threads: usize, count: usize, f: &(dyn Fn(usize) -> bool + Sync)) {
     let next = AtomicUsize::new(0);
     let work = || {

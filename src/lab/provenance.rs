@@ -120,7 +120,7 @@ impl Provenance {
 /// Returns the settings of a configuration file, one per line.
 fn lines(text: &str) -> Vec<String> {
     let read = parse_conf("", text).or_else(|_| parse_sentinel_conf("", text));
-    // A scenario with an invalid file doesn't run, so there are no trials.
+    // Ignore parse errors: a scenario with an invalid file cannot run, so it has no trials.
     read.map_or(Vec::new(), |read| read.settings.iter().map(line).collect())
 }
 

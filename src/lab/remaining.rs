@@ -1,6 +1,5 @@
-//! Decides which trials of an experiment still have to run. With `--precision`, a point is finished early once its median
-//! is precise enough. The decision depends only on finished trials, so a resumed run stops at the same trial as one that
-//! was never interrupted.
+//! Determines which trials of an experiment still need to run. With `--precision`, a grid point finishes early once its median
+//! is precise enough. This depends only on finished trials, so a resumed run stops at the same trial as an uninterrupted one.
 
 use indicatif::HumanCount;
 use std::collections::BTreeSet;
@@ -32,8 +31,7 @@ pub struct Remaining<'a> {
     shard: Shard,
     /// A metric, and the relative precision required of its median.
     precision: Option<(&'a str, f64)>,
-    /// For each point, the number of finished trials at which its precision is checked next. `None` if the point needs no
-    /// more trials.
+    /// For each grid point, the trial count at which its precision is next checked, or `None` if it needs no more trials.
     checks: Vec<Option<u64>>,
 }
 
@@ -121,8 +119,8 @@ pub fn share(text: &str) -> Result<f64, String> {
     if percent > 0.0 && percent <= 100.0 { Ok(percent / 100.0) } else { Err(bad()) }
 }
 
-/// Returns whether the 95% interval of the median lies within `share` of the median on both sides. False for fewer than
-/// 10 values.
+/// Returns whether both ends of the median's 95% confidence interval are within the fraction `share` of the median. Always
+/// false for fewer than 10 values.
 pub fn is_precise(values: &[f64], share: f64, bootstrap: Bootstrap) -> bool {
     if values.len() < 10 {
         return false;

@@ -104,7 +104,7 @@ impl Unit {
     }
 }
 
-/// Metrics that are times, although their names look like counts.
+/// Metrics that are times even though their names suggest counts.
 const TIMES: &[&str] = &["first_meet_seen", "old_master_first_moved", "replica_lost", "master_replica_lost"];
 const COUNTS: &[&str] = &[
     "winner_rank",

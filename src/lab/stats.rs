@@ -124,11 +124,11 @@ pub fn holm(p: &[f64]) -> Vec<f64> {
     adjusted
 }
 
-/// Returns the two-sided p-value of Fisher's exact test, for the hypothesis that both sides have the same rate of hits.
-/// Each side is `(hits, trials)`. Returns 1 if a side has no trials.
+/// Returns the two-sided p-value of Fisher's exact test for the hypothesis that both samples have the same hit rate. Each
+/// sample is given as `(hits, trials)`. Returns 1 if either has no trials.
 ///
 /// # Panics
-/// If a side has more hits than trials.
+/// If a sample has more hits than trials.
 pub fn fisher_exact((hits_a, trials_a): (usize, usize), (hits_b, trials_b): (usize, usize)) -> f64 {
     assert!(hits_a <= trials_a && hits_b <= trials_b, "more hits than trials");
     let hits = hits_a + hits_b;
@@ -177,10 +177,10 @@ impl Default for Bootstrap {
 }
 
 impl Bootstrap {
-    /// Returns the percentile interval of `median(a) - median(b)` at `level` (0.999 for 99.9%). Each side is resampled
-    /// from its own values. `name` selects the random stream. `None` if a side has no values.
+    /// Returns the percentile interval of `median(a) - median(b)` at confidence `level` (0.999 for 99.9%), or `None` if either
+    /// sample is empty. The two samples are resampled separately. `name` selects the random stream.
     ///
-    /// With fewer than 11 values on a side, the interval is too narrow. Use [`Bootstrap::pooled_band`] instead.
+    /// If either sample has fewer than 11 values, the interval is too narrow. Use [`Bootstrap::pooled_band`] instead.
     pub fn median_difference(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
         self.differences(name, [(&sorted(a), a.len()), (&sorted(b), b.len())], level)
     }
@@ -208,7 +208,8 @@ impl Bootstrap {
         Some(percentile_interval(found, level))
     }
 
-    /// Each of the `sides` has the values to draw from, and the number of draws.
+    /// Bootstraps the difference between two medians. Each entry of `sides` holds the values to draw from and the number of
+    /// draws.
     fn differences(&self, name: &str, sides: [(&Vec<f64>, usize); 2], level: f64) -> Option<Interval> {
         let [(a, m), (b, n)] = sides;
         let (in_a, in_b) = (position(m, 0.5)?, position(n, 0.5)?);
@@ -356,8 +357,8 @@ fn percentile_interval(mut found: Vec<f64>, level: f64) -> Interval {
 
 /// Computes quantiles of random resamples without drawing every value.
 ///
-/// A draw is a random 32-bit fraction that selects a value. Bit by bit, a coin toss per draw decides how many draws fall
-/// into the lower and the upper half, and only the half with the quantile is divided further.
+/// Each draw is a random 32-bit fraction that selects a value. The fractions are generated one bit at a time: a coin toss per
+/// draw splits the draws into a lower and an upper half, and only the half that contains the quantile is split further.
 struct Resampler {
     stream: Counter,
 }
@@ -377,7 +378,7 @@ impl Resampler {
         Resampler { stream: Counter::named(key, 0, 0, 0) }
     }
 
-    /// Returns a quantile of `draws` random picks from the sorted `values`. The last argument comes from [`position`].
+    /// Returns a quantile of a resample of size `draws` from the sorted `values`. The last argument comes from [`position`].
     fn quantile(&mut self, values: &[f64], draws: usize, (lo, hi, between): (usize, usize, f64)) -> f64 {
         let all = Draws { count: draws, fraction: 0, bits_left: 32 };
         // The bias from scaling is below n / 2^32, far less than the bootstrap's own error.
@@ -389,7 +390,7 @@ impl Resampler {
         value(low) + (value(high) - value(low)) * between
     }
 
-    /// Returns the draw with this rank in ascending order, counting from 0.
+    /// Returns the draw with the given zero-based rank in ascending order.
     fn at(&mut self, mut draws: Draws, mut rank: usize) -> u32 {
         while draws.bits_left > 0 && draws.count > 1 {
             let zeros = self.zeros(draws.count);
@@ -399,7 +400,7 @@ impl Resampler {
         draws.fraction | (self.stream.u64() >> 32 >> (32 - draws.bits_left)) as u32
     }
 
-    /// Returns the draw with this rank and the next one.
+    /// Returns the draws with ranks `rank` and `rank + 1`.
     fn at_and_after(&mut self, mut draws: Draws, mut rank: usize) -> (u32, u32) {
         while draws.bits_left > 0 {
             let zeros = self.zeros(draws.count);

@@ -1,9 +1,8 @@
-//! Saves finished trials in a folder, so that an interrupted run can be resumed and the shards of several machines can be
-//! merged.
+//! Saves finished trials in a folder, so that an interrupted run can be resumed and shards from several machines can be merged.
 //!
-//! `experiment.json` holds the [`Provenance`] of the trials. `trials-I-of-N.jsonl` has one line per finished trial of a
-//! shard, written as soon as the trial ends, by one process at a time. A line that was cut off by a crash or a full disk
-//! is dropped.
+//! `experiment.json` holds the trials' [`Provenance`]. Each shard has a `trials-I-of-N.jsonl` file with one line per trial,
+//! appended as soon as the trial finishes. Only one process at a time may write to it. A line truncated by a crash or a full
+//! disk is discarded.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write};
@@ -26,19 +25,19 @@ const PROVENANCE: &str = "experiment.json";
 #[derive(Debug)]
 pub struct Store {
     /// Must be declared before `part`, so that it is dropped first. Dropping it deletes the `.pid` file, which another process
-    /// may own as soon as the file in `part` is closed.
+    /// could take over as soon as `part` is closed.
     _lock: Lock,
     path: PathBuf,
     part: Mutex<Part>,
 }
 
-/// The file of one shard.
+/// A shard's results file.
 #[derive(Debug)]
 struct Part {
     file: File,
     /// Length of the file up to the end of the last complete line.
     whole: u64,
-    /// Set after an unrecoverable write error. No more rows can be added then.
+    /// Set after an unrecoverable write error, after which no more rows can be added.
     broken: Option<String>,
 }
 
@@ -51,8 +50,8 @@ pub struct Opened {
     pub rows: Vec<TrialRow>,
     /// Warnings about the folder.
     pub notes: Vec<String>,
-    /// A warning if the folder mixes trials from an older version with ones that give different results. Any report on these
-    /// trials must include it.
+    /// A warning that the folder mixes trials from an older version with trials whose results differ. Any report on these
+    /// trials must include this warning.
     pub mixed: Option<String>,
 }
 
@@ -83,7 +82,7 @@ impl Store {
         resume: bool,
     ) -> Result<Opened, String> {
         fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
-        // If two processes do this at the same time, both read the provenance that was saved first.
+        // If two processes race here, both read back whichever provenance was saved first.
         files::write_new(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
         let differ = Provenance::read(&dir.join(PROVENANCE))?.differences(provenance, "then", "now");
         if !differ.is_empty() {
@@ -180,7 +179,7 @@ impl Store {
         }
         if let Err(e) = part.file.write_all(&line) {
             let why = format!("{}: {e}", self.path.display());
-            // Remove the incomplete line. Otherwise, the next row would be appended to it if the disk has space again.
+            // Remove the incomplete line. Otherwise, the next row would be appended to it once disk space is freed.
             if part.file.set_len(part.whole).is_err() {
                 part.broken = Some(why.clone());
             }
@@ -275,8 +274,8 @@ fn whole_lines(bytes: &[u8]) -> usize {
     bytes.iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1)
 }
 
-/// Reads the rows. Also returns a warning if some lines are damaged. Before format 2, an incomplete row could be followed by
-/// another row on the same line. The second row is still read.
+/// Parses the rows, and also returns a warning if any lines are corrupt. Before format 2, a truncated row could be followed by
+/// another row on the same line. That second row is recovered.
 fn read_rows(path: &Path, bytes: &[u8]) -> Result<(Vec<TrialRow>, Option<String>), String> {
     const BEGIN: &[u8] = b"{\"trial\":";
     let (mut rows, mut damaged, mut first) = (Vec::new(), 0, None);

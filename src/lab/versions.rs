@@ -1,9 +1,9 @@
-//! Shows what an upgrade changes. Runs a scenario with the rules of each version of Redis and Valkey, and finds the rules that
-//! make a difference.
+//! Shows what an upgrade changes, by running a scenario under each Redis and Valkey version and finding the rules that make a
+//! difference.
 //!
-//! For each rule that changed, the scenario runs with the newer version's rules, except that this rule has its older value.
+//! To isolate a changed rule, the scenario is run under the newer version with only that rule reverted to its older value.
 //!
-//! Read first: [`figures`], then [`causes`].
+//! Start with [`figures`], then [`causes`].
 
 use std::sync::Arc;
 
@@ -17,8 +17,8 @@ use crate::world::plan::Action;
 /// Measurements of one version.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
-    /// The longest time from a master's failure to its replacement in each run, in ms, sorted. With sentinels, only the first
-    /// replacement counts. Omits runs in which a failed master is never replaced.
+    /// For each run, the longest time in ms from a master's failure to its replacement, sorted in ascending order. With
+    /// sentinels, only the first replacement counts. Omits runs in which a failed master is never replaced.
     pub outage: Vec<f64>,
     /// Like `outage`, but in the order of the seeds, and with `None` for runs in which a failed master is not replaced.
     by_seed: Vec<Option<f64>>,
@@ -36,8 +36,8 @@ impl Figures {
     pub fn outage_at(&self, q: f64) -> Option<f64> {
         quantile(&self.outage, q)
     }
-    /// Returns how much longer the outage is than in `other`, in ms. This is the median over pairs of runs with the same seed.
-    /// `None` unless three quarters of the pairs agree on which one is longer.
+    /// Returns how much longer the outage is than in `other`, in ms, as the median difference between runs with the same seed.
+    /// Returns `None` unless at least three quarters of the pairs agree on the sign.
     pub fn longer_than(&self, other: &Figures) -> Option<f64> {
         let pairs = self.by_seed.iter().zip(&other.by_seed).filter_map(|(a, b)| Some((*a)? - (*b)?));
         let pairs = sorted(&pairs.collect::<Vec<f64>>());
@@ -84,7 +84,8 @@ struct RunFigures {
     messages: f64,
 }
 
-/// Measures the scenario with these rules. `tick` is called after each run. If it returns false, the result is `None`.
+/// Measures the scenario under these rules. `tick` is called after each run; if it returns false, measuring stops and `None` is
+/// returned.
 pub fn figures(
     s: &Scenario,
     rules: &Rules,
@@ -139,9 +140,9 @@ fn run_figures(formed: &Formed, s: &Scenario, seed: u64) -> RunFigures {
     }
 }
 
-/// Returns the rules that change the outage by at least `least` ms, the largest effect first. Measures the newer version
-/// with the older value of one rule at a time, and compares the outage with `usual`, the newer version's own measurement.
-/// Returns `None` if `tick` returns false.
+/// Returns the rules that change the outage by at least `least` ms, largest effect first. Reverts one rule at a time to its
+/// older value and compares the outage with `usual`, the measurement of the unmodified newer version. Returns `None` if `tick`
+/// returns false.
 pub fn causes(
     s: &Scenario,
     (older, newer): (Version, Version),

@@ -17,7 +17,7 @@ pub const MAX_CONF_ERRORS: usize = 50;
 pub struct ConfFile {
     /// The resulting configuration of the server.
     pub config: Config,
-    /// All lines with a directive, in order.
+    /// All lines that contain a directive, in file order.
     pub settings: Vec<Setting>,
     /// Directives that the simulator accepts but ignores, each listed once.
     pub unmodelled: Vec<Unmodelled>,
@@ -43,7 +43,7 @@ pub struct Setting {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unmodelled {
     pub name: String,
-    /// Number of the first line that uses the directive, starting at 1.
+    /// The line on which the directive first appears, counting from 1.
     pub line: usize,
     /// Why the directive has no effect, in a few words.
     pub why: &'static str,
@@ -190,8 +190,8 @@ const SPECIAL: [(&str, usize, usize, &str); 5] = [
 /// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a dot.
 const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 
-/// Note for a modelled directive that Redis 7.0.15 lacks. It has to be conditional, because the parser does not know which
-/// version the nodes will run.
+/// Note shown for a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because the parser does not know
+/// which version the nodes will run.
 const OF_ITS_VERSION: &str = "except on nodes whose version has it";
 const WITHOUT_EFFECT: &str = "known to Redis, without effect in the simulator";
 
@@ -368,7 +368,7 @@ impl<'a> Reader<'a> {
         if errors.is_empty() { Ok(ConfFile { config, settings, unmodelled, sentinel }) } else { Err(errors) }
     }
 
-    /// Adds an error with its line and caret, shortened to [`SCREEN`] characters.
+    /// Records an error along with its source line, truncated to [`SCREEN`] characters, and the caret position.
     fn fail(&mut self, place: Place, message: impl Into<String>) -> &mut ConfError {
         let from = self.text[..place.start].iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
         let to = self.text[from..].iter().position(|&b| b == b'\n').map_or(self.text.len(), |i| from + i);
@@ -396,8 +396,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Returns whether Redis treats the character as part of a word, although it looks like a space or is invisible. Text copied
-/// from web pages and word processors contains such characters.
+/// Returns whether `c` is an invisible or space-like character that Redis treats as part of a word. These often appear in text
+/// copied from web pages and word processors.
 fn is_foreign_blank(c: char) -> bool {
     !c.is_ascii() && c.is_whitespace() || matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }

@@ -37,8 +37,8 @@ pub struct ReplicaOf {
     pub port: u16,
 }
 
-/// Declares enums with the names of their variants in Redis's order, and implements [`Field`] for them. Names after a `;` come from later
-/// versions, so the error messages of 7.0.15 do not list them.
+/// Declares enums whose variants map to Redis's names, in Redis's order, and implements [`Field`] for them. Names after a `;` were added
+/// in later versions, so the 7.0.15 error messages do not list them.
 macro_rules! choices {
     ($($(#[$doc:meta])* $name:ident {
         $($variant:ident = $word:literal,)* $(; $($new:ident = $new_word:literal,)*)?
@@ -47,7 +47,7 @@ macro_rules! choices {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum $name { $($variant,)* $($($new,)*)? }
         impl $name {
-            /// The names that Redis 7.0.15 accepts, in the order of its error messages.
+            /// The names that Redis 7.0.15 accepts, in the order in which its error message lists them.
             pub const NAMES: &[&str] = &[$($word,)*];
             /// Parses a name, ignoring case.
             pub fn named(word: &str) -> Option<$name> {

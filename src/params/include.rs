@@ -20,7 +20,7 @@ pub struct Whole {
     pub files: Vec<(String, String)>,
     /// Includes that failed. Their lines stay in the text.
     pub mistakes: Vec<BadInclude>,
-    /// Notes about included files that were missing at their absolute path, and found next to the including file instead.
+    /// Notes about included files that were not found at their absolute path and were read from the including file's folder.
     pub notes: Vec<String>,
     pieces: Vec<Piece>,
 }

@@ -21,13 +21,13 @@ pub enum Kind {
     },
     /// Any combination of these words. The first word means that no flag is set.
     Flags(&'static [&'static str]),
-    /// Pairs of seconds and changes.
+    /// Snapshot rules, as `<seconds> <changes>` pairs.
     Save,
-    /// Groups of class, hard limit, soft limit and seconds.
+    /// Groups of `<class> <hard limit> <soft limit> <soft seconds>`.
     OutputLimit,
     /// Three numbers from -2000 to 2000.
     OomValues,
-    /// Letters for classes of keyspace events.
+    /// Letters that select keyspace event classes.
     Notify,
     /// Up to 16 addresses.
     Bind,
@@ -292,8 +292,8 @@ pub(crate) fn parse_memory(word: &str) -> Option<u64> {
     Some(number.wrapping_mul(factor))
 }
 
-/// Parses a complete word like C's `strtoll`: leading spaces and a sign are allowed, an empty word is 0, and large numbers saturate.
-/// Returns `None` if other bytes follow.
+/// Parses a whole word like C's `strtoll`: leading spaces and a sign are allowed, an empty word is 0, and large numbers saturate.
+/// Returns `None` if there are trailing characters.
 fn parse_c_integer(word: &str) -> Option<i64> {
     let body = word.trim_start_matches([' ', '\t', '\n', '\r', '\x0b', '\x0c']);
     let digits = body.strip_prefix(['+', '-']).unwrap_or(body);

@@ -260,8 +260,8 @@ pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
 pub(super) const EVENTS: &[(&str, &str)] =
     &[("co", "Redis 8.2"), ("aISTV", "Redis 8.8"), ("p", "Valkey 9.2")];
 
-/// Removes the words that this directive accepts only in releases after Redis 7.0.15. If `release` is given, removes only
-/// those that it supports. Returns the replacement from [`VALUES`] for the first removed word that has one.
+/// Removes any values from `words` that the directive only accepts after Redis 7.0.15. If `release` is given, removes only the
+/// values that this release supports. Returns the first substitute that [`VALUES`] lists for a removed value.
 pub(super) fn later_value(
     directive: &str,
     words: &mut Vec<&str>,

@@ -56,7 +56,7 @@ pub enum SetError {
     /// The value is invalid, or the directive cannot be changed now.
     #[error("CONFIG SET failed (possibly related to argument '{name}') - {why}")]
     Refused { name: String, why: String },
-    /// An odd number of arguments.
+    /// CONFIG SET was given an odd number of arguments.
     #[error("syntax error")]
     Syntax,
     /// The dataset is being loaded.
@@ -90,7 +90,7 @@ pub struct SetContext {
     pub local_client: bool,
 }
 
-/// Finds a directive by name or alias, ignoring case. New names from later releases work too.
+/// Finds a directive by name or alias, ignoring case. Also accepts the new names of directives renamed in later releases.
 pub fn directive(name: &str) -> Option<&'static Directive> {
     in_file(name).and_then(|index| DIRECTIVES.get(index))
 }
@@ -256,12 +256,12 @@ impl Config {
         texts.filter(|(d, text)| d.default != text || meant(d)).map(|(d, text)| (d.name, text)).collect()
     }
 
-    /// Returns whether the directive is unset and its default differs from this value.
+    /// Returns whether the directive is unset and its default differs from `value`.
     pub fn has_other_default(&self, name: &str, value: &str) -> bool {
         !self.is_decided(name) && self.value(name).is_some_and(|now| now != value)
     }
 
-    /// Changes the default of a directive whose default depends on the version. The directive still counts as unset.
+    /// Overrides a directive's version-dependent default. The directive still counts as unset.
     pub fn set_default(&mut self, name: &str, value: &str) {
         let field = directive(name).and_then(|directive| directive.field);
         if let Some(field) = field {
@@ -374,8 +374,8 @@ fn split_words(kind: Kind, words: &[&str]) -> Result<Vec<String>, String> {
     }
 }
 
-/// Parses a new value. Parts that `words` omits are taken from the old value `base`. Values that Redis 7.0.15 does not have
-/// are accepted if `release` has them, or if `release` is `None`.
+/// Parses a new value. Any part that `words` omits is taken from the old value, `base`. Values introduced after Redis 7.0.15
+/// are accepted if `release` supports them or is `None`.
 fn read_words(
     directive: &Directive,
     words: &mut Vec<&str>,
@@ -399,12 +399,12 @@ fn read_words(
 /// Minimum size of the backlog after CONFIG SET, in bytes. redis: server.h CONFIG_REPL_BACKLOG_MIN_SIZE @7.0.15
 const MIN_BACKLOG: u64 = 16 << 10;
 
-/// Returns a directive by index. Indexes after the end of [`DIRECTIVES`] refer to [`LATER`].
+/// Returns a directive by index. Indices past the end of [`DIRECTIVES`] refer to [`LATER`].
 fn at(index: usize) -> &'static Directive {
     DIRECTIVES.get(index).unwrap_or_else(|| &LATER[index - DIRECTIVES.len()])
 }
 
-/// Looks up a directive's index by any name that it has in any version.
+/// Looks up a directive's index by name, accepting the names and aliases of every version.
 fn in_file(name: &str) -> Option<usize> {
     let name = later::NAMES.iter().find(|row| row.0.eq_ignore_ascii_case(name)).map_or(name, |row| row.1);
     let is = |known: &str| known.eq_ignore_ascii_case(name);

@@ -2,8 +2,8 @@
 
 use strsim::osa_distance;
 
-/// Returns the candidate with the smallest edit distance to `word`, ignoring case. In a tie, the first one wins. `None` if no
-/// candidate is similar.
+/// Returns the candidate with the smallest edit distance to `word`, ignoring case, or `None` if none is close enough. Ties go
+/// to the first candidate.
 pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     if word.is_empty() || word.len() > MAX_LEN {
         return None;

@@ -1,4 +1,4 @@
-//! Generates the reference page of directives from the table.
+//! Generates the directive reference page from the directive table.
 
 use std::fmt::Write as _;
 

@@ -36,7 +36,7 @@ pub fn rewrite(old: &str, config: &Config, sentinel: Option<&SentinelConf>) -> S
 
 struct File {
     lines: Vec<String>,
-    /// Indexes of the lines that set each option. Lines that have already been rewritten are removed.
+    /// Indices of the lines that set each option. An index is removed once its line has been rewritten.
     places: BTreeMap<String, VecDeque<usize>>,
     signed: bool,
 }

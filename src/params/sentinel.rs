@@ -225,7 +225,7 @@ impl SentinelConf {
                 let message = "Please specify yes or no for the announce-hostnames option.";
                 self.announce_hostnames = yes_no(word(1)).ok_or((Some(1), message))?;
             }
-            // The old format, which has no id, is ignored.
+            // Ignore lines in the old format, which has no run id.
             "known-sentinel" if words.len() == 4 => {}
             _ => return self.about_master(name, words),
         }
@@ -245,7 +245,8 @@ impl SentinelConf {
         Ok(())
     }
 
-    /// Checks the host at word `at` and the port after it. Returns the port. redis: sentinel.c createSentinelAddr @7.0.15
+    /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis: sentinel.c
+    /// createSentinelAddr @7.0.15
     fn address(&self, words: &[String], at: usize) -> Result<u16, Wrong> {
         let port = u16::try_from(atoi(&words[at + 1])).map_err(|_| (Some(at + 1), BAD_PORT))?;
         if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {

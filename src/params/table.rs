@@ -43,7 +43,7 @@ impl Directive {
     pub fn is_modelled(&self) -> bool {
         self.field.is_some() && self.flags & NO_EFFECT == 0
     }
-    /// Returns whether the simulator ignores this value, added after Redis 7.0, and uses the default instead.
+    /// Returns whether `value` was introduced after Redis 7.0 and is ignored by the simulator, which falls back to the default.
     pub(crate) fn passes_over(&self, value: &str) -> bool {
         let of_it = |row: &&(&str, &str, &str, &str)| row.0 == self.name && row.1.eq_ignore_ascii_case(value);
         VALUES.iter().find(of_it).is_some_and(|row| row.3 == self.default)

@@ -12,10 +12,10 @@ use crate::explain::{self, Failover};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
-/// Interval between snapshots of the counts. An event such as a failover or an accepted write brings the next one forward,
-/// subject to [`APART`].
+/// Interval between write count snapshots. An event such as a failover or an accepted write triggers the next snapshot early,
+/// but no sooner than [`APART`] after the previous one.
 const PERIOD: Dur = Dur::ms(500);
-/// Minimum interval between snapshots of the counts. Without it, resharding would add thousands of entries.
+/// Minimum interval between write count snapshots. Without it, resharding would add thousands of entries.
 const APART: Dur = Dur::ms(20);
 /// Maximum number of clients for which per-client write counts are kept.
 const SEPARATE: usize = 8;
@@ -40,7 +40,7 @@ pub struct Accounts {
     seed: u64,
     /// Number of user actions that the counts reflect.
     actions: usize,
-    /// Snapshots of the write counts with their times. Each is valid until the next one.
+    /// Timestamped snapshots of the write counts. Each is valid until the next one.
     pages: Vec<(SimTime, Ledger)>,
     /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`SEPARATE`] clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
@@ -49,7 +49,7 @@ pub struct Accounts {
     takeovers: Vec<Takeover>,
     /// The length of the trace when it was last searched for takeovers.
     explained: usize,
-    /// When the last snapshot of the counts was taken. `next` is when the next one is due.
+    /// When the last write count snapshot was taken. `next` is when the next one is due.
     last: SimTime,
     next: SimTime,
 }
@@ -75,7 +75,7 @@ impl Accounts {
         self.plan.clients.len()
     }
 
-    /// Returns the time up to which the writes of the run are counted.
+    /// Returns the simulation time up to which writes have been counted.
     pub fn counted_to(&self) -> SimTime {
         self.run.as_ref().map_or(SimTime::ZERO, |(w, _)| w.now())
     }
@@ -109,7 +109,7 @@ impl Accounts {
         &self.takeovers[..self.takeovers.partition_point(|o| o.at <= t)]
     }
 
-    /// Returns all recorded write counts, each with the time from which it is valid.
+    /// Returns all write count snapshots with their timestamps.
     pub fn pages(&self) -> &[(SimTime, Ledger)] {
         &self.pages
     }
@@ -119,7 +119,7 @@ impl Accounts {
         self.go_to(timeline, timeline.known_to(), events);
     }
 
-    /// Like [`Accounts::go_on`], but not beyond `to`.
+    /// Like [`Accounts::go_on`], but stops at time `to`.
     pub fn go_to(&mut self, timeline: &Timeline, to: SimTime, events: u64) {
         if self.actions != timeline.actions().len() {
             *self = Accounts::new(timeline);

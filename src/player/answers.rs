@@ -9,7 +9,7 @@ const MILLISECONDS: Localized = localized("{0} ms", "{0} 毫秒");
 pub const PAIR: Localized = localized("{0}: {1}", "{0}：{1}");
 pub const SEMICOLON: Localized = localized("; ", "；");
 
-/// Counts of writes, in the order of [`crate::check::expect::WRITE_COUNTS`].
+/// Labels for the write counts, in the order of [`crate::check::expect::WRITE_COUNTS`].
 const COUNTS: [Localized; 7] = [
     localized("acknowledged writes", "已确认的写入"),
     localized("kept writes", "保留下来的写入"),
@@ -86,7 +86,7 @@ pub fn found(f: &Found, lang: Lang) -> String {
     }
 }
 
-/// Returns the subject of a change, the old value and the new value.
+/// Formats a change as three strings: what changed, the old value and the new value.
 pub fn change(c: &Change, lang: Lang) -> [String; 3] {
     match c {
         Change::Number { what, before, after } => {
@@ -96,7 +96,7 @@ pub fn change(c: &Change, lang: Lang) -> [String; 3] {
     }
 }
 
-/// Translates the comment of a command that a lesson lists, as in `ROLE    # is it still a master?`.
+/// Translates the trailing comment on a command in a lesson, as in `ROLE    # is it still a master?`.
 pub fn command(text: &str, lang: Lang) -> String {
     let translated = text.split_once("# ").and_then(|(command, comment)| {
         let comment = COMMENTS.iter().find(|c| c.en == comment)?;

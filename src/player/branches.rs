@@ -7,8 +7,8 @@ use crate::world::{plan::Action, timeline::Timeline};
 /// Maximum number of branches, including the original run.
 const MAX_BRANCHES: usize = 9;
 
-/// Returns whether actions at `now` need a branch of their own. They do if they are the first to change the run, if they
-/// change a run that was already simulated beyond `now`, or if later actions would be lost.
+/// Returns whether applying `actions` at `now` requires a new branch. This is the case if they are the first to change the run,
+/// if the run has already been simulated past `now`, or if later actions would be lost.
 pub(crate) fn is_needed(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bool {
     let before = timeline.actions();
     let is_first = !before.iter().any(|(_, action)| steps::changes(action));
@@ -16,8 +16,8 @@ pub(crate) fn is_needed(timeline: &Timeline, now: SimTime, actions: &[Action]) -
     changes || before.last().is_some_and(|(at, _)| *at > now)
 }
 
-/// Adds a branch and makes it the current one. If there are too many, drops the oldest one that is neither the original run
-/// nor the current branch, and returns its index.
+/// Adds a branch and makes it current. At the branch limit, evicts the oldest branch other than the original run and the
+/// current branch, and returns the evicted branch's index.
 pub(crate) fn add<B>(all: &mut Vec<B>, current: &mut usize, branch: B) -> Option<usize> {
     let dropped = (all.len() >= MAX_BRANCHES).then(|| (1..all.len()).find(|i| i != current).unwrap_or(1));
     if let Some(i) = dropped {

@@ -66,7 +66,7 @@ pub struct Verb {
 }
 
 impl Verb {
-    /// Returns whether the command acts on the deployment and not on the player.
+    /// Returns whether the command acts on the deployment rather than the player.
     pub fn is_fault(&self) -> bool {
         !matches!(self.word, "go" | "when" | "slot" | "name" | "save" | "steps" | "help")
     }
@@ -107,7 +107,7 @@ pub const VERBS: &[Verb] = verbs! {
     "help" "" localized("list these commands", "列出这些命令");
 };
 
-/// Redis commands that Tab completes. Other Redis commands must be typed in full.
+/// Redis commands offered by tab completion. Others must be typed in full.
 const COMMANDS: &[&str] = &[
     "CLUSTER FAILOVER",
     "CLUSTER FAILOVER FORCE",
@@ -160,7 +160,7 @@ const COMMANDS: &[&str] = &[
     "WAIT",
 ];
 
-/// Completions of `redis-cli --cluster`.
+/// Tab completions for `redis-cli --cluster`.
 const CLI: &[&str] = &[
     "redis-cli --cluster check {",
     "redis-cli --cluster info {",
@@ -321,7 +321,7 @@ fn verb_line(verb: &str, words: &[String], rest: &str, plan: &Plan, lang: Lang) 
     }
 }
 
-/// Replaces `{n3.ip}` and `{n3.port}`, as scenario files do.
+/// Expands placeholders such as `{n3.ip}` and `{n3.port}`, as in scenario files.
 fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     let mut out = word.to_string();
     for n in plan.nodes.iter().filter(|n| word.contains(&n.name)) {
@@ -392,7 +392,7 @@ pub fn complete(line: &str, plan: &Plan) -> String {
     if whole.len() > line.len() { whole } else { line.to_string() }
 }
 
-/// The menu of actions on the selected node: key, description and console line.
+/// The action menu for the selected node, as (key, description, console command).
 pub const ACTS: &[(char, Localized, &str)] = &[
     ('k', localized("kill -9", "kill -9（杀死）"), "kill {}"),
     ('s', localized("start", "启动"), "start {}"),

@@ -62,7 +62,7 @@ pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
 /// expectations that do not hold in this run. Paths in the scenario are relative to `dir`.
 ///
 /// # Errors
-/// The result is not a valid scenario.
+/// Fails if the result is not a valid scenario.
 pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<String, String> {
     let unreadable = |e: Box<Diagnostics>| {
         localized("The saved scenario would not be valid: {0}", "保存的场景无效：{0}").with(lang, &[&e])
@@ -85,7 +85,8 @@ pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<St
     read(&text).map(|_| text)
 }
 
-/// Copies the files that the scenario refers to into the folder of `file`. Returns the scenario's text with their new names.
+/// Copies the files that the scenario refers to into the folder of `file`. Returns the scenario text, updated to refer to the
+/// copies.
 fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Result<String, String> {
     let names: Vec<String> = run.named.iter().map(|n| copy(n, file, created)).collect::<Result<_, _>>()?;
     let mut text = run.source.text.clone();

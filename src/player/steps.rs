@@ -63,7 +63,7 @@ pub fn changes(action: &Action) -> bool {
     command::find(&request(&words)).is_none_or(|c| c.spec.is(prop::WRITE | prop::ADMIN))
 }
 
-/// Returns an action as a step of a scenario file, starting with an empty line.
+/// Formats an action as a TOML scenario step, preceded by a blank line.
 pub fn toml(plan: &Plan, at: Dur, action: &Action) -> String {
     let key = if matches!(action, Action::Say { .. }) { "" } else { "do." };
     format!("\n[[step]]\nat = \"{at}\"\n{key}{}\n", scenario::action_text(plan, action))
@@ -82,7 +82,7 @@ pub fn with_steps(scenario: &str, plan: &Plan, actions: &[(Dur, Action)]) -> Str
     out
 }
 
-/// Returns the byte offset in a scenario's text of the first step later than `at`.
+/// Returns the byte offset in `text` of the first step scheduled after `at`.
 fn first_step_after(text: &str, at: Dur) -> Option<usize> {
     let mut header = None;
     let mut place = 0;

@@ -17,7 +17,7 @@ pub fn seconds(us: i64, decimals: usize) -> String {
     }
 }
 
-/// Formats a duration to about three digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`, `3 min 20 s`.
+/// Formats a duration to about three significant digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`, `3 min 20 s`.
 pub fn about(d: Dur) -> String {
     d.rounded()
 }

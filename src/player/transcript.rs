@@ -20,8 +20,8 @@ pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String
         out.extend(refusal(timeline, *at, action, lang).map(|text| (*at, false, text)));
     }
     let mine = |t: SimTime| timeline.actions().iter().any(|(at, _)| *at == t);
-    // A recorded command contains its reply even before the reply has arrived. The world's `replies` only has replies that
-    // have arrived.
+    // The trace event for a command already includes the reply, even if it is still in flight. The world's `replies` only lists
+    // those that have arrived.
     let replies = &timeline.world().replies;
     let answered = |e: &Event, reply: &str| {
         replies.iter().find(|r| r.0 >= e.at && r.1 == e.host && r.2 == reply).map(|r| r.0)

@@ -1,4 +1,4 @@
-//! Translates terms of other modules, such as process states, event topics and failover phases.
+//! Translations of terms defined in other modules, such as process states, event topics and failover phases.
 
 use crate::base::{Localized, localized};
 use crate::check::ledger::Cause;
@@ -61,7 +61,7 @@ pub const fn loss(cause: Cause) -> Localized {
     cause.text()
 }
 
-/// Returns advice on how to prevent this cause of lost writes.
+/// Returns advice on preventing writes from being lost for this reason.
 pub const fn remedy(cause: Cause) -> Localized {
     cause.advice()
 }

@@ -7,7 +7,7 @@ use crate::base::{Bytes, address};
 use crate::params::{Config, Setting};
 use crate::resp::Value;
 
-/// Decides who may connect, and as whom.
+/// Controls which clients may connect and which users they may authenticate as.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Access {
     /// Whether `protected-mode` is set explicitly. Its default value is ignored, because it would prevent a scenario's hosts
@@ -44,7 +44,7 @@ impl Access {
         Access { protected, has_more_users, users: Users::default() }
     }
 
-    /// Returns whether protected mode rejects a client with the address `from` on a server with the address `at`.
+    /// Returns whether protected mode rejects a client connecting from `from` to the server address `at`.
     ///
     /// redis: networking.c clientAcceptHandler, islocalClient @7.0.15
     fn denies(&self, conf: &Config, at: Ipv4Addr, from: Ipv4Addr) -> bool {

@@ -239,7 +239,7 @@ fn is_tip(word: &str) -> bool {
     word.contains(':') || word.starts_with("nondeterministic")
 }
 
-/// Resolves the key flags of a command for which they depend on the options (marked `V` in the catalog).
+/// Resolves the key flags for commands whose flags depend on their options (marked `V` in the catalog).
 ///
 /// redis: db.c setGetKeys, bitfieldGetKeys @7.0.15
 pub(super) fn actual_flags(name: &str, words: &[Bytes]) -> &'static str {

@@ -32,7 +32,7 @@ pub struct Machine {
     pub moved_key: Dur,
     /// Time between redis-cli receiving a reply and sending its next request.
     pub tool_request: Dur,
-    /// Time to parse and execute a small request when many are waiting.
+    /// Time to parse and execute a small request when many requests are queued.
     pub request_ns: u64,
     /// Time to forward a write to a replica.
     pub feed_ns: u64,
@@ -48,7 +48,7 @@ pub struct Machine {
     pub info_ns: u64,
     /// Time to free the memory of a key.
     pub flush_key_ns: u64,
-    /// Time to remove the owner of a slot, including the search for the slot's shard channels. redis: clusterDelSlot @7.0.15
+    /// Time to unassign a slot, including the scan for its shard channels. redis: clusterDelSlot @7.0.15
     pub lose_slot_ns: u64,
     /// Time to assign a slot to an owner.
     pub gain_slot_ns: u64,
@@ -58,7 +58,7 @@ pub struct Machine {
     pub disk_rate: u64,
     /// Time to fdatasync a small file.
     pub fsync: Dur,
-    /// How much longer it takes to replace a small file and sync its folder than to overwrite it.
+    /// Extra time needed to replace a small file and sync its directory, compared with overwriting it in place.
     pub replace: Dur,
 }
 
@@ -110,7 +110,7 @@ impl Machine {
     pub fn fork(&self, bytes: u64) -> Dur {
         FORK_START + Dur(bytes / 1000 * self.fork_per_gb.0 / 1_000_000)
     }
-    /// How long a child needs to write a dump. With `to_disk`, the time includes an fsync of the file.
+    /// Time for a child process to write a dump. If `to_disk` is set, this includes an fsync of the file.
     pub fn dump(&self, keys: u64, bytes: u64, to_disk: bool) -> Dur {
         let work = CHILD_START + Dur((keys * self.dump_key_ns + bytes * self.dump_byte_ns) / 1000);
         if to_disk { work.max(self.disk_time(bytes)) + self.fsync } else { work }
@@ -120,11 +120,11 @@ impl Machine {
         let work = Dur((keys * self.load_key_ns + bytes * self.load_byte_cns / 100) / 1000);
         LOAD_START + work.max(self.disk_time(bytes))
     }
-    /// How long MIGRATE needs to serialise keys.
+    /// Time for MIGRATE to serialise `keys` keys totalling `bytes` bytes.
     pub fn payloads(&self, keys: u64, bytes: u64) -> Dur {
         Dur((keys * self.payload_key_ns + bytes * DUMP_BYTE_CNS / 100) / 1000)
     }
-    /// How long RESTORE takes.
+    /// Time to RESTORE a payload of `bytes` bytes.
     pub fn restore(&self, bytes: u64) -> Dur {
         self.restore_key + Dur(bytes * RESTORE_BYTE_CNS / 100 / 1000)
     }
@@ -132,7 +132,7 @@ impl Machine {
     pub fn flush(&self, keys: u64) -> Dur {
         Dur(keys * self.flush_key_ns / 1000)
     }
-    /// Returns the time for updating the slot table if `lost` slots lose their owner and `gained` slots get one.
+    /// Returns the time taken to update the slot table when `lost` slots are unassigned and `gained` slots are assigned.
     pub fn slots(&self, lost: u32, gained: u32) -> Dur {
         Dur((u64::from(lost) * self.lose_slot_ns + u64::from(gained) * self.gain_slot_ns) / 1000)
     }

@@ -113,8 +113,8 @@ pub enum Message {
     Published(Command),
     /// A run of commands from the replication stream.
     Stream(Stretch),
-    /// An empty line, which keeps the connection alive during a full synchronisation. Masters send it to waiting replicas,
-    /// and replicas to their master while they load.
+    /// An empty line sent as a keepalive during a full synchronisation. Masters send it to waiting replicas, and replicas send
+    /// it to their master while loading.
     Newline,
     /// A part of a full synchronisation.
     Bulk(Arc<repl::BulkPart>),
@@ -149,7 +149,7 @@ pub enum Timer {
     FsyncDone,
     /// Blocking I/O with another server has timed out.
     SyncIo,
-    /// A timer of a client or of redis-cli.
+    /// A timer used by a client or redis-cli.
     Tick(u8),
 }
 
@@ -172,11 +172,11 @@ pub enum Input {
     ConnectFailed { conn: ConnId, tag: u32, error: &'static str },
     /// A message arrived on a connection.
     Message { conn: ConnId, tag: u32, message: Message },
-    /// The other side closed or reset the connection.
+    /// The peer closed or reset the connection.
     Closed { conn: ConnId, tag: u32 },
     /// A timer of this program has expired.
     Timer(Timer),
-    /// SIGTERM.
+    /// The process received SIGTERM.
     Terminate,
 }
 
@@ -202,7 +202,7 @@ pub enum Effect {
     FsyncNow,
     Disarm(Timer),
     Persist(DiskWrite),
-    /// Blocks the event loop for this time before the messages of this turn leave.
+    /// Blocks the event loop for this duration before the current turn's messages are sent.
     Busy(Dur),
     /// Ends this turn of the event loop. Later effects belong to the next turn, so their messages are written separately.
     NextTurn,
@@ -210,12 +210,14 @@ pub enum Effect {
     /// turn's messages.
     NextRound(Dur),
     Exit(i32),
-    /// The program recorded this event while a step waits for one. Has no effect on the program.
+    /// Notifies the world that the program recorded this event while a scenario step was waiting for one. Has no effect on the
+    /// program.
     Recorded(FactId),
 }
 
 impl Effect {
-    /// Whether this effect can delay the messages of the turn. An event can, if a step waits for it.
+    /// Returns whether this effect can delay the turn's messages. That includes recorded events, because a scenario step may be
+    /// waiting for one.
     pub fn takes_time(&self) -> bool {
         matches!(
             self,
@@ -245,7 +247,7 @@ pub enum DiskWrite {
     AofCommands(Vec<u8>),
     /// An fsync of the append-only file has completed. Carries the contents and the length in bytes now on disk.
     AofSynced(Held, u64),
-    /// The result of CONFIG REWRITE.
+    /// The configuration written by CONFIG REWRITE.
     Conf(Arc<crate::params::Config>),
     /// The configuration file of a sentinel.
     Sentinel(Arc<crate::params::SentinelConf>),
@@ -265,7 +267,7 @@ pub enum File {
 #[derive(Clone, Debug)]
 pub struct Rdb {
     pub data: Arc<Databases>,
-    /// The replication id and offset of the data, and the database that is selected in the stream.
+    /// The replication id and offset of the data, and the database selected in the replication stream.
     pub repl: Option<(ReplId, i64, u32)>,
 }
 
@@ -308,9 +310,9 @@ pub struct AofImage {
     /// Combined length in bytes of the base file and the incremental file.
     pub bytes: u64,
     pub synced_bytes: u64,
-    /// The number in the name of the base file.
+    /// The sequence number in the base file's name.
     pub sequence: u64,
-    /// The number in the name of the incremental file, or 0 if there is none.
+    /// The incremental file's sequence number, or 0 if there is no incremental file.
     pub incremental: u64,
     /// The replication offset at the start of the incremental file, and at its end if the server was shut down.
     pub offsets: (i64, Option<i64>),
@@ -327,7 +329,7 @@ impl AofImage {
 /// A replication id of 160 random bits.
 pub type ReplId = [u8; 20];
 
-/// The files of a process.
+/// A process's files on disk.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
     pub nodes_conf: Option<NodesFile>,
@@ -425,7 +427,7 @@ impl Cx<'_> {
         self.trace.emit(Event { at: self.at, clock, host: self.host, cause, fact })
     }
 
-    /// Tells the world of the event that is recorded next, if a step waits for an event.
+    /// Notifies the world of the next event to be recorded, if a scenario step is waiting for an event.
     fn report_next_event(&mut self) {
         if self.names.reports_events {
             self.out.push(Effect::Recorded(FactId(self.trace.events.len() as u32)));
@@ -454,12 +456,12 @@ impl Cx<'_> {
         self.out.push(Effect::Write(conn, message, self.cause));
     }
 
-    /// Blocks the event loop for this time.
+    /// Blocks the event loop for `time`.
     pub fn busy(&mut self, time: Dur) {
         self.out.push(Effect::Busy(time));
     }
 
-    /// Blocks the event loop for this time, and advances the timestamps of the following log lines.
+    /// Blocks the event loop for `time`, and advances the timestamps of subsequent log lines accordingly.
     pub fn work(&mut self, time: Dur) {
         self.spent += time;
         self.busy(time);

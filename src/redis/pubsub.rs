@@ -85,8 +85,8 @@ impl PubSub {
         self.tables[which as usize].get(name).map_or(0, Vec::len)
     }
 
-    /// The number of subscriptions in the reply to SUBSCRIBE and similar commands. Shard channels are counted separately
-    /// from channels and patterns.
+    /// Returns the subscription count reported in replies to SUBSCRIBE and related commands. Shard channels are counted
+    /// separately from channels and patterns.
     fn count(&self, conn: ConnId, which: Table) -> i64 {
         let [channels, patterns, shards] = self.counts(conn);
         if which == Table::Shards { shards as i64 } else { (channels + patterns) as i64 }

@@ -29,7 +29,7 @@ impl EndpointId {
     pub const NOWHERE: EndpointId = EndpointId(0);
 }
 
-/// An address as the cluster bus announces it. `ip` is `None` where Redis has the empty string.
+/// An address as announced on the cluster bus. `ip` is `None` where Redis would use an empty string.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Endpoint {
     pub ip: Option<Ipv4Addr>,
@@ -84,18 +84,18 @@ pub struct Registry {
     hosts: Vec<(String, Ipv4Addr)>,
     /// Additional names of hosts.
     aliases: Vec<(String, HostId)>,
-    /// Hosts whose names do not resolve at the moment.
+    /// Hosts whose names currently fail to resolve.
     lost: BTreeSet<HostId>,
     /// How long it takes for a name lookup to fail while the host is down. `None` if such names still resolve.
     pub(crate) lost_lookup: Option<Dur>,
-    /// Whether programs tell the world of their events, because a step waits for one.
+    /// Whether programs report their events to the world, which is needed when a scenario step is waiting for one.
     pub(crate) reports_events: bool,
     /// For each node id, the host that last used it.
     owner: Vec<Option<HostId>>,
     /// The release of each process that does not run the default one, keyed by host and process id.
     releases: BTreeMap<(HostId, u32), Release>,
-    /// The shard of each node when the node last saved its nodes.conf, given as the id of the shard's first master.
-    /// [`NodeName::of_shard`] converts that master's id to the shard's id.
+    /// Each node's shard as of its last nodes.conf save, identified by the shard's first master. [`NodeName::of_shard`]
+    /// converts that master's id to the shard id.
     shards: BTreeMap<NodeId, NodeId>,
 }
 

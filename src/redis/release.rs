@@ -12,7 +12,7 @@ impl Release {
 }
 
 impl Version {
-    /// Detects the version in pasted output, from the version number in INFO or from details only newer versions print.
+    /// Detects the version from pasted output, using the version number in INFO or details that only newer versions print.
     pub fn detect(text: &str) -> Option<Version> {
         let number = |field: &str| text.lines().find_map(|line| line.trim().strip_prefix(field));
         let version = |server, number| Release::of(Some(server), number).and_then(Release::version);

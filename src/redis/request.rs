@@ -16,7 +16,7 @@ impl Command {
     pub fn wire_len(&self) -> u64 {
         self.0.header
     }
-    /// Returns whether both are clones of the same command.
+    /// Returns whether `self` and `other` share the same allocation.
     pub fn is(&self, other: &Command) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }

@@ -21,7 +21,7 @@ pub struct Rig {
     pub names: Registry,
     pub out: Vec<Effect>,
     trace: Trace,
-    /// The number of trace events that `news` has returned.
+    /// The number of trace events already consumed by `news`.
     reported: usize,
     conns: ConnIds,
     pub rules: Rules,
@@ -86,7 +86,7 @@ impl Rig {
     }
 }
 
-/// The address of the host with this number.
+/// Returns the IP address of the host with index `host`.
 pub fn address(host: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 0, 0, host as u8 + 1)
 }

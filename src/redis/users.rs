@@ -45,7 +45,7 @@ struct User {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Permissions {
     commands: Commands,
-    /// The rules about commands, from the last `+@all` or `-@all` on. Each rule is listed once, and `-@all` is left out.
+    /// The command rules since the last `+@all` or `-@all`, deduplicated. `-@all` itself is omitted.
     rules: Vec<String>,
     /// Key patterns, each with its access flags: `R` for read and `W` for write.
     keys: Vec<(String, Bytes)>,
@@ -65,13 +65,14 @@ impl Default for Commands {
     }
 }
 
-/// Why a user is not allowed to run a command. If selectors deny it for different reasons, the later variant wins.
+/// Why a user is not allowed to run a command. If selectors deny it for different reasons, the variant declared last takes
+/// precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Denial {
     Command,
-    /// With the position of the key in the request.
+    /// Access to a key was denied. Holds the key's position in the request.
     Key(usize),
-    /// With the position of the channel in the request.
+    /// Access to a channel was denied. Holds the channel's position in the request.
     Channel(usize),
 }
 
@@ -85,7 +86,7 @@ impl Default for Users {
 }
 
 impl Users {
-    /// Returns whether clients need no password.
+    /// Returns whether clients can connect without a password.
     pub fn is_open(&self, conf: &Config) -> bool {
         let default = &self.all[DEFAULT];
         default.on && default.any_password && conf.requirepass.is_empty()
@@ -96,7 +97,7 @@ impl Users {
         self.all.keys().map(|name| &**name)
     }
 
-    /// Looks up the name of a user. Returns `None` if the user is unknown or is the default user.
+    /// Returns the shared name of the user called `name`, or `None` if the user is unknown or is the default user.
     pub fn named(&self, name: &[u8]) -> Option<Arc<str>> {
         self.all.keys().find(|known| known.as_bytes() == name && &***known != DEFAULT).cloned()
     }
@@ -113,8 +114,8 @@ impl Users {
         Some(user.on && (any || matches))
     }
 
-    /// Returns the reason if the user is not allowed to run a command. `command` is its full name, and `keys` holds the
-    /// positions and flags of its keys.
+    /// Returns why the user is not allowed to run a command, or `None` if it is allowed. `command` is the command's full name,
+    /// and `keys` holds the position and flags of each key.
     ///
     /// redis: acl.c ACLCheckAllUserCommandPerm @7.0.15
     pub fn denial(
@@ -130,10 +131,10 @@ impl Users {
         denials.collect::<Option<Vec<Denial>>>()?.into_iter().max()
     }
 
-    /// ACL SETUSER. Changes nothing if a rule is invalid.
+    /// Implements ACL SETUSER. The user is left unchanged if any rule is invalid.
     ///
     /// # Errors
-    /// Redis's error message.
+    /// Returns Redis's error message for an invalid name or rule.
     pub fn set(&mut self, name: &str, rules: &[Bytes]) -> Result<(), String> {
         if name.contains([' ', '\0']) {
             return Err("Usernames can't contain spaces or null characters".into());
@@ -150,7 +151,7 @@ impl Users {
     /// Returns the reply to ACL GETUSER.
     ///
     /// redis: acl.c aclCommand @7.0.15
-    /// deviates: all versions have the fields of 7.0, and list the rules about commands as they were given, like 7.2.
+    /// deviates: every version replies with the 7.0 fields, and lists command rules as they were given, as 7.2 does.
     pub(crate) fn describe(&self, name: &str, conf: &Config, release: Release) -> Value {
         let Some(user) = self.all.get(name) else { return Value::Nil };
         let required =
@@ -328,7 +329,7 @@ impl Permissions {
         channels.iter().position(|channel| !may_hear(channel)).map(|i| Denial::Channel(i + 1))
     }
 
-    /// Returns the fields of ACL GETUSER about these permissions.
+    /// Returns the ACL GETUSER fields that describe these permissions.
     fn describe(&self) -> [(&'static str, Value); 3] {
         let none = self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
         let keys = self.keys.iter().map(|(access, pattern)| match access.len() {
@@ -364,7 +365,7 @@ impl Denial {
         }
     }
 
-    /// Returns the error that a script gets. redis: script.c scriptVerifyACL @7.0.15
+    /// Returns the error message for a denied command inside a script. redis: script.c scriptVerifyACL @7.0.15
     pub fn in_script(self, user: &str, command: &str, release: Release) -> String {
         if release.has("Redis 7.2") {
             return format!("ACL failure in script: {}", self.text(user, command, release));

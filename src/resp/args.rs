@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::value::decimal_len;
 
-/// Returns the length in bytes of a request as a RESP array of bulk strings. A replicated command advances the replication
-/// offset by the same amount. redis: replication.c replicationFeedSlaves, aof.c catAppendOnlyGenericCommand @7.0.15
+/// Returns the length in bytes of a request encoded as a RESP array of bulk strings. This is also how far the command advances
+/// the replication offset. redis: replication.c replicationFeedSlaves, aof.c catAppendOnlyGenericCommand @7.0.15
 pub fn command_len<W: AsRef<[u8]>>(words: &[W]) -> usize {
     let bulk = |word: &W| {
         let len = word.as_ref().len();
@@ -14,7 +14,7 @@ pub fn command_len<W: AsRef<[u8]>>(words: &[W]) -> usize {
     1 + decimal_len(words.len() as u64) + 2 + words.iter().map(bulk).sum::<usize>()
 }
 
-/// Appends a request as a RESP array of bulk strings, which is [`command_len`] bytes long.
+/// Encodes a request as a RESP array of bulk strings, appending [`command_len`] bytes to `out`.
 pub fn encode_command<W: AsRef<[u8]>>(words: &[W], out: &mut Vec<u8>) {
     out.extend_from_slice(format!("*{}\r\n", words.len()).as_bytes());
     for word in words {
@@ -31,7 +31,7 @@ pub struct Word {
     pub bytes: Vec<u8>,
     /// Offset of the word in the line, including its opening quote if it has one.
     pub start: usize,
-    /// Length in the line, including quotes.
+    /// Length of the word in the line, including its quotes.
     pub len: usize,
 }
 
@@ -45,11 +45,11 @@ pub struct Unbalanced {
     pub at: usize,
 }
 
-/// Splits a line into words by the rules of redis-cli, inline requests and redis.conf.
+/// Splits a line into words, following the quoting rules of redis-cli, inline requests and redis.conf.
 ///
-/// Whitespace separates words. `"..."` supports `\n \r \t \b \a \xHH` and a backslash before any other byte, `'...'` only
-/// `\'`. A quote may open in the middle of a word, but a closing one must be followed by a space or the end. A NUL byte ends
-/// the line. redis: sds.c sdssplitargs @7.0.15
+/// Words are separated by whitespace. Double quotes support `\n \r \t \b \a \xHH` and a backslash before any other byte. Single
+/// quotes support only `\'`. A quote can open mid-word, but a closing quote must be followed by whitespace or the end of the
+/// line. A NUL byte ends the line. redis: sds.c sdssplitargs @7.0.15
 pub fn split_args(line: impl AsRef<[u8]>) -> Result<Vec<Vec<u8>>, Unbalanced> {
     Ok(split_words(line.as_ref())?.into_iter().map(|word| word.bytes).collect())
 }
@@ -109,7 +109,7 @@ pub fn quote_if_needed(word: &str) -> Cow<'_, str> {
     if !word.is_empty() && word.bytes().all(is_plain) { word.into() } else { quote(word.as_bytes()).into() }
 }
 
-/// Returns whether `text` matches a glob with `* ? [a-z] [^a] \x`. Takes about `pattern.len() * text.len()` steps at most.
+/// Returns whether `text` matches a glob pattern (`* ? [a-z] [^a] \x`). Runs in O(`pattern.len() * text.len()`) time.
 ///
 /// redis: util.c stringmatchlen @7.0.15
 pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
@@ -169,7 +169,8 @@ fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<us
     }
 }
 
-/// Decodes an escape in double quotes, given the text after the backslash. Returns the byte and the length of the escape.
+/// Decodes a double-quoted string's escape sequence, given the text after the backslash. Returns the byte and the escape's
+/// length.
 pub(crate) fn escaped(after: &[u8]) -> (u8, usize) {
     let hex = |i: usize| after.get(i).and_then(|&b| (b as char).to_digit(16));
     match after.first() {

@@ -1,5 +1,4 @@
-//! Incremental RESP parsers for requests, as a server reads them, and for replies, as a client reads them. Both limit the
-//! size of their input, and never panic.
+//! Incremental RESP parsers for requests (server side) and replies (client side). Both enforce size limits and never panic.
 
 use super::{args::split_args, value::Value};
 
@@ -9,7 +8,7 @@ const MAX_LINE: usize = 64 * 1024;
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
 
-/// A protocol error in a request. The server replies with it and closes the connection.
+/// A protocol error in a request. The server sends it as an error reply and then closes the connection.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("Protocol error: {0}")]
 pub struct ProtocolError(pub String);
@@ -71,8 +70,8 @@ impl RequestReader {
         self.buffer.rest().len() <= self.limits.max_buffer
     }
 
-    /// Returns the next complete request, if any. An empty line or array yields an empty list, which Redis ignores except as a
-    /// keepalive from a replica.
+    /// Returns the next complete request, if any. An empty line or array yields an empty list. Redis ignores such requests, but
+    /// treats them as keepalives if they come from a replica.
     pub fn next_request(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
         let result = match self.buffer.rest().first() {
             _ if self.failed => return Ok(None),
@@ -152,7 +151,7 @@ impl RequestReader {
     }
 }
 
-/// Reads replies in RESP2 or RESP3. Strings must be UTF-8 where [`Value`] holds text.
+/// Parses RESP2 and RESP3 replies. Strings that [`Value`] stores as text must be valid UTF-8.
 #[derive(Clone, Debug)]
 pub struct ReplyReader {
     buffer: Buffer,
@@ -202,8 +201,7 @@ impl ReplyReader {
         Ok(None)
     }
 
-    /// Reads the next simple value or empty list, and opens all lists that begin before it. Returns `None` if more bytes are
-    /// needed.
+    /// Reads the next scalar or empty list, opening any lists that start before it. Returns `None` if more input is needed.
     fn leaf(&mut self) -> Result<Option<Value>, ProtocolError> {
         loop {
             if let Some((kind, len)) = self.string {
@@ -256,7 +254,7 @@ impl ReplyReader {
         }
     }
 
-    /// Opens a list. If it is empty, returns it as a value.
+    /// Starts parsing a list. An empty list is already complete and is returned immediately.
     fn open_list(&mut self, kind: u8, len: usize) -> Result<Option<Value>, ProtocolError> {
         let left = if kind == b'%' { len.saturating_mul(2) } else { len };
         let list = OpenList { kind, left, items: Vec::with_capacity(left.min(1024)) };
@@ -326,7 +324,7 @@ pub fn integer(text: &[u8]) -> Option<i64> {
     if text != b"0" && !digits.first().is_some_and(|d| (b'1'..=b'9').contains(d)) {
         return None;
     }
-    // Up to 19 digits can't overflow a u64.
+    // An i64 has at most 19 digits, and a 19-digit number cannot overflow a u64.
     if digits.len() > 19 {
         return None;
     }

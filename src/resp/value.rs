@@ -4,8 +4,8 @@ use std::{borrow::Cow, fmt};
 
 use super::args::quote;
 
-/// A reply. RESP2 has no maps, sets, verbatim strings, doubles, booleans or pushes. For RESP2 clients, they are converted in
-/// the same way as in Redis.
+/// A RESP reply. RESP2 has no maps, sets, verbatim strings, doubles, booleans or pushes, so these are converted for RESP2
+/// clients as they are in Redis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
     /// `+OK`: a short single-line string.
@@ -19,23 +19,23 @@ pub enum Value {
     /// A null array (`*-1`, in RESP3 `_`).
     NilArray,
     Array(Vec<Value>),
-    /// Ordered pairs. A flat array in RESP2.
+    /// Ordered key-value pairs. Encoded as a flat array in RESP2.
     Map(Vec<(Value, Value)>),
     Set(Vec<Value>),
-    /// Text with a three-letter format such as `txt`. A bulk string in RESP2.
+    /// Text with a three-letter format tag such as `txt`. Encoded as a bulk string in RESP2.
     Verbatim {
         format: [u8; 3],
         text: Vec<u8>,
     },
-    /// A double as Redis prints it. A bulk string in RESP2.
+    /// A double, formatted as Redis prints it. Encoded as a bulk string in RESP2.
     Double(String),
     /// Encoded as the integer 1 or 0 in RESP2.
     Bool(bool),
-    /// An out-of-band message. An array in RESP2.
+    /// An out-of-band message. Encoded as an array in RESP2.
     Push(Vec<Value>),
 }
 
-/// The RESP version of a connection, which `HELLO` changes.
+/// A connection's RESP version, as selected by `HELLO`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Protocol {
     #[default]
@@ -108,7 +108,7 @@ impl Value {
             _ => None,
         }
     }
-    /// Returns the pairs of a map, or of a flat array, which represents a map in RESP2.
+    /// Returns the key-value pairs of a map, or of the flat array that represents a map in RESP2.
     pub fn as_pairs(&self) -> Option<Vec<(&Value, &Value)>> {
         match self {
             Value::Map(pairs) => Some(pairs.iter().map(|(key, value)| (key, value)).collect()),
@@ -329,7 +329,7 @@ fn bulk(out: &mut impl Sink, bytes: &[u8]) {
     out.put(b"\r\n");
 }
 
-/// Writes a line of text. Line breaks inside it become spaces, because they would end the reply.
+/// Writes a single-line reply. Embedded line breaks are replaced with spaces, because they would terminate the reply early.
 ///
 /// redis: networking.c addReplyErrorSdsEx @7.0.15
 fn line(out: &mut impl Sink, kind: u8, text: &[u8]) {

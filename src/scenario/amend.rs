@@ -1,5 +1,5 @@
-//! Updates the expectations of a scenario after the user has changed its run, for example by adding a fault in the player. Expectations
-//! that no longer hold are replaced, and the changes are marked in the file.
+//! Updates a scenario's expectations after the user has changed the run, for example by adding a fault in the player. Expectations that
+//! no longer hold are replaced, and the changes are marked in the file.
 
 use std::{ops::Range, path::Path};
 
@@ -22,8 +22,8 @@ pub struct Remarks {
     pub other_run: Option<(Dur, Localized)>,
 }
 
-/// Returns the text of the scenario file, with expectations that match the run. Each expectation that fails is commented out and, if
-/// possible, followed by one of the same kind that holds.
+/// Returns the scenario's text with its expectations updated to match the run. Each failing expectation is commented out and, if
+/// possible, followed by a passing one of the same kind.
 ///
 /// # Errors
 /// Fails if the text is not a valid scenario.
@@ -96,8 +96,8 @@ fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &m
     }
 }
 
-/// An expectation's key, whether it failed, and what to write to the file: the original if it passed, otherwise a replacement
-/// of the same kind that holds, if there is one.
+/// An expectation's key, whether it failed, and the expectation to write. That is the original if it passed, or else a passing
+/// replacement of the same kind, if one exists.
 type Now = (&'static str, bool, Option<Expect>);
 
 type Edit = (Range<usize>, String);
@@ -156,7 +156,7 @@ fn amend_step(
     }
 }
 
-/// Adds an expectation. If `key` already has a table of nodes, adds the new node to it. Any other existing value is kept.
+/// Adds an expectation. If `key` already holds a table of nodes, the new node is merged into it. Any other existing value wins.
 fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) {
     let Some((_, before)) = all.iter_mut().find(|(k, _)| *k == key) else { return all.push((key, value)) };
     let inside = |table: &str| Some(table.strip_prefix("{ ")?.strip_suffix(" }")?.to_string());
@@ -168,7 +168,7 @@ fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) 
     }
 }
 
-/// Returns the lines that contain a key and its value. A table written with dotted keys can span several separate lines.
+/// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be contiguous.
 fn lines(text: &str, key: Range<usize>, value: &Spanned<DeValue<'_>>) -> Vec<Range<usize>> {
     match value.get_ref().as_table().filter(|_| !text[value.span().start..].starts_with('{')) {
         Some(table) => table.iter().flat_map(|(key, value)| lines(text, key.span(), value)).collect(),

@@ -50,7 +50,7 @@ impl Diagnostics {
         let mut out = String::new();
         for p in &self.problems {
             let (name, text) = &self.sources[p.source];
-            // Without a source text, or for a very long line, use the plain format, which shortens the line.
+            // If there is no source text or the line is very long, fall back to the plain format, which truncates long lines.
             if text.is_empty() || Place::of(text, &p.span).too_wide {
                 let _ = writeln!(out, "{}\n", Plain(self, p));
                 continue;
@@ -118,7 +118,7 @@ impl Place {
     }
 }
 
-/// Replaces control characters with spaces, so that a terminal does not interpret them. Byte positions stay the same.
+/// Replaces control characters with spaces, so that the terminal does not interpret them. Byte offsets are preserved.
 fn calm(text: &str) -> Cow<'_, str> {
     if !text.contains(acts) {
         return Cow::Borrowed(text);

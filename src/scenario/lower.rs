@@ -1,4 +1,4 @@
-//! Converts a parsed scenario to a plan and a script. Reports all errors, and returns a plan only if there are none.
+//! Converts a parsed scenario to a plan and a script. Collects all errors, and returns a plan only if there are none.
 
 mod clients;
 mod deploy;
@@ -35,8 +35,8 @@ pub const MAX_STEPS: usize = 10_000;
 const TAIL: Dur = Dur::secs(10);
 /// Default length of a run without steps.
 const IDLE: Dur = Dur::secs(30);
-/// Deployment sizes (in nodes) at which runs reuse a few cached, already formed deployments, because forming one is slow.
-/// Larger deployments would take too much memory to cache.
+/// The range of node counts for which runs reuse a few cached, pre-formed deployments, because forming one is slow. Larger
+/// deployments would take too much memory to cache.
 const SHARED_SIZES: std::ops::RangeInclusive<usize> = 200..=1000;
 const FORMATIONS: u64 = 4;
 /// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the epoch.
@@ -82,9 +82,10 @@ struct Lower {
     asked: Vec<strange::Asked>,
     /// Number of configuration files read for nodes.
     files: usize,
-    /// Whether invalid parts of the file were skipped. Missing keys are not reported then, because they may be in those parts.
+    /// Whether invalid parts of the file were skipped. If so, missing keys are not reported, because they may be in those
+    /// parts.
     lenient: bool,
-    /// Whether some names may be defined only in invalid parts of the file, which were skipped.
+    /// Whether the invalid parts of the file that were skipped might have defined node or client names.
     names_unsure: bool,
     nodes: Vec<NodeSpec>,
     /// Nodes whose configuration file could not be read. Checks that depend on it are skipped.
@@ -218,7 +219,7 @@ impl Lower {
         end.get_ref().0
     }
 
-    /// Looks up the invariants that the run must violate.
+    /// Looks up the invariants that the run is expected to violate.
     fn breaks(&mut self, names: &[Spanned<String>]) -> Vec<&'static Invariant> {
         let must = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).map(|i| (i.name, i));
         names.iter().filter_map(|name| self.pick(name, "invariant", must.clone())).collect()
@@ -246,7 +247,7 @@ impl Lower {
         }
     }
 
-    /// Reports an error about a value, and returns `None` in its place.
+    /// Reports an error for a value and returns `None`.
     fn reject<T>(&mut self, span: Range<usize>, message: impl Into<String>, help: &str) -> Option<T> {
         self.wrong(span, message, help);
         None
@@ -344,7 +345,7 @@ impl Lower {
         found
     }
 
-    /// Returns the name of a node. Reports an error if the node does not exist.
+    /// Returns the given node name, reporting an error if there is no such node.
     fn node(&mut self, name: &Spanned<String>) -> String {
         self.node_index(name);
         name.get_ref().clone()
@@ -417,7 +418,7 @@ impl Lower {
     }
 }
 
-/// Returns the position of a key's value, if the scenario has the key.
+/// Returns the span of an optional value.
 fn span<T>(value: &Option<Spanned<T>>) -> Option<Range<usize>> {
     value.as_ref().map(Spanned::span)
 }

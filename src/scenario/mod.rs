@@ -81,10 +81,10 @@ pub struct Scenario {
     /// Version of the simulation model with which this run was saved, if known.
     pub model: Option<u32>,
     pub plan: Arc<Plan>,
-    /// The expectations and the length of the run.
+    /// The run's expectations and duration.
     pub script: Script,
     pub questions: Vec<Question>,
-    /// Notes about the scenario and its files, such as settings without effect.
+    /// Notes about the scenario and its files, for example about settings that have no effect.
     pub notes: Vec<String>,
     pub oracle: Option<Oracle>,
     pub lesson: Option<Arc<Lesson>>,
@@ -120,7 +120,7 @@ impl Scenario {
         if self.plan.has_sentinels() { Level::Notice } else { Level::Headline }
     }
 
-    /// Returns a warning if this run was saved with another version of the model.
+    /// Returns a warning if the run was saved with a different version of the simulation model.
     pub(crate) fn warning(&self, lang: Lang) -> Option<String> {
         let text = localized(
             "Slotscope's model differs from when this run was saved (now {0}, then {1}), so the same seed may give a different run",
@@ -135,7 +135,7 @@ impl Scenario {
     }
 }
 
-/// Reads a scenario file, or a built-in scenario by its name, with all files it refers to.
+/// Loads a scenario from a file or by its built-in name, along with all files it refers to.
 ///
 /// # Errors
 /// Returns all errors with their positions.
@@ -162,7 +162,7 @@ pub struct Source {
     /// The path as shown in messages.
     pub shown: String,
     pub text: String,
-    /// The folder against which relative paths are resolved.
+    /// The directory against which relative paths are resolved.
     pub dir: PathBuf,
 }
 
@@ -209,7 +209,7 @@ fn nearest_file(path: &Path) -> Option<String> {
     Some(path.with_file_name(near).display().to_string())
 }
 
-/// Returns a note about a file that is not UTF-8.
+/// Returns a note saying that a file was decoded as `encoding` rather than UTF-8.
 fn read_as(shown: &str, encoding: &str) -> String {
     format!("{shown}: read as {encoding}; if its words look wrong, save it as UTF-8")
 }

@@ -1,4 +1,4 @@
-//! The files that a scenario refers to. Together with its text, they determine a run.
+//! The files that a scenario refers to. These files and the scenario's text together determine a run.
 
 use std::ops::Range;
 
@@ -53,7 +53,7 @@ mod tests {
 
     use super::*;
 
-    /// Covers all tables that have `conf-files`.
+    /// Exercises every table that accepts `conf-files`.
     #[test]
     fn finds_the_positions_of_file_names() {
         let dir = tempfile::tempdir().expect("a folder");

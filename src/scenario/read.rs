@@ -1,4 +1,4 @@
-//! Parses the text of a scenario into the types of `schema`. Reports all syntax errors: invalid parts are skipped, and parsing continues.
+//! Parses a scenario's text into the `schema` types. Invalid parts are reported and skipped, so that one pass finds all syntax errors.
 
 use std::ops::Range;
 
@@ -32,12 +32,13 @@ pub(super) struct Read {
     pub problems: Vec<Problem>,
     /// Top-level keys that contain errors, such as `cluster` or `step`. Their invalid parts were skipped.
     pub cut: Vec<String>,
-    /// Whether it makes sense to look for more errors. False after a TOML syntax error, or if there are too many errors.
+    /// Whether the result is worth validating further. False after a TOML syntax error, or if there are already too many
+    /// errors.
     pub usable: bool,
 }
 
-/// Removes text that was pasted along with a scenario, such as a shell prompt or a Markdown fence, and returns a note about it. Valid TOML
-/// stays unchanged, because its strings may contain text that looks like a prompt.
+/// Strips copy-and-paste debris, such as a shell prompt or a Markdown fence, and returns a note if anything was removed. Valid TOML is
+/// left alone, because its strings may contain text that looks like a prompt.
 pub(super) fn without_paste(text: String) -> (String, Option<String>) {
     let pasted = clean(&text);
     let mistakes = |text: &str| DeTable::parse_recoverable(text).1.len();
@@ -84,7 +85,7 @@ fn conf_kind(text: &str) -> Option<(&'static str, &'static str)> {
     is_redis.then_some(("redis.conf", "`[cluster] conf-files` or `[replication] conf-files`"))
 }
 
-/// Collects the errors while a file is parsed.
+/// Collects errors during parsing.
 #[derive(Default)]
 pub(super) struct Reader {
     problems: Vec<Problem>,
@@ -138,7 +139,7 @@ impl Reader {
         found
     }
 
-    /// Calls `each` for all entries of a table, ordered by name.
+    /// Calls `each` for every entry in a table, in key order.
     pub fn entries(
         &mut self,
         value: &Value<'_>,

@@ -5,7 +5,7 @@
 pub(super) struct Key {
     pub name: Name,
     pub takes: &'static str,
-    /// The default, as the reference page describes it.
+    /// The default value, as shown on the reference page.
     pub default: &'static str,
     pub doc: &'static str,
 }

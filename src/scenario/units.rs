@@ -1,4 +1,4 @@
-//! Parses values whose units occur only in scenario files.
+//! Parsers for values whose units are specific to scenario files.
 
 /// Parses packet loss such as `0.1%` or `1000ppm`. Returns parts per million.
 pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {

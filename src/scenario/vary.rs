@@ -71,7 +71,7 @@ pub fn varied_text(name: &str, text: &str, settings: &[Setting]) -> Result<Strin
 const TOP: &[&str] = &["seed", "end", "title"];
 const LISTS: &[&str] = &["client", "node", "step"];
 
-/// Returns the path of a key in the file, even if the file does not contain it yet.
+/// Resolves `key` to its full path in the TOML file. The key does not have to be present yet.
 fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
     let deployment = if file.contains_key("replication") { "replication" } else { "cluster" };
     if rule(key).is_some() {
@@ -92,7 +92,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
         return Ok(parts);
     }
     if one == "version" {
-        // The deployment's version also applies to its sentinels.
+        // Set `version` on the deployment, since it applies to the sentinels too.
         return Ok(vec![deployment, one]);
     }
     if directive(one).is_some() || later(one).is_some_and(|l| l.is_modelled()) {

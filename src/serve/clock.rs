@@ -12,7 +12,7 @@ const SUSPENDED: Dur = Dur::secs(5);
 pub enum Pace {
     /// A multiple of real time, in thousandths. Zero stops the clock.
     Thousandths(u64),
-    /// Real time, but fast-forwards while clients are waiting for replies and none of them is sending requests.
+    /// Runs in real time, but fast-forwards while clients are waiting for replies and none of them is sending requests.
     Leap,
 }
 
@@ -52,7 +52,7 @@ impl Pace {
     }
 }
 
-/// Maps real time to simulated time, relative to a reference point at which both are known.
+/// Maps real time to simulated time, using a reference point at which both are known.
 #[derive(Debug)]
 pub struct Clock {
     pace: Pace,

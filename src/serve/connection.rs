@@ -1,4 +1,4 @@
-//! One real client connection: splits its bytes into requests, and encodes the replies.
+//! A connection from a real client. Parses incoming bytes into requests and encodes the replies.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -12,12 +12,12 @@ use crate::resp::{Protocol, ProtocolError, RequestReader, Value};
 const MOST_BYTES: usize = 1 << 20;
 /// Reading pauses while at least this many requests are unanswered.
 const MOST_REQUESTS: usize = 10_000;
-/// A client with this many unsent reply bytes is disconnected.
+/// A client is disconnected once this many reply bytes are waiting to be sent to it.
 const MAX_UNSENT: usize = 256 << 20;
 /// Maximum number of bytes per read.
 pub const READ_SIZE: usize = 64 << 10;
 
-/// An unanswered request. The replies to HELLO and RESET change the protocol version.
+/// The kind of an unanswered request. HELLO and RESET are tracked because their replies change the protocol version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Request {
     Plain,
@@ -93,8 +93,8 @@ impl Connection {
     pub fn has_unanswered(&self) -> bool {
         !self.unanswered.is_empty()
     }
-    /// Returns whether to read more requests now. Reading pauses while a command is deferred, too many requests are
-    /// unanswered, or too many bytes of replies are unsent.
+    /// Returns whether more requests can be read now. Reading pauses while a command is deferred, or while there are too many
+    /// unanswered requests or unsent reply bytes.
     pub fn can_read(&self) -> bool {
         (self.readable || self.unread)
             && self.deferred.is_none()
@@ -103,8 +103,8 @@ impl Connection {
             && self.unanswered.len() < MOST_REQUESTS
     }
 
-    /// Reads from the socket through a shared buffer. Returns false if the connection is closed, or must be closed because
-    /// the client has sent too much.
+    /// Reads from the socket into the shared `buffer`. Returns false if the connection has closed, or must be closed because
+    /// the client exceeded the input limit.
     pub fn read(&mut self, buffer: &mut [u8]) -> bool {
         if !self.readable {
             return true;
@@ -124,7 +124,7 @@ impl Connection {
         }
     }
 
-    /// Returns the next complete request for the node. Commands to the simulator are deferred, and so is everything after them.
+    /// Returns the next complete request for the node. A simulator command is deferred, along with all input that follows it.
     pub fn next_request(&mut self) -> Option<Vec<Vec<u8>>> {
         while self.deferred.is_none() {
             let words = match self.reader.next_request() {
@@ -162,7 +162,7 @@ impl Connection {
         let is = |i: usize, word: &[u8]| words.get(i).is_some_and(|w| w.eq_ignore_ascii_case(word));
         let name = words[0].to_ascii_lowercase();
         match name.as_slice() {
-            // Subscriptions are answered with push messages.
+            // These commands are answered with push messages rather than regular replies.
             b"subscribe" | b"psubscribe" | b"ssubscribe" | b"unsubscribe" | b"punsubscribe"
             | b"sunsubscribe" => {}
             b"client" if is(1, b"reply") && is(2, b"off") => self.silent = true,

@@ -150,7 +150,7 @@ impl Server {
         self.world.replies.clear();
         self.world.add_step(at, action);
         self.world.run_until(at);
-        // The action may open or close ports.
+        // The action may have opened or closed ports, so force a listener update.
         self.seen = 0;
         self.update_listeners();
         self.world.replies.pop().map_or(Value::ok(), |(_, _, _, reply)| reply)

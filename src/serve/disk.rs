@@ -14,11 +14,11 @@ use crate::redis::data::files::manifest::{Manifest, file_name};
 use crate::redis::data::files::{rdb::RdbFile, replay};
 use crate::redis::{AofImage, Disk, DiskWrite, Held, Refused, registry::Registry};
 
-/// The folder with a node's files.
+/// The directory that holds a node's files.
 #[derive(Debug)]
 pub struct Folder {
     pub conf_file: Option<PathBuf>,
-    /// The node's current configuration, which names its other files.
+    /// The node's current configuration, which determines the names of its other files.
     pub conf: Arc<Config>,
     /// The incremental append-only file that is being written.
     commands: Option<File>,

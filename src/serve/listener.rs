@@ -1,4 +1,5 @@
-//! The listening socket of a node. It is closed while the process is down, and drops packets while the network is cut.
+//! A node's listening socket. It is closed while the process is down, and drops packets while the node is cut off from the
+//! network.
 
 use std::{io, net::SocketAddr};
 
@@ -12,18 +13,18 @@ pub enum Reachability {
     Accepts,
     /// The host refuses the connection, as if no process were listening.
     Refuses,
-    /// Packets are lost, so connecting times out.
+    /// Packets are dropped, so connection attempts time out.
     Silent,
 }
 
-/// One listening address.
+/// A listener for a single address.
 #[derive(Debug)]
 pub struct Listener {
     at: SocketAddr,
     token: Token,
     state: Reachability,
     listener: Option<TcpListener>,
-    /// Fills the accept queue of a silent listener, so that the kernel drops further connections.
+    /// A dummy connection that fills a silent listener's accept queue, so that the kernel drops further connection attempts.
     filler: Option<TcpStream>,
 }
 
@@ -55,7 +56,7 @@ impl Listener {
         Ok(listener)
     }
 
-    /// Returns the address, with the actual port if it was bound to port 0.
+    /// Returns the listener's address. If it was bound to port 0, this includes the port that was assigned.
     pub fn address(&self) -> SocketAddr {
         self.listener.as_ref().and_then(|l| l.local_addr().ok()).unwrap_or(self.at)
     }

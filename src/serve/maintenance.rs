@@ -100,7 +100,7 @@ impl Server {
         told
     }
 
-    /// Tells clients which slots are about to move, and which have moved away from a master that is still running.
+    /// Notifies clients about slots that are about to move, and about slots that have moved off a master that is still running.
     pub(super) fn announce_moves(&mut self) {
         let Some(known) = &mut self.maintenance else { return };
         let mut leaving = Vec::new();

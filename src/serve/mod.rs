@@ -52,14 +52,13 @@ const SLICE: Duration = Duration::from_millis(5);
 const IDLE: Duration = Duration::from_millis(20);
 /// How often to check for signals and stopped processes.
 const CHECK: Duration = Duration::from_millis(50);
-/// With the clock at `leap`, simulated time skips ahead if clients are waiting for replies and none of them has sent
-/// anything for this long.
+/// In `leap` mode, simulated time skips ahead once clients waiting for replies have all been silent for this long.
 const QUIET: Duration = Duration::from_millis(2);
 /// Maximum number of open connections. Any beyond this are closed immediately.
 pub const MAX_CONNECTIONS: usize = 10_000;
 /// Once the trace exceeds this many events, only [`Level::Headline`] events are recorded.
 const MANY_FACTS: usize = 500_000;
-/// Maximum number of distinct unknown commands to keep counts for.
+/// Maximum number of distinct unknown commands to count.
 const MOST_NAMES: usize = 1000;
 
 #[derive(Clone, Copy, Debug)]
@@ -82,7 +81,7 @@ pub struct Summary {
 pub struct Server {
     world: World,
     formed: SimTime,
-    /// The simulated client that represents all real ones.
+    /// The simulated client that represents all real clients.
     outside: HostId,
     clock: Clock,
     poll: Poll,
@@ -185,7 +184,7 @@ impl Server {
         self.listeners.last().map_or(0, |listener| listener.address().port())
     }
 
-    /// Serves until `stop` is set. With `while_used`, also returns once no program has used the deployment for a while.
+    /// Serves clients until `stop` is set or, with `while_used`, until no program has used the deployment for a while.
     ///
     /// # Errors
     /// Fails if the sockets cannot be polled.
@@ -197,7 +196,8 @@ impl Server {
         Ok(self.summary)
     }
 
-    /// Runs one turn of the event loop. Waits for a socket or for the world's next event, then exchanges input and replies.
+    /// Runs one event loop iteration. Waits for socket activity or the next simulated event, then processes input and sends
+    /// replies.
     fn round(&mut self, events: &mut Events) -> Result<(), String> {
         let timeout = self.poll_timeout();
         match self.poll.poll(events, Some(timeout)) {
@@ -267,8 +267,8 @@ impl Server {
         }
     }
 
-    /// Reads requests from all connections that have not reached their limits. Like Redis, begins with the `ready` ones, in the
-    /// order in which the kernel reported them.
+    /// Reads requests from all connections that are within their limits. Like Redis, starts with the `ready` connections, in
+    /// the order that the kernel reported them.
     fn read(&mut self, ready: &[u32]) {
         let mut gone = Vec::new();
         for &number in ready.iter().chain(&self.pending) {
@@ -306,14 +306,14 @@ impl Server {
         }
     }
 
-    /// Returns the next simulation time at which input can be injected, after advancing the simulation to just before it.
+    /// Advances the simulation to just before the next time at which input can be injected, and returns that time.
     fn next_moment(&mut self) -> SimTime {
         let due = self.clock.due(self.world.now());
         self.world.free_moment(due)
     }
 
-    /// Lets data that nodes have sent to each other on loopback arrive. A real kernel hands it over during the write, so a
-    /// client that reads from a replica after a write does not overtake it. Delays of a slow link remain.
+    /// Delivers in-flight loopback traffic between nodes. A real kernel delivers it during the write call, so a client that
+    /// writes to a master and then reads from a replica cannot overtake it. Slow links keep their delay.
     fn await_loopback(&mut self) {
         let limit = self.clock.due(self.world.now()) + AHEAD;
         let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
@@ -343,7 +343,7 @@ impl Server {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    /// Runs the world until it has caught up with the clock, or has reached the end of a `step` command.
+    /// Runs the simulation until it catches up with the clock or reaches the target time of a `step` command.
     fn advance(&mut self) {
         let begin = Instant::now();
         let wanted = self.steps.iter().map(|step| step.until).min();
@@ -372,7 +372,7 @@ impl Server {
 
     // ---- output ---------------------------------------------------------------------------------
 
-    /// Queues the world's replies, and runs control commands for which all earlier requests have been answered.
+    /// Queues replies from the simulation, and runs deferred control commands once all earlier requests have been answered.
     fn collect_replies(&mut self) {
         for (number, what) in self.world.take_output(self.outside) {
             let Some(connection) = self.connections.get_mut(&number) else { continue };
@@ -442,7 +442,7 @@ impl Server {
         conf.requirepass.is_empty() || client.is_some_and(|client| client.authenticated)
     }
 
-    /// Opens and closes the ports of nodes that have started, stopped or lost their network.
+    /// Opens or closes node ports to reflect nodes that have started, stopped or been cut off from the network.
     fn update_listeners(&mut self) {
         if self.world.trace.events.len() == self.seen {
             return;
@@ -468,7 +468,8 @@ impl Server {
     }
 }
 
-/// Adds a client that represents all real clients. Picks an unused name, because a saved session already has such a client.
+/// Adds the client that represents all real clients. It gets a unique name, because a saved session already contains such a
+/// client.
 fn with_outside(mut plan: Plan) -> Plan {
     let ip = plan.nodes.first().map_or(Ipv4Addr::LOCALHOST, |n| n.ip);
     let spec = ClientSpec::Outside(Arc::default());
@@ -481,7 +482,7 @@ fn with_outside(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Rejects directives that would make a server listen in a way that is not simulated.
+/// Rejects directives for kinds of listener that are not simulated, such as TLS.
 fn check_sockets(conf: &Config) -> Result<(), String> {
     for (name, without, what) in [
         ("tls-port", "0", "TLS"),

@@ -1,6 +1,6 @@
 //! Simulated nodes backed by real processes on this machine: the `redis-server` and `redis-sentinel` shims from `slotscope
-//! serve --install-shims`. Each process holds a connection to the control port. If the process is paused or exits, its node is
-//! paused or killed; if the node goes down, the process exits.
+//! serve --install-shims`. Each process holds a connection to the control port. Pausing the process pauses its node, and ending
+//! it kills the node. Conversely, the process exits if its node goes down.
 //!
 //! A program sends `join SECRET PID FOLDER sentinel|server FILE TEXT VERSION`. It receives `+OK` when its node starts, then its
 //! log lines, and finally its exit code, or -9 if the node was killed or crashed.
@@ -63,7 +63,7 @@ struct JoinRequest<'a> {
     pid: u32,
     folder: &'a str,
     sentinel: bool,
-    /// Path of the configuration file, or empty.
+    /// Path to the configuration file. Empty if there is none.
     file: &'a str,
     text: &'a str,
     version: Version,
@@ -137,7 +137,7 @@ impl Server {
         let at = self.next_moment();
         self.world.run_until(at);
         let host = HostId::new(place);
-        // The start is logged before the simulated process runs and records its release.
+        // Set the release now, because the startup event is logged before the simulated process can set it.
         self.world.names.set_release(host, asks.pid, asks.version.release());
         self.world.join(host, node, asks.pid);
         self.seen = 0;
@@ -171,7 +171,8 @@ impl Server {
         Ok((node, folder))
     }
 
-    /// Picks a host for a node, preferring the one that last had its address, then an unused one, then one whose node is down.
+    /// Picks a host for a node, in order of preference: the host that last had its address, an unused host, or one whose node
+    /// is down.
     fn find_host(&self, node: &NodeSpec) -> Result<usize, String> {
         let nodes = &self.world.plan.nodes;
         let runs = |i: usize| matches!(self.world.hosts[HostId::new(i)].power, Power::Up | Power::Starting);
@@ -203,8 +204,8 @@ impl Server {
         true
     }
 
-    /// Pauses, resumes or kills nodes whose processes have stopped, continued or exited. Then writes the nodes' files and logs,
-    /// and tells the processes of dead nodes to exit.
+    /// Pauses, resumes or kills each node to match the state of its real process. Then writes the nodes' files and logs, and
+    /// tells the processes of dead nodes to exit.
     pub(super) fn sync_programs(&mut self) {
         let Some(mut programs) = self.programs.take() else { return };
         if programs.checked.elapsed() >= CHECK {
@@ -302,7 +303,7 @@ impl Programs {
 /// Parses a program's configuration.
 ///
 /// # Errors
-/// Returns all parse errors, one per line, or else the first directive that `serve` does not support.
+/// Returns all parse errors, one per line. If there are none, reports the first directive that `serve` does not support.
 pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, String> {
     let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
     let read = read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))?;

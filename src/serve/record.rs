@@ -9,9 +9,9 @@ use crate::redis::tools::clients::session::{ClientAction, Session, TimedAction};
 use crate::scenario::{Named, Source, named};
 use crate::world::plan::Action;
 
-/// Name of the simulated client that represents all real ones.
+/// Name of the simulated client that represents all real clients.
 pub const OUTSIDE: &str = "outside";
-/// Maximum size of a recorded session in bytes. A longer one cannot be saved.
+/// Maximum size of a recorded session in bytes. Larger sessions cannot be saved.
 pub const MAX_RECORD: u64 = 64 << 20;
 /// Per-entry memory overhead in bytes, excluding the command's arguments.
 const ENTRY: u64 = 48;
@@ -19,7 +19,7 @@ const ENTRY: u64 = 48;
 /// All requests, faults and commands since the deployment was formed.
 #[derive(Debug)]
 pub struct Record {
-    /// Name of the simulated client that represents all real ones.
+    /// Name of the simulated client that represents all real clients.
     client: String,
     inputs: Vec<TimedAction>,
     pub actions: Vec<(Dur, Action)>,

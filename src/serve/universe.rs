@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use crate::files::lock_within;
 
-/// File with the port and a secret. The deployment holds a lock on it while it runs.
+/// The file that holds the control port and the secret. The deployment keeps it locked while running.
 const ADDRESS: &str = "address";
-/// File that a program locks while it starts a deployment.
+/// The lock file that a program holds while starting a deployment.
 const START: &str = "start";
 /// Maximum time to wait for a new deployment to write its address.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -36,7 +36,7 @@ pub struct Claim {
 
 impl Claim {
     /// # Errors
-    /// Another deployment uses the folder, or it cannot be written.
+    /// Fails if another deployment is using the directory, or if the directory is not writable.
     pub fn new(dir: &Path) -> Result<Claim, String> {
         let fail = |e: io::Error| format!("{}: {e}", dir.display());
         make_private(dir).map_err(fail)?;

@@ -5,8 +5,7 @@ use std::{error::Error, fmt};
 
 use super::portable;
 
-/// An implementation of slot hashing. All kernels give the same results. [`kernels`] lists the kernels that this processor
-/// supports.
+/// An implementation of slot hashing. All kernels give the same results. [`kernels`] lists those that this processor supports.
 #[derive(Clone, Copy)]
 pub struct Kernel {
     /// A short name: `portable`, `pclmul`, `avx2`, `avx512bw`, `vpclmul`, `avx512`, `zen4`, `pmull`.
@@ -56,7 +55,7 @@ pub(super) struct Choice {
     pub kernel: Kernel,
     /// Returns the required processor features, as (name, is supported) pairs.
     pub needs: fn() -> Vec<(&'static str, bool)>,
-    /// The version of [`in_bounds`] for processors with these features.
+    /// The implementation of [`in_bounds`] for processors with these features.
     pub in_bounds: fn(&[u32], &[u32], u32) -> bool,
 }
 
@@ -168,7 +167,7 @@ pub enum BadOffsets {
 
 impl Error for BadOffsets {}
 
-// Written by hand, because this module has no dependencies.
+// Implemented by hand to keep this module free of dependencies.
 impl fmt::Display for BadOffsets {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -193,10 +192,10 @@ impl<'a> Keys<'a> {
         Keys::between(bytes, starts, &offsets[1..])
     }
 
-    /// Creates a batch of keys anywhere in `bytes`. Key `i` is `bytes[starts[i]..ends[i]]`.
+    /// Creates a batch of keys at arbitrary positions in `bytes`. Key `i` is `bytes[starts[i]..ends[i]]`.
     ///
     /// # Errors
-    /// Fails if the lists differ in length, if a key ends before it starts, or if one ends past the end of `bytes`.
+    /// Fails if `starts` and `ends` differ in length, or if any key ends before it starts or extends past the end of `bytes`.
     pub fn between(bytes: &'a [u8], starts: &'a [u32], ends: &'a [u32]) -> Result<Keys<'a>, BadOffsets> {
         if starts.len() != ends.len() {
             return Err(BadOffsets::Uneven { starts: starts.len(), ends: ends.len() });
@@ -231,7 +230,7 @@ impl<'a> Keys<'a> {
         self.starts.iter().zip(self.ends).map(move |(&s, &e)| &bytes[s as usize..e as usize])
     }
 
-    /// Returns the buffer, the starts and the ends. There are as many starts as ends, and `start <= end <= bytes.len()` for each pair.
+    /// Returns `(bytes, starts, ends)`. `starts` and `ends` have the same length, and `start <= end <= bytes.len()` for each pair.
     pub fn parts(&self) -> (&'a [u8], &'a [u32], &'a [u32]) {
         (self.bytes, self.starts, self.ends)
     }

@@ -36,7 +36,8 @@ pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
     parts
 });
 
-/// Entry `[i][n]` is `0x0F` if byte `i` of a round belongs to a key that has `n + 1` bytes up to the end of the round, otherwise 0.
+/// Nibble masks. Entry `[i][n]` is `0x0F` if byte `i` is among the last `n + 1` bytes of a round (the key's bytes), and 0
+/// otherwise.
 pub(super) static REACHED: Lanes<[u8; 16], ROUND> = Lanes({
     let mut all = [[0; 16]; ROUND];
     let mut i = 0;
@@ -60,8 +61,8 @@ impl Copied {
         Copied(MaybeUninit::uninit())
     }
 
-    /// Copies `bytes[first..last]` and adds padding. Returns the base address to which offsets in `bytes` can be added, or
-    /// `None` if the range is too long.
+    /// Copies `bytes[first..last]` and adds padding. Returns a base pointer that makes offsets into `bytes` valid for the copy,
+    /// or `None` if the range is too long.
     #[inline(never)]
     pub(super) fn fill(&mut self, bytes: &[u8], first: usize, last: usize) -> Option<*const u8> {
         let keys = bytes.get(first..last).filter(|keys| keys.len() <= COPIED)?;
@@ -76,8 +77,7 @@ impl Copied {
     }
 }
 
-/// Interleaves sixteen rows. Each application moves one bit from the row index of a byte to its column index, so four of them transpose the
-/// matrix.
+/// Interleaves sixteen rows. Each pass shifts one bit of every byte's row index into its column index, so four passes transpose the matrix.
 #[rustfmt::skip]
 macro_rules! turned {
     ($rows:expr) => {{
@@ -138,8 +138,8 @@ macro_rules! batch {
             out_rest.copy_from_slice(&slots[..out_rest.len()]);
         }
 
-        /// Hashes a full group and returns whether it contains any tags. The result is passed to the next call as
-        /// `tags_before`: if set, that group probably has tags too, so the quick scan for `{` is skipped.
+        /// Hashes a full group and returns whether it contains any tags. Pass the result to the next call as `tags_before`.
+        /// After a group with tags, the next one probably has tags too, so the quick scan for `{` is skipped.
         #[inline]
         #[target_feature(enable = $features)]
         fn group(
@@ -256,7 +256,8 @@ macro_rules! batch {
     };
 }
 
-/// Hides from the compiler that the address is constant. Otherwise it would load all constants before the loop and then spill registers.
+/// Prevents the compiler from treating the address as constant. Otherwise it would hoist all constant loads out of the loop and spill
+/// registers.
 #[inline(always)]
 #[allow(clippy::pointers_in_nomem_asm_block)] // nothing is read or written there
 pub(super) fn opaque<T>(mut at: *const T) -> *const T {
@@ -271,9 +272,9 @@ pub(super) fn anew<T>(at: &T) -> &T {
     unsafe { &*opaque(at) }
 }
 
-/// The hashed parts of the keys in a group.
+/// The part of each key in a group that gets hashed: its hash tag, or else the whole key.
 pub(super) struct Hashed<const N: usize> {
-    /// The ends of the hashed parts.
+    /// The end offset of each hashed part.
     pub ends: [u32; N],
     /// The lengths of the hashed parts. Zero for keys that fall back to the single-key kernel.
     pub lens: [u8; N],

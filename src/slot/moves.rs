@@ -2,7 +2,7 @@
 
 use super::{Measure, SLOTS, SlotSet, Tally};
 
-/// Returns the slots that `redis-cli --cluster create` assigns to each master in a cluster with `masters` masters.
+/// Returns the slots that `redis-cli --cluster create` assigns to each master, given the number of masters.
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
 pub fn even_split(masters: u16) -> Vec<SlotSet> {
@@ -50,7 +50,7 @@ impl MovePlan {
 /// How to select the slot that a master gives away next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// The heaviest slot that takes neither master past the mean, or the lightest slot if there is no such slot.
+    /// The heaviest slot whose move pushes neither master past the mean load, or else the lightest slot.
     Any,
     /// Always the lowest slot, like `redis-cli --cluster reshard`.
     Lowest,

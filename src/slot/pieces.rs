@@ -78,8 +78,8 @@ pub(super) fn slot_of_quotient(q: u64) -> u16 {
     (q ^ q << 5 ^ q << 12) as u16 & (SLOTS - 1)
 }
 
-/// Returns how far the byte at index `at` of a register is from the end of the key, if the register contains the pieces of the
-/// key. Piece i is in the i-th 64-bit word, with its last byte lowest. Bytes 6 and 7 of each word are unused.
+/// Returns the distance from the end of the key of byte `at` in a register that holds the key's pieces. Piece i is in the i-th
+/// 64-bit word, with its last byte lowest. Bytes 6 and 7 of each word are unused.
 pub(super) const fn from_end(at: usize) -> usize {
     at / 8 * 6 + at % 8
 }
@@ -132,8 +132,8 @@ pub(super) static JOIN: Lanes<[u8; 16], 17> = Lanes({
     all
 });
 
-/// Row n has two shuffle masks for a register that contains the first eight and the last eight of n bytes (8 to 16), as in
-/// [`JOIN`]. The first mask extracts the first two pieces of the n bytes, the second mask the third piece.
+/// Row n (8 to 16) holds two shuffle masks for a register with the first and last eight bytes of an n-byte key, as in [`JOIN`].
+/// The first mask extracts the first two pieces, and the second extracts the third.
 pub(super) static CUT_JOINED: Lanes<[[u8; 16]; 2], 17> = Lanes({
     let mut all = [[[0x80; 16]; 2]; 17];
     let mut n = 8;

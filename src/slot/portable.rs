@@ -47,7 +47,7 @@ pub(super) const fn tables() -> [[u16; 256]; STRIDE] {
     all
 }
 
-/// Returns the CRC of the lowest `BYTES` bytes of `word`, the most significant one first, followed by `zeros` zero bytes.
+/// Returns the CRC of the low `BYTES` bytes of `word` in big-endian order, followed by `zeros` zero bytes.
 #[inline(always)]
 fn look_up<const BYTES: usize>(word: u64, zeros: usize) -> u16 {
     let mut sum = 0;
@@ -72,7 +72,8 @@ pub fn crc16(bytes: &[u8]) -> u16 {
     if let Some(short) = Short::of(bytes) {
         return look_up_short(short);
     }
-    // Process the first 1 to 16 bytes, so that only complete blocks remain. Combine each block with the CRC so far.
+    // Process the first 1 to 16 bytes separately, so that only complete blocks remain. Then fold each block into the running
+    // CRC.
     let Some(first) = bytes.first_chunk::<STRIDE>() else { return 0 };
     let head = (bytes.len() - 1) % STRIDE + 1;
     let look_up_block = |n: u128| look_up::<8>((n >> 64) as u64, 8) ^ look_up::<8>(n as u64, 0);

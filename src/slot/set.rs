@@ -17,13 +17,13 @@ impl SlotSet {
     pub fn contains(&self, slot: u16) -> bool {
         self.words[usize::from(slot >> 6)] >> (slot & 63) & 1 == 1
     }
-    /// Adds the slot. Returns false if it was already there.
+    /// Adds `slot` to the set. Returns false if it was already present.
     pub fn insert(&mut self, slot: u16) -> bool {
         let new = !self.contains(slot);
         self.words[usize::from(slot >> 6)] |= 1 << (slot & 63);
         new
     }
-    /// Removes the slot. Returns false if it was not there.
+    /// Removes `slot` from the set. Returns false if it was not present.
     pub fn remove(&mut self, slot: u16) -> bool {
         let old = self.contains(slot);
         self.words[usize::from(slot >> 6)] &= !(1 << (slot & 63));
@@ -37,15 +37,15 @@ impl SlotSet {
             from = upto;
         }
     }
-    /// Adds all slots of the other set.
+    /// Adds every slot in `other` to this set.
     pub fn insert_all(&mut self, other: &SlotSet) {
         self.words.iter_mut().zip(&other.words).for_each(|(mine, w)| *mine |= w);
     }
-    /// Removes all slots of the other set.
+    /// Removes every slot in `other` from this set.
     pub fn remove_all(&mut self, other: &SlotSet) {
         self.words.iter_mut().zip(&other.words).for_each(|(mine, w)| *mine &= !w);
     }
-    /// Removes all slots that are not in the other set.
+    /// Keeps only the slots that are also in `other`.
     pub fn keep_all(&mut self, other: &SlotSet) {
         self.words.iter_mut().zip(&other.words).for_each(|(mine, w)| *mine &= w);
     }
@@ -114,7 +114,7 @@ impl SlotSet {
 }
 
 impl Ord for SlotSet {
-    /// Compares the words of the bitmap.
+    /// Compares the bitmaps lexicographically, word by word.
     fn cmp(&self, other: &SlotSet) -> Ordering {
         // Most sets are equal in most blocks, and testing for equality is much faster than ordering.
         let blocks = self.words.as_chunks::<32>().0.iter().zip(other.words.as_chunks::<32>().0);

@@ -15,7 +15,7 @@ pub struct Load {
     pub bytes: u64,
 }
 
-/// Selects one of the numbers in a [`Load`].
+/// Selects either the key count or the byte count of a [`Load`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Measure {
     #[default]

@@ -159,7 +159,7 @@ fn matches_recorded_replies_of_a_real_server() {
     same_as_the_definition(&KNOWN.map(|(key, _)| key.to_vec()));
 }
 
-/// Compares `crc16` and `crc16_bitwise` with three other crates.
+/// Checks `crc16` and `crc16_bitwise` against three third-party CRC crates.
 #[test]
 fn other_crates_agree_with_the_definition() {
     let crc = crc::Crc::<u16>::new(&crc::CRC_16_XMODEM);

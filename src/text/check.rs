@@ -17,7 +17,7 @@ pub fn is_check(text: impl AsRef<[u8]>) -> bool {
 /// # Errors
 /// Returns up to [`MAX_TEXT_ERRORS`] errors with their positions.
 pub fn parse_check(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
-    // Positions refer to the visible text, so colours are removed first.
+    // Strip colour codes first, so that error positions refer to the visible text.
     let seen: Vec<u8> = plain(&String::from_utf8_lossy(text.as_ref())).into_bytes();
     let all = lines(&seen).map_err(|e| vec![e])?;
     let mut found = NodesText { nodes: Vec::new(), vars: None };
@@ -136,7 +136,7 @@ mod tests {
         let replica = &read.nodes[2];
         assert!(replica.flags.has(NodeFlags::SLAVE.with(NodeFlags::PFAIL)));
         assert_eq!(replica.master, Some(read.nodes[0].name));
-        // Repeating the list gives the same result.
+        // If the output contains the node list twice, the result is the same.
         let again = parse_check([TEXT, TEXT].concat()).unwrap();
         assert_eq!(again, read);
     }

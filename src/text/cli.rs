@@ -31,7 +31,7 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Parses the value that starts at byte `column` of the current line, and moves to the first line after the value.
+    /// Parses the value that starts at byte `column` of the current line, and advances to the line after it.
     fn value(&mut self, column: usize, depth: usize) -> Result<Value, TextError> {
         let line = self.lines[self.at];
         let text = line.text.get(column..).unwrap_or_default();

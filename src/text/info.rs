@@ -7,7 +7,7 @@ use super::{TextError, lines};
 /// A section of INFO: its title and its `name:value` lines, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InfoSection {
-    /// The title after `#`. Empty for lines before the first title, which includes all of CLUSTER INFO.
+    /// The title after `#`. Empty for lines before the first title, and therefore for all of CLUSTER INFO.
     pub title: String,
     pub fields: Vec<(String, String)>,
 }

@@ -36,7 +36,7 @@ use std::fmt;
 /// Maximum input size in bytes for every parser in this module.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;
 
-/// Maximum number of lines.
+/// Maximum number of input lines.
 pub const MAX_TEXT_LINES: usize = 1 << 20;
 
 /// Number of errors after which a parser stops.
@@ -55,7 +55,7 @@ pub struct TextError {
     pub len: usize,
     /// What is wrong, and what was expected instead.
     pub message: String,
-    /// The line, shortened to fit on a screen.
+    /// The offending line, shortened to fit on a screen.
     pub line_text: String,
     /// Position and width of the caret under `line_text`, in characters.
     pub caret: (usize, usize),
@@ -74,7 +74,7 @@ impl fmt::Display for TextError {
 struct Line<'a> {
     /// 1-based line number.
     number: usize,
-    /// Offset of the line in the text.
+    /// Byte offset of the line in the input.
     start: usize,
     text: &'a str,
 }

@@ -30,7 +30,7 @@ pub struct NodeLine {
     pub cport: u16,
     /// The hostname that the node announces. Empty if there is none.
     pub hostname: String,
-    /// Fields that later versions add after the hostname: `shard-id=...`.
+    /// Auxiliary fields that later versions add after the hostname, such as `shard-id=...`.
     pub aux: Vec<String>,
     pub flags: NodeFlags,
     pub master: Option<NodeName>,

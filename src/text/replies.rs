@@ -21,13 +21,13 @@ pub struct Endpoint {
     pub endpoint: Option<String>,
     pub port: u16,
     pub name: NodeName,
-    /// Other endpoints, as pairs of type and value. The type is `ip` or `hostname`.
+    /// Additional endpoints, as `(type, value)` pairs. The type is `ip` or `hostname`.
     pub others: Vec<(String, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shard {
-    /// The shard id, which Valkey includes since 9.1.
+    /// The shard id, reported by Valkey 9.1 and later.
     pub id: Option<String>,
     /// The shard's slots, as inclusive ranges.
     pub slots: Vec<(u16, u16)>,
@@ -165,7 +165,7 @@ fn shard_node(value: &Value, at: &str) -> Read<ShardNode> {
     })
 }
 
-/// The fields of a map reply that have not been read yet.
+/// The fields of a map reply that have not been consumed yet.
 struct Fields<'a> {
     at: String,
     pairs: Vec<(&'a Value, &'a Value)>,

@@ -26,7 +26,7 @@ pub struct Rung {
 }
 
 impl Digest {
-    /// Adds one dispatched event.
+    /// Mixes one dispatched event into the digest.
     #[inline]
     pub fn event(&mut self, at_us: u64, what: u64) {
         self.state = mix(self.state ^ at_us.wrapping_mul(0x9E37_79B9_7F4A_7C15)) ^ what;

@@ -1,5 +1,5 @@
-//! Everything that can happen in a run or appear in a real server's log. The wording is in `table`. "This node" always means
-//! the host on which the event occurred.
+//! Everything that can happen in a run or appear in a real server's log. The message texts are in `table`. "This node" always
+//! means the host on which the event occurred.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -63,7 +63,7 @@ pub enum DenyReason {
     VotedRecently { wait_ms: u64 },
     /// The request claims a slot whose owner has a higher configEpoch.
     SlotEpoch { slot: u16, epoch: u64, requested: u64 },
-    /// The master has only just started. Valkey gives this reason since 9.1.
+    /// The master has only just started. Only Valkey 9.1 and later give this reason.
     JustStarted,
 }
 
@@ -136,7 +136,7 @@ pub enum Fact {
     Crashed,
     /// The machine's address changed.
     Moved { ip: Ipv4Addr },
-    /// The node was restarted with another version of the server.
+    /// The node was restarted with a different server version.
     Upgraded { release: Arc<str> },
     /// The process received SIGSTOP, or its virtual machine stalled.
     Paused,
@@ -166,7 +166,7 @@ pub enum Fact {
     Loaded { keys: u64, ms: u64, source: &'static str },
     /// A cluster node found keys outside database 0 and refuses to start.
     KeysOutsideDb0,
-    /// This node holds keys of a slot it does not own. It claims the slot, or marks it as importing if another node owns it.
+    /// This node holds keys in a slot it does not own. It claims the slot, or marks it as importing if another node owns it.
     SlotsTaken { slot: u16, owned_by_other: bool },
 
     // ---- links and membership ------------------------------------------------------------------
@@ -188,7 +188,7 @@ pub enum Fact {
     NodeDiscovered { node: NodeId, from: NodeId },
     /// This node removed another node from its table.
     NodeForgotten { node: NodeId },
-    /// A different node replied at this address, so this node dropped the link and the address.
+    /// A different node replied at this address, so this node dropped the link and forgot the address.
     WrongNode { node: NodeId, age_ms: u64, flags: u16 },
     /// The link to another node's bus port is up.
     LinkConnected { node: NodeId, ip: Ipv4Addr, cport: u16 },
@@ -204,7 +204,7 @@ pub enum Fact {
     Pinged { node: NodeId },
     /// A packet was sent. `kind` is its type on the bus, `len` its size in bytes.
     PacketSent { to: NodeId, kind: u16, len: u32 },
-    /// A packet was read.
+    /// A packet was received. `kind` is its type on the bus, `len` its size in bytes.
     PacketReceived { from: NodeId, kind: u16, len: u32 },
     /// Another node announced a new hostname.
     HostnameUpdated { node: NodeId, hostname: Arc<str> },
@@ -212,7 +212,7 @@ pub enum Fact {
     // ---- failure detection ---------------------------------------------------------------------
     /// `node` did not reply within the node timeout, so this node suspects that it has failed.
     Pfail { node: NodeId },
-    /// The suspected node replied after all.
+    /// A node that was flagged PFAIL replied, so the flag was cleared.
     PfailCleared { node: NodeId },
     /// The master `by` reported the node as unreachable.
     Reported { by: NodeId, node: NodeId },
@@ -230,8 +230,8 @@ pub enum Fact {
     FailCleared { node: NodeId, why: FailClearReason },
     /// `cluster_state` changed in this node's view.
     StateChanged { ok: bool },
-    /// Why `cluster_state` is fail: this node cannot reach a majority of the masters, or a slot has no working master. Occurs
-    /// only in logs of real servers.
+    /// The reason for `cluster_state:fail`: either this node cannot reach a majority of the masters, or a slot has no working
+    /// master. Occurs only in logs of real servers.
     DownBecause { minority: bool },
 
     // ---- failover ------------------------------------------------------------------------------
@@ -246,7 +246,7 @@ pub enum Fact {
     },
     /// This replica's rank changed, which shifted its election time by `added_ms` (negative if earlier).
     RankUpdated { rank: u32, added_ms: i64 },
-    /// The number of failed shards whose elections precede this one has changed, so this election moved by `added_ms`.
+    /// The number of failed shards whose elections go first has changed, which shifted this election by `added_ms`.
     ShardRankUpdated { rank: u32, added_ms: i64 },
     /// All replicas of the failed master agree that this one has the newest data, so it starts its election without a delay.
     /// Occurs only in logs of real servers.
@@ -292,7 +292,7 @@ pub enum Fact {
     Promoted { from: NodeId },
     /// A master that was failed over has rejoined as a replica of its successor. Occurs only in logs of real servers.
     ReplacedReturned { node: NodeId, by: NodeId, epoch: u64 },
-    /// This node lost its last slots, or its master did, so it now replicates the node that took them.
+    /// This node or its master lost its last slots, so this node now replicates the node that took them over.
     Reconfigured { master: NodeId },
     /// This replica's master is itself a replica, so this node now follows its master's master.
     SubReplica { master: NodeId },
@@ -308,7 +308,7 @@ pub enum Fact {
     SlotsMoved { to: NodeId, from: NodeId, count: u16 },
     /// Another node's role changed in this node's view.
     RoleSeen { node: NodeId, master: bool },
-    /// This node deleted the keys of slots it no longer owns.
+    /// This node deleted its keys in slots that it no longer owns.
     DirtySlotsDeleted { keys: u32 },
 
     // ---- atomic slot migration -----------------------------------------------------------------
@@ -320,7 +320,7 @@ pub enum Fact {
     SlotMoveStreams { to: NodeId },
     /// Almost all data has been sent. Writes are paused until the other node owns the slots.
     SlotMovePauses { to: NodeId },
-    /// This node has all the data and takes the slots with a new epoch.
+    /// The target node has received all the data and takes over the slots with a new epoch.
     SlotMoveTaken { slots: Arc<str>, from: NodeId },
     /// The old owner learned that `to` owns the slots. `ms` is how long writes were paused, and `keys` is the number of keys
     /// that were migrated.
@@ -335,7 +335,7 @@ pub enum Fact {
     MasterLinkLost,
     /// This replica cached its master's state after the link broke, so that it can attempt a partial resynchronisation.
     MasterCached,
-    /// This replica will connect to its master.
+    /// This replica is about to connect to its master.
     ConnectingToMaster { ip: Ipv4Addr, port: u16, again: bool },
     /// This replica started connecting to its master.
     SyncStarted,
@@ -351,7 +351,7 @@ pub enum Fact {
     PsyncTry { replid: [u8; 20], offset: i64 },
     /// This replica has no cached master, so a partial resynchronisation is not possible.
     PsyncNoCache,
-    /// The master replied with a full resynchronisation.
+    /// The master replied to PSYNC with FULLRESYNC.
     FullResync { replid: [u8; 20], offset: i64 },
     /// The master accepted a partial resynchronisation.
     PartialResync { new_replid: Option<[u8; 20]> },
@@ -380,7 +380,7 @@ pub enum Fact {
     ReplicaAsks { addr: Arc<str> },
     /// This master accepted a partial resynchronisation.
     ReplicaPartial { addr: Arc<str>, bytes: i64, offset: i64 },
-    /// This master refused a partial resynchronisation, so the replica needs a full one.
+    /// This master refused a partial resynchronisation, so the replica needs a full resynchronisation.
     ReplicaFull { addr: Arc<str>, why: Arc<str> },
     /// The transfer is delayed briefly so that other replicas can join it.
     ReplicaDelayed,
@@ -435,15 +435,16 @@ pub enum Fact {
     MasterModeEnabled { request: &'static str, by: Arc<str> },
     /// FAILOVER: writes are paused until the given replica (or any replica, if none is given) has caught up.
     FailoverRequested { to: Option<Arc<str>> },
-    /// The replica has caught up, and this node now follows it.
+    /// The target replica has caught up, so this node now replicates from it.
     FailoverSynced { to: Arc<str> },
-    /// FAILOVER with FORCE timed out, so this node now follows the target replica even though it may not have caught up.
+    /// FAILOVER with FORCE timed out, so this node now replicates from the target even though the target may not have caught
+    /// up.
     FailoverForced { to: Arc<str> },
     /// FAILOVER was aborted, and this node stays a master.
     FailoverAborted { to: Option<Arc<str>>, why: &'static str },
     /// The master asked this replica to take over, provided that its replication id matches.
     FailoverAsked { replid: Arc<str> },
-    /// REPLICAOF named the master that this node already follows.
+    /// REPLICAOF named the master that this node already replicates from.
     AlreadyFollowing,
     /// The cached master was discarded.
     CachedMasterDropped,
@@ -488,17 +489,17 @@ pub enum Fact {
     DiskFreed,
     /// An operator copied a file. `found` is false if the source did not exist.
     FileCopied { from: Arc<str>, to: Arc<str>, found: bool },
-    /// Each fsync now takes this much longer.
+    /// Each fsync now takes an extra `by`.
     DiskSlowed { by: Dur },
-    /// This node now replies to the command with an error.
+    /// From now on, this node replies to `command` with `error`.
     ErrorSet { command: Arc<str>, error: Arc<str> },
-    /// This node replies to the command normally again.
+    /// This node has resumed replying normally to `command`.
     ErrorUnset { command: Arc<str> },
     /// The unsynced tail of the append-only file was lost when the host lost power.
     AofTailLost { bytes: u64 },
     /// The process is about to exit.
     ByeBye,
-    /// A save point was reached.
+    /// A `save` rule was met, which triggers a background save.
     SaveTriggered { changes: u64, secs: u64 },
 
     /// CONFIG REWRITE saved the current configuration.
@@ -507,7 +508,7 @@ pub enum Fact {
     // ---- sentinels ---------------------------------------------------------------------------
     /// An event that a sentinel logged and published.
     Sentinel(Box<SentinelEvent>),
-    /// Any other log line of a sentinel.
+    /// Any other line in a sentinel's log.
     SentinelNote(SentinelNote),
     /// The state behind a sentinel's decision. Real sentinels do not log this.
     SentinelThought(Box<SentinelThought>),
@@ -515,7 +516,7 @@ pub enum Fact {
     // ---- clients -------------------------------------------------------------------------------
     /// This node accepted a client's write, for the first time or after it had refused others.
     WriteAccepted { by: HostId, slot: u16 },
-    /// A client's writes started to fail. Recorded by both clients and nodes, but nodes do not know the client (`by`).
+    /// A client's writes started to fail. Both clients and nodes record this, but nodes cannot identify the client in `by`.
     WriteRefused { by: HostId, slot: u16, error: Arc<str> },
     /// A client's write was acknowledged. `version` counts the client's writes to this key.
     WriteAcked { by: HostId, key: u32, version: u32, slot: u16 },
@@ -532,7 +533,7 @@ pub enum Fact {
 }
 
 impl Fact {
-    /// Returns whether the times of the scenario's steps are relative to this event.
+    /// Returns whether this fact marks time zero, from which the scenario's step times are measured.
     pub fn is_time_zero(&self) -> bool {
         matches!(self, Fact::Formed | Fact::Begun)
     }

@@ -1,4 +1,4 @@
-//! Names of events for the expectations and steps in scenarios. Each name covers one kind of fact in the trace.
+//! The event names that scenarios use in expectations and steps. Each name matches one kind of fact in the trace.
 
 use std::fmt;
 
@@ -26,7 +26,7 @@ pub(crate) enum About {
 
 use About::{Address, Host, Nobody, Node};
 
-/// Returns the instance that a sentinel's event is about.
+/// Returns the instance that a sentinel event is about.
 fn watched(e: &SentinelEvent) -> About {
     e.about.as_ref().map_or(Nobody, |about| Address(about.at))
 }
@@ -42,7 +42,7 @@ macro_rules! happenings {
     };
 }
 
-/// All names for `after`, `expect.happened` and `expect.order`.
+/// All event names accepted by `after`, `expect.happened` and `expect.order`.
 pub const HAPPENINGS: &[Happening] = happenings! {
     "killed", "The process was killed (kill -9).", Fact::Killed => Nobody;
     "crashed", "The machine lost power.", Fact::Crashed => Nobody;
@@ -126,7 +126,7 @@ pub fn happening(name: &str) -> Option<&'static Happening> {
     HAPPENINGS.iter().find(|h| h.name == name)
 }
 
-/// A kind of event, optionally on a given node and about a given node.
+/// Matches events of one kind, optionally restricted to those on a given node or about a given node.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Pattern {
     name: &'static str,

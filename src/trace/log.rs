@@ -105,7 +105,7 @@ pub struct Logger {
     needed: Option<u32>,
 }
 
-/// Returns all log lines of a run, each with the event that wrote it.
+/// Returns all log lines of a run, each paired with the event that produced it.
 pub(crate) fn all<'a>(events: &'a [Event], names: &impl Names) -> impl Iterator<Item = (&'a Event, LogLine)> {
     let mut logger = Logger::default();
     events.iter().enumerate().flat_map(move |(i, event)| {

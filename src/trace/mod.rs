@@ -122,7 +122,8 @@ impl Trace {
         FactId(self.events.len() as u32 - 1)
     }
 
-    /// Returns the time that the scenario's step times are relative to, or zero if the trace does not contain it.
+    /// Returns time zero, from which the scenario's step times are measured, or `SimTime::ZERO` if the trace does not contain
+    /// it.
     pub fn time_zero(&self) -> SimTime {
         self.events.iter().find(|e| e.fact.is_time_zero()).map_or(SimTime::ZERO, |e| e.at)
     }

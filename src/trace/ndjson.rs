@@ -46,7 +46,7 @@ impl Serialize for Dur {
     }
 }
 
-/// Serialises one event, with its keys in the order of the table above.
+/// Serialises one event, with its keys in the order given in the module documentation.
 struct Line<'a, N> {
     event: &'a Event,
     formed: SimTime,

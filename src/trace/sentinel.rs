@@ -88,7 +88,7 @@ pub enum Detail {
     Quorum(i64),
     /// The new epoch.
     Epoch(u64),
-    /// The sentinel voted for, and the election's epoch.
+    /// The id of the sentinel that received the vote, and the election's epoch.
     Vote {
         leader: Arc<str>,
         epoch: u64,
@@ -117,7 +117,7 @@ pub enum Detail {
         signal: i32,
         code: i32,
     },
-    /// An option, the name of a script, or a remark.
+    /// Free-form text: an option, a script name or a remark.
     Words(Arc<str>),
 }
 
@@ -237,8 +237,8 @@ kinds! {
 }
 
 impl Kind {
-    /// Returns whether the published text starts with the instance that the event is about. For other events, only the trace
-    /// names the instance.
+    /// Returns whether the published message starts with the instance that the event is about. If not, the instance appears
+    /// only in the trace.
     fn names_instance(self) -> bool {
         use Kind::*;
         !matches!(self, NewEpoch | Vote | Switch | Tilt | TiltOver)
@@ -368,7 +368,7 @@ pub enum SentinelNote {
     Id(Arc<str>),
     /// The configuration file was rewritten.
     Saved,
-    /// Another sentinel's reply contained its vote.
+    /// Another sentinel reported in its reply which leader it voted for.
     VoteHeard { by: Arc<str>, leader: Arc<str>, epoch: u64 },
     /// The last failover attempt was too recent, so the next cannot start before `until` (Unix seconds).
     Delay { group: Arc<str>, until: u64 },

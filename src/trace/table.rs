@@ -9,8 +9,8 @@ use super::text::{Topic, brief, cannot_log, cannot_said, denied_in, denied_log, 
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
 use crate::base::{Dur, Hex, Lang, Localized, address::shown, localized};
 
-/// `Pattern => Level Topic, log Severity "log line" [arguments], "sentence", "句子" [arguments];` Omit `log` for facts that Redis
-/// does not log, or use `log_by` to compute both the severity and the line.
+/// Declares the fact table. Each row is `Pattern => Level Topic, log Severity "log line" [arguments], "sentence", "句子"
+/// [arguments];` Omit `log` for facts that Redis does not log, or use `log_by` to compute both the severity and the line.
 macro_rules! facts {
     ($names:ident, $lang:ident; $(
         $pattern:pat $(if $when:expr)? => $level:ident $topic:ident,

@@ -28,12 +28,12 @@ pub(super) use sentences;
 
 /// Resolves node and host ids to names. Implemented by a run's registry.
 pub trait Names {
-    /// Returns the 40 hex digits of a node id.
+    /// Returns the node id as 40 hex digits.
     fn node_hex(&self, node: NodeId) -> String;
     /// Returns the name of the node's host, or the first digits of the node id.
     fn nick(&self, node: NodeId) -> String;
     fn host(&self, host: HostId) -> &str;
-    /// Returns the host with this node id.
+    /// Returns the host that runs the node with this id.
     fn owner(&self, node: NodeId) -> Option<HostId>;
     /// Looks up a host's name by its node id, given as 40 hex digits.
     fn called_by(&self, _id: &str) -> Option<String> {
@@ -54,7 +54,7 @@ pub trait Names {
     fn release(&self, _host: HostId, _pid: u32) -> Release {
         Release::default()
     }
-    /// Returns the name of the host with this node id, or the complete id if no host is known to have it.
+    /// Returns the name of the node's host, or the full node id if the host is unknown.
     fn called(&self, node: NodeId) -> String {
         self.owner(node).map_or_else(|| self.node_hex(node), |h| self.host(h).to_string())
     }
@@ -134,7 +134,8 @@ pub const PACKET_KINDS: [&str; 11] = [
     "publishshard",
 ];
 
-/// Returns the name of a packet type in CLUSTER INFO, including the type that only Valkey's development branch has.
+/// Returns a packet type's name as shown in CLUSTER INFO. Also covers `auth-nack`, which exists only in Valkey's development
+/// branch.
 pub fn packet_kind(kind: u16) -> &'static str {
     PACKET_KINDS.iter().chain(&["auth-nack"]).nth(kind.into()).unwrap_or(&"unknown")
 }

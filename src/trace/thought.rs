@@ -1,4 +1,4 @@
-//! The reasons behind a sentinel's decisions, which a real sentinel does not log. Explanations of failovers need them.
+//! The reasons behind a sentinel's decisions. Real sentinels do not log them, but they are needed to explain failovers.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::base::{Lang, Localized, localized};
 pub enum DownWhy {
     /// No valid reply for longer than down-after-milliseconds.
     Silent,
-    /// A master that reports itself as a replica.
+    /// The instance is monitored as a master but reports itself as a replica.
     SaysReplica,
     /// The master restarted, and has not replied PONG to a PING within master-reboot-down-after-period.
     Rebooted,
@@ -53,7 +53,7 @@ impl Unfit {
     }
 }
 
-/// The state of a replica when a sentinel chooses which replica to promote.
+/// A replica's state at the time the sentinel selects one for promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Eligible {
     pub at: Place,
@@ -69,7 +69,7 @@ pub struct Eligible {
 pub enum SentinelThought {
     /// The instance is now considered down, because the condition `why` has held for longer than `limit_ms`.
     Down { about: Subject, for_ms: i64, limit_ms: i64, why: DownWhy },
-    /// The reports from other sentinels that consider the master down. Together with this sentinel, they make up the quorum.
+    /// The other sentinels' reports that the master is down. Together with this sentinel's own opinion, they meet the quorum.
     Opinions { group: Arc<str>, yes: Vec<Opinion> },
     /// The sentinel is requesting votes, and needs `needed` out of `voters`. The election times out after `start_in_ms` (a
     /// random delay) plus `election_ms`.
@@ -107,7 +107,7 @@ impl DownWhy {
     }
 }
 
-/// Lists who agrees that the master is down.
+/// Lists the sentinels that agree that the master is down.
 fn listed(all: &[Opinion], names: &dyn Names, lang: Lang) -> String {
     let one = localized("{0} said so about {1} {2} ms ago", "{0} 在 {2} ms 前说过 {1} 已下线");
     let all: Vec<String> =

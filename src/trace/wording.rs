@@ -1,5 +1,5 @@
-//! Log messages in releases other than Redis 7.0.15. [`LINES`] has the lines that changed, [`WORDS`] the words that were
-//! replaced everywhere, and [`LEVELS`] the lines whose log level changed. Sentinel events are the same in all releases.
+//! Log messages in releases other than Redis 7.0.15. [`LINES`] lists the reworded lines, [`WORDS`] the global word
+//! replacements, and [`LEVELS`] the lines whose log level changed. Sentinel events are the same in all releases.
 //!
 //! The messages come from the source of Redis 7.2.6, 7.4.1 and Valkey 8.0.1, and from Valkey 9.1.2 logs. Details that only
 //! newer servers add to a line, such as who requested a failover or the epoch of a denied vote, are omitted.
@@ -124,7 +124,7 @@ impl<N: Names> Writer<'_, N> {
         }
     }
 
-    /// Changes a log line of 7.0.15 to the wording of this release. Returns false if this release does not log the line.
+    /// Rewrites a 7.0.15 log line in this release's wording. Returns false if this release does not log the line.
     pub fn reword(&self, fact: &Fact, line: &mut LogLine) -> bool {
         // Since Valkey 8.1, voting masters no longer log that a node is possibly failing. Instead, they check whether a
         // majority agrees.
@@ -144,7 +144,7 @@ impl<N: Names> Writer<'_, N> {
         if let Some(text) = self.own(fact).or_else(|| rows.next()) {
             line.text = text;
         }
-        // The name of a client follows ` from '`, and that of a master ` of '`. They stay unchanged.
+        // Don't replace words in a client's name (after ` from '`) or a master's name (after ` of '`).
         let name = line.text.find(" from '").or_else(|| line.text.find(" of '"));
         let (ours, theirs) = line.text.split_at(name.unwrap_or(line.text.len()));
         let words = WORDS.iter().filter(|(since, ..)| self.release.has(since));
@@ -227,7 +227,7 @@ mod tests {
     use super::*;
     use crate::base::SimTime;
 
-    /// Names for tests. Host `n` runs node `n`.
+    /// A `Names` stub for tests, in which host `n` runs node `n`.
     struct Few(Release);
     impl Names for Few {
         fn node_hex(&self, node: NodeId) -> String {
@@ -256,7 +256,7 @@ mod tests {
         }
     }
 
-    /// Returns the log of a replica that takes over, without timestamps and with one-digit ids.
+    /// Returns the log lines of a replica during a failover, without timestamps and with one-digit ids.
     fn logged(server: &str, number: &str) -> Vec<String> {
         let names = Few(Release::of(Some(server), number).expect("a release"));
         let (one, two) = (NodeId(1), NodeId(2));

@@ -20,7 +20,7 @@ pub(crate) struct Offer {
 pub(crate) struct Offers {
     /// The learner's next lesson.
     next: Option<Offer>,
-    /// The lesson about failovers.
+    /// The lesson about automatic failover.
     explains: Option<Offer>,
     /// Whether the learner has started any lesson.
     pub begun: bool,

@@ -7,7 +7,7 @@ use crate::web::page;
 /// Maximum page size in bytes. Browsers fail to open anything larger.
 pub const MAX_PAGE: usize = 256 << 20;
 
-/// Returns the page for a whole run.
+/// Returns an HTML page that replays the whole run.
 pub fn page(m: &mut Model) -> String {
     page_within(m, usize::MAX).expect("no page is too large")
 }

@@ -90,7 +90,7 @@ pub enum Action {
     Quit,
 }
 
-/// Headings of the help screen.
+/// A section of the help screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Group {
     Time,
@@ -197,8 +197,8 @@ pub struct Binding {
 const SHIFT: KeyModifiers = KeyModifiers::SHIFT;
 const CTRL: KeyModifiers = KeyModifiers::CONTROL;
 
-/// Declares [`KEYMAP`]: a row per action, with its keys and a description. If the footer shows the action, its rank and
-/// short name follow. A key is a character or a [`KeyCode`]; `(CTRL 'c')` is one with a modifier.
+/// Declares [`KEYMAP`]. Each row gives an action, its keys and a description, followed by a priority and a short label if the
+/// action appears in the footer. A key is a character, a [`KeyCode`], or a combination such as `(CTRL 'c')`.
 macro_rules! keymap {
     ($($group:ident {
         $($action:ident $(($ms:literal))? [$($key:tt)+] $help:expr $(, footer $rank:literal $short:expr)?;)+

@@ -77,7 +77,7 @@ pub struct Areas {
     pub panel_rows: Option<(Rect, Rect)>,
     /// The area of each panel's tab.
     pub tabs: Vec<(Panel, Rect)>,
-    /// Row of the first visible event in the list.
+    /// Index of the first visible row in the event list.
     pub first_event: usize,
     pub inspector: Rect,
     pub footer: Rect,
@@ -88,7 +88,7 @@ pub struct Areas {
 /// The layout of the cluster picture.
 #[derive(Clone, Debug)]
 pub(crate) struct Picture {
-    /// Heading, nodes and writes of each shard.
+    /// For each shard, the areas of its heading, its nodes and its write bars.
     pub columns: Vec<(Rect, Vec<Rect>, Rect)>,
     /// Whether nodes have borders.
     pub boxed: bool,
@@ -96,12 +96,12 @@ pub(crate) struct Picture {
     pub gaps: Vec<u16>,
     /// The legend row for the bars. Its height is zero if there are no bars or it doesn't fit.
     pub label: Rect,
-    /// The steps of the last failover.
+    /// The area that lists the steps of the last failover.
     pub steps: Rect,
 }
 
 impl Picture {
-    /// Returns the node at a position of the screen.
+    /// Returns the index of the node at screen position `at`.
     pub fn node_at(&self, m: &Model, at: Position) -> Option<usize> {
         let columns = self.columns.iter().zip(&m.shards);
         let mut nodes = columns.flat_map(|((_, nodes, _), s)| nodes.iter().zip(&s.nodes));
@@ -114,28 +114,28 @@ impl Areas {
     pub fn panel(&self) -> Rect {
         self.panel_rows.map_or(self.log_rows, |(_, inside)| inside)
     }
-    /// Returns whether a position is in the list of events.
+    /// Returns whether screen position `at` is inside the event list.
     pub fn is_log(&self, m: &Model, at: Position) -> bool {
         (m.panel == Panel::Events || self.panel_rows.is_some()) && self.log_rows.contains(at)
     }
 }
 
-/// Minimum width of the screen for showing a panel next to the events.
+/// Minimum screen width for showing a panel next to the event list.
 const WIDE: u16 = 140;
 /// Below this screen height, opening any panel other than the event list hides the slots, nodes and chart.
 const LOW: u16 = 34;
 
 /// Maximum width of the cluster picture.
 const PAGE: u16 = 156;
-/// Rows above the picture for explaining the situation. Lessons omit them, because they have their own captions.
+/// Number of rows above the picture for text that explains the situation. Lessons omit them and use their own captions.
 const GUIDE: u16 = 3;
-/// Number of steps of a failover.
+/// Number of steps in a failover.
 const STEPS: u16 = 6;
 /// Width of the longest description of a failover step.
 const STEP: u16 = 64;
 /// Minimum number of rows for a panel below the picture.
 const PANEL: u16 = 10;
-/// Minimum width at which the events are shown next to the steps of a failover.
+/// Minimum screen width for showing the event list next to the failover steps.
 const BESIDE: u16 = 110;
 
 /// Returns the layout for the cluster picture, or `None` if the picture is turned off or doesn't fit.
@@ -248,7 +248,7 @@ pub fn areas(m: &Model) -> Areas {
     picture(m).unwrap_or_else(|| tables(m))
 }
 
-/// Returns the layout with slots, nodes and chart.
+/// Returns the table layout, which shows the slots, the nodes and the chart.
 fn tables(m: &Model) -> Areas {
     let screen = m.area();
     let (w, h) = (screen.width, screen.height);

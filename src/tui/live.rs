@@ -11,7 +11,7 @@ use crate::scenario::lesson::Lang;
 
 /// Minimum time between two fetches.
 const INTERVAL: Dur = Dur::secs(1);
-/// Minimum time to show a fetched run before fetching again, as a multiple of the time it took to simulate.
+/// Minimum time between fetches, as a multiple of the time it took to simulate the last fetched run.
 const RATIO: u64 = 10;
 const ENDED: Localized = localized("No more updates: {0}", "不再更新：{0}");
 

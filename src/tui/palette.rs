@@ -11,7 +11,7 @@ use crate::scenario::lesson::Lang;
 /// The effect of choosing an item in the command palette.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Command {
-    /// Press a key.
+    /// Simulate a key press.
     Press(Key),
     Show(Panel),
     Select(usize),
@@ -55,7 +55,7 @@ pub(super) struct Palette {
     items: Vec<Item>,
     /// Matching items, best first.
     pub found: Vec<usize>,
-    /// Whether there is a console that can run the query as a command.
+    /// Whether a console is available to run the query as a command.
     console: bool,
     pub lang: Lang,
 }
@@ -179,7 +179,7 @@ fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     }
 }
 
-/// Adds the nodes and their actions.
+/// Adds palette items for the nodes and their actions.
 fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     for i in 0..m.nodes() {
         let what = localized("select this node", "选择这个节点").get(lang);

@@ -15,10 +15,10 @@ use crate::scenario::lesson::{Lang, Text};
 /// A lesson or a scenario that can be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Folder and file name, such as `lessons/01-one-node`.
+    /// The folder and file name, such as `lessons/01-one-node`.
     pub name: String,
     pub title: Text,
-    /// The description, which is empty in languages it has not been written in.
+    /// The description. Empty for languages it has not been translated into.
     pub about: Text,
     /// The lesson's number. `None` for scenarios.
     pub number: Option<u32>,
@@ -61,7 +61,7 @@ impl Picker {
     }
 }
 
-/// Returns the heading of a folder of scenarios.
+/// Returns the display heading for a scenario folder.
 pub fn group(folder: &str) -> Option<Localized> {
     Some(match folder {
         "lessons" => localized("Lessons", "课程"),
@@ -187,7 +187,7 @@ impl List {
         }
     }
 
-    /// Returns the number of entries in a folder.
+    /// Returns the number of entries in the folder whose first entry is `first`.
     pub(super) fn count(&self, first: usize) -> usize {
         self.entries.iter().filter(|e| e.folder() == self.entries[first].folder()).count()
     }
@@ -234,7 +234,7 @@ impl List {
         self.chosen.saturating_sub(count / 2).min(self.rows.len().saturating_sub(count))
     }
 
-    /// Moves the selection down by this number of rows.
+    /// Moves the selection down by `by` rows, or up if `by` is negative.
     pub(super) fn go(&mut self, by: i64) {
         let last = self.rows.len().saturating_sub(1) as i64;
         let to = (self.chosen as i64 + by).clamp(0, last) as usize;
@@ -258,8 +258,8 @@ impl List {
         self.chosen = self.rows.iter().position(|r| *r == Row::Folder(first)).unwrap_or(0);
     }
 
-    /// Selects a lesson by number. The digit extends the number typed so far if such a lesson exists, and otherwise starts a
-    /// new one.
+    /// Selects a lesson by number. Appends the digit to the number typed so far if such a lesson exists, and otherwise starts a
+    /// new number.
     fn digit(&mut self, digit: u32) {
         let of = |n: u32| self.entries.iter().position(|e| e.number == Some(n));
         let longer = self.digits.saturating_mul(10).saturating_add(digit);

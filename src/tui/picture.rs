@@ -14,7 +14,7 @@ const H: u32 = 20;
 const BACKGROUND: &str = "#16191d";
 const FOREGROUND: &str = "#d8dce2";
 
-/// Returns the screen of a model as SVG.
+/// Renders the model's screen as SVG.
 pub fn picture(model: &Model) -> String {
     let mut terminal =
         Terminal::new(TestBackend::new(model.size.0, model.size.1)).expect("no terminal needed");
@@ -126,7 +126,7 @@ fn text(out: &mut String, symbols: &[&str], left: u32, top: u32, style: &Look) {
     );
 }
 
-/// Returns the rectangle for a glyph: x, y, width and height in its cell.
+/// Returns the rectangle that a glyph covers within its cell, as (x, y, width, height).
 fn shape(symbol: &str) -> Option<(u32, u32, u32, u32)> {
     Some(match symbol {
         "█" => (0, 0, W, H),
@@ -147,7 +147,7 @@ fn shape(symbol: &str) -> Option<(u32, u32, u32, u32)> {
 }
 
 fn shapes(out: &mut String, symbols: &[&str], mut left: u32, top: u32, style: &Look) {
-    // Equal shapes that fill the width of their cells become one rectangle.
+    // Merge adjacent identical shapes that span the full cell width into one rectangle.
     let joins = |a: &&str, b: &&str| a == b && matches!(shape(a), Some((0, _, W, _)));
     let fill = format!("fill=\"{}\"{}", style.fg, opacity(style));
     for run in symbols.chunk_by(joins) {

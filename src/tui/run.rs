@@ -16,7 +16,7 @@ use crate::base::Dur;
 
 /// One frame at 60 Hz.
 const FRAME: Duration = Duration::from_micros(16_600);
-/// Maximum time that the simulation may take per frame.
+/// Time budget for simulation in each frame.
 const WORK: Duration = Duration::from_micros(10_000);
 /// Number of events to simulate between clock checks. A batch takes well under a millisecond.
 const SLICE: u64 = 500;
@@ -31,7 +31,7 @@ pub fn run(model: Model) -> io::Result<()> {
     show(&mut Session::new(AnyScreen::Run(Box::new(model)), Box::new(())))
 }
 
-/// Shows a lesson until the learner leaves it, and returns its state.
+/// Runs a lesson until the learner leaves it, and returns its final state.
 ///
 /// # Errors
 /// Fails if the terminal cannot be read or written.
@@ -54,7 +54,7 @@ pub fn pick(picker: Picker) -> io::Result<Option<usize>> {
     Ok(session.chosen)
 }
 
-/// Shows a session until the user leaves it. Always restores the terminal.
+/// Runs a session until the user quits. Always restores the terminal.
 ///
 /// # Errors
 /// Fails if the terminal cannot be read or written.
@@ -136,7 +136,7 @@ fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::R
             session.update(Msg::Term(event));
             wait = Duration::ZERO;
             if received.elapsed() > WORK {
-                // Show the result before handling the next key.
+                // Redraw before handling the next key.
                 break;
             }
         }

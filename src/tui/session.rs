@@ -126,13 +126,13 @@ impl Catalog for () {
 
 /// A stack of screens.
 pub struct Session {
-    /// Never empty. The last screen is the visible one.
+    /// The screen stack, with the visible screen last. Never empty.
     screens: Vec<AnyScreen>,
     catalog: Box<dyn Catalog>,
     palette: Option<Palette>,
     /// Size of the terminal in cells.
     size: (u16, u16),
-    /// The entry that the user picked, if it is left to the session's caller to open.
+    /// The entry that the user picked, if the caller has to open it after the session ends.
     pub chosen: Option<usize>,
     /// The error message, if the learner's progress could not be saved.
     pub unkept: Option<String>,
@@ -167,7 +167,7 @@ impl Session {
         self.screens.last_mut().expect("never empty").screen_mut()
     }
 
-    /// Draws the whole terminal.
+    /// Draws the current screen and, if it is open, the command palette.
     pub fn draw(&self, frame: &mut Frame<'_>) {
         self.top().view(frame);
         if let Some(palette) = &self.palette {
@@ -232,7 +232,7 @@ impl Session {
         self.resize();
     }
 
-    /// Saves the progress in the current lesson.
+    /// Saves the learner's progress if the current screen is a lesson.
     fn close_lesson(&mut self) {
         if let Some(AnyScreen::Lesson(player)) = self.screens.last_mut() {
             player.keep();

@@ -60,7 +60,7 @@ impl Palette {
         }
     }
 
-    /// Returns a description for the user.
+    /// Returns a user-facing description of the palette.
     pub fn what(self) -> Localized {
         match self {
             Palette::OkabeIto => localized("colours: Okabe-Ito", "颜色：Okabe-Ito"),
@@ -121,7 +121,7 @@ impl Theme {
         Theme { palette, ..self }
     }
 
-    /// Returns the theme with the next palette.
+    /// Returns this theme switched to the next palette.
     pub fn next(self) -> Theme {
         self.with(Palette::ALL[(self.palette as usize + 1) % Palette::ALL.len()])
     }
@@ -141,7 +141,7 @@ impl Theme {
     }
 
     pub fn style(self, ink: Ink) -> Style {
-        // Without hues, problems are bright and underlined.
+        // The greyscale palette has no hues, so it shows problems as bright, underlined text.
         let grey = self.palette == Palette::Brightness;
         match ink {
             Ink::Text => Style::new(),
@@ -162,7 +162,7 @@ impl Theme {
         }
     }
 
-    /// Returns the glyph for the slots of a node.
+    /// Returns the glyph that marks the slots owned by `node`.
     pub fn owner_glyph(self, node: usize) -> char {
         OWNER_GLYPHS[node % OWNER_GLYPHS.len()]
     }

@@ -77,7 +77,7 @@ impl Branch {
     pub fn at(&self, relative: i64) -> SimTime {
         SimTime(self.formed().0.saturating_add_signed(relative))
     }
-    /// Returns how far the run has been computed.
+    /// Returns the time up to which the run has been simulated.
     pub fn reached(&self) -> SimTime {
         self.ahead.known_to()
     }
@@ -169,7 +169,7 @@ impl Branch {
         transcript(line, lang).into_iter().map(one).collect()
     }
 
-    /// Applies actions at time `t` and drops everything that was computed after it.
+    /// Applies actions at time `t` and discards everything simulated after that time.
     pub fn act(&mut self, t: SimTime, actions: Vec<Action>) {
         if let Some(near) = self.near.take() {
             self.ahead = near;

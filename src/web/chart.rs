@@ -1,4 +1,4 @@
-//! The data of the chart and the animation: lanes, events, failovers, packets and writes of the whole run.
+//! Data for the chart and the animation: the lanes, events, failovers, packets and writes of the whole run.
 
 use serde_json::{Value, json};
 
@@ -11,8 +11,8 @@ use crate::trace::{Event, Fact, HostId, Level, Trace};
 use crate::world::probe::lanes::{LaneState, MarkKind};
 use crate::world::probe::messages;
 
-/// Limit on the number of packets, and separately of writes, in the chart. If a run has at least this many events up to
-/// [`Level::Notice`], the chart lists only headlines.
+/// Maximum number of packets in the chart, and also of writes. If a run has at least this many events up to [`Level::Notice`],
+/// the chart lists only headlines.
 const MAX_ITEMS: usize = 60_000;
 
 pub fn chart(b: &Branch, end: SimTime, lang: Lang) -> Value {

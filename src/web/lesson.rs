@@ -87,7 +87,7 @@ pub fn check(session: &Session, now: SimTime) -> Reply {
 /// Applies one step of the solution at its scheduled time.
 pub fn solve(session: &mut Session, step: usize) -> Reply {
     let Some(step) = session.lesson()?.exercise.solution.get(step).cloned() else { return Ok(Value::Null) };
-    // A step never runs before the previous action.
+    // Never schedule a step earlier than the previous action.
     let last = session.branch().actions().last().map_or(SimTime::ZERO, |(at, _)| *at);
     let t = last.max(session.branch().formed() + step.at);
     let line = steps::line(&step.action);

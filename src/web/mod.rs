@@ -46,7 +46,7 @@ pub struct Session {
     source: Source,
     lang: Lang,
     seed: u64,
-    /// The plan of the scenario or of its exercise.
+    /// The scenario's plan or, during the exercise, the exercise's plan.
     plan: Arc<Plan>,
     is_exercise: bool,
     end: Dur,
@@ -67,7 +67,7 @@ impl Session {
         Ok(Session::of(scenario, source, seed, lang))
     }
 
-    /// Opens a scenario that is already parsed.
+    /// Opens an already parsed scenario.
     pub fn of(scenario: Scenario, source: Source, seed: Option<u64>, lang: Lang) -> Session {
         let (plan, end) = (Arc::clone(&scenario.plan), scenario.script.end);
         let seed = seed.unwrap_or(scenario.seed);
@@ -282,7 +282,7 @@ impl Session {
     }
 }
 
-/// Returns the settings that decide how long a failover takes.
+/// Returns the settings that determine how long a failover takes.
 fn settings(plan: &Plan) -> Value {
     let conf = plan.nodes.iter().find(|n| n.sentinel.is_none()).map(|n| &n.conf);
     let sentinel = plan.nodes.iter().find_map(|n| n.sentinel.as_ref());

@@ -1,8 +1,8 @@
-//! Creates a web page that shows a run, either as a single HTML file that works offline, or as a web site with the engine
-//! (the simulator as WebAssembly).
+//! Creates a web page that shows a run, either as a single HTML file that works offline, or as a website that includes the
+//! engine (the simulator compiled to WebAssembly).
 //!
-//! The single file contains recorded replies of the engine. If this program was built with the engine, the file can contain
-//! the engine too, so that the reader can change the run.
+//! The single file contains pre-recorded engine replies. If this program was built with the engine, the file can embed the
+//! engine too, so that the reader can change the run.
 
 use std::sync::Arc;
 
@@ -23,8 +23,8 @@ const STYLE: (&str, &str) =
 /// The page's scripts, as (HTML line that loads the script, its contents).
 const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
 
-/// The simulator as a script for browsers, which `book/engine.sh` builds. `None` in debug builds, or if the script was
-/// missing at build time.
+/// The simulator compiled for browsers, as built by `book/engine.sh`. `None` in debug builds, or if the script was missing at
+/// build time.
 #[cfg(has_engine)]
 pub(crate) const ENGINE: Option<&str> = Some(include_str!("../../book/src/web/engine.js"));
 #[cfg(not(has_engine))]
@@ -38,7 +38,7 @@ const PERIOD: Dur = Dur::ms(500);
 /// Maximum number of periodic snapshots. In long runs, this stretches the interval beyond [`PERIOD`].
 const MOMENTS: u64 = 240;
 
-/// Opens a plan that has no scenario file.
+/// Creates a session for a plan that has no scenario file.
 pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
     let scenario = Scenario {
         name: "run".into(),
@@ -111,7 +111,7 @@ fn first(session: &mut Session) -> Result<String, String> {
     Ok(format!("window.SLOTSCOPE_FIRST ??= {};\n", Value::from(all)))
 }
 
-/// Returns the text of the scenario, or `None` if the engine already contains it.
+/// Returns the scenario's source text, or `None` if the scenario is built into the engine.
 fn text(session: &Session) -> Option<String> {
     (!library::has(&session.source.shown)).then(|| session.source.text.clone())
 }
@@ -125,7 +125,7 @@ fn with_scripts(more: &str) -> String {
     SCRIPTS.iter().fold(page, inside).replacen("<script>", &format!("{more}<script>"), 1)
 }
 
-/// Encodes bytes as text for `unpack` in `load.js`.
+/// Encodes bytes as Base64, to be decoded by `unpack` in `load.js`.
 fn base64(bytes: &[u8]) -> String {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let digits = bytes.chunks(3).flat_map(|three| {

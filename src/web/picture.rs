@@ -79,7 +79,7 @@ fn client(c: &crate::redis::tools::clients::Client) -> Value {
     counts.map_or(Value::Null, |n| json!({"acked": n.acked, "refused": n.refused, "unknown": n.unknown}))
 }
 
-/// Returns the counts of the clients' writes.
+/// Serialises the clients' write counts as JSON.
 pub fn writes(l: &Ledger) -> Value {
     json!({"acked": l.acked, "lost": l.lost, "refused": l.refused, "unknown": l.unknown, "unserved": l.unserved})
 }

@@ -16,7 +16,7 @@ fn ask(d: &mut Session, question: Value) -> Value {
     d.ask(&question).unwrap_or_else(|why| panic!("{question}: {why}"))
 }
 
-/// Computes the whole run.
+/// Simulates the run to completion.
 fn finish(d: &mut Session) {
     while ask(d, json!({"do": "work", "events": 20_000}))["counted"] != true {}
 }
@@ -45,7 +45,7 @@ fn repeats_a_changed_run_from_its_actions() {
     let mut d = open("cluster/sandbox");
     while ask(&mut d, json!({"do": "work", "events": 1000}))["formed"] != true {}
     assert_eq!(ask(&mut d, json!({"do": "work", "events": 1000}))["done"], false);
-    // The page can show the beginning while the rest is being computed.
+    // The page can show the start of the run while the rest is still being simulated.
     let before = ask(&mut d, json!({"do": "see", "t": 1_000_000}));
     assert_eq!((&before["health"], &node(&before, "n1")["role"]), (&json!("healthy"), &json!("master")));
     finish(&mut d);

@@ -30,7 +30,7 @@ impl World {
         self.queue.push(at, Ev::Step(i as u32));
     }
 
-    /// Carries out an action now. Does nothing if the node does not exist.
+    /// Applies an action immediately. Does nothing if the target node does not exist.
     pub fn act(&mut self, action: &Action) {
         self.all_rest();
         self.carry_out(action);
@@ -74,7 +74,7 @@ impl World {
                 if let Some(h) = self.running(node).filter(|&h| self.hosts[h].paused) {
                     let host = &mut self.hosts[h];
                     host.paused = false;
-                    // The signal interrupts the poll, which then reports no readable sockets. Timers run next.
+                    // The signal interrupts the poll, which then reports no readable sockets, so timers run first.
                     host.timers_first = true;
                     let late = self.plan.host.wake.draw(&mut host.rng);
                     self.emit(h, FactId::NONE, Fact::Resumed);

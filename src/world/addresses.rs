@@ -16,7 +16,7 @@ pub struct Addresses {
 }
 
 impl Addresses {
-    /// Returns the index of the address in the table, or the free index where it would be inserted.
+    /// Returns the index of the bucket that holds the address, or of the empty bucket where it would be inserted.
     fn place(&self, addr: Addr) -> usize {
         let last = self.places.len() - 1;
         let mut place = mix(addr.number()) as usize & last;

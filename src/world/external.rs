@@ -10,8 +10,8 @@ use crate::redis::{DiskWrite, Timer};
 use crate::trace::{FactId, HostId};
 
 impl World {
-    /// Finds the earliest future time, no earlier than `from`, at which no event is due. Runs up to just before it and returns
-    /// it.
+    /// Finds the earliest future time at or after `from` at which no event is due. Runs the simulation until just before that
+    /// time, and returns the time.
     ///
     /// Input injected at such a time gives the same run as if it had been in the plan from the beginning.
     pub fn free_moment(&mut self, from: SimTime) -> SimTime {
@@ -84,7 +84,7 @@ impl World {
         copies.push((host, write));
     }
 
-    /// Starts `node` as a process with this pid, on a host whose process is not running.
+    /// Starts `node` on `host` with the given pid. The host must not have a running process.
     pub fn join(&mut self, host: HostId, node: NodeSpec, pid: u32) {
         let h = &mut self.hosts[host];
         debug_assert!(matches!(h.power, Power::Off | Power::Stopped), "the host is free");

@@ -20,7 +20,7 @@ pub enum Program {
     Admin(Box<Admin>),
     Sentinel(Box<Sentinel>),
     SentinelClient(Box<SentinelClient>),
-    /// The client that writes during a recorded reshard.
+    /// A client that keeps writing during a recorded reshard.
     Setter(Box<Setter>),
     /// Real programs that are connected to the simulation.
     Outside(Box<Outside>),
@@ -112,26 +112,27 @@ impl TimerSlot {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CronTimer {
     pub armed: bool,
-    /// Identifies the current event of the timer. Events of earlier generations are ignored.
+    /// The timer's current generation. Queued events from earlier generations are ignored.
     pub generation: u32,
     /// When the next run of the cron is due.
     pub at: SimTime,
-    /// The kernel's wake-up latency for the next run.
+    /// The kernel's wake-up latency for the next cron run.
     wake: Dur,
     period: Dur,
-    /// The earliest time at which the timer wakes the process for the next run. Other input can wake it before that.
+    /// The earliest time at which the timer wakes the process for the next cron run. Other input can wake it sooner.
     pub(super) look: SimTime,
     /// When the timer's queued event is due. Any cron runs before that are idle, so they need no event.
     pub(super) event: SimTime,
     /// Number of upcoming cron runs known to be idle. Only valid until `idle_until`.
     pub(super) idle_runs: u32,
     idle_until: SimTime,
-    /// Number of times that the timer has been set.
+    /// Number of times the timer has been armed.
     pub(super) runs: u32,
 }
 
 impl CronTimer {
-    /// Returns when the timer fires if the process last polled at `last_poll`. Poll timeouts are whole milliseconds.
+    /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll timeouts are whole
+    /// milliseconds.
     pub fn due(&self, last_poll: SimTime) -> SimTime {
         last_poll + self.at.since(last_poll).ceil_ms() + self.wake
     }
@@ -268,7 +269,7 @@ impl Host {
         self.power == Power::Up
     }
 
-    /// Sets the cron timer after a run that began at `from`.
+    /// Re-arms the cron timer after a cron run that began at `from`.
     ///
     /// redis: ae.c processTimeEvents @7.0.15
     #[inline(always)] // in the loop of `rest`
@@ -282,8 +283,8 @@ impl Host {
         self.cron.runs += 1;
     }
 
-    /// Returns when the cron runs next, unless something else wakes the process first. Each wake-up can make this time
-    /// earlier or later.
+    /// Returns the time of the next cron run, assuming nothing else wakes the process first. Each wake-up can shift this time
+    /// in either direction.
     #[inline]
     pub(crate) fn next_run(&self) -> SimTime {
         self.cron.look.max(self.cron.due(self.last_poll))

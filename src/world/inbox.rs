@@ -46,7 +46,7 @@ pub fn next_input(inbox: &mut Inbox, waits_for: Option<ConnId>) -> Option<(Input
 /// A readable socket.
 #[derive(Clone, Copy)]
 struct Socket {
-    /// Sort key within a round: whether the connection was accepted in the first round, then the index of its first input.
+    /// Sort key within a round, as (whether the connection was accepted in the first round, index of its first input).
     place: (bool, usize),
     /// The event loop iteration in which the socket was last read.
     round: u32,
@@ -65,7 +65,7 @@ impl Socket {
         }
         while self.taken < self.sent {
             let kept = self.taken.saturating_sub(start);
-            // A buffer without room for another 16 KiB grows to twice the size needed.
+            // If the buffer has no room for another 16 KiB, it grows to twice the required size.
             let room = if kept + FIRST_READ <= BUFFER { BUFFER } else { 2 * (kept + FIRST_READ) };
             self.taken = self.taken.saturating_add(room - kept);
             self.round += 1;
@@ -92,8 +92,7 @@ impl Rounds {
         self.work_ns += ns;
         Dur(self.work_ns / 1000 - before)
     }
-    /// Counts an input as read. If it was the last one of its round and another round follows, returns the CPU time of the
-    /// finished round.
+    /// Marks one input as read. If that completes a round and another round follows, returns the completed round's CPU time.
     pub fn read(&mut self) -> Option<Dur> {
         let left = self.left.last_mut()?;
         *left = left.saturating_sub(1);
@@ -109,14 +108,14 @@ impl Rounds {
     }
 }
 
-/// Sorts waiting inputs into the order in which the process reads them. With `reuses_buffer`, the first read of a client fills
-/// a buffer that exists already.
+/// Sorts pending inputs into the order in which the process reads them. If `reuses_buffer` is set, the first read from a client
+/// goes into a preallocated buffer.
 ///
-/// redis: ae.c aeProcessEvents, networking.c readQueryFromClient, cluster.c clusterReadHandler,
-/// clusterAcceptHandler @7.0.15; linux: ep_send_events
+/// redis: ae.c aeProcessEvents, networking.c readQueryFromClient, cluster.c clusterReadHandler, clusterAcceptHandler @7.0.15;
+/// linux: ep_send_events
 ///
-/// deviates: input that arrives during these reads is read after them. Query buffers are assumed to be empty and small, as
-/// they are after a pause. Arguments of 32 KiB and more are read like shorter ones.
+/// deviates: input that arrives during these reads is read after them. Query buffers are assumed to be empty and small, as they
+/// are after a pause. Arguments of 32 KiB and more are read like shorter ones.
 pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
     if inbox.len() < 3 {
         return Rounds::default();
@@ -140,7 +139,7 @@ pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
                         Input::Message { message: message @ Message::Request(_), .. } => {
                             s.read(message.wire_len(), if reuses_buffer { BUFFER } else { FIRST_READ });
                         }
-                        // If there was data first, it takes a separate read to see the EOF.
+                        // If data arrived before the close, the EOF is only seen by a separate read.
                         Input::Closed { .. } if s.sent > 0 => s.round += 1,
                         _ => {}
                     }

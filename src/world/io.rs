@@ -99,7 +99,7 @@ impl World {
         let (host, tag) = (c.hosts[CLIENT], c.tags[CLIENT]);
         self.net.conn_mut(id).establish();
         self.input(host, Input::Connected { conn: id, tag }, FactId::NONE);
-        // Send any data queued during the handshake first, ahead of this turn's data.
+        // Data queued during the handshake goes out ahead of this turn's data.
         if self.net.current(id, generation).is_some()
             && let Some(w) = self.net.take_waiting(id, CLIENT)
         {
@@ -116,7 +116,7 @@ impl World {
         }
     }
 
-    /// Frees the id of a connection. From then on, queued events for the connection are ignored.
+    /// Frees a connection's id. Any events still queued for the connection will be ignored.
     pub(super) fn release(&mut self, id: ConnId) {
         if self.net.conn(id).state() != ConnState::Free {
             self.net.free(id);
@@ -168,7 +168,7 @@ impl World {
 
     /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier messages are queued, or
     /// Nagle's algorithm is waiting for an ACK. If the same write has already sent a segment, appends the message to that
-    /// instead.
+    /// segment instead.
     #[cold]
     fn hold_back(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
@@ -265,7 +265,7 @@ impl World {
         if c.state() != ConnState::Established || c.stuck(CLIENT) || c.acked_at() > self.now {
             return;
         }
-        // Send all waiting data, because it fits into one segment.
+        // All the queued data fits in one segment, so send it at once.
         let Some(w) = self.net.take_waiting(id, CLIENT) else { return };
         self.send_waiting(id, CLIENT, w);
     }
@@ -395,7 +395,7 @@ impl World {
         }
     }
 
-    /// Sends a message on a connection that still has to retransmit lost data, or queues it if TCP cannot send it yet.
+    /// Sends a message on a connection with a retransmission pending, or queues the message if TCP cannot send it yet.
     fn send_on_cut_link(&mut self, id: ConnId, side: usize, flight: Flight, at: SimTime) {
         let c = self.net.conn(id);
         let (from, to, generation, nagle) =

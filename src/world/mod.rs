@@ -63,7 +63,7 @@ use queue::Queue;
 /// An event in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ev {
-    /// A message that `side` sent reaches the kernel of the other end.
+    /// A message sent by `side` reaches the peer's kernel.
     Deliver { conn: ConnId, generation: u16, side: u8, flight: u32 },
     /// A SYN reaches the server.
     Syn { conn: ConnId, generation: u16 },
@@ -71,7 +71,7 @@ pub enum Ev {
     SynAck { conn: ConnId, generation: u16 },
     /// The client learns that its connection was refused.
     Refused { conn: ConnId, generation: u16 },
-    /// The FIN of `side` reaches the other end.
+    /// A FIN sent by `side` reaches the peer.
     Fin { conn: ConnId, generation: u16, side: u8 },
     /// An acknowledgement arrives, so data held back by Nagle's algorithm can be sent.
     Flush { conn: ConnId, generation: u16 },
@@ -85,13 +85,13 @@ pub enum Ev {
     Free { host: HostId, life: u32 },
     /// A process has finished starting up.
     Boot { host: HostId, life: u32 },
-    /// The process of a host is started.
+    /// A host's process is launched.
     Start { host: HostId },
-    /// Checks whether the deployment is formed.
+    /// Time to check whether the deployment has formed.
     Watch,
-    /// The step with this index in the plan is due.
+    /// The plan step with this index is due.
     Step(u32),
-    /// The kernel of the host flushes its page cache to disk.
+    /// The host's kernel flushes its page cache to disk.
     Writeback { host: HostId, life: u32 },
 }
 
@@ -121,7 +121,7 @@ pub struct World {
     former: BTreeMap<Addr, HostId>,
     /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
     unsettled: Option<HostId>,
-    /// When the deployment was formed. The times of the plan's steps are relative to this moment.
+    /// When the deployment was formed. The plan's step times are relative to this.
     pub formed_at: Option<SimTime>,
     pub(crate) waiting: Vec<trigger::Waiting>,
     admin: Option<HostId>,
@@ -140,7 +140,7 @@ pub struct World {
     /// Disk writes that [`World::written`] has not returned yet. `None` if disk writes are not collected.
     copies: Option<Vec<(HostId, DiskWrite)>>,
     boot_model: Quantiles,
-    /// How long another process holds the CPU after the current turn.
+    /// How long another process on the same machine occupies the CPU after the current turn.
     gives_way: Dur,
 }
 
@@ -411,7 +411,7 @@ impl World {
         }
     }
 
-    /// Continues from a shared, newly formed deployment as the run for `seed`. See [`Plan::formations`].
+    /// Turns a shared, newly formed deployment into the run for `seed`. See [`Plan::formations`].
     pub(crate) fn continue_as(&mut self, seed: u64) {
         if seed != self.key {
             self.branch(seed);
@@ -473,7 +473,7 @@ fn machines(plan: &Plan) -> Addresses {
         }
     };
     (0..plan.nodes.len()).for_each(|i| add(i, plan.nodes[i].conf.port));
-    // On one machine, the bus port of a node can equal the client port of another. The client port takes precedence.
+    // On the same machine, one node's bus port can clash with another's client port. The client port takes precedence.
     let has_bus = |node: &plan::NodeSpec| node.conf.cluster_enabled && node.sentinel.is_none();
     let buses = (0..plan.nodes.len()).filter(|&i| has_bus(&plan.nodes[i]));
     buses.for_each(|i| add(i, plan.nodes[i].cport()));

@@ -69,7 +69,7 @@ pub struct Network {
     free_flights: Vec<Flight>,
     /// Messages waiting to be sent or retransmitted, keyed by connection and side.
     waiting: BTreeMap<(ConnId, usize), Waiting>,
-    /// Host pairs `(from, to)` between which packets are dropped, with the trace event of the cut.
+    /// The cut links, keyed by `(from, to)`, each with the trace event that cut it. Packets on these links are dropped.
     pub cuts: BTreeMap<(HostId, HostId), FactId>,
     pub slow: BTreeMap<(HostId, HostId), Dur>,
     key: u64,
@@ -160,7 +160,7 @@ impl Network {
         self.conns.get(id.0 as usize).filter(|c| c.generation == generation && c.is(bit::USED))
     }
 
-    /// Frees the id of a connection and drops its unsent messages.
+    /// Frees a connection's id and drops its unsent messages.
     pub fn free(&mut self, id: ConnId) {
         for side in [CLIENT, SERVER] {
             self.drop_waiting(id, side);
@@ -173,7 +173,7 @@ impl Network {
 
     // ---- messages -------------------------------------------------------------------------------
 
-    /// Stores a message that is being sent.
+    /// Stores an outgoing message and returns its id.
     #[inline]
     pub fn put(&mut self, message: Message, cause: FactId) -> Flight {
         match self.free_flights.pop() {
@@ -204,12 +204,12 @@ impl Network {
         std::mem::replace(&mut self.flights[i as usize].message, Message::Newline)
     }
 
-    /// Returns the queue of unsent messages of `side`. Creates it if needed.
+    /// Returns `side`'s queue of unsent messages, creating it if necessary.
     pub fn waiting_mut(&mut self, id: ConnId, side: usize) -> &mut Waiting {
         self.conn_mut(id).set(bit::WAITING << side, true);
         self.waiting.entry((id, side)).or_default()
     }
-    /// Returns the queue of unsent messages of `side`, if there is one.
+    /// Returns `side`'s queue of unsent messages, if there is one.
     pub fn find_waiting(&mut self, id: ConnId, side: usize) -> Option<&mut Waiting> {
         if !self.conn(id).waiting(side) {
             return None;
@@ -224,7 +224,7 @@ impl Network {
         self.waiting.remove(&(id, side))
     }
 
-    /// Drops the unsent messages of `side`.
+    /// Drops `side`'s unsent messages.
     pub fn drop_waiting(&mut self, id: ConnId, side: usize) {
         let waiting = self.take_waiting(id, side).unwrap_or_default();
         waiting.messages.into_iter().for_each(|flight| drop(self.take(flight)));
@@ -234,7 +234,7 @@ impl Network {
         !self.cuts.is_empty() && self.cuts.contains_key(&(from, to))
     }
 
-    /// Returns when the host finishes sending the data that it has written to the connection so far.
+    /// Returns the time at which the host finishes transmitting everything it has written to the connection so far.
     pub fn sent_by(&self, id: ConnId, host: HostId) -> SimTime {
         let side = self.conn(id).side_of(host);
         self.conn(id).wire_busy[side]
@@ -303,8 +303,8 @@ impl Network {
         if self.model.wakes { LOCAL_ACK } else { self.model.latency.p50() }
     }
 
-    /// If `side` has already sent a segment in this write, returns when it arrives. More messages can join that segment, because all
-    /// messages of a turn are written together, and Nagle's algorithm treats them as one segment.
+    /// If `side` has already sent a segment in this write, returns that segment's arrival time. More messages can join it, because
+    /// all messages of a turn are written together, and Nagle's algorithm treats them as one segment.
     pub fn goes_with(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
         let c = self.conn(id);
         (c.has_nagle(side) && c.acks.on_way > 0 && c.write == write).then_some(c.last_arrival[CLIENT])
@@ -367,7 +367,7 @@ impl Network {
             c.acks.acked_at = now + latency;
             c.acks.delay = 0;
         } else {
-            // If the server sends no data earlier, the delayed-ACK timer sends the acknowledgement.
+            // The delayed-ACK timer sends the ACK, unless the server sends data before then.
             c.acks.acked_at = c.acks.acked_at.min(delayed + latency);
         }
         at_once && c.waiting(CLIENT)
@@ -486,7 +486,7 @@ mod tests {
         let calm = held.iter().skip(8).all(|h| !h);
         assert!(calm, "later packets are acknowledged immediately: {held:?}");
 
-        // A request and reply in mid-stream, after the quick ACKs have been used up.
+        // Exchange a request and a reply mid-stream, after the quick ACKs have been used up.
         l.send(PACKET);
         l.reply();
         l.pass(Dur::ms(6));

@@ -1,4 +1,4 @@
-//! The input of a simulation: deployment, network, clients and steps. Scenario files are translated into it.
+//! The input to a simulation: deployment, network, clients and steps. Scenario files are compiled into a plan.
 
 use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
@@ -176,9 +176,9 @@ impl NodeSpec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
     At(Dur),
-    /// The node starts at a random time within this duration from the start of the run.
+    /// The node starts at a random time between the start of the run and this offset.
     Random(Dur),
-    /// The node starts only when a step starts it. The deployment is formed without this node.
+    /// The node does not start until a step starts it. The deployment forms without it.
     Never,
 }
 
@@ -220,9 +220,9 @@ pub struct ClientPlan {
 pub enum Formation {
     /// The nodes stay independent unless steps connect them.
     None,
-    /// Replicas follow the master in their configuration. The deployment is formed when all are in sync.
+    /// Replicas connect to the master named in their configuration. The deployment is formed once all of them are in sync.
     Replicas,
-    /// `redis-cli --cluster create` with `replicas` replicas per master, as soon as all nodes reply.
+    /// Runs `redis-cli --cluster create` with `replicas` replicas per master, as soon as all nodes respond.
     RedisCli { replicas: u32 },
     /// Sentinels discover the data nodes and each other.
     Sentinel,
@@ -233,7 +233,7 @@ pub enum Formation {
     Seats(Vec<NodeLayout>),
 }
 
-/// The slots and the master of a node.
+/// A node's slots and, for a replica, its master.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeLayout {
     pub slots: crate::slot::SlotSet,
@@ -246,11 +246,11 @@ pub struct NodeLayout {
 pub struct HostModel {
     /// Time to start `redis-server` with an empty dataset.
     pub boot: Quantiles,
-    /// Delay until the kernel wakes a process whose poll timed out.
+    /// The kernel's latency in waking a process whose poll has timed out.
     pub wake: Quantiles,
     /// Duration of one `serverCron` run.
     pub cron: Quantiles,
-    /// Overwriting nodes.conf and syncing it. Packets of the same event loop iteration are sent afterwards.
+    /// Time to overwrite and fsync nodes.conf. Packets from the same event loop iteration are sent only afterwards.
     pub save: Quantiles,
     /// Time to write nodes.conf without an fsync.
     pub write: Quantiles,
@@ -307,28 +307,28 @@ pub enum Action {
     Heal { from: Vec<String>, to: Vec<String> },
     /// Adds latency between the groups, in both directions. Zero restores the normal latency.
     Slow { from: Vec<String>, to: Vec<String>, extra: Dur },
-    /// Changes the node's wall clock.
+    /// Makes the node's wall clock jump by `by_us` microseconds.
     ClockJump { node: String, by_us: i64 },
-    /// Sends a command to a node from its own machine. A word `{n3.id}` is replaced with the current cluster id of n3.
-    /// A command with an empty `node` represents the `after` of a scenario: the following steps with the same time wait for an event.
+    /// Sends a command to a node from its own machine. The word `{n3.id}` is replaced with n3's current cluster id. An empty `node`
+    /// encodes a scenario's `after` trigger, which makes the following steps with the same time wait for an event.
     Command { node: String, words: Vec<String> },
-    /// Runs `redis-cli` with these arguments. `{n3.id}` is replaced with the current cluster id of n3. `answers` are the lines
-    /// of its standard input.
+    /// Runs `redis-cli` with these arguments. `{n3.id}` is replaced with n3's current cluster id. `answers` holds the lines fed
+    /// to its standard input.
     RedisCli { words: Vec<String>, answers: Vec<String> },
-    /// Blocks the event loop of the node, as a slow command does.
+    /// Blocks the node's event loop, as a slow command would.
     Busy { node: String, time: Dur },
-    /// Fills the disk, or frees space again.
+    /// Fills the disk or, if `full` is false, frees up space.
     DiskFull { node: String, full: bool },
     /// Adds `extra` to the duration of each fsync.
     SlowDisk { node: String, extra: Dur },
     /// Makes the node reply to a command with an error. `None` restores the normal replies.
     Error { node: String, command: String, error: Option<String> },
-    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files, and any other path to one of the operator's.
-    /// `{n3.id}` in a path is replaced with the current cluster id of n3.
+    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files; any other path refers to an operator's file.
+    /// `{n3.id}` in a path is replaced with n3's current cluster id.
     Copy { from: String, to: String },
     /// Kills the process and starts it again immediately.
     Restart { node: String, wipe: bool },
-    /// Kills the process and restarts it on a machine with a different address, which takes over its host names and disk.
+    /// Kills the process and restarts it on a machine with a different address. The node keeps its host names and disk.
     Move { node: String, ip: Ipv4Addr, wipe: bool },
     /// Kills the process and restarts it with a different server version.
     Upgrade { node: String, version: Version, wipe: bool },

@@ -1,4 +1,4 @@
-//! Starts and ends processes, and simulates their disks.
+//! Starts and terminates processes, and simulates their disks.
 
 use super::host::{Power, Program, TimerSlot};
 use super::{Ev, World, net, turn::context};
@@ -19,7 +19,7 @@ impl World {
         self.execute(host, pid, cause);
     }
 
-    /// Starts the host's process with this pid.
+    /// Launches the host's process with the given pid.
     pub(super) fn execute(&mut self, host: HostId, pid: u32, cause: FactId) {
         let h = &mut self.hosts[host];
         h.power = Power::Starting;
@@ -79,7 +79,7 @@ impl World {
         self.await_cron(host);
     }
 
-    /// Ends the process. Its kernel closes the connections.
+    /// Terminates the process. The kernel closes its connections.
     pub(super) fn end_process(&mut self, host: HostId, fact: FactId) {
         self.forget_process(host, fact, Power::Stopped);
         for i in 0..self.net.conns.len() {

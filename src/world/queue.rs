@@ -27,7 +27,7 @@ impl Item {
     }
 }
 
-/// Reversed, because a [`BinaryHeap`] pops the greatest item.
+/// The order is reversed, because [`BinaryHeap`] is a max-heap.
 impl Ord for Item {
     fn cmp(&self, other: &Item) -> Ordering {
         other.key().cmp(&self.key())
@@ -48,7 +48,7 @@ impl Eq for Item {}
 #[derive(Clone, Debug, Default)]
 pub struct Queue {
     heap: BinaryHeap<Item>,
-    /// Number of events pushed so far, cron ticks excluded.
+    /// Number of events pushed so far, excluding cron ticks.
     pushed: u64,
 }
 
@@ -59,8 +59,8 @@ impl Queue {
         self.heap.push(Item { at, rank: AFTER_TICKS + self.pushed, ev });
     }
 
-    /// Pushes a tick of the host's cron. Simultaneous ticks are ordered by host id, so the order does not depend on how often a
-    /// cron timer was re-armed.
+    /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order does not depend on how often
+    /// a cron timer was re-armed.
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
         self.heap.push(Item { at, rank: host.0.into(), ev });
     }

@@ -23,7 +23,7 @@ const SYN_TRIES: u8 = 6 + SYN_LINEAR;
 /// 20, and packet captures show 19 or 21 segments after the last acknowledgement.
 const WINDOW: u32 = 19;
 
-/// Returns when a kernel timer fires if it is armed at `now` with a delay of `after`.
+/// Returns the expiry time of a kernel timer that is armed at `now` with a delay of `after`.
 ///
 /// Timers never fire early. Their granularity is 4 ms for delays of up to a quarter of a second, then 32 ms, 256 ms, 2 s and 16
 /// s.
@@ -48,7 +48,7 @@ fn rto(rtt: Dur) -> Dur {
     Dur((RTO_MIN + rtt).0.div_ceil(JIFFY.0) * JIFFY.0)
 }
 
-/// Returns when the next SYN is sent, after `tries` retransmissions. linux: tcp_retransmit_timer, tcp_write_timeout
+/// Returns the time of the next SYN, after `tries` retransmissions. linux: tcp_retransmit_timer, tcp_write_timeout
 pub fn next_syn(now: SimTime, tries: u8) -> SimTime {
     timer(now, Dur(SYN_RTO.0 << tries.saturating_sub(SYN_LINEAR)))
 }
@@ -72,7 +72,7 @@ pub struct Resend {
     probes: bool,
     /// The current retransmission timeout. It doubles with each retransmission.
     rto: Dur,
-    /// Whether the retransmission timeout has expired. New data then waits for an acknowledgement.
+    /// Whether the retransmission timeout has expired. If so, new data is held back until an ACK arrives.
     lost: bool,
     /// When the timer fires.
     pub due: SimTime,

@@ -19,7 +19,7 @@ const SPACING: u64 = 4_000;
 const OPEN: usize = 64;
 /// Approximate memory limit for checkpoints, in bytes.
 const BUDGET: u64 = 192 << 20;
-/// Debug-level facts stop being recorded once the trace has this many facts. At 500 writes a second, that takes an hour.
+/// Debug-level facts are no longer recorded once the trace reaches this length, which takes an hour at 500 writes a second.
 pub const MAX_DEBUG_FACTS: usize = 2_000_000;
 
 /// A run that can be viewed at any point in time. Seeking back restores a checkpoint and replays the events after it.
@@ -33,11 +33,11 @@ pub struct Timeline {
     actions_done: usize,
     /// The user's actions, in chronological order.
     actions: Vec<(SimTime, Action)>,
-    /// All facts up to the latest time that this run has reached.
+    /// Every fact recorded so far, up to the furthest time that this run has reached.
     record: Vec<Event>,
     /// Indices of the commands in `record`.
     commands: Vec<usize>,
-    /// The latest time that this run has reached.
+    /// The furthest simulation time that this run has reached.
     known_to: SimTime,
     formed_at: Option<SimTime>,
     /// Number of facts after which debug facts are no longer recorded: [`MAX_DEBUG_FACTS`], except in tests.
@@ -102,7 +102,7 @@ impl Replay {
     }
 }
 
-/// A saved world. Its facts are in [`Timeline::record`].
+/// A snapshot of the world. Its facts are stored separately, in [`Timeline::record`].
 #[derive(Clone, Debug)]
 struct Checkpoint {
     world: World,
@@ -164,11 +164,11 @@ impl Timeline {
     pub fn record(&self) -> &[Event] {
         &self.record
     }
-    /// Returns the latest time that this run has reached.
+    /// Returns the furthest simulation time that this run has reached.
     pub fn known_to(&self) -> SimTime {
         self.known_to
     }
-    /// Returns when the deployment was formed, if the run has reached that time.
+    /// Returns the time at which the deployment was formed, if the run has got that far.
     pub fn formed_at(&self) -> Option<SimTime> {
         self.formed_at
     }
@@ -271,7 +271,7 @@ impl Timeline {
         self.form(u64::MAX) == Some(true)
     }
 
-    /// Like [`Timeline::run_until_formed`], but returns `None` after about `events` events, which keeps a screen responsive.
+    /// Like [`Timeline::run_until_formed`], but returns `None` after about `events` events so that the UI stays responsive.
     pub fn form(&mut self, events: u64) -> Option<bool> {
         let most = self.now.dispatched().saturating_add(events);
         while self.now.formed_at.is_none() {
@@ -281,7 +281,7 @@ impl Timeline {
             if self.now.dispatched() >= most {
                 return None;
             }
-            // Use small steps, to stop soon after the deployment has formed.
+            // Advance in small steps, so as not to overshoot the time at which the deployment forms.
             let next = self.now.now() + Dur::ms(10);
             self.seek(next);
         }

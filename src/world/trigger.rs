@@ -6,15 +6,15 @@ use crate::base::{Dur, SimTime};
 use crate::trace::happening::{About, Pattern, happening};
 use crate::trace::{Event, FactId, HostId};
 
-/// The event that a step waits for, from the step's time on.
+/// The event that a step waits for. Events before the step's scheduled time do not count.
 ///
-/// Other programs construct and match [`Plan`], [`Step`] and [`Action`], so these cannot get another field or variant. A
-/// trigger is therefore a step of its own: a command for no node. It applies to the steps that follow it with the same time,
-/// up to the next trigger. Read such steps with [`Plan::scheduled`].
+/// Other programs construct and match on [`Plan`], [`Step`] and [`Action`], so adding a field or variant would break them. A
+/// trigger is therefore encoded as a separate step: a command with an empty node name. It applies to the following steps with
+/// the same time, up to the next trigger. Use [`Plan::scheduled`] to decode such steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Trigger {
     pub event: Pattern,
-    /// Time from the event to the action.
+    /// Delay between the event and the action.
     pub by: Dur,
 }
 
@@ -34,18 +34,18 @@ impl Trigger {
     }
 }
 
-/// A step with a trigger, during a run.
+/// The runtime state of a step that has a trigger.
 #[derive(Clone, Debug)]
 pub(crate) struct Waiting {
-    /// Index in the plan's steps.
+    /// Index of the step in the plan.
     pub step: usize,
     pub trigger: Trigger,
-    /// The time of the action. `None` until the event has happened.
+    /// When the action is due. `None` until the trigger event has happened.
     pub due: Option<SimTime>,
 }
 
 impl Plan {
-    /// Returns the steps that do something, each with its index and its trigger.
+    /// Returns each step with its index and trigger, skipping the pseudo-steps that only encode a trigger.
     pub(crate) fn scheduled(&self) -> impl Iterator<Item = (usize, &Step, Option<Trigger>)> {
         let mut last: Option<(Dur, Trigger)> = None;
         self.steps.iter().enumerate().filter_map(move |(i, step)| {
@@ -57,7 +57,7 @@ impl Plan {
         })
     }
 
-    /// Inserts a step without a trigger, in order of time. Returns its index.
+    /// Inserts a step that has no trigger, keeping the steps sorted by time. Returns its index.
     pub(super) fn insert_step(&mut self, at: Dur, action: Action) -> usize {
         let [first, end] =
             [self.steps.partition_point(|s| s.at < at), self.steps.partition_point(|s| s.at <= at)];
@@ -75,7 +75,8 @@ impl Pattern {
         self.subject(w, e).is_some_and(|subject| is(Some(e.host), &self.on) && is(subject, &self.about))
     }
 
-    /// Returns the host that an event is about, if it has one. The outer `None` means that the event is of another kind.
+    /// Returns the host that an event is about, or `Some(None)` if there is none. Returns `None` if the event is not of this
+    /// pattern's kind.
     pub(crate) fn subject(&self, w: &World, e: &Event) -> Option<Option<HostId>> {
         Some(match (happening(self.name())?.read)(&e.fact)? {
             About::Nobody => None,
@@ -90,7 +91,7 @@ impl Pattern {
 }
 
 impl World {
-    /// Schedules the plan's steps. Called when the deployment is formed.
+    /// Schedules the plan's steps. Called once the deployment has formed.
     pub(super) fn schedule_steps(&mut self) {
         for (i, step, trigger) in self.plan.scheduled() {
             match trigger {
@@ -101,15 +102,15 @@ impl World {
         self.names.reports_events = !self.waiting.is_empty();
     }
 
-    /// Returns the steps with their times in this run. Leaves out steps whose event has not happened.
+    /// Returns the steps with their actual times in this run, omitting those whose trigger has not fired.
     pub(crate) fn step_times(&self) -> impl Iterator<Item = (SimTime, &Step)> {
         let timed = self.plan.scheduled().filter(|(.., trigger)| trigger.is_none());
         let timed = timed.map(|(_, step, _)| (self.formed_at.unwrap_or_default() + step.at, step));
         timed.chain(self.waiting.iter().filter_map(|w| Some((w.due?, &self.plan.steps[w.step]))))
     }
 
-    /// Schedules the steps that wait for this event. Changes of the network without a delay are made immediately, so they
-    /// affect the messages that the host sends in the same turn.
+    /// Schedules the steps that are waiting for this event. Network changes with no delay are applied immediately, so they
+    /// affect messages that the host sends in the same turn.
     #[cold]
     pub(super) fn trigger_steps(&mut self, event: FactId) {
         let (Some(e), Some(formed)) = (self.trace.get(event).cloned(), self.formed_at) else { return };

@@ -48,7 +48,7 @@ macro_rules! context {
 }
 pub(super) use context;
 
-/// How often to check whether a socket has sent its data.
+/// How often to check whether a socket has finished sending its queued data.
 const GATE_POLL: Dur = Dur::ms(10);
 
 impl World {
@@ -107,7 +107,7 @@ impl World {
         }
     }
 
-    /// Ends the process if it has a pending exit code. Returns whether it did.
+    /// Terminates the process if it has a pending exit code. Returns true if it was terminated.
     pub(super) fn exit(&mut self, host: HostId) -> bool {
         let Some(code) = self.hosts[host].exiting.take() else { return false };
         let fact = self.emit(host, FactId::NONE, Fact::Exited { code });
@@ -145,7 +145,7 @@ impl World {
         }
     }
 
-    /// Ends the process's blocking call with a timeout.
+    /// Times out the process's blocking call.
     fn blocking_call_timed_out(&mut self, host: HostId) {
         self.hosts[host].timer_mut(Timer::SyncIo).disarm();
         self.turn(host, First::Input(Input::Timer(Timer::SyncIo), FactId::NONE));
@@ -166,7 +166,7 @@ impl World {
         let Some(program) = &mut h.program else { return };
         debug_assert!(self.outbox.is_empty());
         if h.waits_for.take().is_some() {
-            // The turn continues after a blocking call. Its earlier effects have not been applied yet.
+            // The turn is resuming after a blocking call, so restore the effects that were deferred during the call.
             self.outbox.append(&mut h.held);
         }
         let mut cx = context!(self, host, h);
@@ -218,7 +218,7 @@ impl World {
         }
     }
 
-    /// Carries out the effects of a turn.
+    /// Applies the effects of a turn.
     pub(super) fn apply(&mut self, host: HostId) {
         self.begin_write();
         // Output from a round of reads is sent at the end of that round, and all other output at the end of the turn.
@@ -279,8 +279,8 @@ impl World {
         self.plan.host.machine.fsync + self.hosts[host].slow_disk
     }
 
-    /// Makes the process busy for the duration of its turn. Returns the end of each round of reads except the last, and the
-    /// end of the turn. Also triggers the steps that wait for an event of this turn.
+    /// Marks the process as busy for the duration of its turn. Returns the end time of each round of reads except the last, and
+    /// the end time of the turn. Also triggers any steps waiting for an event from this turn.
     #[cold]
     fn spend(&mut self, host: HostId) -> (Vec<SimTime>, SimTime) {
         let mut rounds = Vec::new();
@@ -379,7 +379,7 @@ impl World {
         }
     }
 
-    /// Runs the cron of a host if it is due. Each wake-up since the timer was set can delay it by up to 1 ms, because the
+    /// Runs the host's cron if it is due. Each wake-up since the timer was armed can delay the cron by up to 1 ms, because the
     /// event loop sleeps for whole milliseconds.
     pub(super) fn tick(&mut self, host: HostId, generation: u32) {
         let h = &self.hosts[host];
@@ -441,8 +441,7 @@ impl World {
     }
 }
 
-/// Passes all waiting inputs to the program, in one or more iterations of its event loop. Returns the connections that were
-/// closed.
+/// Passes all pending inputs to the program, in one or more event loop iterations. Returns the connections that were closed.
 #[cold]
 fn read_all(
     program: &mut Program,
@@ -520,7 +519,7 @@ fn is_of(effect: &Effect, waits_for: ConnId) -> bool {
     }
 }
 
-/// Records that the process has read a message. If the sender has data waiting for the ACK, schedules it to be sent.
+/// Records that the process has read a message. If the sender is holding data back until the ACK arrives, schedules a flush.
 fn read(net: &mut Network, queue: &mut Queue, input: &Input, host: HostId, now: SimTime) {
     if let Input::Message { conn, .. } = *input
         && net.read(conn, host, now)

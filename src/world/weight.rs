@@ -1,4 +1,4 @@
-//! Estimates the memory that checkpoints take.
+//! Estimates the memory used by checkpoints.
 
 use super::{World, host::Program};
 use crate::redis::server::Server;
@@ -8,14 +8,14 @@ const HOST: u64 = 8 << 10;
 /// Estimated overhead per key, in bytes. On top of that, each byte of keys and values in a dump file counts as `VALUE` bytes.
 const KEY: u64 = 96;
 const VALUE: u64 = 4;
-/// Estimated bytes that become unshared between two checkpoints for each command executed in between.
+/// Estimated number of bytes that two checkpoints stop sharing for each command executed between them.
 const CHANGE: u64 = 4 << 10;
 
 /// The estimated memory use of one checkpoint. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Weight {
     own: u64,
-    /// Datasets and replication backlogs. Checkpoints share the parts that have not changed.
+    /// Size of the datasets and replication backlogs. Unchanged parts are shared between checkpoints.
     shared: u64,
     /// Number of commands that the servers have executed.
     changes: u64,

@@ -32,7 +32,7 @@ struct Settled {
 #[derive(Clone, Debug, Default)]
 struct Page {
     keys: Vec<Settled>,
-    /// Ranges of lost writes by key. `(a, b)` means all writes after `a`, up to and including `b`.
+    /// Ranges of lost writes for each key. `(a, b)` excludes write `a` and includes write `b`.
     lost: BTreeMap<u32, Vec<(u32, u32)>>,
     lost_by_cause: BTreeMap<Cause, u64>,
     unserved: u64,
@@ -42,7 +42,7 @@ struct Page {
     changes_read: usize,
 }
 
-/// Slots that went from one owner to another at the same moment.
+/// Slots that moved from one owner to another at the same time.
 #[derive(Clone, Debug)]
 struct Cut {
     at: SimTime,
@@ -81,7 +81,7 @@ pub struct Book {
     survived: BTreeMap<HostId, Vec<usize>>,
     /// The dispatched and recorded event counts at the time [`Book::close`] last settled all writes.
     closed: Option<(u64, usize)>,
-    /// Number of applications' writes lost by [`Cause::DiedFirst`] that a replica had which was not promoted.
+    /// Number of application writes lost to [`Cause::DiedFirst`] that had reached a replica other than the promoted one.
     pub(crate) on_other_replica: u64,
 }
 
@@ -420,8 +420,8 @@ impl Page {
         out
     }
 
-    /// Marks as lost the acknowledged writes to a key that do not survive an ownership change. The new owner has the writes up
-    /// to `has`. `back` is set if a former owner got the slot back without an orderly handover.
+    /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The new owner has all writes up
+    /// to number `has`. `back` is set if a former owner regained the slot without an orderly handover.
     fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
         let acked = h.registers[key as usize].acked;
         let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
@@ -437,7 +437,7 @@ impl Page {
         self.keys[key as usize] = Settled { upto: acked, base: has };
     }
 
-    /// Marks the writes after `from`, up to and including `to`, as lost, unless they already were. Returns how many it marked.
+    /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked writes.
     fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
         if from >= to {
             return 0;

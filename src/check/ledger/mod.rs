@@ -28,7 +28,7 @@ pub enum Cause {
     Forced,
     /// A frozen master had not replicated the write when another node took over, or acknowledged it only after waking up.
     Frozen,
-    /// A master acknowledged the write while a network partition separated that master from its successor.
+    /// A master acknowledged the write while partitioned from its successor.
     Partitioned,
     /// A master acknowledged the write after another node had taken over its slot, although the master had no known fault.
     Superseded,
@@ -42,7 +42,8 @@ pub enum Cause {
     OldFile,
     /// A command deleted the written data.
     Deleted,
-    /// An older write to the same key overwrote this one. The client had given up on it, but its kernel retransmitted it.
+    /// An older write to the same key overwrote this one: the client had given up on the older write, but the kernel
+    /// retransmitted it.
     Overtaken,
     /// The loss matches none of the known causes.
     Unexplained,

@@ -66,7 +66,7 @@ impl Owners {
             return Vec::new();
         }
         self.claims.clone_from(&claims);
-        // If epochs are equal, a slot stays with its owner. If it had none, the first claim wins.
+        // On an epoch tie, a slot stays with its current owner. If it has no owner, the first claim wins.
         claims.sort_by_key(|c| std::cmp::Reverse(c.epoch));
         let mut free = SlotSet::from_range(0..=SLOTS - 1);
         let mut moves = Vec::new();

@@ -7,7 +7,7 @@ use crate::explain::{Failover, lengths};
 use crate::lab::stats::{quantile, sorted};
 use crate::world::World;
 
-/// Maximum number of failovers to explain one by one. If there are more, they are summarised.
+/// Maximum number of failovers to explain individually. Larger numbers are summarised.
 pub const MOST_IN_DETAIL: usize = 20;
 /// Maximum number of names in a list.
 const MOST_NAMES: usize = 10;

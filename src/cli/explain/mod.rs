@@ -77,7 +77,7 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
     .map(|()| ExitCode::SUCCESS)
 }
 
-/// Writes the folder of the defect that the scenario shows.
+/// Writes a bug report folder for the defect that the scenario exposes.
 fn report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<ExitCode, String> {
     let programs: Vec<Program> =
         args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
@@ -160,7 +160,7 @@ pub(super) fn failovers(w: &World) -> Vec<Failover> {
     all
 }
 
-/// Returns why the master was not replaced and what would help. Empty if it was replaced.
+/// Returns why the master was not replaced and how to fix that, or an empty list if it was replaced.
 pub(super) fn hindrances(f: &Failover, w: &World) -> Vec<String> {
     if f.winner.is_some() {
         return Vec::new();
@@ -349,7 +349,7 @@ fn why(w: &World, e: &Event) -> Option<String> {
     explain::why_by(&e.fact, &rules, node.conf.cluster_node_timeout)
 }
 
-/// Returns the version rules of a failover's first candidate, or of the old master if there was no candidate.
+/// Returns the rules for the version run by a failover's first candidate, or by the old master if there was no candidate.
 fn rules_of(w: &World, f: &Failover) -> Arc<Rules> {
     let (host, at) =
         f.ballots.first().map_or((f.victim, f.injected_at), |ballot| (ballot.candidate, ballot.started));

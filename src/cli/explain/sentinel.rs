@@ -148,8 +148,8 @@ fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the failover attempts as JSON, along with a table per monitored master that shows which host losses would still
-/// allow a failover. Times are in ms since the event that triggered each attempt.
+/// Returns the failover attempts as JSON, along with a table for each monitored master that shows which hosts can fail without
+/// blocking a failover. Times are in ms since the event that triggered each attempt.
 pub(super) fn as_json(w: &World) -> Value {
     let all = attempts(&w.trace, &w.names, &w.plan);
     let attempts: Vec<Value> = all.iter().map(|a| attempt_json(a, w)).collect();

@@ -1,4 +1,4 @@
-//! Limits on runs that are exported as a page, a picture or a recording. They are checked before the run begins.
+//! Limits on runs exported as a page, a picture or a recording. The limits are checked before the run starts.
 
 use crate::base::Dur;
 use crate::redis::tools::clients::{ClientSpec, workload::Load};

@@ -1,4 +1,5 @@
-//! `slotscope export`: a run as a web page, a web site, a picture or a recording, or its deployment as files for real servers.
+//! `slotscope export`: saves a run as a web page, a website, a picture or a recording, or writes files to deploy it on real
+//! servers.
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -121,7 +122,7 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
         }
         write_home(&home_path, &home)?;
     }
-    // The script is written last, so it exists only if everything else does.
+    // Write the script last, so that it exists only if all other files were written.
     write_whole(&script_path, script(&s.title, &plan).as_bytes())?;
     permit(&script_path, if is_secret { 0o700 } else { 0o755 })?;
     let start = shell_quote(&script_path.to_string_lossy()).into_owned();
@@ -134,7 +135,7 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
     })
 }
 
-/// Checks that an output file is writable, so that a long computation can fail early. `-` is standard output.
+/// Checks that an output file is writable, so that errors surface before a long computation. `-` means standard output.
 pub(super) fn check_out(out: &Path) -> Result<(), String> {
     if out == Path::new("-") { Ok(()) } else { check_writable(out) }
 }

@@ -1,4 +1,5 @@
-//! `slotscope lab budget`: compares timeouts by their outages and unnecessary failovers, and recommends one.
+//! `slotscope lab budget`: compares the outage and the number of unnecessary failovers at different timeouts, and recommends a
+//! timeout.
 
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
@@ -106,7 +107,7 @@ fn text(out: &mut Out, args: &BudgetArgs, judge: Detector, prices: &[Cost], stop
             let (lead, width) = ((from / end * BAR).min(BAR), (at(0.5) / end * BAR).ceil().max(1.0));
             let bar = " ".repeat(lead as usize) + &"#".repeat(width.min(BAR - lead.floor() + 1.0) as usize);
             writeln!(out, "  {name:<15} {bar:<30} {:>9.1} {:>9.1} {:>9.1}", at(0.5), at(0.9), at(0.99))?;
-            // These two phases start at the same time as the next one.
+            // These two phases run concurrently with the next one, so they do not advance `from`.
             if name != "first write" && name != "reconfiguration" {
                 from += at(0.5);
             }

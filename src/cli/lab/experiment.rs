@@ -58,7 +58,7 @@ impl ExperimentArgs {
         self.set.is_empty() && self.sweep.is_empty()
     }
 
-    /// Returns the first option given that is incompatible with scenarios that reproduce a recording, if any.
+    /// Returns the first given option, if any, that cannot be used with a scenario that reproduces a recording.
     pub(super) fn given(&self) -> Option<&'static str> {
         [
             (!self.set.is_empty(), "--set"),
@@ -181,7 +181,7 @@ pub(super) fn run(args: &LabArgs, source: Source) -> Result<ExitCode, String> {
     Ok(if far.is_some() { code } else { held })
 }
 
-/// Runs the missing trials until all are done, the user stops them or the store fails.
+/// Runs the remaining trials. Stops early if the user interrupts or a result cannot be stored.
 fn trials(
     e: &Experiment,
     shard: Shard,

@@ -89,7 +89,7 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
             };
             repeat.run(&s)
         }
-        // Ignore errors in the scenario if an option changes it, because the changed scenario may be valid.
+        // If options modify the scenario, ignore its errors for now, because the modified scenario may be valid.
         Err(e) if args.experiment.changes_nothing() => Err(e.to_string()),
         _ if args.compare.is_some() => {
             Err("only scenarios with an [oracle] table repeat recordings: see scenarios/oracle".into())

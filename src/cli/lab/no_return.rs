@@ -82,7 +82,7 @@ fn text(out: &mut impl Write, (title, seed): (&str, u64), args: &NoReturnArgs, a
     writeln!(out, "{}: {}\n", args.ending, a.seen)?;
     let heading = format!("of {} futures", a.stopped.map_or(args.futures, |s| s.futures_run));
     writeln!(out, "{:>10}  {heading:<BAR$}  {:>4} {:>10}  latest event", "from", "", "95%")?;
-    // Where consecutive branch points have equal odds, show only the first and the last.
+    // Of consecutive branch points with equal odds, show only the first and the last.
     let same = |i: usize| {
         i > 0 && a.moments.get(i - 1..=i + 1).is_some_and(|three| three.iter().all(|m| m.so == three[0].so))
     };

@@ -48,7 +48,7 @@ pub fn run(args: &VersionsArgs) -> ExitCode {
     finish("lab versions", try_run(args))
 }
 
-/// A version, its results, and the rules that account for its difference from the previous row.
+/// A version, its results, and the rules that explain how they differ from the previous row.
 type Row = (Version, Figures, Vec<Cause>);
 
 /// The results for one value of `--killed`, or for the unmodified scenario.

@@ -131,8 +131,8 @@ fn write_text(out: &mut impl Write, scenario: &Scenario, lang: Lang, outcome: &O
     writeln!(out, "digest {digest:016x}  {events} events to {end}s  model {MODEL}")
 }
 
-/// Prints the final cluster health as each node reports it in CLUSTER INFO, omitting nodes that report a healthy cluster. If
-/// many nodes agree, they share one line.
+/// Prints each node's final CLUSTER INFO health, omitting nodes that report a healthy cluster. If many nodes agree, they are
+/// grouped on one line.
 fn write_health(out: &mut impl Write, w: &World) -> io::Result<()> {
     let seen = w.node_hosts().filter_map(|host| {
         let health = w.health(host).filter(|h| h.overall != Overall::Healthy)?;

@@ -37,7 +37,7 @@ pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
     Ok(())
 }
 
-/// Prints events, collapsing similar ones that follow within a second into the first one and a count.
+/// Prints events, collapsing similar events within one second into a single line with a count.
 fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Result<()> {
     let mut groups: Vec<(&Event, usize, SimTime)> = Vec::new();
     let mut latest: Vec<usize> = Vec::new();
@@ -63,7 +63,7 @@ fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Res
     Ok(())
 }
 
-/// Slots that move one by one from one node to another.
+/// Slots that are migrated one at a time between two nodes.
 #[derive(Debug)]
 struct Move {
     pair: (NodeId, NodeId),
@@ -91,8 +91,8 @@ fn pair(e: &Event) -> Option<((NodeId, NodeId), u16)> {
     }
 }
 
-/// Finds slots that move one by one between two nodes, and would otherwise take a line each. Slots that move together, as in
-/// a failover, are not included.
+/// Finds slots that are migrated one at a time between two nodes and would otherwise each take up a line. Ignores slots that
+/// move together, as in a failover.
 fn moves(events: &[&Event]) -> Vec<Move> {
     let mut all: Vec<Move> = Vec::new();
     let mut latest: BTreeMap<(NodeId, NodeId), usize> = BTreeMap::new();

@@ -118,7 +118,7 @@ fn serve_programs(args: &ServeArgs) -> Result<(), String> {
     server.run(&stop).map(drop)
 }
 
-/// Returns the folder in which simulated programs find the address of the user's deployment.
+/// Returns the folder in which simulated programs look up the address of the user's deployment.
 pub(super) fn universe() -> Result<PathBuf, String> {
     let var = |name| std::env::var(name).ok();
     let named = std::env::var_os("SLOTSCOPE_UNIVERSE").map(PathBuf::from);

@@ -31,7 +31,7 @@ const WORDS: &str = "SLOTSCOPE_PROGRAM";
 const INPUT: &str = "SLOTSCOPE_PROGRAM_INPUT";
 /// Environment variable with the version to simulate.
 const VERSION: &str = "SLOTSCOPE_VERSION";
-/// How long to keep retrying to join, in case the previous deployment is still shutting down.
+/// How long to retry joining, in case the previous deployment is still shutting down.
 const ENDS_WITHIN: Duration = Duration::from_secs(10);
 /// Default PID file with `daemonize`. redis: server.h CONFIG_DEFAULT_PID_FILE @7.0.15
 const PID_FILE: &str = "/var/run/redis.pid";
@@ -113,7 +113,7 @@ fn read_line(name: &str, words: &[String]) -> Line {
         line.file = Some(first.clone());
         rest = after;
     }
-    // Whether the next word that starts with `--` is an option. Otherwise, it is the value of the last option.
+    // Whether a following `--` word starts a new option, rather than being the value of the previous one.
     let mut whole = true;
     for (i, word) in rest.iter().enumerate() {
         let next_is_option = rest.get(i + 1).is_none_or(|next| next.starts_with("--"));
@@ -224,7 +224,8 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     }
     std::env::set_current_dir(&conf.dir).map_err(|e| format!("Can't chdir to '{}': {e}", conf.dir))?;
     let log = Log { file: Some(conf.logfile.clone()).filter(|f| !f.is_empty()) };
-    // Catch signals before the port opens. Otherwise one that follows the first reply could be lost, or skip the shutdown.
+    // Install the signal handlers before the port opens. Otherwise, a signal sent right after the first reply could be lost or
+    // bypass the shutdown.
     let signals = Signals::new([SIGHUP, SIGINT, SIGTERM]).map_err(|e| format!("signals: {e}"))?;
     let mut stream = join(settings).inspect_err(|wrong| log.write(wrong))?;
     if let Some(note) = &settings.note {

@@ -6,7 +6,7 @@ use std::{hint::black_box, ops::Range};
 
 use crate::slot::{self, Keys, SLOTS};
 
-/// Keys to hash. `bytes` contains all of them without separators, and `offsets` their boundaries.
+/// Keys to hash. `bytes` holds the concatenated keys, and `offsets` marks their boundaries.
 pub struct Workload {
     pub name: String,
     pub bytes: Vec<u8>,
@@ -28,7 +28,7 @@ impl Workload {
             .expect("the offsets were made from the keys")
     }
 
-    /// Splits the keys into small parts, so that a burst of noise spoils only a few measurements.
+    /// Splits the keys into small chunks, so that a burst of noise affects only a few measurements.
     fn parts(&self) -> Vec<Range<usize>> {
         const PART: usize = 8192;
         (0..self.len()).step_by(PART).map(|first| first..self.len().min(first + PART)).collect()
@@ -186,7 +186,7 @@ pub fn plain_tag(key: &[u8]) -> &[u8] {
 /// Each kernel appears twice, for single keys and for batches.
 pub fn ours() -> Vec<Contender<'static>> {
     let mut all = vec![Contender::single(BASELINE, baseline)];
-    // A closure instead of a function pointer, so that the compiler can inline it like the functions of other crates.
+    // Use a closure rather than a function pointer, so that it can be inlined just like the other crates' functions.
     all.push(Contender::single(slot::PORTABLE.name, |key| slot::PORTABLE.slot(key)));
     for kernel in slot::kernels().into_iter().skip(1) {
         all.push(Contender::single(kernel.name, move |key| kernel.slot(key)));
@@ -203,10 +203,10 @@ pub fn ours() -> Vec<Contender<'static>> {
     all
 }
 
-/// Returns the baseline and the functions of the named kernels, or of all kernels if none is named.
+/// Returns the baseline and the functions of the named kernels, or of all kernels if `names` is empty.
 ///
 /// # Errors
-/// This machine does not support one of the kernels.
+/// Fails if this machine does not support one of the kernels.
 pub fn of_kernels(names: &[String]) -> Result<Vec<Contender<'static>>, String> {
     let known: Vec<&str> = slot::kernels().iter().map(|kernel| kernel.name).collect();
     if let Some(wrong) = names.iter().find(|name| !known.contains(&name.as_str())) {
@@ -231,8 +231,8 @@ pub struct Measured {
     pub ns_per_key: f64,
     /// Speed relative to the baseline.
     pub ratio: f64,
-    /// Number of undisturbed measurements. The keys are measured in parts, and this is the smallest number for any part. If
-    /// fewer than a quarter are undisturbed, `ns_per_key` is based on the least disturbed quarter.
+    /// Number of undisturbed measurements, taking the minimum over all chunks of keys. If fewer than a quarter are undisturbed,
+    /// `ns_per_key` is based on the least disturbed quarter.
     pub calm: usize,
 }
 
@@ -262,7 +262,8 @@ impl Effort {
     }
 }
 
-/// Times a fixed amount of work in nanoseconds. It takes longer if something else runs on the same core.
+/// Returns the time taken by a fixed amount of work, in nanoseconds. The time goes up if something else is running on the same
+/// core.
 fn canary() -> f64 {
     let start = Instant::now();
     let mut lanes = [1u64, 2, 3, 4, 5, 6, 7, 8];
@@ -292,9 +293,8 @@ struct Sample {
     ns: f64,
 }
 
-/// Measures all functions on one workload. The first function is the baseline. The functions take turns in each round, and
-/// measurements count only if nothing else ran on the core, because such disturbances do not slow down all functions
-/// equally.
+/// Benchmarks all functions on one workload, with the first as the baseline. The functions take turns in each round. A
+/// measurement is discarded if something else ran on the core, because interference does not slow all functions equally.
 pub fn measure(workload: &Workload, contenders: &mut [Contender<'_>], effort: Effort) -> Vec<Measured> {
     let mut out = vec![0; workload.len()];
     let parts = workload.parts();

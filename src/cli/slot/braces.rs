@@ -15,8 +15,8 @@ pub struct Proposal {
 const MAX_PARTS: usize = 32;
 
 impl Proposal {
-    /// Puts braces around the longest common part of the keys, preferring parts with a number. Returns `None` if the
-    /// keys are in one slot already, or have no common part.
+    /// Wraps the keys' longest common part in braces, preferring parts that contain a number. Returns `None` if the keys
+    /// already share a slot or have no common part.
     pub fn of(keys: &[&[u8]]) -> Option<Proposal> {
         let first = key_slot(keys.first()?);
         if keys.iter().all(|key| key_slot(key) == first) {

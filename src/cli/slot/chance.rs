@@ -12,14 +12,14 @@ pub fn chi_square(counts: &[u64]) -> Option<(f64, f64)> {
     Some((statistic, upper_gamma((counts.len() - 1) as f64 / 2.0, statistic / 2.0)))
 }
 
-/// Returns the expected number of keys in the fullest of `cells` slots if keys fall at random, with `mean` keys per
-/// slot. This is the expected maximum of independent Poisson counts.
+/// Returns the expected key count of the fullest of `cells` slots if keys are distributed randomly, with `mean` keys per slot
+/// on average. This is the expected maximum of independent Poisson counts.
 pub fn expected_max(mean: f64, cells: u32) -> f64 {
     if mean <= 0.0 {
         return 0.0;
     }
-    // The expected value of the maximum is the sum over m of the probability that it is above m. Far below the mean of one
-    // cell, that probability is practically 1. With more than 50 cells, this holds up to the mean.
+    // E[max] is the sum over m of P(max > m). That probability is practically 1 while m is far below a cell's mean and, with
+    // more than 50 cells, all the way up to the mean.
     let first = if cells > 50 { mean.floor() } else { (mean - 10.0 * mean.sqrt()).max(0.0).floor() };
     let mut sum = first;
     let mut m = first;

@@ -74,7 +74,7 @@ fn lines(list: List<'_>, notes: &mut Vec<String>, threads: NonZeroUsize) -> Resu
     Ok(counted)
 }
 
-/// Returns whether the sample has a header with at least two known columns.
+/// Returns whether the sample has a header with at least two recognised column names.
 fn has_header(sample: &[u8]) -> bool {
     list_shape(sample).header.is_some_and(|h| h.columns.iter().flatten().count() > 1)
 }
@@ -84,7 +84,7 @@ fn is_quoted_table(sample: &[u8]) -> bool {
     sample.trim_ascii_end().contains(&b'\n') && has_header(sample)
 }
 
-/// If a file is clearly not a list of keys, returns a message that says what it is and how to get the keys.
+/// If a file is clearly not a key list, returns a message explaining what kind of file it is and how to extract the keys.
 fn wrong_file(sample: &[u8]) -> Option<String> {
     if sample.starts_with(&[0x1f, 0x8b]) {
         return Some("this file is compressed: use `zcat FILE | slotscope slot --keys -`".into());

@@ -1,4 +1,4 @@
-//! Counts the keys of a list of any size: in blocks, on several threads, and in bounded memory.
+//! Counts the keys in a list of any size, processing it block by block on several threads in bounded memory.
 
 use std::io::{self, Read};
 use std::{num::NonZeroUsize, sync::Mutex};
@@ -90,7 +90,7 @@ struct Source<R> {
 }
 
 impl<R: Read> Source<R> {
-    /// Fills `block` with whole keys. Returns their length in bytes, or 0 at the end.
+    /// Fills `block` with complete keys. Returns their total length in bytes, or 0 at the end of the input.
     fn fill(&mut self, block: &mut Vec<u8>) -> Result<usize, InputError> {
         block.resize(BLOCK_BYTES, 0);
         let mut used = self.take_carry(block);
@@ -294,7 +294,7 @@ impl Counted {
         self.notes.extend(other.notes);
     }
 
-    /// Counts a key. Its length in bytes counts as its size.
+    /// Counts a key, using its length in bytes as its size.
     pub fn add_key(&mut self, key: &[u8]) {
         self.add(key, Load { keys: 1, bytes: key.len() as u64 });
     }

@@ -40,8 +40,8 @@ impl Layout {
         Layout::new((1_usize..).zip(even_split(masters)).map(master).collect())
     }
 
-    /// Reads the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. Also returns a note if
-    /// lines were ignored.
+    /// Reads a nodes.conf, or the output of CLUSTER NODES or `redis-cli --cluster check`. Also returns a note if any lines were
+    /// ignored.
     pub fn from_file(path: &Path) -> Result<(Layout, Option<String>), String> {
         let name = path.display().to_string();
         let text = if path.as_os_str() == "-" {

@@ -1,4 +1,4 @@
-//! Hashes keys that are larger than one input block incrementally, without keeping them in memory.
+//! Incremental hashing of keys that are larger than an input block, so that they need not be held in memory.
 
 use crc::{CRC_16_XMODEM, Crc, Digest, Table};
 use memchr::memchr;
@@ -16,8 +16,7 @@ pub struct LongKey {
     tag: Tag,
 }
 
-/// State of the search for the hash tag: the part between the first `{` and the first `}` after it, unless it is
-/// empty.
+/// State of the search for the hash tag, which is the non-empty text between the first `{` and the next `}`.
 #[derive(Clone)]
 enum Tag {
     Before,

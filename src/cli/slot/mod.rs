@@ -74,7 +74,7 @@ pub struct SlotArgs {
     /// Check that the keys on each line of FILE share a slot (`-` for standard input)
     #[arg(long, value_name = "FILE", conflicts_with = "bench")]
     groups: Option<PathBuf>,
-    /// Number of masters. The slots are split as by `redis-cli --cluster create`
+    /// Number of masters. Slots are split as in `redis-cli --cluster create`
     #[arg(long, value_name = "N", default_value_t = 3, conflicts_with = "nodes",
           value_parser = clap::value_parser!(u16).range(1..=16384))]
     masters: u16,
@@ -269,7 +269,7 @@ fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<u8, Stri
     Ok(if crossing == 0 { 0 } else { FAILED })
 }
 
-/// Prints the notes on how a file was interpreted to stderr.
+/// Prints notes to stderr about how a file was interpreted.
 fn print_notes(path: &Path, notes: &[String]) {
     notes.iter().for_each(|note| complain!("note: {}: {note}", path.display()));
 }

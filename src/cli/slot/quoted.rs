@@ -1,4 +1,4 @@
-//! Strings in double quotes, as redis-cli prints them on a terminal, with --csv and with --json.
+//! Parses double-quoted strings, as printed by redis-cli on a terminal or with --csv or --json.
 
 use std::borrow::Cow;
 use std::io::{BufRead, BufReader, Read};
@@ -116,7 +116,7 @@ fn end_of_string(text: &[u8]) -> Option<usize> {
     }
 }
 
-/// Returns whether a quote that follows `inner` ends the string. It does unless it is escaped.
+/// Returns whether a quote after `inner` closes the string, that is, whether it is unescaped.
 fn is_closed(inner: &[u8]) -> bool {
     inner.iter().rev().take_while(|&&b| b == b'\\').count().is_multiple_of(2)
 }

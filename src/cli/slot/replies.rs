@@ -7,8 +7,8 @@ use super::input::{Counted, InputError, check_length};
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
 
-/// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk strings. Skips SCAN cursors, and
-/// also maps, because HELLO 3 replies with one.
+/// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk strings. Skips SCAN cursors and
+/// maps, such as the reply to HELLO 3.
 pub fn count(input: impl Read) -> Result<Counted, InputError> {
     let mut reader = Resp { input: BufReader::with_capacity(1 << 18, input), at: 0 };
     let mut counted = Counted::default();

@@ -1,4 +1,4 @@
-//! The report on a list of keys, as data for JSON and as text.
+//! The key list report, in JSON and text form.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use crate::slot::{Choice, Load, Measure, MovePlan, SLOTS, SlotSet, even_split, p
 
 pub struct Options {
     pub measure: Measure,
-    /// Allowed deviation of a master's load from the mean, in thousandths of the mean.
+    /// Allowed deviation of a master's load from the mean, in per mille.
     pub permille: u64,
     /// Number of hash tags to list.
     pub top: usize,
@@ -62,9 +62,9 @@ pub struct SlotsReport {
     pub max_slot: u16,
     /// Expected number of keys in the fullest slot if keys are distributed randomly.
     pub expected_max_keys: f64,
-    /// Chi-square statistic that compares the keys per slot with an even distribution. Null if there are no keys.
+    /// Chi-square statistic of the keys per slot against a uniform distribution. Null if there are no keys.
     pub chi_square: Option<f64>,
-    /// Probability that random keys are distributed at least as unevenly.
+    /// Probability that randomly distributed keys would be at least this uneven.
     pub p_value: Option<f64>,
 }
 
@@ -120,9 +120,9 @@ pub struct TagRow {
 pub struct Resize {
     /// Number of masters.
     pub masters: u16,
-    /// Mean load of a master.
+    /// Mean load per master.
     pub mean: u64,
-    /// Load of the fullest master.
+    /// Load of the most heavily loaded master.
     pub max: u64,
     /// Load of the slots that have to move.
     pub moved: u64,
@@ -268,9 +268,9 @@ fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize>
     all
 }
 
-/// Returns the slots of each master after a change to `n` masters, and the slots that move. New masters take the
-/// lowest slots of the masters with the most slots, as with redis-cli. The last masters are removed first, and their
-/// slots go to the masters with the fewest.
+/// Returns each master's slots after resizing to `n` masters, and the slots that move. As in redis-cli, new masters take the
+/// lowest slots from the masters that have the most. When shrinking, the last masters are removed, and their slots go to the
+/// masters that have the fewest.
 fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
     let mut after: Vec<(u16, SlotSet)> = sets.iter().map(|s| (s.len(), s.clone())).collect();
     let mut moved = SlotSet::EMPTY;

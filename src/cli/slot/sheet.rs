@@ -18,8 +18,8 @@ const COLUMNS: [&[&str]; 8] = [
     &["expiry", "ttl", "expires"],
 ];
 
-/// Positions of the [`COLUMNS`] in tables of rdb-tools, which have [`RDB_TOOLS_WIDTH`] columns. rdb-tools does not quote
-/// keys, so a key with commas takes up several cells.
+/// Positions of the [`COLUMNS`] in rdb-tools output, which has [`RDB_TOOLS_WIDTH`] columns. rdb-tools does not quote keys, so a
+/// key that contains commas spans several cells.
 const RDB_TOOLS: [Option<usize>; 8] = [Some(2), None, Some(3), Some(0), Some(1), Some(4), Some(5), Some(7)];
 const RDB_TOOLS_WIDTH: usize = 8;
 
@@ -29,8 +29,8 @@ pub fn list_shape(start: &[u8]) -> Shape {
     Shape::of(start, &COLUMNS, |row| (2..=3).contains(&row.width()) && row.cells().skip(1).all(number))
 }
 
-/// Counts the keys in a CSV table with the columns key, count and bytes. A missing count means 1, and missing bytes mean the
-/// length of the key times the count.
+/// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1, and bytes to the key's length
+/// times the count.
 pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     let (start, input) = super::source::sampled(input)?;
     let shape = list_shape(&start);

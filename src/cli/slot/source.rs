@@ -72,7 +72,7 @@ impl<'a> List<'a> {
         (&self.start, self.whole)
     }
 
-    /// Returns [`End::CrLf`] if every line in the sample ends with a CR and LF.
+    /// Returns [`End::CrLf`] if every line in the sample ends with CRLF.
     pub fn end(&self) -> End {
         let mut ends = memchr::memchr_iter(b'\n', &self.start).peekable();
         let is_crlf = ends.peek().is_some() && ends.all(|end| end > 0 && self.start[end - 1] == b'\r');

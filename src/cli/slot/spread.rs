@@ -1,4 +1,4 @@
-//! Judges how evenly the keys are spread over the masters, from the output of `redis-cli --cluster info`.
+//! Assesses how evenly keys are spread across the masters, based on the output of `redis-cli --cluster info`.
 
 /// A line such as `10.0.0.1:7000 (a1a1a1a1...) -> 5000 keys | 5461 slots | 1 slaves.`
 struct Master<'a> {

@@ -1,4 +1,4 @@
-//! Finds the most frequent hash tags of a stream in bounded memory.
+//! Finds the most frequent hash tags in a stream of keys, using bounded memory.
 
 use crate::slot::Load;
 
@@ -10,12 +10,11 @@ const WAYS: usize = 8;
 /// they have the same slot.
 pub(super) const MAX_TAG_BYTES: usize = 61;
 
-/// Counts tags with the algorithm of Misra and Gries ("Finding repeated elements", Science of Computer Programming 2
-/// (1982)).
+/// Counts tags with the Misra-Gries algorithm ("Finding repeated elements", Science of Computer Programming 2 (1982)).
 ///
-/// The counts are exact until a set is full. A new tag in a full set lowers all eight counts and its own by the smallest of
-/// them. If its own count is still above zero, it replaces a tag whose count is zero. So a count may be too low, by at most
-/// [`TopTags::missed`].
+/// Counts are exact until a set fills up. When a new tag arrives in a full set, the smallest of the nine counts (including its
+/// own) is subtracted from all of them. If the new tag's count is still positive, it evicts a tag whose count is zero. A tag
+/// may therefore be undercounted by up to [`TopTags::missed`].
 pub struct TopTags {
     sets: Vec<Set>,
     total: Load,

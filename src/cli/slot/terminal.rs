@@ -16,7 +16,7 @@ const MAX_LINE_BYTES: u64 = 16 << 20;
 enum Shown<'a> {
     Key {
         key: Cow<'a, [u8]>,
-        /// Number of the item in the outermost list.
+        /// Position of the item in the outermost list.
         number: u32,
         /// Number of nested lists that contain the key.
         depth: u32,
@@ -47,15 +47,15 @@ fn shown(line: &[u8]) -> Shown<'_> {
     if rest.is_empty() || empty || around() { Shown::Nothing { number } } else { Shown::Other }
 }
 
-/// Splits off the number of a list item, such as `12) ` or `12~ `.
+/// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the remaining text.
 fn numbered(text: &[u8]) -> Option<(u32, &[u8])> {
     let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
     let after = text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
     Some((std::str::from_utf8(&text[..digits]).ok()?.parse().ok()?, after.trim_ascii_start()))
 }
 
-/// Returns whether the keys in terminal output are numbered. `None` if the sample is something else or has no keys. `whole`
-/// means that the sample is the whole list.
+/// Returns whether the keys in redis-cli's terminal output are numbered, or `None` if the sample is not terminal output or has
+/// no keys. `whole` is true if the sample is the entire list.
 pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
     let end = if whole { sample.len() } else { memchr::memrchr(b'\n', sample)? };
     let (mut keys, mut has_numbers) = (false, false);
@@ -74,7 +74,7 @@ pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
 pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Counted, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
     let (mut meant, mut as_is) = (Counted::default(), Counted::default());
-    // The first item of a list, if it is a number. It is the cursor of SCAN if the second item is a list.
+    // The first item of a list, if it is a number. If the second item is a list, the number is a SCAN cursor.
     let mut first = None::<Vec<u8>>;
     let mut line = Vec::new();
     for number in 1_u64.. {
@@ -156,8 +156,8 @@ pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
     Ok(counted)
 }
 
-/// Returns the key, and its size in bytes if there is one, in a line such as
-/// `Biggest string found so far '"user:1"' with 5 bytes` or `Hot key '"a"' found so far with counter 3`.
+/// Extracts the key and, if present, its size in bytes from a line such as `Biggest string found so far '"user:1"' with 5
+/// bytes` or `Hot key '"a"' found so far with counter 3`.
 fn named(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     let line = line.trim_ascii();
     let text = match line.strip_prefix(b"[") {

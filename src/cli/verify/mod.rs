@@ -21,7 +21,9 @@ pub(super) mod recording;
 /// each metric of their logs. The exit code is 3 if the two differ.
 #[derive(clap::Args, Debug)]
 pub struct VerifyArgs {
-    /// Scenario file. Both sides run its deployment on 127.0.0.1, with its clients of the kind `writer`
+    /// Scenario file
+    ///
+    /// Its deployment and `writer` clients run both in the simulator and on real servers on 127.0.0.1
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Number of trials on real servers. Each takes as long as the scenario
@@ -45,13 +47,13 @@ pub struct VerifyArgs {
     /// Server to run, such as another redis-server or a valkey-server [default: redis-server from PATH]
     #[arg(long, value_name = "PATH")]
     server: Option<PathBuf>,
-    /// Ports for the servers, including both ends. The cluster bus uses these plus 10000 [default: 12000..21999]
+    /// Inclusive port range for the servers. Bus ports are 10000 higher [default: 12000..21999]
     #[arg(long, value_name = "A..B", value_parser = read_ports)]
     ports: Option<RangeInclusive<u16>>,
     /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]
     #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
     redis_version: Option<Version>,
-    /// Compare with this recording instead of real servers. The scenario must be one of scenarios/oracle
+    /// Compare with this recording instead of real servers. Requires a scenario from scenarios/oracle
     #[arg(long, value_name = "RECORDING", conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "redis_version"])]
     compare: Option<PathBuf>,
     /// Write the --compare result as JSON, with a chart of each metric next to it

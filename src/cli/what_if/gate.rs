@@ -46,7 +46,8 @@ pub(super) struct Tried<'a> {
 }
 
 impl Gate {
-    /// Returns why the condition does not hold, or `None` if it does. `singles` has the result of losing each node, host, rack and zone.
+    /// Returns why the condition is violated, or `None` if it holds. `singles` yields the result of each single node, host, rack or zone
+    /// failure.
     pub(super) fn violated<'a>(&self, mut singles: impl Iterator<Item = Tried<'a>>) -> Option<String> {
         match self {
             Gate::Fatal(most) => {

@@ -27,7 +27,7 @@ pub(super) struct Report<'a> {
 #[derive(Default)]
 pub(super) struct Advice {
     pub commands: Vec<String>,
-    /// Whether a third host is needed. With only two, one of them always holds at least half of the masters.
+    /// Whether a third host is needed. With only two hosts, one of them always runs at least half of the masters.
     pub needs_host: bool,
     /// Masters that own slots but are down. The commands only work once these masters are back.
     pub down: Vec<String>,
@@ -35,8 +35,8 @@ pub(super) struct Advice {
     pub now: usize,
     /// Number of single points of failure before and after the commands, assuming that all masters are up.
     pub fatal: (usize, usize),
-    /// How many former single points of failure were simulated after applying the commands, and how many of those runs ended with all
-    /// slots served.
+    /// The number of former single points of failure that were simulated after applying the commands, and the number of those runs
+    /// that ended with all slots served.
     pub proof: (usize, usize),
     /// The node, host, rack or zone whose temporary failure creates the most new single points of failure, followed by the
     /// first of those and their count.
@@ -56,8 +56,8 @@ pub(super) fn print_version(out: &mut impl Write, version: Version) -> io::Resul
 const CLASSES: [(Class, &str); 3] =
     [(Class::Fatal, "FATAL"), (Class::Degraded, "outage"), (Class::Survivable, "ok")];
 
-/// Prints the number of single and of double losses in each class, and then each class. `lines` describes the first losses
-/// of a class.
+/// Prints the number of single and double failures in each class, followed by the details of each class. `lines` formats the
+/// first few failures in a class.
 pub(super) fn print_losses<C>(
     out: &mut impl Write,
     all: [&[C]; 2],
@@ -79,7 +79,8 @@ pub(super) fn print_losses<C>(
     Ok(())
 }
 
-/// Returns the end of a line about a loss with these sorted outages. Empty if nothing was simulated.
+/// Formats the median and p99 of the sorted `outages` as a suffix for a report line. Returns an empty string if nothing was
+/// simulated.
 pub(super) fn out_for(outages: &[f64]) -> String {
     let both = quantile(outages, 0.5).zip(quantile(outages, 0.99));
     both.map_or(String::new(), |(median, p99)| format!("; out for {} (p99 {})", shown(median), shown(p99)))

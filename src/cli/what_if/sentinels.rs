@@ -17,14 +17,14 @@ use crate::production::what_if::rearrange::{after_failovers, commands, fatal, pr
 use crate::production::what_if::sentinels::{Judged, Part, Watch};
 use crate::production::what_if::survey::Observer as _;
 
-/// The name and the text of the file of `--hosts`.
+/// The name and contents of the `--hosts` file.
 type HostMap = Option<(String, String)>;
 
 /// A failure to examine: the loss of one node, host, rack or zone, or of two at the same time.
 struct Case {
     units: Vec<Unit>,
     judged: Judged,
-    /// Simulated outages in ms, sorted. Empty for double losses, and if there is no failover.
+    /// Simulated outages in ms, sorted. Empty for double failures and for failures that cause no failover.
     outages: Vec<f64>,
 }
 
@@ -37,10 +37,10 @@ struct Advice {
     fatal: usize,
     /// Number of single points of failure after a failover, in the worst case.
     next: usize,
-    /// How many fatal failures the changes fix, and how many of those left a writable master when simulated.
+    /// The number of fatal failures that the changes fix, and how many of those left a writable master in simulation.
     proof: (usize, usize),
-    /// How many simulations took down the new master's host, rack or zone after a failover, and how many of those ended with a
-    /// writable master.
+    /// The number of simulations that took down the new master's host, rack or zone after a failover, and how many of those
+    /// ended with a writable master.
     next_proof: (usize, usize),
 }
 

@@ -64,7 +64,7 @@ pub(super) struct Scene<'a> {
     pub epoch: u64,
     /// Time of the candidate's first event of each kind.
     pub steps: BTreeMap<Kind, SimTime>,
-    /// When each sentinel marked the master as down, and for how many ms the master had been silent by then.
+    /// For each sentinel, when it marked the master as down and how long the master had been silent by then, in ms.
     pub seen_down: Vec<(HostId, SimTime, i64)>,
     pub injected_at: SimTime,
     pub began: SimTime,
@@ -79,7 +79,7 @@ impl Scene<'_> {
     pub fn name(&self, h: HostId) -> String {
         self.s.names.host_name(h).to_string()
     }
-    /// Returns the sentinel event in a trace event, if it is of this kind and about the attempt's group.
+    /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's group.
     pub fn event<'e>(&self, e: &'e Event, kind: Kind) -> Option<&'e SentinelEvent> {
         event(e).filter(|x| x.event == kind && x.group() == Some(self.group))
     }
@@ -100,7 +100,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
     let first = seen_down.first().map_or(e.at, |d| d.1);
     let injected = match manual {
         true => s.cause(id, |f| matches!(f, Fact::Command { .. })),
-        // The master's last fault before the first suspicion, if the master was still unreachable then.
+        // Use the master's last fault before the first suspicion, provided the master was still unreachable at that point.
         false => host.and_then(|h| s.fault(h, first).filter(|_| is_down(s, h, first))),
     };
     let began = e.at;
@@ -109,7 +109,7 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
         Scene { s, group: &group, by, master, epoch, steps, seen_down, injected_at, began, ended, promoted };
     let mut votes = ledger(&scene);
     if manual && !votes.iter().any(|v| v.granted && v.of != by) {
-        // Without COORDINATED, SENTINEL FAILOVER asks nobody for votes, so there are none to show.
+        // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
         votes.clear();
     }
     Some(Attempt {

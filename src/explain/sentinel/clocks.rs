@@ -7,7 +7,7 @@ use crate::trace::sentinel::{Kind, Place, Watched};
 use crate::trace::thought::{DownWhy, SentinelThought};
 use crate::trace::{Event, FactId, HostId};
 
-/// How long a sentinel waits for a replica to follow the new master.
+/// How long a sentinel waits for a replica to start replicating from the new master.
 ///
 /// redis: sentinelFailoverReconfNextSlave, sentinelCheckTiltCondition @7.0.15
 const RECONF_TIMEOUT: Dur = Dur::secs(10);
@@ -63,7 +63,7 @@ fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
     }
 }
 
-/// Adds the timeout of the election, and the delay before the next attempt.
+/// Adds the election timeout and the delay before the next attempt.
 fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
     for (_, e) in window(c) {
         match thought(e) {
@@ -76,7 +76,7 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
                 let what = format!(
                     "time to be elected in epoch {epoch}; counts from a random moment, {start_in_ms} ms after the start"
                 );
-                // Redis counts the timeout from a random moment within the next second, which `due` takes into account.
+                // Redis starts the timeout at a random point within the next second, so measure `due` from there.
                 let due = from + ms(*election_ms);
                 out.push(clock(e.host, "election-timeout", [e.at, due, over.unwrap_or(c.ended)], &what));
                 let due = from + ms(2 * failover_timeout(c, e.host));
@@ -115,7 +115,7 @@ fn own_steps(c: &Scene<'_>, out: &mut Vec<Clock>) {
     }
 }
 
-/// Adds the timer of TILT mode, and the delay before a sentinel reconfigures a replica that reports itself as a master.
+/// Adds the TILT timer, and the delay before a sentinel reconfigures a replica that claims to be a master.
 fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
     let from = before(c.injected_at, TILT);
     for (_, e) in c.s.between(from, c.ended) {

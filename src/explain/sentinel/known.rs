@@ -17,8 +17,8 @@ pub(super) enum When {
     Later,
 }
 
-/// Returns what the sentinels know about each master that they monitor, or monitored at the start. For a sentinel that is
-/// down, this is the content of its configuration file.
+/// Returns what the sentinels know about each master that they monitor or initially monitored. If a sentinel is down, its
+/// configuration file is used instead.
 pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
     let mut out: Vec<Watch> = Vec::new();
     for h in w.node_hosts() {
@@ -48,7 +48,7 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
         let runs = master.is_some_and(|h| w.hosts[h].is_active());
         let has_observers =
             watch.sentinels.iter().any(|s| w.host(&s.name).is_some_and(|h| w.sentinel(h).is_some()));
-        // A sentinel that monitors a running replica by mistake considers it down, although it is not.
+        // A sentinel that mistakenly monitors a replica reports it as down even while it is running.
         let is_replica = master.and_then(|h| w.server(h)).is_some_and(|s| s.repl.is_replica());
         let seems_down = if has_observers { watch.sentinels.iter().any(|s| s.sees_down) } else { !runs };
         watch.is_down = seems_down && !(runs && is_replica);

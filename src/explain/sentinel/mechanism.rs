@@ -73,7 +73,7 @@ fn needless(c: &Scene<'_>, master: Option<HostId>) -> Option<String> {
     Some(text)
 }
 
-/// Explains which sentinel or command made a monitored master a replica.
+/// Explains which sentinel or command demoted a monitored master to a replica.
 fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
     let name = c.name(host);
     let before = |t: SimTime| c.s.events(SimTime::ZERO, t).rev();
@@ -117,7 +117,7 @@ fn demoted(c: &Scene<'_>, host: HostId, until: SimTime) -> String {
     text
 }
 
-/// Returns the epoch of the sentinel's last failover before `until`, if it promoted the node at `to`.
+/// Returns the epoch of the sentinel's last failover before `until`, provided that failover promoted the node at `to`.
 fn led(c: &Scene<'_>, by: HostId, until: SimTime, to: Place) -> Option<u64> {
     let mut own = c.s.events(SimTime::ZERO, until).rev().filter(|e| e.host == by).filter_map(event);
     let promoted = own.find(|x| x.event == Kind::Promoted)?.about.as_ref()?.at;

@@ -88,8 +88,8 @@ pub enum Outcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vote {
     pub of: HostId,
-    /// When the sentinel voted in this epoch, for any candidate, or else when it refused to vote for this candidate. `None` if
-    /// it did neither.
+    /// When the sentinel cast its vote in this epoch (for any candidate), or else when it refused this candidate's request.
+    /// `None` if it did neither.
     pub at: Option<SimTime>,
     /// Whether the sentinel voted for the candidate.
     pub granted: bool,

@@ -12,8 +12,8 @@ use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
 
-/// Maximum number of hosts for which the table covers every combination of failures. Above it, only single and double failures
-/// are shown.
+/// Maximum number of hosts for which the table covers every combination of failures. With more hosts, it shows only single and
+/// double failures.
 const ALL_SUBSETS: usize = 5;
 
 /// The hosts of a monitored master, its replicas and its sentinels, and the effects of losing these hosts.
@@ -62,8 +62,8 @@ impl Row {
     }
 }
 
-/// Returns how losing hosts would affect each monitored master. Ignores the plan's steps, and assumes that the sentinels
-/// already know each other and all replicas.
+/// Returns how host failures would affect each monitored master. Ignores the plan's steps and assumes that the sentinels have
+/// already discovered each other and all replicas.
 pub fn placements(plan: &Plan) -> Vec<Placement> {
     let plan = Plan { steps: Vec::new(), formation: Formation::Sentinel, ..plan.clone() };
     let mut w = World::new(Arc::new(plan), 1, Level::Headline);
@@ -85,7 +85,7 @@ fn is_at(n: &NodeSpec, host: &str, port: u16) -> bool {
     n.is_at(address::host(host), port)
 }
 
-/// Returns the sentinels that monitor a replica by mistake, as triples of sentinel, replica and the replica's master.
+/// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly monitors a replica.
 pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     let data = || nodes.iter().filter(|n| n.sentinel.is_none());
     let mut out = Vec::new();

@@ -35,9 +35,9 @@ pub use setup::{SCENARIOS, Setup};
 // and with 24 nodes) and are not derived from recordings.
 /// Time for a short command and its reply: CLUSTER INFO, INFO replication, SADD.
 const REQUEST: Quantiles = Quantiles::new(70, 125, 280, 1200, 4000);
-/// Time for a command and its reply if both the script and the server were asleep, so that the kernel has to wake them. The
-/// median was measured with 48 commands, and the spread with 600 more on a slower machine, while writers and probers were
-/// running. A second command to the same server takes half as long.
+/// Round-trip time of a command when both the script and the server are asleep and must be woken by the kernel. The median
+/// comes from 48 commands, and the spread from 600 more on a slower machine with writers and probers running. A second command
+/// to the same server takes half as long.
 const REQUEST_AFTER_SLEEP: Quantiles = Quantiles::new(115, 285, 485, 750, 2000);
 /// Half of [`REQUEST_AFTER_SLEEP`]: the time for either the command or its reply.
 const HALF_AFTER_SLEEP: Quantiles = Quantiles::new(57, 142, 242, 375, 1000);
@@ -88,12 +88,12 @@ struct Recorder<'a> {
     view_ok: BTreeMap<HostId, f64>,
     /// Overrides `LOGS` as the duration of the next log read. Used for a trial's first read and during a takeover.
     fresh_logs: Option<Dur>,
-    /// Fixes, for one server, whether it shares the script's processor and so is blocked by the script's next computation. For
-    /// all other servers, this is decided at random.
+    /// Pins whether one server shares the script's processor and is therefore blocked by the script's next computation. For all
+    /// other servers, this is decided at random.
     beside: Option<(HostId, bool)>,
     /// The script has read the log lines of all events before this index.
     read_until: usize,
-    /// In scenario S11, the time from the start of the run until the script has started all servers. Otherwise zero.
+    /// In S11, how long the script took to launch all servers, measured from the start of the run. Zero in other scenarios.
     executed: Dur,
 }
 
@@ -109,7 +109,8 @@ impl<'a> Recorder<'a> {
         let forming = plan.nodes.iter_mut().filter(|n| n.start.is_by_itself());
         let mut executed = Dur::ZERO;
         if o.scenario == "S11" {
-            // These servers start only once. The module `start` already simulates their whole start-up, so the host adds no time.
+            // These servers start only once, and the `start` module already simulates their entire start-up, so set the host's
+            // boot time to zero.
             plan.host.boot = Quantiles::new(0, 0, 0, 0, 0);
             let mut forming: Vec<_> = forming.collect();
             let started = start::servers(forming.len(), &mut rng);
@@ -264,8 +265,7 @@ impl<'a> Recorder<'a> {
         let promotes = |f: &Fact| matches!(f, Fact::ElectionWon { .. } | Fact::TakingOver);
         self.log().take(count).find(|(t, _, f)| *t >= self.t0 - 1.0 && promotes(f)).map(|(_, h, _)| h)
     }
-    /// Returns each change of `cluster_state` that the node logged since `after`: its time in ms, and whether the new state is
-    /// ok.
+    /// Returns the node's logged `cluster_state` changes since `after`, as `(time in ms, is ok)` pairs.
     fn states(&self, h: HostId, after: f64) -> Vec<(f64, bool)> {
         let own = self.log().filter(|(t, x, _)| *t >= after - 1.0 && *x == h);
         own.filter_map(|(t, _, f)| if let Fact::StateChanged { ok } = f { Some((t, *ok)) } else { None })
@@ -317,7 +317,7 @@ impl<'a> Recorder<'a> {
         let found = changes.iter().enumerate().find(|&(i, &(t, ok))| ok && (t >= after || lasts(i)));
         found.map(|(_, (t, _))| t.max(after))
     }
-    /// Returns the total time since `after` during which the node rejected writes. An outage that hasn't ended doesn't count.
+    /// Returns the total time in ms since `after` during which the node rejected writes, excluding any ongoing outage.
     fn down_ms(&self, node: HostId, after: f64) -> f64 {
         let (mut total, mut bad) = (0.0, None::<f64>);
         for (t, ok) in self.prober_changes(node) {
@@ -464,7 +464,7 @@ impl<'a> Recorder<'a> {
         self.first(self.t0, |h, f| h == by && matches!(f, Fact::Pfail { node } if *node == id))
     }
 
-    /// Returns the log time in ms at which each node of `by` first marked `victim` as failed since `after`, if it did.
+    /// For each node in `by` that marked `victim` as failed since `after`, returns the log time in ms at which it first did so.
     fn fail_times(&self, victim: HostId, by: &[HostId], after: f64) -> Vec<f64> {
         let id = self.about(victim);
         let fails = |f: &Fact| matches!(f, Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } if *node == id);
@@ -545,7 +545,7 @@ impl<'a> Recorder<'a> {
         let mut up = None;
         while self.now() < end {
             if self.w.server(node).is_some() {
-                // Send a real INFO, because a command wakes the server, and this delays the server's timers.
+                // Actually send INFO, because any command wakes the server and thereby delays its timers.
                 self.w.command_from_local_process(node, &["INFO", "replication"], Dur::ZERO);
             }
             self.takes(REQUEST_AFTER_SLEEP);
@@ -565,7 +565,7 @@ impl<'a> Recorder<'a> {
         [ready, demoted, synced.last().copied().or(up)]
     }
 
-    /// Stores how many acknowledged writes the new master lacks, if there is a new master.
+    /// Records how many acknowledged writes are missing from the new master, if there is one.
     fn put_lost_writes(&mut self) {
         let Some(new) = self.promoted() else { return };
         let value = self.w.server(new).and_then(|s| s.db.get(self.wkey.as_bytes()));

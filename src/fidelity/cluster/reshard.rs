@@ -18,8 +18,8 @@ pub struct Load {
     pub slots: u32,
     pub keys_per_slot: u32,
     pub value_size: u32,
-    /// Whether a second client writes to the slot that is being moved. Early recordings have no such client, and name some of
-    /// their metrics differently.
+    /// Whether a second client writes to the slot being migrated. Early recordings lack this client and use different names for
+    /// some metrics.
     pub chaser: bool,
 }
 
@@ -89,7 +89,7 @@ impl Recorder<'_> {
         self.sleep(1000.0);
     }
 
-    /// Returns the settings of a client that writes to the lowest slots of the source.
+    /// Returns the settings for a client that writes to the source node's lowest slots.
     fn spec(&self, source: HostId) -> Spec {
         let load = self.o.load;
         let bus = self.w.bus(source).expect("a master runs");
@@ -136,7 +136,8 @@ impl Recorder<'_> {
         }
     }
 
-    /// Waits until all nodes know the new owner of all moved slots. Returns when the last node learned it, or `None` after 30 s.
+    /// Waits until every node knows the new owner of all moved slots. Returns the time at which the last node found out, or
+    /// `None` after a 30 s timeout.
     fn agreement(&mut self, target: HostId, spec: &Spec) -> Option<f64> {
         let id = self.about(target);
         let mut left = self.nodes.clone();

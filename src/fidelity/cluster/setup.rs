@@ -42,8 +42,8 @@ pub struct Setup {
 /// How long the script takes from reading the clock to executing a server, in ms.
 const SCRIPT_EXEC_MS: f64 = 0.3;
 
-/// Time in ms from when a restarted master accepts connections until it learns of the new owner of its slots. This is the median
-/// of 105 restarts in recordings of Redis 7.0.15.
+/// Time in ms between a restarted master accepting connections and learning who now owns its slots. This is the median of 105
+/// restarts recorded with Redis 7.0.15.
 const HEARS_MS: f64 = 2.0;
 
 /// The recorder scenarios that the simulator can reproduce.
@@ -118,7 +118,7 @@ impl Setup {
         let (said, later) =
             if self.unread.ready { ("demoted_after_restart", HEARS_MS) } else { ("ready_after_", 0.0) };
         for v in recorded.variants.values() {
-            // The names of the counters show whether the recording had a second client.
+            // Infer from the metric names whether the recording had a second client.
             self.load.chaser = !v.metrics.contains_key("writes_ok_during");
             let starts = v.metrics.iter().filter(|(name, _)| name.contains(said));
             ms.extend(starts.flat_map(|(_, values)| values).map(|ms| ms - later));
@@ -168,7 +168,7 @@ impl Setup {
             NodeSpec { ip, start, ..NodeSpec::new(format!("n{i}"), conf) }
         };
         let mut plan = empty_plan(&self.base, &self.scenario, (1..=n).map(node).collect());
-        // The recorded nodes kept their files in memory.
+        // The recorded nodes kept their files on an in-memory file system.
         plan.host.machine.replace = Dur::ZERO;
         if !matches!(self.scenario.as_str(), "S8" | "S11") {
             plan.formation = Formation::RedisCli { replicas: self.replicas };
@@ -176,12 +176,11 @@ impl Setup {
         plan
     }
 
-    /// Runs several trials on the same cluster, like a job of the recorder. Each trial starts from the state that the
-    /// previous one left, with the same clocks and cron phases. S11 creates a new cluster for each trial. Variant and victim
-    /// depend on the trial's number, as in the recorder.
+    /// Runs several trials on the same cluster, like one recorder job. Each trial starts from the state left by the previous
+    /// one, with the same clocks and cron phases. S11 creates a new cluster for each trial. As in the recorder, the trial
+    /// number determines the variant and the victim.
     ///
-    /// The trials have the numbers `first`, `first + stride` and so on. The series ends early if the cluster doesn't become
-    /// stable.
+    /// Trials are numbered `first`, `first + stride` and so on. The series ends early if the cluster fails to stabilise.
     pub fn series(&self, first: u64, stride: u64, count: u64, seed: u64) -> Vec<Trial> {
         let mut r = Recorder::new(self, seed);
         let mut out = Vec::new();

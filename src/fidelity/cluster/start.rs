@@ -8,9 +8,8 @@
 
 use crate::base::{Dur, Quantiles, Rng};
 
-/// Processor time from exec to the end of start-up, in microseconds. From the scheduler's statistics of 132 servers that
-/// were started in groups of 6 or 24. A server that starts alone needs only 7.7 ms, because it does not share the
-/// processors' caches with others.
+/// CPU time from exec to the end of start-up, in microseconds. Taken from the scheduler statistics of 132 servers started in
+/// groups of 6 or 24. A server that starts alone needs only 7.7 ms, because it has the CPU caches to itself.
 const BOOT: Quantiles = Quantiles::new(7100, 9500, 10_900, 11_700, 12_000);
 /// Processor time that the script needs to fork one server, in microseconds.
 const FORK: i64 = 200;
@@ -27,7 +26,7 @@ const STEP: i64 = 100;
 #[derive(Clone, Copy)]
 struct Task {
     server: Option<usize>,
-    /// Virtual runtime: the processor time so far. A new task starts with the average.
+    /// Virtual runtime: the CPU time used so far. A new task starts at the average.
     had: i64,
     /// Deadline: the virtual runtime at which the time slice ends.
     until: i64,

@@ -1,5 +1,5 @@
-//! Log lines that the recorder doesn't recognise. The recorder was written for Redis 7.0, and later versions changed some
-//! lines. In recordings of these versions, it looks as if the events in these lines never happened.
+//! Log lines that the recorder doesn't recognise. It was written for Redis 7.0, and later versions reworded some lines, so the
+//! corresponding events are missing from recordings of those versions.
 
 use serde::Deserialize;
 

@@ -23,7 +23,7 @@ pub struct Home {
 /// File name of the script that starts and stops the servers.
 pub const SCRIPT: &str = "deploy.sh";
 
-/// Directives that this module sets or omits itself, overriding the scenario.
+/// Directives that this module controls, regardless of the scenario's settings.
 const DECIDED: [&str; 13] = [
     "port",
     "cluster-port",
@@ -70,8 +70,8 @@ fn conf(n: &NodeSpec) -> String {
     out + &directives(n)
 }
 
-/// Returns the lines for all directives that the node's version knows and that differ from their defaults, except for
-/// [`DECIDED`]. For a sentinel, also returns its `sentinel` lines.
+/// Returns a line for each directive that has a non-default value and is supported by the node's version, except those in
+/// [`DECIDED`]. For a sentinel, also includes its `sentinel` lines.
 pub(super) fn directives(n: &NodeSpec) -> String {
     let mut out = String::new();
     let mut known = (*n.conf).clone();

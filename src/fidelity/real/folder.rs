@@ -45,7 +45,8 @@ pub(crate) fn write(
     Ok(script.left_out.is_empty())
 }
 
-/// Completes the sentence about the trials that showed the defect, with their lost writes and the output of the first one.
+/// Returns the end of the sentence on how many trials reproduced the defect, followed by their lost write counts and the first
+/// trial's output.
 fn evidence(outputs: &[String]) -> String {
     let Some(first) = outputs.first() else { return " showed the defect.".into() };
     let lost = outputs.iter().filter_map(|text| text.split_once("Lost writes: ")?.1.split(' ').next());

@@ -56,7 +56,7 @@ pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     });
     plan.network = NetModel::LOOPBACK;
     if plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
-        // The real nodes keep their files in memory.
+        // The real nodes keep their files on an in-memory file system.
         plan.host.machine.replace = Dur::ZERO;
     }
     plan
@@ -161,7 +161,7 @@ fn sentinel(s: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
     s
 }
 
-/// Replaces the nodes' addresses in the words of a command. An address is either one word (`IP:PORT`) or two (`IP PORT`).
+/// Rewrites the node addresses in a command's arguments. An address is either one argument (`IP:PORT`) or two (`IP PORT`).
 fn readdressed(words: &[String], moves: &[(Addr, Addr)]) -> Vec<String> {
     let mut out: Vec<String> = words.to_vec();
     for i in 0..out.len() {

@@ -24,7 +24,7 @@ use crate::world::plan::{Action, Plan};
 /// A step of the scenario, and when it was executed.
 #[derive(Clone, Debug)]
 pub struct TimedAction {
-    /// When the step was executed, in microseconds since the epoch, by the same clock as the times in the logs.
+    /// Execution time in microseconds since the epoch, on the same clock as the log timestamps.
     pub clock: u64,
     pub action: Action,
 }
@@ -76,8 +76,8 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     Ok(m)
 }
 
-/// Returns the initial master of each replica, taken from the log line `Connecting to MASTER` (or `PRIMARY`). After
-/// CLUSTER FAILOVER FORCE, this shows which master was replaced, because Redis doesn't log it.
+/// Returns each replica's initial master, taken from the log line `Connecting to MASTER` (or `PRIMARY`). This is needed because
+/// Redis doesn't log which master a CLUSTER FAILOVER FORCE replaced.
 fn masters(plan: &Plan, logs: &[Log]) -> Vec<(String, String)> {
     let of = |log: &Log| {
         let said = log.text.lines().find_map(|line| {

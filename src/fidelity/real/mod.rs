@@ -1,9 +1,10 @@
-//! Runs a scenario on real servers on loopback, to compare it with the simulator.
+//! Runs a scenario on real servers on loopback, for comparison with the simulator.
 //!
 //! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration files, [`servers`] starts and stops the
-//! processes, and [`trial`] runs the scenario on both sides. [`measure`](mod@measure) gets the metrics of both from their
-//! logs, with [`crate::production::ingest`]. `proxy` slows down and cuts links, and `writer` is the client of real servers.
-//! `folder` writes the report of a defect, and `script` the shell script in it. Read first: [`Subject`], then [`trial`].
+//! processes, and [`trial`] runs the scenario on real servers and in the simulator. [`measure`](mod@measure) extracts the
+//! metrics of both runs from their logs, using [`crate::production::ingest`]. `proxy` slows and cuts links, and `writer` sends
+//! writes to the real servers. `folder` writes a bug report folder, and `script` generates its shell script. Start with
+//! [`Subject`], then [`trial`].
 
 pub mod files;
 pub(crate) mod folder;

@@ -1,8 +1,8 @@
-//! A proxy that holds back messages between real servers, to slow down or cut their links.
+//! A proxy that delays traffic between real servers to simulate slow or cut links.
 //!
-//! The proxy listens at the nodes' addresses on 127.0.0.1, and each server announces that address. The server itself listens at
-//! a loopback address of its own and connects from there, so the proxy knows both ends of each connection. This covers the
-//! cluster bus, replication and sentinels. Like TCP, a cut link loses nothing: its messages arrive when it is healed.
+//! The proxy listens on the nodes' ports on 127.0.0.1, which is the address that each server announces. Each server actually
+//! binds to, and connects from, its own loopback address, so the proxy can identify both ends of a connection. This covers the
+//! cluster bus, replication and sentinels. As with TCP, a cut link loses no data: messages are delivered once it heals.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{ErrorKind, Read, Write};
@@ -16,10 +16,10 @@ use crate::world::plan::{Action, Plan};
 
 /// Maximum number of nodes. Each connection between two of them needs two threads and two file descriptors.
 pub(super) const MAX_NODES: usize = 15;
-/// Interval for checking whether a cut link is healed.
+/// How often to check whether a cut link has been healed.
 const POLL: Duration = Duration::from_millis(5);
 
-/// The names of a sender and a receiver.
+/// A directed link, as (sender name, receiver name).
 type Link = (String, String);
 
 #[derive(Default)]
@@ -38,18 +38,19 @@ pub(super) struct Proxy {
     listeners: Vec<(SocketAddr, JoinHandle<()>)>,
 }
 
-/// Returns whether a step of the plan changes a link.
+/// Returns whether the plan needs a proxy, that is, whether any step cuts or slows a link.
 pub(super) fn is_needed(plan: &Plan) -> bool {
     plan.steps.iter().any(|step| matches!(step.action, Action::Cut { .. } | Action::Slow { .. }))
 }
 
-/// Returns the address at which the server of node `i` listens.
+/// Returns the dedicated loopback address that node `i` binds to.
 fn own_ip(i: usize) -> Ipv4Addr {
     Ipv4Addr::new(127, 0, 2, i as u8 + 1)
 }
 
 impl Proxy {
-    /// Starts a proxy in front of all nodes, and moves their configuration files in `homes` to their own addresses.
+    /// Starts a proxy in front of all nodes, and edits the configuration files in `homes` so that each node binds to its own
+    /// loopback address.
     pub(super) fn start(plan: &Plan, homes: &mut [Home]) -> Result<Proxy, String> {
         let mut proxy = Proxy::default();
         let names: BTreeMap<IpAddr, String> =
@@ -82,7 +83,8 @@ impl Proxy {
         self.listen(0, (own_ip(i), plan.nodes[i].conf.port).into(), move |_| link.clone())
     }
 
-    /// Forwards the connections to a port of 127.0.0.1, and returns its address. `link` names the ends of a connection from an IP.
+    /// Listens on `port` on 127.0.0.1 and forwards connections to `to`. Returns the listening address. `link` maps a peer's IP
+    /// address to the names of the connection's endpoints.
     #[allow(clippy::disallowed_methods)] // these threads serve real sockets, not a simulated world
     fn listen(
         &mut self,
@@ -127,11 +129,11 @@ impl Proxy {
 }
 
 impl Drop for Proxy {
-    /// Frees the ports. Open connections end with their servers.
+    /// Releases the ports. Open connections are closed when their servers exit.
     fn drop(&mut self) {
         *self.network.state() = State { is_closed: true, ..State::default() };
         for (at, thread) in self.listeners.drain(..) {
-            // A connection wakes the thread.
+            // Connect to the listener to unblock `accept`, so that the thread can exit.
             if !thread.is_finished() && TcpStream::connect(at).is_ok() {
                 let _ = thread.join();
             }
@@ -152,7 +154,7 @@ impl Network {
         self.state().slow.get(link).copied().unwrap_or_default()
     }
 
-    /// Connects a client to the server at `to`, and forwards both directions until one side closes.
+    /// Connects a client to the server at `to`, and relays traffic in both directions until either side closes.
     fn connect(&self, client: &TcpStream, to: SocketAddr, link: &Link) {
         let back = (link.1.clone(), link.0.clone());
         // The TCP handshake needs a round trip.
@@ -167,10 +169,10 @@ impl Network {
         });
     }
 
-    /// Forwards each message when its delay is over and the link is not cut, in the original order.
+    /// Forwards messages in order, holding each one until its delay has elapsed and the link is up.
     fn forward(&self, mut from: &TcpStream, mut to: &TcpStream, link: &Link) {
         let _ = to.set_nodelay(true);
-        // An empty message is the end of the connection.
+        // An empty message marks the end of the connection.
         let mut held: VecDeque<(Instant, Vec<u8>)> = VecDeque::new();
         let mut bytes = vec![0; 65_536];
         loop {

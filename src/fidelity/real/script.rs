@@ -23,7 +23,7 @@ use crate::trace::{Fact, Level};
 use crate::world::World;
 use crate::world::plan::{Action, ClockSpec, Formation, NodeSpec, Plan, Step};
 
-/// Number of trials that run at the same time. They mostly wait.
+/// Number of trials to run concurrently. They spend most of their time waiting.
 const AT_ONCE: u64 = 5;
 
 /// A reproduction script, with descriptions of the steps and clock errors that it cannot reproduce.
@@ -31,12 +31,12 @@ const AT_ONCE: u64 = 5;
 pub(crate) struct Script {
     pub text: String,
     pub left_out: Vec<String>,
-    /// Says how the script recognises the defect, in one or two sentences.
+    /// One or two sentences that describe how the script detects the defect.
     pub criterion: String,
 }
 
-/// Returns a script that forms the deployment at these ports, repeats the steps and then looks for the defect, which violates
-/// the invariants in `broken`.
+/// Returns a script that forms the deployment on these ports, replays the steps and then checks for the defect. `broken` lists
+/// the invariants that the defect violates.
 pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
     let (plan, outcome) = (placed(&s.plan, ports), hunt::run(s));
     let mut formed = World::new(s.plan.clone(), s.seed, Level::Headline);
@@ -102,8 +102,8 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
     Script { text, left_out, criterion }
 }
 
-/// Returns the commands that replace the scenario's clients. Each data node gets a writer with a key of the node's shard.
-/// Together, the writers of the masters have the rate of the simulated clients.
+/// Returns shell commands that stand in for the scenario's clients. Each data node gets a writer that uses a key in its shard.
+/// The combined write rate to the masters matches that of the simulated clients.
 fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> String {
     if s.plan.clients.is_empty() {
         return String::new();
@@ -124,7 +124,7 @@ fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> Stri
     fill(WRITERS, &[("@INTERVAL@", &interval), ("@STARTS@", &starts)])
 }
 
-/// Replaces the placeholders of a template. Placeholders inside the values are not replaced.
+/// Fills in a template's placeholders. Placeholders that occur inside the values are left as they are.
 fn fill(mut template: &str, values: &[(&str, &str)]) -> String {
     let mut out = String::new();
     for (mark, value) in values {
@@ -135,8 +135,8 @@ fn fill(mut template: &str, values: &[(&str, &str)]) -> String {
     out + template
 }
 
-/// Runs the script of a defect on real servers with the executable `server`. Returns its output for each trial in which the
-/// defect occurred.
+/// Runs a defect's reproduction script against the executable `server`. Returns the script's output for each trial that
+/// reproduced the defect.
 ///
 /// # Errors
 /// If the script fails in every trial, or if `stop` is set.
@@ -211,9 +211,10 @@ impl Steps<'_> {
         Some(self.plan.nodes.iter().find(|n| n.name == node)?.conf.port)
     }
 
-    /// Handles a command that reaches a sentinel while it leads the first failover of the simulated run `w`. Real sentinels
-    /// elect another leader at another time, so the script waits for the same log line, and sends the command to its author.
-    /// Returns the code that waits, and the command. `None` for all other steps. `previous` is the time of the last step.
+    /// Handles a command sent to the sentinel that is leading the first failover in the simulated run `w`. Real sentinels may
+    /// elect a different leader at a different time, so the script waits for the same log line and targets whichever sentinel
+    /// logged it. Returns the shell code for the wait and for the command, or `None` for any other step. `previous` is the time
+    /// of the previous step.
     fn to_leader(&self, step: &Step, previous: Dur, w: &World) -> Option<(String, String)> {
         let Action::Command { node, words } = &step.action else { return None };
         let formed = w.formed_at?;
@@ -306,7 +307,7 @@ fn configurations(plan: &Plan) -> String {
     known.into_iter().map(branch).collect()
 }
 
-/// Returns the commands that start the servers and form the same deployment as in the world `w`.
+/// Returns the commands that start the servers and recreate the deployment of `w`.
 fn form(w: &World, plan: &Plan) -> String {
     let nodes = || plan.nodes.iter().filter(|n| n.start.is_by_itself());
     let clustered = || nodes().filter(|n| n.conf.cluster_enabled);
@@ -353,8 +354,9 @@ fn form(w: &World, plan: &Plan) -> String {
     lines.iter().fold(String::new(), |out, line| out + &format!("    {line}\n"))
 }
 
-/// Returns a sentence on how to recognise the defect, and shell code that prints the defect, or nothing. If logs and redis-cli
-/// cannot show a violation, the code compares the roles and elections with those of the simulated run `w`.
+/// Returns a sentence that explains how to recognise the defect, and shell code that prints a message only if the defect
+/// occurred. If the violation is not visible through logs or redis-cli, the code compares roles and elections with the
+/// simulated run `w` instead.
 fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (String, String) {
     for invariant in broken {
         if let Some((_, code)) = QUESTIONS.iter().find(|(names, _)| names.contains(&invariant.name)) {
@@ -615,7 +617,7 @@ mod tests {
     use super::*;
     use crate::scenario::parse;
 
-    /// Runs shell code in a folder with one file, and returns its output. `logs` prints that file.
+    /// Runs shell code in a folder that contains a single file, and returns its output. The `logs` function prints that file.
     fn output(code: &str, file: &str) -> String {
         let dir = tempfile::tempdir().expect("a folder");
         std::fs::write(dir.path().join("1.writes"), file).expect("written");

@@ -38,11 +38,11 @@ pub struct Program {
 }
 
 impl Program {
-    /// Returns the server at this path. Without a path, returns the installed redis-server, which must have the version
+    /// Returns the server at `path`, or the installed redis-server if no path is given. The installed server must be version
     /// [`VERSION`].
     ///
     /// # Errors
-    /// If there is no such server, or the simulator doesn't know its version.
+    /// If the server is not found, or the simulator doesn't support its version.
     pub fn find(path: Option<&Path>) -> Result<Program, String> {
         if path.is_none()
             && let Some(why) = missing()
@@ -63,7 +63,7 @@ impl Program {
         let version = release.version().ok_or_else(|| {
             format!("{shown} is {release}, but versions before {} are not supported", Version::ALL[0])
         })?;
-        // Servers start in their own folders. A bare name is searched in PATH.
+        // Make the path absolute, because each server starts in its own folder. A bare name is looked up in PATH.
         let absolute = std::path::absolute(path).ok().filter(|_| path.components().count() > 1);
         Ok(Program { path: absolute.unwrap_or_else(|| path.into()), release, version })
     }
@@ -123,16 +123,16 @@ pub fn sleep_until(moment: Instant, stop: &AtomicBool) -> Result<(), String> {
 /// Ports that this process has reserved.
 static GIVEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
 
-/// The ports that the user allows.
+/// The port range permitted by the user.
 static ALLOWED: OnceLock<RangeInclusive<u16>> = OnceLock::new();
 
-/// Free ports whose bus ports are free too. By default, they are outside the kernel's range for outgoing connections. Dropping
-/// the value releases them.
+/// Reserved ports whose bus ports are also free. By default, they lie outside the kernel's ephemeral port range. They are
+/// released on drop.
 #[derive(Debug)]
 pub struct Ports(pub Vec<u16>);
 
 impl Ports {
-    /// Makes this process use only the ports in the range. Their bus ports are 10000 higher.
+    /// Restricts this process to the given port range. The bus ports are 10000 higher.
     pub(crate) fn restrict(range: RangeInclusive<u16>) {
         ALLOWED.get_or_init(|| range);
     }
@@ -143,7 +143,7 @@ impl Ports {
     /// If not enough ports are free.
     pub fn free(count: usize) -> Result<Ports, String> {
         let (first, last) = ALLOWED.get().cloned().unwrap_or(12_000..=21_999).into_inner();
-        // Processes begin at different ports, so that they rarely choose the same ones at the same time.
+        // Offset the search by the pid, so that concurrent processes rarely pick the same ports.
         let begin = first + (std::process::id() % 500 * 16 % u32::from(last - first + 1)) as u16;
         let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let taken = |p: u16| TcpListener::bind((Ipv4Addr::LOCALHOST, p)).is_err();
@@ -237,8 +237,8 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// Writes the folders of all nodes without starting them. For a cluster, the folders are on a memory file system if there is
-    /// one, as in the recordings. Otherwise, syncing nodes.conf to disk would delay each vote.
+    /// Creates all nodes' folders without starting the nodes. For a cluster, an in-memory file system is used if available, as
+    /// in the recordings, because syncing nodes.conf to disk would delay every vote.
     ///
     /// # Errors
     /// If writing fails.
@@ -421,7 +421,7 @@ pub fn write_home(path: &Path, home: &Home) -> Result<(), String> {
     Ok(())
 }
 
-/// A connection without pipelining.
+/// A connection to a server that sends one command at a time.
 #[derive(Debug)]
 struct Conn {
     stream: TcpStream,

@@ -83,7 +83,7 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest, metrics })
 }
 
-/// Name of the only variant that these trials have.
+/// The variant name shared by all of these trials.
 const VARIANT: &str = "trials";
 
 /// Runs a trial on real servers.
@@ -215,7 +215,7 @@ impl Run<'_> {
         Some(view)
     }
 
-    /// Returns a sentinel's masters. `None` if an instance is down or has not yet replied to INFO.
+    /// Returns the masters that a sentinel monitors, or `None` if any instance is down or has not yet replied to INFO.
     fn group(&mut self, i: usize) -> Option<Group> {
         let rows = self.table(i, &["SENTINEL", "MASTERS"])?;
         let mut group = Vec::new();
@@ -334,6 +334,6 @@ impl Run<'_> {
 
 /// The id, slots and master of each node.
 type View = Vec<(String, Vec<(u16, u16)>, String)>;
-/// The name, number of replicas and number of other sentinels of each master.
+/// For each master: its name, its number of replicas and the number of other sentinels.
 type Group = Vec<(String, usize, usize)>;
 type Row = BTreeMap<String, String>;

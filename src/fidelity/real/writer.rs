@@ -1,4 +1,4 @@
-//! Runs a scenario's writers against real servers, and counts their lost writes in the same way for both sides.
+//! Runs a scenario's writers against real servers, and counts lost writes the same way for real and simulated runs.
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, Read, Write};
@@ -32,7 +32,7 @@ pub(super) fn writers(plan: &Plan) -> Vec<Writer<'_>> {
 }
 
 impl Writer<'_> {
-    /// Adds the numbers from 0 to the key's set, without waiting for replies, until `done` is set. Returns the acknowledged ones.
+    /// Sends pipelined SADDs of 0, 1, 2, ... to the key until `done` is set. Returns the numbers that were acknowledged.
     pub(super) fn run(&self, to: SocketAddr, done: &AtomicBool) -> Vec<usize> {
         let (began, mut acked, mut next) = (Instant::now(), Vec::new(), 0);
         let due = |n: usize| began + Duration::from_micros(self.interval.0 * n as u64);
@@ -61,8 +61,8 @@ impl Writer<'_> {
     }
 }
 
-/// Adds the metric `n_lost_writes`, the number of acknowledged writes that no node returns. It has no value if no node serves a
-/// writer's key. `acked` has the acknowledged numbers of each writer, and `ask` sends a command to the node with an index.
+/// Adds the `n_lost_writes` metric: the number of acknowledged writes that no node returns. It has no value if no node serves a
+/// writer's key. `acked` holds each writer's acknowledged numbers, and `ask` sends a command to the node with the given index.
 pub(super) fn count_lost(
     metrics: &mut Metrics,
     plan: &Plan,

@@ -53,7 +53,7 @@ impl Setup {
         Setup { scenario: scenario.into(), variants, base }
     }
 
-    /// Adopts a recording's sequence of variants, so that each occurs equally often in the simulation and the recording.
+    /// Copies a recording's sequence of variants, so that each variant occurs as often in the simulation as in the recording.
     pub fn adopt(&mut self, recording: &Recording) {
         self.variants = recording.trials.iter().map(|t| t.variant.clone()).collect();
     }

@@ -26,7 +26,7 @@ pub struct Recorder {
     variant: String,
     pub w: World,
     rng: Rng,
-    /// Wall-clock time in ms, not rounded, at which the measurement starts.
+    /// The unrounded wall-clock time in ms at which the measurement starts.
     t0: f64,
     m: Metrics,
     writer: Option<Writer>,
@@ -116,7 +116,7 @@ impl Recorder {
         }
         None
     }
-    /// Sends a command and returns the reply. `fresh` uses a new connection, which takes longer.
+    /// Sends a command and returns the reply. If `fresh` is set, adds the time needed to open a new connection.
     fn ask(&mut self, host: HostId, words: &[&str], fresh: bool) -> Option<Value> {
         let us = if fresh { 300 + self.rng.below(400) } else { 60 + self.rng.below(120) };
         self.pass(Dur::us(u64::from(us / 2)));
@@ -165,14 +165,14 @@ impl Recorder {
     fn offset(&mut self, host: HostId, field: &str) -> f64 {
         number(&self.info(host, true), field)
     }
-    /// Starts the writer, a thread that connects and writes at a fixed rate. Its first write comes 0.5 to 1.1 ms after the start,
-    /// as measured with the recorder's code.
+    /// Starts the writer, a thread that connects and writes at a fixed rate. Its first write is sent 0.5 to 1.1 ms later, as
+    /// measured with the recorder's code.
     fn writer(&mut self, rate: u64) {
         if let Some(interval) = (CLOCK_STEPS + rate / 2).checked_div(rate) {
             let connects = 500 + self.rng.below(600);
             let first = self.w.now() + Dur::us(u64::from(connects));
             self.writer = Some(Writer { first, interval, written: 0 });
-            // The time that the script needs to start the thread.
+            // Account for the time that the script takes to start the thread.
             self.takes(250..550);
         }
     }
@@ -219,7 +219,7 @@ impl Recorder {
     fn deploy(&mut self, replicas: u32) -> Option<()> {
         for host in 0..=replicas {
             self.exec(HostId(host));
-            // Real processes took 6.4 ms to start, on average over 12 starts.
+            // Real processes took 6.4 ms to start, averaged over 12 starts.
             self.takes(2000..11_000);
         }
         for host in 0..=replicas {
@@ -338,7 +338,8 @@ impl Recorder {
         Some(())
     }
 
-    /// Adds a metric for each step in `wanted` that the node logged, with the time of the first such line in ms since `t0`.
+    /// Adds a metric for each step in `wanted` that the node logged. Its value is the time of the first matching line, in ms
+    /// since `t0`.
     fn put_logged(&mut self, host: HostId, steps: &steps::Steps, prefix: &str, wanted: &[&str]) {
         for (name, at) in steps::logged(&self.w, host, steps, self.t0) {
             if wanted.contains(&name) {
@@ -348,8 +349,8 @@ impl Recorder {
     }
 }
 
-/// The parameters of a variant of the recorded scenario R1cut, which cuts the network between master and replica. If
-/// `seconds` is zero, it kills the replication connection instead.
+/// Parameters for one variant of the R1cut scenario, which cuts the network between master and replica. If `seconds` is zero,
+/// the replication connection is killed instead.
 struct Cut {
     backlog: &'static str,
     rate: u64,
@@ -419,8 +420,8 @@ fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
     empty_plan(base, scenario, (0..=replicas).map(node).collect())
 }
 
-/// Returns a disk with the recorder's initial dataset, in values of 1000 bytes. The variant's name ends with the total size
-/// in MB.
+/// Returns a disk holding the recorder's initial dataset of 1000-byte values. The suffix of the variant name gives the total
+/// size in MB.
 fn blobs(variant: &str) -> Disk {
     let mb: u64 = variant.rsplit_once('_').and_then(|(_, n)| n.parse().ok()).unwrap_or(1);
     let value = crate::base::Bytes::from(vec![b'x'; 1000]);

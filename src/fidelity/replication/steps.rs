@@ -6,7 +6,7 @@ pub use crate::lab::measure::round1;
 use crate::trace::{Fact, HostId, log};
 use crate::world::World;
 
-/// The recorder's names for log lines, each with a text that identifies the line.
+/// The recorder's name for each step, paired with text that identifies the step's log line.
 pub type Steps = [(&'static str, &'static str)];
 
 pub const REPLICA: &Steps = &[

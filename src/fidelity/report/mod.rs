@@ -12,8 +12,8 @@ use super::compare::Comparison;
 use crate::files;
 use crate::lab::{report::pretty, samples::Samples};
 
-/// Writes a comparison as JSON to `path`, and an SVG file per variant to the same folder, such as `report.kill.svg` for
-/// `report.json`. The JSON lists these files under `charts`. Returns the written files, the JSON first.
+/// Writes a comparison to `path` as JSON, plus one SVG file per variant in the same folder (such as `report.kill.svg` for
+/// `report.json`). The JSON lists these files under `charts`. Returns the paths written, starting with the JSON file.
 ///
 /// # Errors
 /// If writing fails. The message contains the path.

@@ -1,7 +1,6 @@
-//! Charts of a comparison, one per metric, with the cumulative distributions of both sides.
+//! Comparison charts, one per metric, showing the simulated and recorded cumulative distributions.
 //!
-//! Colour-blind people can tell the colours apart (Okabe and Ito, "Color Universal Design", 2008). The recording's lines are
-//! also dashed.
+//! The palette is colour-blind safe (Okabe and Ito, "Color Universal Design", 2008). The recording's lines are also dashed.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
@@ -12,7 +11,7 @@ use crate::fidelity::compare::{Comparison, Kind, Row, Verdict};
 use crate::lab::report::charts::{Drawn, INK, SOFT, mesh, svg};
 use crate::lab::{samples::Samples, stats};
 
-/// Draws all compared metrics of a variant as SVG. `None` if no metric has values on both sides.
+/// Draws all compared metrics of a variant as SVG. Returns `None` if no metric has both simulated and recorded values.
 pub fn distributions(
     comparison: &Comparison,
     variant: &str,

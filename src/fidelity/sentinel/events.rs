@@ -1,4 +1,4 @@
-//! The log lines of a simulated trial, filtered the same way as by the recorder.
+//! The log lines of a simulated trial, filtered the same way the recorder filters them.
 
 use std::collections::BTreeMap;
 
@@ -15,13 +15,13 @@ const NOISE: [&str; 6] =
     ["oO0OoO", "Redis version=", "Configuration loaded", "monotonic clock", "Running mode=", "WARNING"];
 /// A log line that is left out because it is frequent and says nothing about the failover.
 const QUIET: &str = "Sentinel new configuration saved on disk";
-/// Maximum number of a data node's log lines to keep when they differ only in their numbers.
+/// Maximum number of repeats to keep of a data node's log line. Lines that differ only in their numbers count as repeats.
 const REPEATS: u32 = 3;
 
 /// Returns the log lines of all nodes since `t0` (wall-clock ms), sorted by time.
 pub fn events(w: &World, t0: f64) -> Vec<Line> {
     let id_and_name = |h: HostId| {
-        // The id of a stopped sentinel is on its disk.
+        // If the sentinel is stopped, read its id from disk.
         let saved = w.hosts[h].disk.sentinel_conf.as_ref().and_then(|c| c.myid.clone());
         let id = w.sentinel(h).map(|s| s.myid.to_string()).or(saved)?;
         Some((id, w.hosts[h].name.clone()))
@@ -65,7 +65,7 @@ fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
     for word in text.split(' ') {
         let bare = word.trim_end_matches([',', '.', ')', ':']);
         let hex = |s: &str| s.len() == 40 && s.bytes().all(|b| b.is_ascii_hexdigit());
-        // `(request <id>:<offset>).` has the id inside the word.
+        // The id may be embedded in a word, as in `(request <id>:<offset>).`
         let id = bare.split(':').find(|part| hex(part));
         let name = |id: &str| ids.get(id).cloned().unwrap_or_else(|| format!("{}~", &id[..8]));
         words.push(id.map_or(word.to_string(), |id| word.replace(id, &name(id))));

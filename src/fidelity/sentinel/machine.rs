@@ -74,7 +74,8 @@ pub fn starts(recording: &Recording) -> Option<Quantiles> {
     quantiles(&ms)
 }
 
-/// Returns the quantiles of intervals between log lines. Log times are whole ms, so ties are spread evenly over 1 ms.
+/// Returns the quantiles of the intervals between log lines. Log timestamps have 1 ms resolution, so ties are spread evenly
+/// over 1 ms.
 fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     if ms.len() < FEW {
         return None;
@@ -109,8 +110,8 @@ fn manual(trials: &[&Trial]) -> String {
     )
 }
 
-/// Explains gaps in the writes of a client that can always write, because it is isolated together with the old master or
-/// there is no failover. Only the recording machine can have caused them.
+/// Explains the write gaps of a client that is never blocked, either because it is isolated along with the old master or
+/// because no failover occurs. Such gaps can only be caused by the recording machine.
 fn never_stopped(trials: &[&Trial], metric: &str) -> String {
     let gaps = trials.iter().filter_map(|t| value(t, metric));
     let least = gaps.fold(f64::INFINITY, f64::min);

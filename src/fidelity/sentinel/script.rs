@@ -22,7 +22,7 @@ pub struct Recorder<'a> {
     variant: String,
     pub w: World,
     rng: Rng,
-    /// Wall-clock time of the fault in ms, not rounded.
+    /// The unrounded wall-clock time of the fault, in ms.
     pub t0: f64,
     pub marks: Marks,
     m: Metrics,
@@ -83,9 +83,8 @@ impl<'a> Recorder<'a> {
         let late = Dur::us(60 + u64::from(self.rng.below(300)));
         self.w.run_for(secs(s.max(0.0)) + late);
     }
-    /// Advances the world by the time that `count` commands take, each on a new connection. The distribution was measured
-    /// with 900 commands to idle sentinels. The measured times are increased by half, because the writers are threads of the
-    /// same Python interpreter.
+    /// Advances the world by the time taken by `count` commands, each on a new connection. The distribution was measured with
+    /// 900 commands to idle sentinels, then scaled up by 50% because the writers run as threads in the same Python interpreter.
     fn questions(&mut self, count: usize) {
         for _ in 0..count {
             self.w.run_for(Quantiles::new(200, 450, 900, 2700, 10_000).draw(&mut self.rng));
@@ -203,8 +202,8 @@ impl<'a> Recorder<'a> {
 
     // ---- injection and observation --------------------------------------------------------------
 
-    /// Lets time pass for the two commands that the recorder sends to each sentinel, then records the time of the fault. Call
-    /// this right before injecting the fault.
+    /// Advances time to account for the two commands that the recorder sends to each sentinel, then records the time of the
+    /// fault. Call this immediately before injecting the fault.
     fn inject(&mut self) {
         self.questions(2 * self.sentinels.len());
         self.t0 = self.now();
@@ -255,7 +254,7 @@ impl<'a> Recorder<'a> {
         while self.now() < end {
             let found = self.sentinel_events().find(|(_, e)| e.event == kind).map(|(h, e)| (h, e.clone()));
             if found.is_some() {
-                // The time until the message reaches the script's main thread.
+                // Account for the time that the message takes to reach the script's main thread.
                 let us = 200 + u64::from(self.rng.below(600));
                 self.w.run_for(Dur::us(us));
                 return found;
@@ -281,7 +280,7 @@ impl<'a> Recorder<'a> {
         self.finish(None);
     }
 
-    /// Returns the master that the largest number of running sentinels report.
+    /// Returns the master reported by the most running sentinels.
     fn current_master(&self) -> Option<HostId> {
         let named = self.sentinels.iter().filter_map(|&s| {
             let s = self.w.sentinel(s)?;
@@ -324,7 +323,7 @@ impl<'a> Recorder<'a> {
 
     // ---- the scenarios --------------------------------------------------------------------------
 
-    /// T1: kills the master. In the variant `return`, it restarts after the failover.
+    /// T1: kills the master. In the `return` variant, the master is restarted after the failover.
     fn kill_master(&mut self) {
         self.resolver();
         self.sleep(1.0);
@@ -390,7 +389,7 @@ impl<'a> Recorder<'a> {
         let s = self.random_sentinels(1)[0];
         self.questions(1);
         self.inject();
-        // The time until the command reaches the sentinel.
+        // Account for the time that the command takes to reach the sentinel.
         self.w.run_for(Dur::us(100 + u64::from(self.rng.below(150))));
         self.w.ask(s, &["SENTINEL", "FAILOVER", GROUP]);
         let second = self.w.ask(s, &["SENTINEL", "FAILOVER", GROUP]);

@@ -58,8 +58,8 @@ pub struct Setup {
     pub scenario: String,
     pub variants: Vec<String>,
     pub knobs: Knobs,
-    /// The recording's optional metrics, as (variant, metric). If the measured event does not occur in a simulated trial, the
-    /// metric is still listed, but without a value.
+    /// The recording's optional metrics, as (variant, metric) pairs. A simulated trial lists them even if the measured event
+    /// does not occur, but without a value.
     pub looked_for: BTreeSet<(String, String)>,
     /// Network and host model.
     pub base: Arc<Plan>,
@@ -114,7 +114,7 @@ impl Setup {
             let names = t.metrics.keys().filter(|name| may_be_missing(name));
             self.looked_for.extend(names.map(|name| (t.variant.clone(), name.clone())));
         }
-        // How fast a server starts and a sentinel saves its state depends on the recording machine.
+        // Server start-up time and the time a sentinel takes to save its state both depend on the recording machine.
         let mut base = (*self.base).clone();
         base.host.boot = machine::starts(recording).unwrap_or(base.host.boot);
         base.host.rewrite = machine::saves(recording).unwrap_or(base.host.rewrite);

@@ -29,13 +29,13 @@ pub struct Hunt {
     aim: Option<Arc<Aim>>,
 }
 
-/// The goal of a search through the [`orders`] of messages.
+/// The goal of a search over message [`orders`].
 #[derive(Debug)]
 struct Aim {
-    /// The invariants to violate, or any if this is empty.
+    /// The invariants that the search tries to violate. Empty means any.
     targets: Vec<&'static Invariant>,
     known: Known,
-    /// Number of orders that [`Hunt::verdict`] has run.
+    /// Number of message orders that [`Hunt::verdict`] has tried.
     tried: AtomicU64,
 }
 
@@ -55,8 +55,7 @@ pub struct Tally {
     pub judged: u64,
     /// Number of seeds that violated the invariant. If its kind is `sometimes`, the number of seeds in which it held.
     pub hits: u64,
-    /// The smallest seed that `hits` counts, with a description of the violation. The description is empty if the kind is
-    /// `sometimes`.
+    /// The smallest seed counted in `hits`, and a description of the violation (empty for invariants of kind `sometimes`).
     pub first: Option<(u64, String)>,
 }
 
@@ -81,11 +80,11 @@ impl Hunt {
         Ok(Hunt { base, faults, aim: None })
     }
 
-    /// Makes each seed try the [`orders`] of messages in its run, until one violates the `targets` in a way that is not
-    /// `known`. Unless `with_faults` is set, the run has only the scenario's own steps.
+    /// Enables the search over message [`orders`]: for each seed, orders are tried until one violates `targets` in a way that
+    /// is not already `known`. Random faults are added only if `with_faults` is set.
     ///
     /// # Errors
-    /// If the deployment is no cluster.
+    /// If the deployment is not a cluster.
     pub(crate) fn try_orders(
         &mut self,
         targets: &[&'static Invariant],
@@ -102,7 +101,7 @@ impl Hunt {
         Ok(())
     }
 
-    /// Returns the number of orders that have run so far, if the search tries orders.
+    /// Returns the number of message orders tried so far, or `None` if the search does not reorder messages.
     pub(crate) fn orders_tried(&self) -> Option<u64> {
         self.aim.as_ref().map(|aim| aim.tried.load(Ordering::Relaxed))
     }
@@ -120,7 +119,7 @@ impl Hunt {
         }
     }
 
-    /// Runs the scenario with the faults of this seed, and checks the invariants.
+    /// Runs the scenario with this seed's faults and checks the invariants.
     pub fn verdict(&self, seed: u64) -> Verdict {
         let (_, verdict, tried) = self.search(seed);
         self.aim.iter().for_each(|aim| _ = aim.tried.fetch_add(tried, Ordering::Relaxed));
@@ -144,8 +143,8 @@ impl Hunt {
         s
     }
 
-    /// Runs a seed. Returns its scenario, the result, and the number of orders tried. If an order reaches the aim, the
-    /// scenario and the result are those of that order.
+    /// Runs one seed and returns its scenario, its result and the number of message orders tried. If an order triggers a target
+    /// violation, returns that order's scenario and result.
     fn search(&self, seed: u64) -> (Scenario, Verdict, u64) {
         let s = self.with_faults(seed);
         let Outcome { world, findings, .. } = run(&s);
@@ -172,7 +171,7 @@ impl Hunt {
 pub(crate) struct Known(BTreeSet<String>);
 
 impl Known {
-    /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores empty lines and comments with `#`.
+    /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines and `#` comments.
     ///
     /// # Errors
     /// If a line does not begin with the name of a check.
@@ -210,7 +209,7 @@ fn signature(check: &str, seen: &str) -> String {
     format!("{check}: {}", seen.join("#"))
 }
 
-/// Runs a scenario with its own seed.
+/// Runs a scenario with the seed that it specifies.
 pub fn run(s: &Scenario) -> Outcome {
     s.run(s.seed, Level::Headline)
 }

@@ -1,8 +1,8 @@
-//! Tries every order in which the other nodes hear of a promotion, a new epoch or a slot that was handed over.
+//! Tries every order in which the other nodes can learn of a promotion, a new epoch or a slot handover.
 //!
-//! From the event until its turn, each node hears only its predecessor in the order without delay. So it cannot get the news
-//! early from a third node, but it can get it second-hand. The steps that slow the links wait for the event, so they keep
-//! their aim when other steps or the seed change.
+//! Between the event and a node's turn, its incoming messages are delayed, except those from its predecessor in the order. The
+//! node therefore cannot learn of the event early from a third node, but can still learn of it second-hand. The steps that slow
+//! the links are triggered by the event, so they stay aligned with it when other steps or the seed change.
 
 use std::sync::Arc;
 
@@ -13,18 +13,18 @@ use crate::trace::{Event, HostId, Level};
 use crate::world::plan::{Action, Step};
 use crate::world::{World, trigger::Trigger};
 
-/// The events whose news is reordered.
+/// The events whose propagation order is varied.
 const EVENTS: [&str; 3] = ["promoted", "move-taken", "epoch-taken"];
-/// Maximum number of nodes whose order is varied. Five nodes have 120 orders.
+/// Maximum number of nodes to permute. Five nodes give 120 orders.
 const MOST: usize = 5;
 
-/// An event of a run, and the nodes that hear of it.
+/// An event in a run, and the nodes that learn of it.
 struct News {
     event: Pattern,
-    /// A time from which this is the first event that matches.
+    /// The time at which to start waiting for the event. No other matching event occurs between this time and the event.
     from: Dur,
     listeners: Vec<String>,
-    /// Time between two listeners. It is a tenth of the node timeout, so the last one can still reply in time.
+    /// Delay between consecutive listeners: a tenth of the node timeout, so that the last one can still reply in time.
     gap: Dur,
 }
 
@@ -39,7 +39,7 @@ pub(super) fn orders<'a>(s: &'a Scenario, finished: &World) -> impl Iterator<Ite
 fn news(s: &Scenario, finished: &World) -> Vec<News> {
     let Some(formed) = finished.formed_at else { return Vec::new() };
     let (events, mut all, mut last) = (&finished.trace.events, Vec::new(), None);
-    // Repeats the run, to see the roles of the nodes at each event.
+    // Replay the run to find each node's role at the time of each event.
     let mut w = World::new(s.plan.clone(), s.seed, Level::Headline);
     for e in events.iter().filter(|e| e.at >= formed && e.host != HostId(u32::MAX)) {
         let node = finished.names.host_name(e.host);
@@ -62,7 +62,8 @@ fn news(s: &Scenario, finished: &World) -> Vec<News> {
     all
 }
 
-/// Returns the running nodes that an event concerns most: those of the shards involved, then masters, then other replicas.
+/// Returns the running nodes most affected by an event: first those in the shards involved, then other masters, then other
+/// replicas.
 fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
     let involved = [Some(e.host), event.subject(w, e).flatten()];
     let others = w.node_hosts().filter(|&host| host != e.host && w.hosts[host].is_active());
@@ -76,7 +77,7 @@ fn listeners(w: &World, e: &Event, event: &Pattern) -> Vec<String> {
     ranked.into_iter().take(MOST).map(|(.., host)| w.names.host_name(host).into()).collect()
 }
 
-/// Returns the permutation with this number, counted from 0 in lexicographic order of the positions.
+/// Returns the permutation of `items` with the zero-based index `number`, in lexicographic order of item positions.
 fn permutation(items: &[String], mut number: usize) -> Vec<String> {
     let (mut left, mut out) = (items.to_vec(), Vec::new());
     while !left.is_empty() {
@@ -88,12 +89,13 @@ fn permutation(items: &[String], mut number: usize) -> Vec<String> {
 }
 
 impl News {
-    /// Returns the scenario in which the first node of `order` hears of the event at once, and the others one after another.
+    /// Returns a scenario in which the first node in `order` learns of the event immediately, and the others follow one at a
+    /// time.
     fn in_order(&self, s: &Scenario, order: Vec<String>) -> Scenario {
         let after = |by| Trigger { event: self.event.clone(), by }.to_action();
         let (mut hold, mut release) = (vec![after(Dur::ZERO)], Vec::new());
         for rank in 1..order.len() {
-            // Later listeners slow their own links, by more.
+            // Skip the predecessor, and also later listeners, whose own iterations add longer delays to these links.
             let others =
                 s.plan.nodes.iter().map(|n| n.name.clone()).filter(|n| !order[rank - 1..].contains(n));
             let slow =

@@ -20,12 +20,12 @@ pub(crate) const RUNS: u64 = 20;
 /// Minimum number of runs that must reproduce a defect before the report attributes it to specific rules.
 const ENOUGH: usize = 3;
 
-/// What a run costs its clients.
+/// The impact of a run on its clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cost {
-    /// Number of acknowledged writes that are lost.
+    /// Number of acknowledged writes that were lost.
     pub lost: u64,
-    /// Longest time in which a shard accepts no writes.
+    /// Longest period during which a shard accepted no writes.
     pub gap: Dur,
 }
 
@@ -35,8 +35,9 @@ impl Cost {
         Cost { lost: ledger(&outcome.world, &outcome.book, None).lost, gap }
     }
 
-    /// Returns the least that another run must cost to show the same defect. If the scenario has expectations about writes,
-    /// their cost is part of the defect, and this is half the cost of the scenario's own run. Otherwise, it is zero.
+    /// Returns the minimum cost at which another run counts as reproducing the defect. If the scenario has expectations about
+    /// writes, the cost is part of the defect, and the minimum is half the cost of the scenario's own run. Otherwise, it is
+    /// zero.
     pub(crate) fn least(s: &Scenario, outcome: &Outcome) -> Cost {
         if !s.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
             return Cost::default();
@@ -81,7 +82,7 @@ impl<'a> Defect<'a> {
         })
     }
 
-    /// Returns the rules that cause the defect, each with the values of other versions that prevent it.
+    /// Returns the rules that cause the defect. Each is paired with the values from other versions that prevent the defect.
     fn rules(&self, seeds: &[(u64, u64)]) -> Vec<(&'static Rule, Vec<String>)> {
         let Some(node) = self.scenario.plan.nodes.first() else { return Vec::new() };
         let others = |rule: &'static Rule| {
@@ -132,8 +133,8 @@ pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64)
     best
 }
 
-/// Returns a report on a defect as Markdown, in two parts: the summary, and the details. The scenario must violate the
-/// invariants. For the report, it runs `runs` times per version, with different seeds.
+/// Returns a Markdown bug report in two parts: summary and details. The scenario must violate `invariants`. It is run `runs`
+/// times per version, with different seeds.
 pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> [String; 2] {
     let outcome = run(s);
     let defect = Defect::new(s, invariants, &outcome);
@@ -183,13 +184,14 @@ pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u6
     [summary, out]
 }
 
-/// Describes what happens, what should happen instead, and what it costs. `shown` are the seeds that show the defect.
+/// Describes the actual behaviour, the expected behaviour and the impact. `shown` lists the seeds that reproduce the defect.
 fn summary(defect: &Defect, own: Version, outcome: &Outcome, shown: &[(u64, u64)], runs: u64) -> String {
     let Defect { scenario: s, invariants, .. } = defect;
     let seen = outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
     let seen = seen.filter_map(|f| Some(plain(violation(&f.held)?.1))).collect::<Vec<_>>().join("; ");
     let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
-    // A scenario from a search only repeats its invariants. One that a person wrote has a title and an explanation.
+    // A generated scenario's description just restates its invariants, whereas a hand-written one has a real title and
+    // explanation.
     let story = s.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
     let story: Vec<String> = story.zip(1..).map(|(text, n)| format!("{n}. {}\n", plain(text))).collect();
     let mut out = match story.is_empty() && !seen.is_empty() {
@@ -231,7 +233,7 @@ fn setup(s: &Scenario) -> String {
     format!("| node | address | role at the start |\n| --- | --- | --- |{}", rows.collect::<String>())
 }
 
-/// Describes an action for readers who don't know the syntax of scenarios.
+/// Describes an action in plain English, for readers who don't know the scenario syntax.
 pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
     let disk = |wipe: &bool| if *wipe { " with an empty disk" } else { "" };
     match action {
@@ -252,7 +254,7 @@ fn source(source: &str) -> String {
     let (pulls, functions) = source.split_once(": ").unwrap_or(("", source));
     let mut repository = "";
     let pulls = pulls.split(", ").filter(|pull| !pull.is_empty()).map(|pull| {
-        // `valkey 1018, 2226` names the project only once.
+        // A list such as `valkey 1018, 2226` names the project only before the first number.
         let (project, number) = pull.split_once(' ').unwrap_or(("", pull));
         match project {
             "redis" => repository = "redis/redis",
@@ -281,7 +283,7 @@ fn timeline(s: &Scenario) -> String {
     let formed = w.formed_at.unwrap_or_default();
     let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&s.plan, &step.action));
     let mut rows: Vec<(SimTime, &str, String)> = w.step_times().map(step).collect();
-    // A node that is down at the end has no bus, but others have suspected it.
+    // A node that is down when the run ends has no bus state, so take its id from other nodes' PFAIL events.
     let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
         Fact::Pfail { node } => Some((w.names.owner(node)?, node)),
         _ => None,
@@ -315,7 +317,7 @@ fn timeline(s: &Scenario) -> String {
         if !told.insert((node, text.clone())) {
             continue;
         }
-        // Joining a row above a line of the same node, or above a step, would change the order of events.
+        // Don't merge into a row that precedes a step or another line from this node, because that would reorder events.
         let is_near = |row: &&mut (SimTime, Vec<&str>, String)| {
             at.since(row.0) < Dur::ms(20) && !row.1.contains(&node) && row.1 != ["==>"]
         };

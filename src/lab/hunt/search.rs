@@ -23,7 +23,7 @@ pub(crate) struct Search {
     subject: String,
     /// The next seed to run.
     pub next: u64,
-    /// Number of seeds that have run.
+    /// Number of seeds run so far.
     pub run: u64,
     /// Number of seeds that hit an already known violation.
     pub familiar: u64,
@@ -95,8 +95,8 @@ impl Search {
         write_whole(path, pretty(self).map_err(|e| e.to_string())?.as_bytes())
     }
 
-    /// Runs the next seeds up to `last`, but at most [`BATCH`] of them. Stops if `go_on` returns false. Returns the results
-    /// in the order of the seeds, with `None` for seeds that made the simulator panic.
+    /// Runs the next batch of at most [`BATCH`] seeds, up to `last`. Stops if `go_on` returns false. Returns the results in
+    /// seed order, with `None` for seeds that made the simulator panic.
     pub(crate) fn batch(
         &self,
         hunt: &Hunt,

@@ -1,6 +1,6 @@
-//! Reduces a scenario to a minimal one that violates the same invariants in the same way. Removes steps (delta debugging),
-//! clients and nodes, makes times earlier and rounder, and shortens the run. All candidates run with the same seed and in a
-//! fixed order, so the result is reproducible.
+//! Shrinks a scenario to a minimal one that violates the same invariants in the same way. Removes steps (delta debugging),
+//! clients and nodes, moves steps earlier, rounds their times, and shortens the run. All candidates run with the same seed and
+//! in a fixed order, so the result is reproducible.
 //!
 //! Zeller, Hildebrandt: Simplifying and isolating failure-inducing input, IEEE TSE 28 (2002), section 3.
 
@@ -87,7 +87,7 @@ impl Shrink<'_> {
         (p.steps.len(), p.nodes.len(), p.clients.len(), self.best.script.end.0)
     }
 
-    /// Runs a changed copy of the best scenario, and keeps it if it still violates the invariants.
+    /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the invariants.
     fn try_one(&mut self, change: impl FnOnce(&mut Scenario) -> bool) -> bool {
         if self.stopped || self.runs >= MOST_RUNS {
             self.stopped = true;
@@ -167,8 +167,8 @@ impl Shrink<'_> {
         }
     }
 
-    /// Moves each step, and all steps after it, closer to the previous step. If that fails, only moves the step to a round
-    /// time.
+    /// Moves each step, along with all later ones, closer to the previous step. If the violation no longer reproduces, just
+    /// rounds the step's time.
     fn earlier(&mut self) {
         for k in 0..self.best.plan.steps.len() {
             let now = self.best.plan.steps[k].at;
@@ -264,7 +264,7 @@ fn shift(s: &mut Scenario, k: usize, by: u64) -> bool {
     true
 }
 
-/// Drops the last node matching `is`, along with its steps. Never drops the only remaining sentinel.
+/// Drops the last node that satisfies the predicate `is`, along with its steps. Never drops the only remaining sentinel.
 fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool) -> bool {
     let Some(k) = plan.nodes.iter().rposition(is) else { return false };
     if plan.nodes[k].sentinel.is_some() && plan.nodes.iter().filter(|n| n.sentinel.is_some()).count() == 1 {
@@ -274,8 +274,8 @@ fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool
     renamed(plan, &|name| (name != gone).then(|| name.to_string()))
 }
 
-/// Removes the given numbers of masters, and of replicas per master. Renumbers the remaining nodes and adapts the steps, so
-/// a step for the first replica of the second master still applies to that replica.
+/// Removes `masters` masters, and `replicas` replicas per master. Renumbers the remaining nodes and updates the steps, so that
+/// a step aimed at, say, the second master's first replica still targets that replica.
 fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
     let deployed = plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
     let (m, r) = match plan.formation {
@@ -308,8 +308,8 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
     })
 }
 
-/// Renames the nodes in all steps, and drops steps and clients whose node no longer exists. Always returns true, because
-/// this change is always possible.
+/// Renames the nodes in all steps, and drops steps and clients whose node no longer exists. Always returns true, since renaming
+/// cannot fail.
 fn renamed(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
     let steps = std::mem::take(&mut plan.steps);
     let renamed = |s: Step| Some(Step { at: s.at, action: action(s.action, to)? });

@@ -115,8 +115,8 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
     Ok(found)
 }
 
-/// Returns random faults for a seed, as steps sorted by time. All of them are between `begin` and `begin + window`. Changes
-/// the plan if a fault needs another version or network.
+/// Returns a seed's random faults as steps sorted by time, all between `begin` and `begin + window`. Modifies the plan if a
+/// fault requires a different version or network.
 pub(super) fn draw(
     plan: &mut Plan,
     faults: &[&'static Fault],
@@ -126,7 +126,7 @@ pub(super) fn draw(
 ) -> Vec<Step> {
     let mut d = Draw { plan, rng: Rng::named(seed, "swarm"), begin, end: begin + window, steps: Vec::new() };
     let is_used = |kind: &Kind| match kind {
-        // The more kinds there are, the fewer seeds are made long by this one.
+        // FORGET makes runs much longer, so enable it for only one in `faults.len()` seeds.
         Kind::Forget => Rng::named(seed, "forget").below(faults.len() as u32) == 0,
         Kind::Upgrade => true,
         _ => d.one_in(2),
@@ -137,8 +137,8 @@ pub(super) fn draw(
         kinds.push(faults[k as usize].kind);
     }
     if kinds.contains(&Kind::MoveSlot) && kinds.contains(&Kind::MoveRange) {
-        // Use only one of these two. After MoveSlot, the repair returns the slot to its original owner, which would be wrong
-        // if MoveRange had moved it, too.
+        // Never combine these two. After MoveSlot, the repair returns the slot to its original owner, which would be wrong if
+        // MoveRange had also moved it.
         let dropped = if d.one_in(2) { Kind::MoveSlot } else { Kind::MoveRange };
         kinds.retain(|&kind| kind != dropped);
     }
@@ -158,7 +158,8 @@ pub(super) fn draw(
     if kinds.contains(&Kind::LostName) {
         plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(5000)));
     }
-    // A node cannot meet a machine that stays off, so it would never know that machine's slots again.
+    // Don't combine FORGET or RESET with power failures. A node cannot MEET a machine that stays off, so it would never relearn
+    // that machine's slots.
     let forgets = |s: &Step| matches!(&s.action, Action::Command { words, .. } if words[0] == "CLUSTER" && ["FORGET", "RESET"].contains(&&*words[1]));
     if steps.iter().any(forgets) {
         steps.retain(|s| !matches!(s.action, Action::Crash { .. }));
@@ -167,9 +168,9 @@ pub(super) fn draw(
     steps
 }
 
-/// Returns steps at `at` that undo most faults. They start killed nodes, resume paused ones, end network splits and delays,
-/// and undo CLUSTER SETSLOT. CLUSTER MEET undoes CLUSTER FORGET after [`BAN`]. Machines without power stay off, and clocks
-/// stay wrong.
+/// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones, heal partitions, remove
+/// delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER MEET after [`BAN`]. Powered-off machines stay off,
+/// and clock errors remain.
 pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let (mut down, mut paused) = (BTreeSet::new(), BTreeSet::new());
     // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
@@ -207,7 +208,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
         [line("STABLE"), line(&format!("NODE {{{owner}.id}}"))].map(|line| command(&node, &line))
     });
     let all = heal.into_iter().chain(hurry).chain(resume).chain(start).chain(back);
-    // Since Redis 7.2, all nodes forget a node if one does.
+    // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.
     let lost = plan.nodes.iter().filter(|n| forgotten.contains(&format!("{{{}.id}}", n.name)));
     let meet = lost.flat_map(|lost| {
         let line = format!("CLUSTER MEET {} {}", lost.ip, lost.conf.port);
@@ -250,7 +251,7 @@ fn all_hosts(plan: &Plan) -> impl Iterator<Item = String> {
     nodes.chain(plan.clients.iter().map(|c| c.name.clone()))
 }
 
-/// Returns the command that starts an atomic slot migration, if the version has one.
+/// Returns the command that starts an atomic slot migration, if the version supports it.
 fn move_command(plan: &Plan) -> Option<&'static str> {
     let release = plan.nodes.first()?.rules.version.release();
     if release.has("Redis 8.4") {
@@ -259,7 +260,7 @@ fn move_command(plan: &Plan) -> Option<&'static str> {
     release.has("Valkey 9.0").then_some("CLUSTER MIGRATESLOTS SLOTSRANGE")
 }
 
-/// Returns the version from which users upgrade to that of the deployment.
+/// Returns the release series that precedes the deployment's version, as the starting point for an upgrade.
 fn previous_version(plan: &Plan) -> Option<Version> {
     let own = plan.nodes.first()?.rules.version.release();
     let is_before =
@@ -357,7 +358,7 @@ impl Draw<'_> {
             Kind::Reset => self.reset(at),
             Kind::Proxy => self.proxy(at, node),
             Kind::Forget => self.forget(at),
-            // `draw` adds the upgrade once.
+            // Nothing to do here, because `draw` adds the upgrade once per run.
             Kind::Upgrade => {}
             Kind::SentinelReset => self.command(at, &node, "SENTINEL RESET *"),
             Kind::SentinelFailover => {
@@ -394,8 +395,8 @@ impl Draw<'_> {
         (masters + k, k % masters)
     }
 
-    /// Delays packets between a replica and all other hosts except one, which is its master or a random node. Meanwhile,
-    /// pauses or kills a master, or sends CLUSTER FAILOVER to a replica.
+    /// Delays packets between a replica and all hosts but one (its master or a random node). During the delay, pauses or kills
+    /// a master, or sends CLUSTER FAILOVER to a replica.
     fn one_neighbour(&mut self, at: Dur) {
         let (node, master) = self.replica();
         let other = self.rng.below(self.plan.nodes.len() as u32) as usize;
@@ -458,8 +459,8 @@ impl Draw<'_> {
         }
     }
 
-    /// Starts an atomic slot migration between two masters. In most cases, one of them pauses or is replaced by a replica at
-    /// about the time of the handover.
+    /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or failed over around the time
+    /// of the handover.
     fn move_range(&mut self, at: Dur) {
         let (plan, masters) = (self.plan, masters(self.plan));
         let Some(command) = move_command(plan) else { return };
@@ -479,7 +480,7 @@ impl Draw<'_> {
         if self.one_in(4) {
             return;
         }
-        // Delay the news of the handover in half of the cases, so that a failover can begin before other nodes hear of it.
+        // Half of the time, delay propagation of the handover, so that a failover can begin before other nodes learn of it.
         let is_late = self.one_in(2);
         if is_late {
             let (target, others) = self.alone(target.clone());
@@ -495,11 +496,12 @@ impl Draw<'_> {
         }
     }
 
-    /// Gives the connections of all servers the source address of a local proxy. Then restarts `node`, so that its client
-    /// ids are small, and closes one of its connections.
+    /// Makes all servers connect from the source address of a local proxy. Then restarts `node`, so that its client ids are
+    /// small, and kills one of its connections.
     fn proxy(&mut self, at: Dur, node: String) {
         for server in self.plan.nodes.iter().filter(|n| n.sentinel.is_none()) {
-            // One command, so that shrinking cannot leave a server that announces nothing, which is a mistake in any version.
+            // Set both in one command, so that shrinking cannot drop just the announced address, which would be a
+            // misconfiguration in any version.
             let own = Some(server.conf.replica_announce_ip.clone()).filter(|ip| !ip.is_empty());
             let own = own.unwrap_or_else(|| address::shown(server.ip));
             let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
@@ -523,7 +525,7 @@ impl Draw<'_> {
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
     }
 
-    /// Makes all other nodes forget a replica, or about half of them.
+    /// Makes either all or about half of the other nodes forget a replica.
     fn forget(&mut self, at: Dur) {
         let (plan, replica, all) = (self.plan, self.replica().0, self.one_in(2));
         for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
@@ -533,8 +535,8 @@ impl Draw<'_> {
         }
     }
 
-    /// Restarts the nodes in the versions of the plan, spread over the window: sentinels and replicas, then each master after
-    /// a failover.
+    /// Performs a rolling upgrade to the plan's versions, spread over the window: first sentinels and replicas, then each
+    /// master after a failover.
     fn upgrade(&mut self) {
         let (plan, masters) = (self.plan, masters(self.plan));
         let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();

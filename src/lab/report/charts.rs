@@ -1,7 +1,7 @@
-//! Charts as SVG: distribution functions, box plots, shares, failover phases, heat maps, and how likely an ending was at each time
-//! of a run.
+//! SVG charts: cumulative distributions, box plots, proportions, failover phases, heat maps, and an outcome's probability over the
+//! course of a run.
 //!
-//! The colours can be told apart by colour-blind people (Okabe and Ito, "Color Universal Design", 2008).
+//! The palette is colour-blind safe (Okabe and Ito, "Color Universal Design", 2008).
 
 use plotters::chart::MeshStyle;
 use plotters::coord::types::RangedCoordf64;
@@ -27,7 +27,7 @@ pub(crate) const INK: RGBColor = RGBColor(0x22, 0x2A, 0x35);
 pub(crate) const SOFT: RGBColor = RGBColor(0x6B, 0x74, 0x80);
 const GRID: RGBColor = RGBColor(0xE6, 0xE9, 0xED);
 const WIDTH: u32 = 860;
-/// Maximum number of grid points in a chart. Only the first ones are drawn.
+/// Maximum number of grid points in a chart. Any further points are omitted.
 const MOST: usize = 40;
 
 /// The result of a drawing operation on the SVG backend.
@@ -189,8 +189,8 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
     }))
 }
 
-/// Draws the share of each point's trials that met the expectations, with its 95% interval. The colours are those of the
-/// last sweep's values. `None` if all trials met them.
+/// Plots the share of each grid point's trials that met the expectations, with its 95% confidence interval, coloured by the
+/// value of the last sweep. Returns `None` if all trials met them.
 pub(crate) fn shares(r: &Results<'_>) -> Option<String> {
     let count = r.grid.points.len().min(MOST);
     r.rows.iter().find(|row| !row.ok)?;

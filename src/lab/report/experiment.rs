@@ -117,12 +117,12 @@ impl<'a> Results<'a> {
     }
 }
 
-/// Returns the trials of the point with this label. Trials of the same point must be next to each other in `rows`.
+/// Returns the trials of the grid point with this label. Each point's trials must be contiguous in `rows`.
 fn trials<'r>(rows: &'r [TrialRow], label: &str) -> &'r [TrialRow] {
     rows.chunk_by(|a, b| a.variant == b.variant).find(|rows| rows[0].variant == label).unwrap_or_default()
 }
 
-/// Returns the difference of the metric for each pair of trials with the same number, and so the same seed.
+/// Returns the difference in the metric for each pair of trials that have the same number, and therefore the same seed.
 fn differences(first: &[TrialRow], rows: &[TrialRow], metric: &str) -> Vec<f64> {
     let value = |row: &TrialRow| row.metrics.get(metric).copied().flatten();
     let difference = |row: &TrialRow| {
@@ -252,7 +252,7 @@ mod tests {
         Grid::new(identity).unwrap()
     }
 
-    /// Returns 20 trials for each point of the grid. The metric is higher for each later point.
+    /// Returns 20 trials per grid point, with the metric increasing from one point to the next.
     fn rows(e: &Grid) -> Vec<TrialRow> {
         let row = |p: usize, i: u64| TrialRow {
             trial: i,

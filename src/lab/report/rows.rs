@@ -21,14 +21,15 @@ pub struct TrialRow {
     pub trial: u64,
     /// Seed of the trial. Without `--set` and `--sweep`, `slotscope run FILE --seed SEED` repeats the trial.
     pub seed: u64,
-    /// The point of the grid, such as `key=value key=value`. Without a sweep, the scenario's name. For a recording, its variant.
+    /// The label of the grid point, such as `key=value key=value`. Without a sweep, this is the scenario's name. For a
+    /// recording, it is the variant.
     pub variant: String,
     /// Whether all expectations of the scenario were met and all invariants had the expected result.
     pub ok: bool,
     /// Digest of the trace. Two runs with the same digest are identical, event for event.
     pub digest: String,
-    /// Values by metric name. [`measure`](mod@crate::lab::measure) lists the metrics of a simulation and their units. Null
-    /// (empty in CSV) if the measured event did not occur.
+    /// Metric values, keyed by name. [`measure`](mod@crate::lab::measure) lists the simulation's metrics and their units. A
+    /// value is null (empty in CSV) if the measured event did not occur.
     pub metrics: BTreeMap<String, Option<f64>>,
 }
 

@@ -1,4 +1,4 @@
-//! Sparklines and bars made of characters.
+//! Text-based sparklines and bar charts.
 
 /// Character set for charts in text reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -46,7 +46,7 @@ pub fn spark(values: &[f64], low: f64, high: f64, width: usize, glyphs: Glyphs) 
     sparkline(&histogram(values, low, high, width), glyphs)
 }
 
-/// Draws a bar of `width` characters for a share from 0 to 1. With Unicode, it is accurate to an eighth of a character.
+/// Draws a bar `width` characters wide for a fraction from 0 to 1. With Unicode, the resolution is an eighth of a character.
 pub fn bar(share: f64, width: usize, glyphs: Glyphs) -> String {
     const EIGHTHS: [char; 8] = [' ', '▏', '▎', '▍', '▌', '▋', '▊', '▉'];
     let share = if share.is_finite() { share.clamp(0.0, 1.0) } else { 0.0 };

@@ -101,7 +101,7 @@ impl<'a> Moment<'a> {
     }
 }
 
-/// Data that the visible panel needs in addition to [`ClusterView`].
+/// Extra data that the visible panel needs beyond [`ClusterView`].
 #[derive(Clone, Debug, Default)]
 pub struct Details {
     pub beliefs: Beliefs,
@@ -109,7 +109,7 @@ pub struct Details {
     pub owners: Vec<(u16, Vec<SlotBelief>)>,
     /// The owner of the selected slot in each node's view.
     pub slot: Vec<SlotBelief>,
-    /// Keys of the selected slot on its owner.
+    /// The keys that the selected slot's owner holds in that slot.
     pub slot_keys: Vec<String>,
     pub links: Vec<LinkView>,
     pub node: Vec<Entry>,

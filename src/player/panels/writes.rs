@@ -13,7 +13,7 @@ const REFUSED: Localized = localized("refused", "被拒绝");
 /// Width of the bars.
 const BAR: usize = 16;
 
-/// Returns advice on preventing this cause of lost writes. Doesn't suggest settings that the deployment already has.
+/// Returns advice on preventing writes from being lost for this reason. Omits settings that the deployment already uses.
 fn advice(m: &Moment<'_>, cause: Cause) -> Localized {
     let is_set = || m.timeline.world().servers().any(|(_, s)| s.conf.min_replicas_to_write > 0);
     match cause {

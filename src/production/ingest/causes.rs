@@ -10,7 +10,7 @@ use crate::trace::{Event, Fact, FactId, HostId, NodeId};
 /// State for inferring causes: events that may cause later ones, and each replica's master.
 #[derive(Default)]
 pub(super) struct Causes {
-    /// For each host, the event in which it learned that a node is FAIL, and that node.
+    /// For each host, the event in which it learned of a node's FAIL state, and the failed node.
     failed: BTreeMap<HostId, (FactId, NodeId)>,
     /// For each replica, the event in which it accepted a manual failover.
     asked: BTreeMap<HostId, FactId>,
@@ -34,8 +34,8 @@ pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
 }
 
 impl Causes {
-    /// Collects information that the logs contain too late or not at all: the old master of each winner, and the masters of
-    /// replicas that the user specified.
+    /// Pre-collects information that the logs reveal too late or not at all: each winner's old master, and any
+    /// replica-to-master mappings supplied by the user.
     pub(super) fn from(events: &[Event], known: &Known, names: &Registry) -> Causes {
         let mut causes = Causes::default();
         for (replica, master) in &known.masters {

@@ -13,10 +13,10 @@ use std::collections::BTreeMap;
 
 const SECOND: u64 = 1_000_000;
 
-/// The failure of a node, as other nodes logged it.
+/// A node failure, as logged by other nodes.
 #[derive(Default)]
 struct Watched {
-    /// When each host marked the node PFAIL. Nothing is added after a host has marked it FAIL.
+    /// When each host marked the node PFAIL. Recording stops once any host marks it FAIL.
     suspected: Vec<(u64, HostId)>,
     failed: Option<(u64, HostId)>,
     /// Whether the node's slots had no master, or a replica tried to replace the node.
@@ -37,19 +37,19 @@ enum End {
 /// What has happened on a node since it last started or took over, mostly according to its own log.
 #[derive(Default)]
 struct Said {
-    /// When the node lost its master. `None` if the node has found a master since.
+    /// When the node lost contact with its master. Reset to `None` once it has a master again.
     lost: Option<u64>,
     timed_out: Option<u64>,
-    /// When a command told the node to take over.
+    /// When the node was told to take over by a command.
     asked: Option<u64>,
-    /// When the node last scheduled an election, and the delay of the election in ms.
+    /// When the node last scheduled an election, and the election delay in milliseconds.
     planned: Option<(u64, i64)>,
     elections: Vec<u64>,
     /// The epoch of the last election.
     epoch: u64,
     /// Votes received in the last election.
     votes: u32,
-    /// The last reason that the node logged for not taking over.
+    /// The most recent reason the node logged for being unable to fail over.
     hindered: Option<CantFailover>,
     /// How many times each master refused to vote for the node, and the most recent reason.
     denied: BTreeMap<HostId, (u32, DenyReason)>,
@@ -74,7 +74,7 @@ struct Reader<'a> {
     is_minority: bool,
     /// When each process restarted.
     restarted: BTreeMap<HostId, u64>,
-    /// Times of faults in processes that have neither a log nor a known node id.
+    /// Times of faults that hit processes with neither a log nor a known node id.
     loose: Vec<u64>,
     /// Time of the latest vote for a node without a log, and the id of that node.
     granted: Option<(u64, NodeId)>,
@@ -137,14 +137,15 @@ impl Reader<'_> {
             }
             Fact::MasterTimedOut => said.timed_out = Some(now),
             Fact::MasterLinkLost => {
-                // If the replica closed the connection on a timeout, the master was lost much earlier, so don't use this time.
+                // If the replica closed the connection because of a timeout, the master was lost much earlier, so ignore this
+                // timestamp.
                 let is_late = said.timed_out.is_some_and(|at| now.saturating_sub(at) < SECOND);
                 said.lost = said.lost.or((!is_late).then_some(now));
             }
             Fact::SyncDone | Fact::PartialResync { .. } => {
                 said.lost = None;
-                // If it is unknown which master the replica tried to replace, its elections no longer matter once it is in
-                // sync with any master.
+                // If the master that the replica tried to replace is unknown, discard the replica's elections once it has
+                // synced with any master.
                 if said.victim.is_none() {
                     said.elections.clear();
                 }
@@ -239,8 +240,9 @@ impl Reader<'_> {
             let what = format!("{} serves the slots", self.names.host_name(host));
             outage.phase("first write", Some(now), what);
         } else {
-            // All slots are served again. Assume that a node without a log replaced the failed master if a log shows a vote for
-            // such a node, or if no log shows a candidate and the outage was not due to an unreachable majority.
+            // All slots are served again. Assume that a node with no log replaced the failed master in two cases: some log
+            // records a vote for such a node, or no log shows a candidate and the outage was not caused by an unreachable
+            // majority.
             let is_tried = |node: NodeId| self.hosts.values().any(|said| said.victim == Some(node));
             let is_replaced = |&(&node, w): &(&NodeId, &Watched)| {
                 w.is_missed && (self.elected(w).is_some() || !was_minority && !is_tried(node))
@@ -264,7 +266,8 @@ impl Reader<'_> {
 
     /// Returns when the node was lost, and the evidence for that time.
     fn began(&self, node: NodeId, failed: u64, winner: Option<HostId>) -> Option<(u64, Sign)> {
-        /// Maximum time from the loss of a node until it is marked FAIL, in node timeouts. A timeout below 15 s counts as 15 s.
+        /// Maximum time between a node going down and being marked FAIL, as a multiple of the node timeout. Timeouts below 15 s
+        /// are treated as 15 s.
         const LONG: u64 = 20;
         let owner = self.names.owner(node);
         let is_near = |at: &u64| *at <= failed && failed - at < self.node_timeout.max(15 * SECOND) * LONG;
@@ -282,7 +285,7 @@ impl Reader<'_> {
     fn detection(&self, out: &mut Outage, suspected: &[(u64, HostId)], failed: (u64, HostId)) {
         let name = |host: HostId| self.names.host_name(host);
         let mut first: Option<(u64, HostId)> = None;
-        // Failure reports expire after two node timeouts, so a suspicion that is followed by a longer gap is unrelated.
+        // Failure reports expire after two node timeouts, so a PFAIL followed by a longer gap is unrelated to this failure.
         for &(at, by) in suspected.iter().rev() {
             let next = first.map_or(failed.0, |(at, _)| at);
             if next.saturating_sub(at) <= 2 * self.node_timeout {
@@ -351,8 +354,9 @@ impl Reader<'_> {
         self.out.push(out);
     }
 
-    /// Stops tracking a node whose replacement, if any, left no log. Adds an outage if the node had failed and either its
-    /// slots had no master or a replica tried to take over. It ends at `now`, or has no end if `end` is [`End::Unknown`].
+    /// Stops tracking a node whose replacement, if any, left no log. Records an outage if the node had failed and either its
+    /// slots had no master or a replica tried to take over. The outage ends at `now`, or stays open if `end` is
+    /// [`End::Unknown`].
     fn not_replaced(&mut self, node: NodeId, now: u64, end: End) {
         let Some(watched) = self.nodes.remove(&node) else { return };
         let elected = self.elected(&watched);
@@ -472,8 +476,8 @@ impl Reader<'_> {
         let lost = LostMaster {
             name: if out.master == UNKNOWN { "the master".into() } else { out.master.clone() },
             state: MasterState::Down,
-            // These are dummy counts that only encode whether there are enough votes. A majority of the masters marked this one
-            // as FAIL, so a majority can vote, unless a node has since reported that it cannot reach one.
+            // Dummy counts that only encode whether there are enough votes. Marking this master FAIL took a majority, so assume
+            // that a majority can vote unless a node has since reported that it cannot reach one.
             voters: 1,
             votes: usize::from(!self.is_minority),
             replicas: tried.iter().map(replica).collect(),

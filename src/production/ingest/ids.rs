@@ -6,9 +6,8 @@ use crate::files::shell_quote;
 use crate::redis::registry::NodeName;
 use std::collections::BTreeSet;
 
-/// Returns the id of the node or sentinel that wrote each log, or `None` if it is unknown. Uses the first of these that
-/// exists:
-/// - the id that the user gave
+/// Returns the id of the node or sentinel that wrote each log, or `None` where it is unknown. In order of preference, uses:
+/// - the id supplied by the user
 /// - the id that the process logged as its own
 /// - the id that others voted for in an epoch that the process won
 /// - the only unassigned id that other logs mention and this log does not

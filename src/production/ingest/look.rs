@@ -1,4 +1,4 @@
-//! The first pass over a log. Finds the processes that write to it, the ids that they mention, and unreadable lines.
+//! The first pass over a log, which identifies the processes that wrote it, the ids they mention and any unparsable lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,11 +21,11 @@ pub(super) struct Looked {
     pub unread: u64,
     /// The first ignored line, with its line number.
     pub first_unread: Option<(u64, String)>,
-    /// The year of the first timestamp that contains one.
+    /// The year from the first timestamp that includes a year.
     pub year: Option<u64>,
     /// The time of the last line.
     last: u64,
-    /// How many times the timestamp went forwards, and how many times backwards, from one line to the next.
+    /// How often the timestamp increased and decreased between consecutive lines, as `[forwards, backwards]`.
     steps: [u64; 2],
 }
 
@@ -38,13 +38,13 @@ pub(super) struct Look {
     pub mentioned: BTreeMap<String, String>,
     /// Epochs in which the process was elected.
     pub won: Vec<String>,
-    /// Epochs in which the process voted, each with the candidate that got the vote.
+    /// The votes that the process cast, as (epoch, candidate) pairs.
     pub granted: Vec<(String, String)>,
     pub is_server: bool,
     pub is_sentinel: bool,
     /// The pids seen so far, for detecting interleaved output from several processes.
     pids: BTreeSet<u32>,
-    /// The pids that reappeared after another process had written.
+    /// Pids that reappeared after a line from another process.
     back: BTreeSet<u32>,
     last: u32,
     starts: bool,
@@ -78,8 +78,8 @@ impl Writers {
 }
 
 impl Looked {
-    /// Reads a log, and adds any error to `wrong`. At least one line must come from a server. Other lines are allowed,
-    /// because crash reports contain them.
+    /// Scans a log and appends any error to `wrong`. At least one line must come from a server. Other lines are tolerated,
+    /// because they occur in crash reports.
     pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> Looked {
         let mut looked = Looked::default();
         let mut read = looked.read(log);
@@ -99,7 +99,7 @@ impl Looked {
         looked
     }
 
-    /// Reads a log. Returns whether several processes write to it alternately.
+    /// Reads a log and returns whether it contains interleaved output from several processes.
     fn read(&mut self, log: &impl Source) -> Result<bool, String> {
         let (mut unwrapper, mut is_mixed) = (Unwrapper::default(), false);
         log.read(&mut |number, text| {
@@ -121,8 +121,8 @@ impl Looked {
             if writer == self.looks.len() {
                 self.looks.push(Look::default());
             }
-            // Up to Redis 2.8, lines start with `[` and do not show whether a child process wrote them. So several process
-            // ids do not mean that several servers share the log.
+            // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes, so multiple pids do not imply
+            // that multiple servers share the log.
             let is_marked = !unwrapped.text.starts_with('[');
             is_mixed |= self.looks[writer].take(&line) && is_marked;
             Ok(())
@@ -140,7 +140,7 @@ impl Looked {
         }
     }
 
-    /// Returns whether the newest line comes first, as in exports of some log collectors.
+    /// Returns whether the log is in reverse chronological order, as exported by some log collectors.
     pub fn is_newest_first(&self) -> bool {
         self.steps[1] > self.steps[0]
     }
@@ -210,7 +210,7 @@ impl Look {
         if l.pid != self.last && !self.pids.insert(l.pid) && !self.starts {
             self.back.insert(l.pid);
         }
-        // The next line after this final message comes from a new process.
+        // This is the last line that a process logs, so the next one must come from a new process.
         let says_bye = l.text.ends_with(" is now ready to exit, bye bye...");
         (self.last, self.starts) = (l.pid, is_start || says_bye);
         self.back.len() > 1

@@ -64,7 +64,7 @@ pub enum Blow {
 /// Extra information, supplied by the user, that the logs do not contain.
 #[derive(Clone, Debug, Default)]
 pub struct Known {
-    /// Pairs of a log's name and the 40-digit id of the node that wrote the log.
+    /// (log name, node id) pairs, giving the 40-character id of the node that wrote each log.
     pub ids: Vec<(String, String)>,
     pub faults: Vec<Fault>,
     /// `cluster-node-timeout` in milliseconds.
@@ -90,7 +90,7 @@ pub struct Ingested {
     pub findings: Vec<String>,
 }
 
-/// Maximum number of events. Limited because all of them are kept in memory.
+/// Maximum number of events, since they are all held in memory.
 pub const MAX_EVENTS: usize = 2_000_000;
 
 /// Merges logs into one trace.
@@ -141,14 +141,14 @@ struct Writer {
     name: String,
 }
 
-/// Returns the processes that wrote the logs. If only one process wrote to a log, it is named after the file. Others are
-/// named after their host or process id.
+/// Returns the processes that wrote the logs. A log's sole writer is named after the file. Processes that share a log are named
+/// after their host or pid.
 fn writers<S: Source>(logs: &[S], looked: &[Looked]) -> Vec<Writer> {
     let mut out: Vec<Writer> = Vec::new();
     for (log, l) in looked.iter().enumerate() {
         let of_log = logs[log].name();
         let names = &l.writers.names;
-        // Names have the form `host/program`. If the program is the same for all, use only the host.
+        // Names have the form `host/program`. If they all have the same program, use just the host.
         let program = |name: &str| name.split_once('/').map(|(_, program)| program.to_string());
         let is_common = names.iter().all(|n| program(n).is_some() && program(n) == program(&names[0]));
         for (place, name) in names.iter().enumerate() {
@@ -166,7 +166,7 @@ fn writers<S: Source>(logs: &[S], looked: &[Looked]) -> Vec<Writer> {
     out
 }
 
-/// Merges the logs. If there are sentinels, calls `hear` for each line with the name of its process, one log after the other.
+/// Merges the logs. If any come from sentinels, also calls `hear` with each line and its writer's name, one log at a time.
 fn join<S: Source>(
     logs: &[S],
     known: &Known,
@@ -319,7 +319,7 @@ fn event(clock: u64, host: HostId, fact: Fact) -> Event {
 /// Sets the times and causes of sorted events, and adds the events that they imply.
 fn caused(events: Vec<Event>, zero: u64, names: &Registry, known: &Known) -> Vec<Event> {
     let mut causes = Causes::from(&events, known, names);
-    // Rewrite the events in place through a queue, because there can be a lot of them.
+    // There may be many events, so rewrite them in place by treating the vector as a queue.
     let mut all = VecDeque::from(events);
     let mut made = 0;
     for _ in 0..all.len() {
@@ -379,7 +379,7 @@ impl Process {
     }
 }
 
-/// Creates a plan with one cluster node for each log, with the log's name and the known node timeout.
+/// Creates a plan with one cluster node per log. Each node is named after its log and uses the supplied node timeout.
 fn plan(logs: &[&str], known: &Known) -> Plan {
     let node = |log: &&str| {
         let mut conf = Config::default();

@@ -28,11 +28,11 @@ pub struct Outage {
     pub ended: Option<u64>,
     /// The phases in order, without gaps.
     pub phases: Vec<Stretch>,
-    /// Notes: why the failover failed, when the next attempt comes, and what is unknown.
+    /// Notes on why the failover failed, when the next attempt is due and what could not be determined.
     pub remarks: Vec<String>,
 }
 
-/// The evidence for the time when a master was lost.
+/// The evidence used to determine when a master was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sign {
     /// The user supplied the time of the fault.
@@ -43,7 +43,7 @@ pub enum Sign {
     Exit,
     /// A replica lost the connection to the master.
     Link,
-    /// The last line of the master's log. The master was lost some time after that.
+    /// The timestamp of the last line in the master's log. The master was lost at some point after this.
     LastLine,
 }
 
@@ -62,8 +62,8 @@ impl Outage {
         Outage { master, began, ..Outage::default() }
     }
 
-    /// Adds a phase that begins where the previous one ended, and ends at `to`. If `to` is unknown or too early, adds
-    /// nothing, and the next phase covers that time, too.
+    /// Appends a phase that runs from the end of the previous one until `to`. If `to` is unknown or too early, the phase is
+    /// skipped and the next one absorbs its time.
     pub(super) fn phase(&mut self, name: &'static str, to: Option<u64>, what: impl Into<String>) {
         let Some(to) = to else { return };
         let from = self.phases.last().map(|p| p.to).or(self.began.map(|(at, _)| at));
@@ -143,7 +143,7 @@ impl Signs {
     }
 }
 
-/// Formats the time of day: `10:05:20.850`.
+/// Formats a timestamp as a time of day, such as `10:05:20.850`.
 pub fn time_of_day(clock: u64) -> String {
     Date(clock).to_string().split_off("23 Nov 2026 ".len())
 }

@@ -42,14 +42,14 @@ pub(super) fn what(phase: &str) -> &'static str {
     PHASES.iter().find(|(name, ..)| *name == phase).map_or("", |(.., what)| what)
 }
 
-/// Analyses the failover. `injected` is the time of the fault in microseconds. Without it, times count from the first
-/// `+sdown` or `+try-failover` of a master. Returns `None` if no sentinel logged either of them.
+/// Analyses the failover. `injected` is the time of the fault in microseconds. If it is `None`, times are relative to the first
+/// `+sdown` or `+try-failover` for a master. Returns `None` if no sentinel logged either event.
 pub fn story(logs: &[Log], injected: Option<u64>) -> Option<Story> {
     Heard::all(logs).story(injected)
 }
 
-/// Calculates the metrics that recordings of Sentinel failovers contain. `old` is the name of the initial master's log.
-/// `marks` contains the times of the test's later actions, such as restarts, in ms since the fault. Both may be empty.
+/// Computes the same metrics as in Sentinel failover recordings. `old` is the name of the initial master's log. `marks` holds
+/// the times of the test's later actions, such as restarts, in ms since the fault. Either may be empty.
 pub fn measured(logs: &[Log], injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
     Heard::all(logs).measured(injected, old, marks)
 }
@@ -85,7 +85,7 @@ impl Heard {
         heard
     }
 
-    /// Adds a line. Lines of the same writer must be in order.
+    /// Adds a line. Each writer's lines must be added in order.
     pub(super) fn hear(&mut self, name: &str, l: &read::Line<'_>) {
         let by = self.writers.iter().rposition(|w| w.name == name).unwrap_or_else(|| {
             self.writers.push(Writer { name: name.into(), is_sentinel: false, id: None });
@@ -150,8 +150,8 @@ impl Heard {
 }
 
 impl Writer {
-    /// Returns the writer's name for use in metrics, prefixed if necessary so that it starts with `s` exactly when the writer
-    /// is a sentinel.
+    /// Returns the writer's name for use in metrics, adding a prefix if needed so that it starts with `s` if and only if the
+    /// writer is a sentinel.
     fn called(&self) -> String {
         match (self.is_sentinel, self.name.starts_with('s')) {
             (true, false) => format!("s-{}", self.name),

@@ -96,7 +96,7 @@ const BETWEEN: [(&str, &str); 14] = [
     ("sdown_first", "leader_elected"),
 ];
 
-/// Metrics for the old master's return, each with the log text that it measures.
+/// Metrics for the old master rejoining, each paired with the log message whose time it records.
 const RETURN: [(&str, &str); 5] = [
     ("replicaof_received", "REPLICAOF "),
     ("sync_started", "MASTER <-> REPLICA sync started"),
@@ -214,7 +214,7 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
     (first, attempts)
 }
 
-/// Adds the times at which the winning sentinel reached each step of its failover, and the durations between these steps.
+/// Adds metrics for when the leader reached each failover step, and for the intervals between steps.
 fn leader(m: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64>) {
     let at = |tag: &str| first.get(&(win.by.clone(), tag.to_string())).copied();
     put(m, "leader_sdown", at("+sdown"));
@@ -232,7 +232,7 @@ fn leader(m: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64
     put_range(m, "d_leader_switch_to_others", others.map(|(_, ms)| round1(ms - win.steps["switch-master"])));
 }
 
-/// Adds the metrics of the replicas, and returns the promoted one.
+/// Adds the replica metrics and returns the name of the promoted replica.
 fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) -> Option<String> {
     let mut reconf: BTreeMap<&str, Vec<f64>> = BTreeMap::new();
     let mut mode: Option<(f64, &str)> = None;
@@ -262,7 +262,7 @@ fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) 
     Some(promoted.to_string())
 }
 
-/// Adds the metrics of the old master, which returned at `since`.
+/// Adds metrics for the old master, which came back at time `since`.
 fn old_master(m: &mut Metrics, events: &[Line], name: &str, addr: &str, since: f64) {
     let replica = addr.replace(' ', ":");
     let (convert, cleared) =

@@ -13,8 +13,8 @@ use crate::trace::read::line;
 
 /// Maximum size of a log in bytes.
 pub const MAX_LOG_BYTES: u64 = 16 << 30;
-/// Maximum length of a line in bytes. Longer lines are skipped, because Redis does not write them. A file whose first line
-/// is longer is refused.
+/// Maximum line length in bytes. Redis never writes longer lines, so they are skipped. If the first line exceeds the limit, the
+/// whole file is rejected.
 ///
 /// redis: server.h LOG_MAX_LEN @7.0.15
 pub const MAX_LOG_LINE: usize = 64 << 10;
@@ -35,10 +35,10 @@ pub trait Source {
     /// Returns I/O errors and any error from the callback.
     fn read(&self, hear: &mut Hearer<'_>) -> Result<(), String>;
 
-    /// Reads the log from the last line to the first.
+    /// Reads the log in reverse, from the last line to the first.
     ///
     /// # Errors
-    /// Same as [`Source::read`], or if the log is longer than [`MAX_TURNED_BYTES`].
+    /// Fails like [`Source::read`], and also if the log is larger than [`MAX_TURNED_BYTES`].
     fn read_back(&self, hear: &mut Hearer<'_>) -> Result<(), String> {
         let (mut lines, mut bytes) = (Vec::new(), 0);
         self.read(&mut |number, line| {
@@ -65,7 +65,7 @@ impl Source for Log {
 #[derive(Clone, Debug)]
 pub struct LogFile {
     name: String,
-    /// Ordered by time.
+    /// The files that make up the log, in chronological order.
     parts: Vec<Part>,
 }
 
@@ -79,10 +79,10 @@ struct Part {
 }
 
 impl LogFile {
-    /// Opens a log, which is named after its file without the extension. `-` is the standard input.
+    /// Opens a log and names it after the file stem. A path of `-` means standard input.
     ///
     /// # Errors
-    /// Fails if the file does not exist or is too large, or if the first line of a pipe is too long.
+    /// Fails if the file does not exist or is too large, or if the first line of piped input is too long.
     pub fn open(path: &Path) -> Result<LogFile, String> {
         let shown = path.display();
         if path == Path::new("-") {
@@ -221,7 +221,7 @@ fn read_lines(input: impl Read, hear: &mut Hearer<'_>) -> Result<(), String> {
     let mut input = BufReader::with_capacity(64 << 10, input);
     let start = input.fill_buf().map_err(|e| e.to_string())?;
     let encoding = match start {
-        // Without a byte order mark, the first character tells, because it is always ASCII.
+        // If there is no byte order mark, infer the encoding from the first character, which is always ASCII.
         [0xff, 0xfe, ..] | [1..0x80, 0, ..] => UTF_16LE,
         [0xfe, 0xff, ..] | [0, 1..0x80, ..] => UTF_16BE,
         _ => return split(input, hear),

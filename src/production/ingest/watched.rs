@@ -24,11 +24,11 @@ struct View {
 struct Attempt {
     by: HostId,
     master: String,
-    /// When the first sentinel considered the master down.
+    /// When any sentinel first considered the master down.
     down: Option<u64>,
     /// When the sentinel that made this attempt learned that a quorum considered the master down.
     agreed: Option<u64>,
-    /// When a command requested the failover. `None` if no command did.
+    /// When the failover was requested by a command. `None` for an automatic failover.
     asked: Option<u64>,
     began: u64,
     /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the candidate, and the epoch.
@@ -67,7 +67,7 @@ struct Order {
     follow: Option<String>,
 }
 
-/// A sentinel's failover attempt that failed at `given_up`. `at` is the index of the outage in `Reader::out`.
+/// A failover attempt that a sentinel aborted at time `given_up`. `at` is the index of the outage in `Reader::out`.
 struct Failed {
     group: Arc<str>,
     by: HostId,
@@ -79,9 +79,9 @@ struct Reader<'a> {
     names: &'a Registry,
     groups: BTreeMap<Arc<str>, Group>,
     faults: Vec<(u64, HostId)>,
-    /// When each replica lost its master. Replicas that have found a master since are removed.
+    /// When each replica lost contact with its master. The entry is removed once the replica has a master again.
     lost: BTreeMap<HostId, u64>,
-    /// The data nodes that a command turned into masters, and when.
+    /// The data nodes that were promoted to master by a command, with the time of each promotion.
     masters: Vec<(u64, HostId)>,
     /// The sentinels that voted, keyed by candidate and epoch.
     votes: BTreeMap<(Arc<str>, u64), BTreeSet<Arc<str>>>,
@@ -135,8 +135,8 @@ fn address(at: &Place) -> String {
     format!("{}:{}", at.ip, at.port)
 }
 
-/// Finds ids that two sentinels share by mistake. The logs show them as one sentinel whose address keeps changing back and
-/// forth. Returns two lines of text for each id: the problem and how to fix it.
+/// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel flapping between addresses.
+/// Returns two lines per id: the problem and the fix.
 pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     let mut shared = BTreeSet::new();
@@ -280,7 +280,7 @@ impl Reader<'_> {
         fault.or_else(|| lost().map(|at| (at, Sign::Link)))
     }
 
-    /// Creates the outage of a failover attempt, with the phases that the sentinel has logged.
+    /// Builds the outage record for a failover attempt from the phases that the sentinel logged.
     fn outage(&self, name: &str, group: &Group, attempt: &Attempt) -> Outage {
         let began = attempt.asked.map(|at| (at, Sign::Command)).or_else(|| self.began(name, group, attempt));
         let mut out = Outage::of(attempt.master.clone(), began);
@@ -329,7 +329,7 @@ impl Reader<'_> {
     }
 
     fn switched(&mut self, host: HostId, now: u64, about: &Subject, detail: &Detail) {
-        /// Maximum delay until other sentinels learn of a failover, in microseconds.
+        /// Maximum time for other sentinels to learn of a failover, in microseconds.
         const LATE: u64 = 300_000_000;
         let to = match detail {
             Detail::Switch { to, .. } => format!("{}:{}", to.ip, to.port),
@@ -387,8 +387,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Adds the outages that last until the logs end: unfinished failover attempts, and masters that are down although no
-    /// sentinel tried to replace them.
+    /// Adds outages that are still ongoing at the end of the logs: unfinished failover attempts, and down masters that no
+    /// sentinel tried to replace.
     fn end(&mut self) {
         let mut open = Vec::new();
         for (name, group) in self.groups.iter() {
@@ -452,8 +452,8 @@ impl Reader<'_> {
         Some(out)
     }
 
-    /// Returns an outage if a replica lost its master and had none when the logs ended, and no sentinel reported that the
-    /// master is down.
+    /// Returns an outage if a replica lost its master and was still without one at the end of the logs, yet no sentinel
+    /// reported the master as down.
     fn unnoticed(&self) -> Option<Outage> {
         /// Minimum time between losing the master and the end of the logs, in microseconds. Replicas try to reconnect every
         /// second, so a shorter interruption may be harmless.

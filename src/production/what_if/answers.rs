@@ -19,7 +19,7 @@ const FRESH: i64 = 10_000;
 /// redis: sentinel.c sentinelSelectSlave @7.0.15
 const STALE: i64 = 10;
 
-/// The kinds of text that `read` can parse.
+/// The input formats that `read` can parse.
 pub(super) const ANSWERS: [Kind; 3] =
     [Kind::SentinelMasters, Kind::SentinelReplicas, Kind::SentinelSentinels];
 
@@ -54,8 +54,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
             "{file}:{line}: a second master, {b}: give the replies for one at a time: `{master}`, `{replicas}` and `{sentinels}`"
         )]);
     }
-    // After a start or SENTINEL RESET, a sentinel's lists are empty until it has found the replicas and the other sentinels
-    // again.
+    // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the replicas and other sentinels.
     let is_new = get(master, "role-reported-time").parse().is_ok_and(|ms: i64| ms < FRESH)
         && ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
     if is_unconnected(master) || is_new {
@@ -218,13 +217,13 @@ impl Watch {
         });
     }
 
-    /// Returns the age in ms beyond which a sentinel's last hello message no longer proves that it is running.
+    /// Returns the maximum age, in ms, at which a hello message still counts as evidence that its sentinel is running.
     fn fresh(&self) -> i64 {
         (self.down_after_ms - 2000).clamp(2500, FRESH)
     }
 
-    /// Adds the sentinel that sent the reply, since a sentinel does not list itself. If its host is unknown, it may be on any
-    /// host without another sentinel, or on any host at all if every host has one.
+    /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be on any host that has no
+    /// sentinel, or on any host at all if they all have one.
     fn add_asked(&mut self, ip: Option<String>) {
         let has_sentinel =
             |host: &str| self.processes.iter().any(|p| p.host == host && p.part == Part::Sentinel);

@@ -19,8 +19,8 @@ pub(super) fn time(view: &NodesText) -> i64 {
     view.nodes.iter().map(|n| n.pong_received.max(n.ping_sent)).max().unwrap_or(0)
 }
 
-/// Returns the index of the most credible table. Among the most recent tables, prefers the one with the highest configEpoch for
-/// a slot owner, then the one whose node can reach the most peers.
+/// Returns the index of the most credible table. Among the most recent tables, prefers the one whose slot owners have the
+/// highest configEpoch, then the one whose node can reach the most peers.
 pub(super) fn most_credible(views: &[NodesText]) -> usize {
     let last = views.iter().map(time).max().unwrap_or(0);
     let newest = |v: &NodesText| v.nodes.iter().filter(|n| !n.slots.is_empty()).map(|n| n.epoch).max();
@@ -109,8 +109,8 @@ mod tests {
     use super::*;
     use crate::text::parse_nodes;
 
-    /// Returns the CLUSTER NODES table of node `me` in a cluster of the masters `a`, `b` and `c` and the replica `d` of `a`.
-    /// `changes` are text replacements.
+    /// Returns node `me`'s CLUSTER NODES table for a cluster with masters `a`, `b` and `c`, where `d` replicates `a`. `changes`
+    /// lists text substitutions to apply.
     fn view(me: char, changes: &[(&str, &str)]) -> NodesText {
         let id = |c: char| String::from(c).repeat(40);
         let mut text = String::new();

@@ -21,7 +21,7 @@ pub struct Extract {
 /// their votes are needed.
 const MASTERS: usize = 100;
 
-/// Several sets of lost nodes share an extract only if it has at least this many masters per replica.
+/// Several failure scenarios can share an extract only if it has at least this many masters per replica.
 const ROOM: usize = 4;
 
 /// Returns reduced clusters for simulating the given node failures. Failures that affect the fewest replicas come first.

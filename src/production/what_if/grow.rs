@@ -36,7 +36,7 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
             let m = &mut l.members[spare];
             m.master = None;
             lines.push(format!("{} cluster reset", m.ask()));
-            // Use CLUSTER MEET, because `add-node` rejects a node that the others still know about.
+            // Use CLUSTER MEET, because `add-node` rejects a node that is already known to the cluster.
             let (ip, port) = first_addr.rsplit_once(':').unwrap_or((&first_addr, ""));
             lines.push(format!("{} cluster meet {} {}", m.ask(), shell_quote(ip), shell_quote(port)));
             spare
@@ -48,7 +48,7 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
         };
         masters.push(next);
     }
-    // `rebalance` requires that all nodes agree about the cluster, and gossip takes a few seconds.
+    // `rebalance` requires all nodes to agree on the configuration, so allow a few seconds for gossip.
     let wait = if lines.is_empty() { "" } else { "sleep 10; " };
     lines.push(format!("{wait}{cli} --cluster rebalance {entry} --cluster-use-empty-masters"));
     for (i, &k) in masters.iter().enumerate() {
@@ -68,8 +68,8 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     Some((lines, l))
 }
 
-/// Returns the commands that move masters to a third host, with the resulting cluster. With only two hosts, there is always
-/// one whose loss leaves too few votes. `None` if there are not exactly two hosts.
+/// Returns the commands that move masters to a third host, and the resulting layout. With only two hosts, one of them is always
+/// needed for a majority. Returns `None` unless there are exactly two hosts.
 pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     let mut l = layout.clone();
     let hosts: BTreeSet<&str> = layout.members.iter().map(|m| m.host.as_str()).collect();
@@ -93,7 +93,7 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     (!lines.is_empty()).then_some((lines, l))
 }
 
-/// Returns a replica that the master with the most working replicas can spare. `None` if no master has more than one.
+/// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no master has more than one.
 fn spare(l: &Layout) -> Option<usize> {
     let alive = |m: usize| l.replicas(m).filter(|&r| !l.members[r].failing);
     let richest =
@@ -103,7 +103,7 @@ fn spare(l: &Layout) -> Option<usize> {
     alive(richest).min_by_key(|&r| (company(r), r))
 }
 
-/// Returns the host with the fewest nodes, except the master's host.
+/// Returns the host with the fewest nodes, excluding the one that `master` runs on.
 fn quiet_host(l: &Layout, master: usize) -> String {
     let nodes = |host: &str| l.members.iter().filter(|m| m.host == host).count();
     let others = l.members.iter().map(|m| m.host.as_str()).filter(|host| *host != l.members[master].host);

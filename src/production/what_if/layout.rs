@@ -60,8 +60,8 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Parses CLUSTER NODES, a nodes.conf, or the output of `redis-cli --cluster check`. Nodes with the same ip are assumed
-    /// to share a host.
+    /// Parses CLUSTER NODES output, a nodes.conf or `redis-cli --cluster check` output. Nodes with the same IP address are assumed to share
+    /// a host.
     ///
     /// # Errors
     /// Returns all errors: invalid lines, duplicate names or addresses, slots with several owners or none, and replicas of unknown masters.
@@ -130,7 +130,7 @@ pub(super) mod tests {
     use super::*;
     use crate::base::fuzz;
 
-    /// Returns CLUSTER NODES output for masters with one replica each. Each node has its own IP address.
+    /// Returns CLUSTER NODES output for a cluster with one replica per master. Each node has its own IP address.
     fn nodes(masters: usize) -> String {
         let id = |i: usize| format!("{i:040x}");
         let mut text = String::new();

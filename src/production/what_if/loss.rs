@@ -22,7 +22,7 @@ pub enum Kind {
 pub struct Unit {
     pub kind: Kind,
     pub name: String,
-    /// Indexes of the nodes in this unit.
+    /// Indices of the nodes in this unit.
     pub nodes: BTreeSet<usize>,
 }
 
@@ -38,9 +38,9 @@ pub struct Loss {
 pub enum Class {
     /// No slot loses its master.
     Survivable,
-    /// Slots have no master until replicas take over.
+    /// Some slots are unavailable until replicas take over.
     Degraded,
-    /// Slots have no master until an operator repairs the cluster.
+    /// Some slots are unavailable until an operator repairs the cluster.
     Fatal,
 }
 
@@ -48,17 +48,17 @@ pub enum Class {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub class: Class,
-    /// Indexes of the lost masters that own slots.
+    /// Indices of the lost masters that own slots.
     pub masters: Vec<usize>,
     /// Number of slots that the lost masters own.
     pub slots: u32,
     /// Number of slots that no replica can take over.
     pub stranded: u32,
-    /// Number of votes that remain.
+    /// Number of surviving masters that can vote.
     pub votes: usize,
-    /// Number of votes that an election needs.
+    /// Number of votes needed to win an election.
     pub needed: usize,
-    /// Number of masters without a replica after replicas have replaced the lost masters.
+    /// Number of masters left without a replica once the failovers have completed.
     pub bare: usize,
     /// A one-sentence explanation of the verdict.
     pub why: String,
@@ -93,7 +93,7 @@ pub(super) struct Placed<'a> {
     pub host: &'a str,
     pub rack: Option<&'a str>,
     pub zone: Option<&'a str>,
-    /// Other hosts that the process may run on. The worst case is assumed: the process is lost with each of them.
+    /// Other hosts that the process may be running on. As a worst case, it is assumed to go down if any of them fails.
     pub maybe: &'a [String],
 }
 
@@ -120,8 +120,8 @@ pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
     out
 }
 
-/// Returns whether to check the loss of two units together. They must have the same type and share no nodes, except nodes
-/// with an unknown host.
+/// Returns whether two units should be checked as a double failure. They must be of the same kind and have no nodes in common,
+/// apart from nodes whose host is unknown.
 pub(crate) fn are_two(a: &Unit, b: &Unit, unplaced: &BTreeSet<usize>) -> bool {
     a.kind == b.kind && a.nodes.intersection(&b.nodes).all(|k| unplaced.contains(k))
 }

@@ -43,7 +43,7 @@ impl Move {
 }
 
 /// Returns moves that help the cluster recover automatically from any single node, host, rack or zone failure, and the
-/// resulting layout. There are at most `most` moves, or one more if the last two swap replicas.
+/// resulting layout. `most` limits the number of moves, but a final replica swap may exceed it by one.
 pub fn repair(layout: &Layout, most: usize) -> (Vec<Move>, Layout) {
     repair_while(layout, most, &|| true)
 }
@@ -80,7 +80,7 @@ fn necessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
 pub(super) type Cost = (usize, u64);
 /// A callback that receives a set of moves and the resulting cost, and returns whether to continue.
 pub(super) type Each<'a, M> = &'a mut dyn FnMut(&[M], Cost) -> bool;
-/// How much each component of [`Cost`] decreases.
+/// The reduction in each component of [`Cost`].
 type Saved = (i64, i64);
 
 /// A problem that [`greedy`] can solve: a state with a cost, and moves that may reduce it.
@@ -122,8 +122,8 @@ pub(super) fn greedy<P: Puzzle>(puzzle: &mut P, most: usize, wanted: &dyn Fn() -
     done
 }
 
-/// The effect of losing each unit, which is a node, host, rack or zone. It is updated incrementally, because a move affects
-/// at most two shards, and only the units that contain their masters.
+/// The effect of losing each unit (node, host, rack or zone). Updated incrementally, since a move affects at most two shards
+/// and only the units that contain their masters.
 #[derive(Clone)]
 struct Exposure {
     shards: Shards,
@@ -137,8 +137,8 @@ struct Exposure {
     stranded: u64,
 }
 
-/// The number of masters in one unit, and how many slots they own. `orphans` and `orphaned` count the same for only those
-/// masters that no replica outside the unit could replace.
+/// The number of masters in a unit and the number of slots they own. `orphans` and `orphaned` are the same counts, restricted
+/// to masters with no eligible replica outside the unit.
 #[derive(Clone, Copy, Default)]
 struct Taken {
     masters: i64,
@@ -249,7 +249,7 @@ impl Exposure {
 enum Undo {
     /// Promotes the old master again.
     Failover(usize),
-    /// Gives a node its old master. With `None`, it becomes a master without slots again.
+    /// Reattaches a node to its old master. With `None`, the node reverts to a master without slots.
     Follow(usize, Option<usize>),
 }
 
@@ -262,7 +262,8 @@ impl Puzzle for Exposure {
         (self.fatal, self.stranded)
     }
 
-    /// Tries single commands, then swaps of two replicas where one shares a host, rack or zone with its master.
+    /// Tries single commands first, then replica swaps in which one of the two replicas shares a host, rack or zone with its
+    /// master.
     fn candidates(&mut self, each: Each<'_, Move>) {
         let all = || (0..self.shards.len()).filter(|&k| !self.down[k]);
         let replicas: Vec<(usize, usize)> =

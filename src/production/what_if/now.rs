@@ -24,7 +24,7 @@ pub(crate) struct Present {
     pub heals: bool,
 }
 
-/// A layout with the table from which it was read.
+/// A layout and the node table that it was parsed from.
 struct Now<'a> {
     layout: &'a Layout,
     rows: BTreeMap<&'a str, &'a NodeLine>,

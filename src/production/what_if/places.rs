@@ -54,8 +54,8 @@ pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place
 /// Like [`places`], but a process can also be referred to by its hostname instead of its IP address.
 pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
     let mut wrong = Vec::new();
-    // The location of each node, with the number of its line in the map. The flag is false if the line names a host without
-    // a port, so that it may apply to several nodes.
+    // Each node's location and the map line that it came from. The flag is false if the line names a host without a port and
+    // could therefore match several nodes.
     let mut found: Vec<Option<(bool, u64, Place)>> = vec![None; keys.len()];
     let (names, mut spellings) = (Names::new(keys), BTreeMap::new());
     for (line, mut words) in lines(text).map_err(|e| vec![format!("{name}: {e}")])? {
@@ -147,8 +147,8 @@ impl<'a> Names<'a> {
         names
     }
 
-    /// Returns the processes with this address or hostname, and those whose node id starts with `name`. Each has a flag that
-    /// is false if `name` is a host without a port, because several processes may run there.
+    /// Returns the processes whose address or hostname is `name`, or whose node id starts with it. The flag is false for a
+    /// match on a host without a port, which may run several processes.
     fn find(&self, name: &str) -> Vec<(usize, bool)> {
         let name = folded(name);
         let ids = self.ids.range(&*name..).take_while(|(id, _)| name.len() >= 4 && id.starts_with(&name));

@@ -14,7 +14,7 @@ const HERE: &str = "127.0.0.1";
 /// Maximum number of open slots to list.
 const SHOWN: usize = 5;
 
-/// Converts parsed nodes to a layout. `all_up` means that all masters with slots can be reached.
+/// Converts parsed nodes to a layout. `all_up` means that every slot-owning master is reachable.
 ///
 /// # Errors
 /// Returns all errors. See [`Layout::read`].
@@ -210,8 +210,8 @@ fn misnamed(members: &mut [Member], asked: &str) -> Option<String> {
     ))
 }
 
-/// Records which hosts the nodes with a loopback address may be running on: any host where their ports are free. If there is
-/// none, they are assumed to have a host of their own.
+/// Records the candidate hosts for nodes with a loopback address: any host on which their ports are free. If no host qualifies,
+/// the nodes are assumed to have a host of their own.
 fn place_those_that_were_asked(members: &mut [Member]) {
     let addrs = members.iter().map(|m| m.addr.rsplit_once(':').unwrap_or((&m.addr, "")));
     let (here, others): (Vec<_>, Vec<_>) = addrs.partition(|(ip, _)| is_loopback(ip));

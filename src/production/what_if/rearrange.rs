@@ -25,11 +25,11 @@ const FIRST_PRIORITY: u32 = 1;
 pub enum Change {
     /// SENTINEL RESET: forgets sentinels that are down.
     Forget,
-    /// Lets the other sentinels connect to sentinels that are running but unreachable.
+    /// Restores connectivity to sentinels that are running but that the others cannot reach.
     Admit,
     /// Starts a master or replica that is down.
     Start(usize),
-    /// SENTINEL SET quorum.
+    /// SENTINEL SET quorum: changes the quorum to this value.
     Quorum(usize),
     /// CONFIG SET replica-priority: makes this replica eligible for promotion.
     Allow(usize),
@@ -46,7 +46,7 @@ pub enum Change {
 pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
     let mut after = watch.clone();
     let changes = greedy(&mut after, most, &|| true);
-    // A lower quorum may no longer be necessary after adding sentinels.
+    // Once sentinels have been added, lowering the quorum may no longer be necessary.
     let lean: Vec<Change> = changes.iter().filter(|c| !matches!(c, Change::Quorum(_))).cloned().collect();
     let leaner = changed(watch, &lean);
     let is_enough = lean.len() < changes.len() && leaner.cost() <= after.cost();
@@ -63,8 +63,8 @@ fn changed(w: &Watch, changes: &[Change]) -> Watch {
 impl Puzzle for Watch {
     type Move = Change;
 
-    /// Counts the processes, hosts, racks and zones whose loss is fatal, now and after a failover to each replica, so that the
-    /// advice stays valid after the first failover.
+    /// Counts the processes, hosts, racks and zones whose loss is fatal. Includes the state after a failover to each replica,
+    /// so that the advice still holds after the first failover.
     fn cost(&self) -> (usize, u64) {
         // An ongoing outage is worse than any hypothetical one.
         let down = self.judge(&self.down()).class == Class::Fatal;
@@ -102,8 +102,8 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
             places.push(at);
         }
     }
-    // Always offer one new host. If there are still fewer than three hosts, offer another one, because one of two hosts
-    // always has at least half of the sentinels, and its loss prevents a failover.
+    // Always offer one new host, and a second if that still makes fewer than three. With only two hosts, one has at least half
+    // of the sentinels, so losing it prevents a failover.
     for host in [NEW_HOST, THIRD_HOST] {
         let is_wanted = host == NEW_HOST || places.len() < 3;
         if is_wanted && !places.iter().any(|p| p.host == host) {
@@ -200,7 +200,7 @@ impl Change {
             None if p.addr == ASKED => format!("on the sentinel that was asked: {words}"),
             None => format!("on the {}: {words}", p.addr),
         };
-        // Returns the command lines that send these words to all running sentinels except `but`.
+        // Builds the command lines that send `words` to every running sentinel except `but`.
         let tell = |but: Option<usize>, words: &str| -> Vec<String> {
             let here = |i: &usize| {
                 w.processes[*i].part == Part::Sentinel && !w.processes[*i].down && Some(*i) != but
@@ -282,7 +282,7 @@ pub fn prove(before: &Watch, after: &Watch, seed: u64) -> (usize, usize) {
 }
 
 /// After each possible failover, simulates the loss of the largest host, rack or zone that contains the new master. Returns the
-/// number of possible failovers, and in how many of them the sentinels also replaced the new master.
+/// number of possible failovers and the number of runs in which the sentinels failed over a second time.
 pub fn prove_next(after: &Watch, seed: u64) -> (usize, usize) {
     let all = after_failovers(after);
     let lose = |w: &Watch| {
@@ -315,11 +315,11 @@ mod tests {
 
     #[test]
     fn separates_the_master_from_the_majority() {
-        // 10.0.0.1 has the master and two sentinels, including the one that replied.
+        // 10.0.0.1 runs the master and two sentinels, including the one that was queried.
         let w = placed(&SPREAD.replace("asked c", "asked a"));
         let (changes, after) = repair(&w, 5);
         assert!(w.cost().0 > 0 && after.cost().0 == 0, "{changes:?}");
-        // A failover alone would only help until the next one.
+        // A failover alone would only fix the problem until the next failover.
         let c = Place { host: "c".into(), ..Place::default() };
         assert_eq!(changes, [Change::Go(3, c)]);
         let told = commands(&w, &changes);

@@ -14,7 +14,7 @@ use crate::resp::split_words;
 use crate::text::paste::Pasted;
 use std::collections::BTreeMap;
 
-/// The fields that describe one process, keyed by name, preceded by the line number of the first field.
+/// The line number on which a process's record starts, and its fields keyed by name.
 pub(super) type Record = (usize, BTreeMap<String, String>);
 
 /// The first field of every record.
@@ -124,7 +124,7 @@ fn without_numbers(line: &str) -> &str {
     }
 }
 
-/// Undoes the quoting of redis-cli.
+/// Strips redis-cli's quoting from a word.
 fn unquoted(word: &str) -> String {
     let word = word.strip_prefix("(integer) ").unwrap_or(word);
     match split_words(word.as_bytes()) {

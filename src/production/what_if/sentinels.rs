@@ -1,7 +1,7 @@
-//! Reads a Sentinel deployment from the replies of one sentinel, and determines which failures of processes and hosts the deployment survives.
+//! Builds a Sentinel deployment from one sentinel's replies, and determines which process and host failures it survives.
 //!
-//! The input is the output of redis-cli for SENTINEL MASTERS, REPLICAS and SENTINELS of one master, in any format (see `records`). The sentinel that replied
-//! does not list itself. Its name here is [`ASKED`].
+//! The input is redis-cli output for SENTINEL MASTERS, REPLICAS and SENTINELS for one master, in any format (see `records`). The queried
+//! sentinel does not list itself, so it is given the placeholder name [`ASKED`].
 
 use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
@@ -19,7 +19,7 @@ use crate::trace::{HostId, Level};
 use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
 use crate::world::{World, net::NetModel};
 
-/// Placeholder for the address of the sentinel that replied, because the replies do not contain it.
+/// Placeholder for the queried sentinel's address, which does not appear in its replies.
 pub const ASKED: &str = "asked";
 
 /// A failover normally finishes within this many seconds of a sentinel considering the master down.
@@ -81,7 +81,7 @@ pub struct Judged {
     pub master: bool,
 }
 
-/// Returns whether the text looks like replies of a sentinel, its INFO, or its configuration file.
+/// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or configuration file.
 pub fn is_sentinel(text: &str) -> bool {
     let pasted = clean(text);
     let has_masters = || pasted.text.lines().any(|line| line.starts_with("sentinel_masters:"));
@@ -102,7 +102,7 @@ impl Process {
 }
 
 impl Watch {
-    /// Parses the replies of a sentinel.
+    /// Parses the output of the SENTINEL commands.
     ///
     /// # Errors
     /// Returns all errors, with their line numbers.
@@ -116,7 +116,7 @@ impl Watch {
     /// # Errors
     /// Same as `places`.
     pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<String>> {
-        // In the map, the sentinel that replied is named `ASKED` or, if its ip is known, by that ip.
+        // The map can refer to the queried sentinel as `ASKED`, or by its IP address if that is known.
         let key = |p: &Process| Key { addr: p.addr.clone(), id: String::new(), hostname: p.host.clone() };
         let found = places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
         for (p, at) in self.processes.iter_mut().zip(found) {
@@ -153,7 +153,7 @@ impl Watch {
         (0..self.processes.len()).filter(|&i| self.processes[i].down).collect()
     }
 
-    /// Describes which processes are down, whether a failover will follow, and what to do next. Empty if all are up.
+    /// Describes which processes are down, whether a failover will follow, and what to do next. Empty if every process is up.
     pub(crate) fn present(&self) -> Vec<String> {
         let down: Vec<&Process> = self.processes.iter().filter(|p| p.down).collect();
         let master = self.of(Part::Master).next();
@@ -261,8 +261,8 @@ impl Watch {
         Judged { class, why, master }
     }
 
-    /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new master, which is the earliest that
-    /// clients can find it, or `None` on timeout.
+    /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new master (the earliest that clients
+    /// could discover it), or `None` on timeout.
     pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
         let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
         if !w.run_until_formed() {

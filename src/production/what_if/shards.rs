@@ -21,7 +21,7 @@ pub struct Shards {
 struct Node {
     master: Option<usize>,
     slots: u32,
-    /// Index of the node that owns these slots in the original layout.
+    /// Index of the node that owned this node's slots in the original layout.
     estate: usize,
     may_lead: bool,
     /// The node's position when all nodes are sorted by id.
@@ -113,7 +113,7 @@ impl Shards {
         self.replicas[master].iter().copied().find(|&r| !gone(r) && self.nodes[r].may_lead)
     }
 
-    /// Calculates the effect of losing nodes at the same time.
+    /// Calculates the effect of losing all the nodes in `lost` simultaneously.
     ///
     /// redis: cluster.c clusterUpdateState, clusterHandleSlaveFailover @7.0.15
     pub fn toll(&self, lost: &BTreeSet<usize>) -> Toll {
@@ -164,8 +164,8 @@ impl Shards {
         }
         let alive = |s: &Shards, m: usize| s.replicas[m].iter().filter(|&&r| !gone(r)).count();
         for m in s.voters().filter(|&m| !gone(m)).collect::<Vec<_>>() {
-            // A master that has lost all its replicas gets one from the master with the most working replicas, if that
-            // master has at least two.
+            // Replica migration: an orphaned master takes a replica from the master with the most healthy replicas, provided
+            // that the donor has at least two.
             if s.replicas[m].is_empty() || alive(&s, m) > 0 {
                 continue;
             }
@@ -196,7 +196,7 @@ impl Shards {
         self.nodes[k].master.is_none() && self.nodes[k].slots == 0 && self.replicas[k].is_empty()
     }
 
-    /// Makes a node a replica of this master. With `None`, it becomes a master without slots.
+    /// Makes `node` a replica of `master`, or a master without slots if `master` is `None`.
     pub fn follow(&mut self, node: usize, master: Option<usize>) {
         if let Some(before) = std::mem::replace(&mut self.nodes[node].master, master) {
             self.replicas[before].retain(|&r| r != node);
@@ -207,7 +207,7 @@ impl Shards {
     }
 }
 
-/// A cluster that has lost some nodes and then recovered, if it could.
+/// The state of a cluster after it has lost some nodes and, if possible, recovered.
 #[derive(Clone, Debug)]
 pub struct Aftermath {
     class: Class,

@@ -47,15 +47,15 @@ impl Case {
 
 /// Receives progress reports from a long-running job, and can cancel it.
 pub trait Observer: Sync {
-    /// Returns whether to continue.
+    /// Returns false if the job should be cancelled.
     fn goes_on(&self) -> bool;
     /// Adds `more` to the expected number of simulations.
     fn expects(&self, more: u64);
-    /// Reports a finished simulation.
+    /// Called when a simulation finishes.
     fn one_more(&self);
 }
 
-/// The effects of losing each single node, host, rack and zone, and of losing two of them.
+/// The effects of every single and double failure of nodes, hosts, racks and zones.
 #[derive(Debug)]
 pub struct Survey<'a> {
     pub layout: &'a Layout,
@@ -76,15 +76,15 @@ pub struct Survey<'a> {
 /// take more than a gigabyte of memory.
 pub const MOST_NODES: usize = 4_000;
 
-/// The properties that decide how the cluster reacts to an outage: the number of remaining replicas of each lost master, and
-/// the number of spare votes, up to [`MANY_VOTES`].
+/// The properties that determine how the cluster handles a failure: each lost master's number of surviving replicas, and the
+/// number of spare votes, capped at [`MANY_VOTES`].
 type Likeness = (Vec<usize>, u32);
 /// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no difference to the outcome.
 pub(super) const MANY_VOTES: u32 = 3;
 
 impl<'a> Survey<'a> {
-    /// Checks the loss of each unit. With `with_doubles`, also checks the loss of two units of the same type, if the cluster
-    /// has at most [`MOST_NODES`] nodes. If the observer stops the job, some pairs are missing.
+    /// Checks the loss of each unit. If `with_doubles` is set and the cluster has at most [`MOST_NODES`] nodes, also checks
+    /// pairs of units of the same kind. If the observer cancels the job, some pairs are left unchecked.
     pub fn new(layout: &'a Layout, with_doubles: bool, watch: &impl Observer) -> Survey<'a> {
         let (units, shards, already) = (layout.units(), Shards::of(layout), layout.failing());
         let (unplaced, singles, doubles, kinds) = (layout.unplaced().collect(), vec![], vec![], vec![]);
@@ -176,7 +176,7 @@ impl<'a> Survey<'a> {
         (self.singles, self.doubles) = (singles, doubles);
     }
 
-    /// Returns the number of outages that [`Survey::simulate`] simulates.
+    /// Returns the number of simulations that [`Survey::simulate`] will run.
     pub fn simulations(&self, trials: u64) -> u64 {
         self.kinds.len() as u64 * trials
     }
@@ -199,14 +199,14 @@ impl<'a> Survey<'a> {
         c.kind.map_or(&[], |k| &self.kinds[k as usize].outages)
     }
 
-    /// Returns the nodes that are down, except masters with slots. Advice treats these nodes as lost, but assumes that
-    /// masters with slots come back, because no moves are possible without them.
+    /// Returns the nodes that are down, excluding slot-owning masters. The advice treats these nodes as permanently lost. It
+    /// assumes that slot-owning masters will come back, because no moves are possible without them.
     fn dead(&self) -> impl Iterator<Item = usize> + '_ {
         self.already.iter().copied().filter(|&k| !self.shards.votes(k))
     }
 
-    /// Returns the number of units (nodes, hosts, racks or zones) whose loss is fatal now but not in the rearranged layout
-    /// `after`, and how many of those losses end with all slots served again in a simulation.
+    /// Returns two counts: the units (nodes, hosts, racks or zones) whose loss is fatal now but not in the rearranged layout
+    /// `after`, and those among them for which a simulation confirms that all slots recover.
     ///
     /// # Errors
     /// See [`Base::new`].
@@ -278,9 +278,9 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The failure changes roles, so
-/// the loss of other units can become fatal. Returns the unit that failed, the first unit whose loss is now fatal, and the
-/// number of such units.
+/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The resulting failovers can make
+/// the loss of other units fatal. Returns the failed unit, the first unit whose loss is now fatal, and the number of such
+/// units.
 pub(crate) fn relapse(l: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, usize)> {
     let (shards, units) = (Shards::of(l), l.units());
     let is_fatal = |s: &Shards, u: &Unit| s.toll(&u.nodes).class == Class::Fatal;
@@ -355,7 +355,7 @@ mod tests {
         let hosts: Vec<String> = (0..60).map(|i| format!("h{i}")).collect();
         let l = ring(60, &hosts.iter().map(String::as_str).collect::<Vec<_>>());
         let s = Survey::new(&l, true, &Counter(AtomicU64::new(0), 1));
-        // 120 nodes, and 60 hosts with a master and another master's replica each. Pairs consist of two nodes or two hosts.
+        // 120 nodes on 60 hosts, each running one master and another master's replica. A pair is either two nodes or two hosts.
         assert_eq!((s.singles.len(), s.doubles.len()), (180, 120 * 119 / 2 + 60 * 59 / 2));
         // Only two kinds of losses need a simulation: one lost master, and two lost masters.
         assert_eq!(s.simulations(20), 2 * 20);

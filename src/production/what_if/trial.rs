@@ -100,8 +100,8 @@ impl Base {
         base
     }
 
-    /// Kills the nodes in a copy of the cluster. Returns the ms until all slots are served again, or `None` if that takes
-    /// longer than an election with one retry.
+    /// Kills the nodes in a copy of the cluster. Returns the time in ms until all slots are served again, or `None` if that
+    /// takes longer than an election plus one retry.
     pub fn outage(&self, lost: &BTreeSet<usize>) -> Option<f64> {
         self.clone().lose(lost, &|| true).filter(|ms| *ms != f64::MAX)
     }

@@ -15,7 +15,7 @@ pub struct Dict {
     /// The index of each row in `order`.
     positions: Vec<u16>,
     hashes: Vec<u32>,
-    /// The number of nodes in the bucket of each row, or 0 if the row is free.
+    /// For each row, the number of nodes in its bucket, or 0 if the row is free.
     sharing: Vec<u8>,
     key: u64,
     /// The number of buckets minus 1.
@@ -100,7 +100,7 @@ impl Dict {
         if rows.len() < 2 {
             return;
         }
-        // Sorting plain numbers is several times as fast as sorting by a key.
+        // Sorting plain integers is several times faster than sorting by key.
         rows.iter_mut().for_each(|r| *r = self.positions[usize::from(*r)]);
         rows.sort_unstable();
         rows.iter_mut().for_each(|at| *at = self.order[usize::from(*at)]);

@@ -18,7 +18,7 @@ pub struct Reports {
     /// Index of the last reporter that was looked up. The next look-up usually needs the same one, because all reports in a
     /// packet come from one node.
     last: usize,
-    /// The times in `reporters` are relative to this time, in ms.
+    /// The base time, in ms, that the timestamps in `reporters` are relative to.
     since: u64,
 }
 
@@ -34,7 +34,7 @@ struct Suspect {
 #[derive(Clone, Debug)]
 struct Reporter {
     by: NodeId,
-    /// The time of the report about each suspect, in ms after `since`, or `NEVER`.
+    /// When this reporter last reported each suspect, in ms after `since`, or `NEVER`.
     at: Vec<u32>,
 }
 
@@ -125,7 +125,7 @@ impl Reports {
         self.subtract(place, lost);
     }
 
-    /// Subtracts removed reports from the count of a suspect, and frees its index if none are left.
+    /// Decreases a suspect's report count by `reports`, and frees its index if the count reaches zero.
     fn subtract(&mut self, place: usize, reports: u32) {
         let suspect = &mut self.suspects[place];
         suspect.reports -= reports;

@@ -20,15 +20,15 @@ const NO_LOG_GRACE_MS: u64 = 5000;
 /// The state of this replica's own election. redis: clusterState failover_auth_* @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Election {
-    /// When my election starts or started, in ms; 0 if none is scheduled.
+    /// The election's start time in ms, which may be in the future; 0 if none is scheduled.
     pub time: u64,
     /// Votes received.
     pub count: u32,
-    /// Denied votes that were reported to me.
+    /// Number of vote refusals received.
     refusals: u32,
     pub sent: bool,
     pub rank: u32,
-    /// Number of other shards with a failed master whose elections start before mine.
+    /// Number of other shards with a failed master whose elections start before this one.
     pub shard_rank: u32,
     pub epoch: u64,
     /// Why the failover is currently stalled.
@@ -87,8 +87,8 @@ impl Bus {
         (self.conf.cluster_node_timeout * 2).max(2000)
     }
 
-    /// Returns whether I have a reason to replace my master. Either a manual failover can start, or the master has failed
-    /// and `cluster-replica-no-failover` is off. In some versions, the master must also have slots.
+    /// Returns whether this replica has a reason to replace its master: either a manual failover can start, or the master has
+    /// failed and `cluster-replica-no-failover` is off. In some versions, the master must also have slots.
     fn has_reason_to_fail_over(&self, rules: &Cluster) -> bool {
         let manual = self.manual.end != 0 && self.manual.can_start;
         let me = self.me();
@@ -199,7 +199,7 @@ impl Bus {
             offset: self.offset(host),
             shard_rank: self.election.shard_rank.into(),
         };
-        // Prefer the cause recorded for my master, because `self.because` may refer to another master that failed later.
+        // Prefer the cause recorded for our own master, because `self.because` may refer to another master that failed later.
         let failed = match me_master {
             Some(m) if self.manual.end == 0 => self.row(m).rare().because,
             _ => FactId::NONE,
@@ -207,11 +207,11 @@ impl Bus {
         let cause = failed.or(self.because).or(cx.cause);
         self.election.because = cx.emit_because(fact, cause);
         cx.cause = self.election.because;
-        // The other replicas need my offset to compute their rank.
+        // The other replicas need our offset to compute their rank.
         self.broadcast_pong(cx, host, Pongs::LocalReplicas);
     }
 
-    /// Cancels my election, so that the next one can be scheduled immediately.
+    /// Cancels this replica's election, so that the next one can be scheduled immediately.
     fn reset_election(&mut self, cx: &mut Cx<'_>) {
         if self.election.time != 0 {
             cx.emit(Fact::ElectionReset { epoch: self.election.epoch });
@@ -219,7 +219,7 @@ impl Bus {
         }
     }
 
-    /// Cancels my election if another master's epoch is at least as high, because nobody would accept my claim.
+    /// Cancels this replica's election if another master's epoch is at least as high, because its claim would be rejected.
     pub(super) fn check_rival_epoch(&mut self, cx: &mut Cx<'_>, epoch: u64) {
         let outdated = self.election.time != 0 && self.election.sent && epoch >= self.election.epoch;
         if cx.rules.cluster.newer_epoch_resets_election && outdated {
@@ -231,7 +231,7 @@ impl Bus {
     /// redis: clusterRequestFailoverAuth @7.0.15
     fn request_votes(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let mut packet = self.packet(cx, host, kind::AUTH_REQUEST, Body::Empty);
-        // With this flag, masters vote even if they do not consider my master FAIL.
+        // This flag makes masters vote even if they do not consider our master FAIL.
         if self.manual.end != 0 || self.is_best(cx, host) {
             packet.mflags |= mflag::FORCEACK;
         }
@@ -259,7 +259,7 @@ impl Bus {
         cx.emit_because(Fact::CantFailover { why }, because);
     }
 
-    /// Votes for a replica, or denies it the vote.
+    /// Grants or denies a replica's vote request.
     ///
     /// redis: clusterSendFailoverAuthIfNeeded @7.0.15
     /// deviates: with `vote.refusal-sent`, a refusal is also sent to candidates that ignore it; Valkey checks a flag first.
@@ -307,7 +307,7 @@ impl Bus {
         }
     }
 
-    /// Returns why the candidate in row `s` gets no vote. The checks are in Redis's order.
+    /// Returns the reason to deny the candidate in row `s` a vote, if any. The checks run in the same order as in Redis.
     fn reason_to_deny(&self, cx: &Cx<'_>, s: RowIdx, p: &Packet) -> Option<DenyReason> {
         let (now, master) = (cx.now.ms(), self.row(s).slaveof);
         let guard = self.conf.cluster_node_timeout * 2;
@@ -342,8 +342,8 @@ impl Bus {
             && self.replicas_of(master).any(is_better)
     }
 
-    /// Counts a denied vote, and cancels my election if the other masters are too few for a majority. As in Valkey, a master
-    /// that refused and then failed is subtracted twice (valkey #4626).
+    /// Counts a denied vote, and cancels the election if too few masters remain for a majority. As in Valkey, a master that
+    /// refused and then failed is subtracted twice (valkey #4626).
     pub(super) fn receive_refusal(&mut self, cx: &mut Cx<'_>, s: RowIdx, epoch: u64, of_epoch: bool) {
         let rule = cx.rules.cluster.refusals;
         let counts = rule == Refusals::All || rule == Refusals::OfEpoch && of_epoch;
@@ -359,7 +359,7 @@ impl Bus {
         }
     }
 
-    /// Counts a vote for me. `handle_slave_failover` checks later whether the votes are a majority.
+    /// Counts a vote for this replica. `handle_slave_failover` checks for a majority later.
     ///
     /// redis: the AUTH_ACK branch of clusterProcessPacket @7.0.15
     pub(super) fn receive_vote(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) {
@@ -443,7 +443,7 @@ impl Bus {
         self.manual.can_start = true;
     }
 
-    /// On the master: pauses writes for a manual failover, and sends the replica my offset.
+    /// On the master, pauses writes for a manual failover and sends the current offset to the replica.
     ///
     /// redis: the MFSTART branch of clusterProcessPacket @7.0.15
     pub(super) fn receive_mfstart(&mut self, cx: &mut Cx<'_>, host: &Host, conn: ConnId, s: RowIdx) {

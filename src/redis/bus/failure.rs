@@ -1,5 +1,5 @@
-//! Failure detection: PFAIL (my own opinion), failure reports (other nodes' opinions), FAIL (a majority of the masters), and the
-//! cluster state.
+//! Failure detection: PFAIL (this node's own opinion), failure reports (other nodes' opinions), FAIL (agreed by a majority of
+//! the masters), and the cluster state.
 
 use super::super::Cx;
 use super::super::rules::{PfailCheck, ReportEnds};
@@ -39,8 +39,8 @@ impl Bus {
         }
     }
 
-    /// Clears PFAIL after a PONG on my own link. Clears FAIL if the node is a replica, or a master that has no slots or was
-    /// not replaced in time.
+    /// Clears PFAIL after a PONG on the outbound link. Clears FAIL if the node is a replica, or a master that has no slots or
+    /// was not replaced in time.
     ///
     /// redis: the PONG part of clusterProcessPacket, clearNodeFailureIfNeeded @7.0.15
     pub(super) fn clear_failure(&mut self, cx: &mut Cx<'_>, r: RowIdx, now: u64) {
@@ -106,8 +106,8 @@ impl Bus {
         }
     }
 
-    /// Marks a PFAIL node as FAIL if a majority of the masters reports it. My own PFAIL counts as a report if I am a master
-    /// (in Valkey since 7.2.6, only if I have slots). Replicas mark nodes and broadcast FAIL, too.
+    /// Marks a PFAIL node as FAIL if a majority of the masters report it. This node's own PFAIL counts as a report if it is a
+    /// master (since Valkey 7.2.6, only if it has slots). Replicas also mark nodes and broadcast FAIL.
     ///
     /// redis: markNodeAsFailingIfNeeded @7.0.15
     pub(super) fn mark_as_failing_if_needed(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {

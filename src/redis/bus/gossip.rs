@@ -1,6 +1,6 @@
 //! The gossip section of PING, PONG and MEET, which contains the sender's view of some other nodes.
 //!
-//! A new field goes into [`Gossip`]. [`RowMut`](super::table::RowMut) fills it, and `Bus::process_gossip` reads it.
+//! To add a field, declare it in [`Gossip`], fill it in [`RowMut`](super::table::RowMut) and read it in `Bus::process_gossip`.
 
 use super::super::{Cx, registry::EndpointId, rules::ReportEnds};
 use super::node::{ME, RowIdx, flag};
@@ -9,7 +9,7 @@ use crate::base::rng::{Counter, scale};
 use crate::params::GOSSIP_SHARE;
 use crate::trace::{Fact, Level, NodeId};
 
-/// A gossiped PONG time that is further in the future than this is ignored.
+/// A gossiped PONG time more than this far in the future is ignored.
 const FUTURE_TOLERANCE_MS: u64 = 500;
 /// In a cluster with more masters than this, only the first failure report about a node is traced at `Level::Headline`.
 const MAX_HEADLINE_REPORTERS: u32 = 100;
@@ -87,7 +87,7 @@ impl NodeTable {
 }
 
 impl Bus {
-    /// Returns the entries of one packet's gossip section. By default, these are a tenth of the nodes, but at least three,
+    /// Returns the entries for one packet's gossip section. By default, it covers a tenth of the nodes (at least three),
     /// followed by the PFAIL nodes.
     ///
     /// redis: the gossip part of clusterSendPing @7.0.15

@@ -1,7 +1,7 @@
 //! Connections between nodes, CLUSTER MEET and FORGET, and addresses.
 //!
-//! Two nodes have two links, one opened by each. A node sends on the link that it opened, with two exceptions: the PONG that
-//! answers a PING or MEET, and the PING that answers MFSTART, return on the link of the request.
+//! Each pair of nodes has two links, one opened by each side. A node sends on its outbound link, with two exceptions: a PONG in
+//! reply to PING or MEET, and a PING in reply to MFSTART, use the link on which the request arrived.
 
 use std::net::Ipv4Addr;
 
@@ -23,7 +23,7 @@ pub const RECEIVED: usize = 1;
 /// The purpose of a bus connection, packed into the connection's numeric tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkTag {
-    /// My outbound link to the node in this row.
+    /// The outbound link to the node in this row.
     Out(RowIdx),
     /// An inbound link from the node in this row.
     In(RowIdx),
@@ -57,7 +57,7 @@ impl LinkTag {
 impl Bus {
     // ---- my own links ---------------------------------------------------------------------------
 
-    /// Opens my link to the node. Packets can be queued on it immediately.
+    /// Opens an outbound link to the node. Packets can be queued on it immediately.
     ///
     /// redis: clusterNodeCronHandleReconnect @7.0.15
     pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
@@ -113,7 +113,7 @@ impl Bus {
         cx.note(Level::Debug, || Fact::LinkLost { node });
     }
 
-    /// Closes my own link to the node; the cron opens a new one. redis: freeClusterLink @7.0.15
+    /// Closes the outbound link to the node. The cron will open a new one. redis: freeClusterLink @7.0.15
     pub(super) fn free_link(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         let link = self.row(r).link;
         if link.is_some() {
@@ -122,7 +122,7 @@ impl Bus {
         }
     }
 
-    /// Records the connection that the node opened to me, or `NONE` if it was closed.
+    /// Records the node's inbound connection, or `NONE` if it was closed.
     fn set_inbound(&mut self, cx: &Cx<'_>, r: RowIdx, conn: ConnId) {
         let mut row = self.row_mut(r);
         (row.inbound, row.inbound_ctime) = (conn, cx.now.ms());
@@ -162,8 +162,8 @@ impl Bus {
         }
     }
 
-    /// Sends the same packet to all nodes that I have a link to, except nodes in handshake. The packet must not contain
-    /// gossip, which is different for each receiver.
+    /// Sends the same packet on every outbound link, except to nodes in handshake. The packet must not contain gossip, which
+    /// differs for each receiver.
     /// redis: clusterBroadcastMessage @7.0.15
     pub(super) fn broadcast(&mut self, cx: &mut Cx<'_>, packet: &Packet) {
         for i in 0..self.nodes.len() {
@@ -179,7 +179,7 @@ impl Bus {
         }
     }
 
-    /// Forwards a client's PUBLISH to all nodes, or SPUBLISH to my shard.
+    /// Forwards a client's PUBLISH to all nodes, or its SPUBLISH to this node's shard.
     ///
     /// redis: clusterPropagatePublish @7.0.15
     pub fn publish(&mut self, cx: &mut Cx<'_>, host: &Host, words: &Command, shard: bool) {
@@ -194,7 +194,7 @@ impl Bus {
         }
     }
 
-    /// DEBUG CLUSTERLINK KILL: closes my link to the node, its link to me, or both.
+    /// Implements DEBUG CLUSTERLINK KILL: closes the outbound link to the node, the inbound link from it, or both.
     ///
     /// redis: freeClusterLink @7.0.15
     pub fn cut_links(&mut self, cx: &mut Cx<'_>, r: RowIdx, (to, from): (bool, bool)) {
@@ -232,7 +232,7 @@ impl Bus {
         r
     }
 
-    /// Removes a node from my table, with its slots, its failure reports and its links. Its replicas lose their master.
+    /// Removes a node from the table, along with its slots, failure reports and links. Its replicas are left without a master.
     ///
     /// redis: clusterDelNode @7.0.15
     pub(super) fn delete_node(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
@@ -267,7 +267,7 @@ impl Bus {
         self.blacklist.iter().filter_map(|&(node, expire)| Some((node, left(expire)?))).collect()
     }
 
-    /// Applies a blacklist received from another node: forgets every node on it except me and my master.
+    /// Applies a blacklist received from another node, forgetting every node on it except this node and its master.
     pub(super) fn learn_forgotten(&mut self, cx: &mut Cx<'_>, host: &Host, forgotten: &[(NodeId, u64)]) {
         for &(node, seconds) in forgotten {
             let known = self.find(node).filter(|&r| r != ME && self.me().slaveof != r);
@@ -298,12 +298,13 @@ impl Bus {
         self.blacklist.iter().any(|&(n, _)| n == id)
     }
 
-    /// The address that a packet announces.
+    /// Returns the sender's address as announced in the packet.
     pub(super) fn announced(&self, cx: &mut Cx<'_>, p: &Packet) -> EndpointId {
         cx.names.endpoint(Endpoint { ip: Some(announced_ip(cx.names, p)), port: p.port, cport: p.cport })
     }
 
-    /// Updates a node's address from a packet, unless the packet arrived on my outbound link. Returns true if it changed.
+    /// Updates a node's address from a packet, unless the packet arrived on the outbound link. Returns true if the address
+    /// changed.
     ///
     /// redis: nodeUpdateAddressIfNeeded @7.0.15
     pub(super) fn update_address(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId, p: &Packet) -> bool {
@@ -332,7 +333,7 @@ impl Bus {
         known.ip == Some(announced_ip(names, p)) && (known.port, known.cport) == (p.port, p.cport)
     }
 
-    /// Learns my own address from the local end of an incoming connection.
+    /// Learns this node's own address from the local end of an incoming connection.
     pub(super) fn learn_my_ip(&mut self, cx: &mut Cx<'_>, meet: bool) {
         let mine = cx.names.endpoint_of(self.me().endpoint);
         if self.announced.ip.is_some() || !(meet || mine.ip.is_none()) || mine.ip == Some(cx.ip) {
@@ -345,9 +346,9 @@ impl Bus {
     }
 }
 
-/// The `myip` of a packet, or the address that its connection comes from. redis: nodeIp2String @7.0.15
+/// Returns the packet's `myip`, falling back to the connection's peer address. redis: nodeIp2String @7.0.15
 ///
-/// deviates: Redis asks the socket; the model knows which host a node id belongs to.
+/// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the node id.
 fn announced_ip(names: &Registry, p: &Packet) -> Ipv4Addr {
     let peer = || names.owner(p.sender).map_or(Ipv4Addr::LOCALHOST, |h| names.host_ip(h));
     p.myip.unwrap_or_else(peer)

@@ -57,13 +57,13 @@ use table::NodeTable;
 /// Server state that callers pass to the bus.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Host {
-    /// My replication offset: `master_repl_offset`, or, on a replica, the offset that it has processed.
+    /// The replication offset: `master_repl_offset` on a master, or the processed offset on a replica.
     pub repl_offset: i64,
     /// Whether `masterhost` is set.
     pub has_masterhost: bool,
-    /// Whether the link to my master is up.
+    /// Whether the replication link to the master is up.
     pub repl_connected: bool,
-    /// When my data was last up to date, in unix seconds; 0 if I have not been in sync since boot.
+    /// When this replica's data was last up to date, in Unix seconds; 0 if it has not been in sync since boot.
     pub repl_last_io: u64,
     /// Redis's cached clocks: `server.mstime` in ms, and `server.unixtime` in seconds.
     pub mstime: u64,
@@ -85,13 +85,13 @@ pub enum Order {
     PauseWrites { ms: u64 },
     /// Resume processing writes.
     Unpause,
-    /// Delete the keys of a slot that I lost. redis: delKeysInSlot @7.0.15
+    /// Delete the keys in a slot that this node has lost. redis: delKeysInSlot @7.0.15
     DeleteKeys { slot: u16 },
     /// Empty the dataset, after CLUSTER RESET or CLUSTER REPLICATE NO ONE on a replica.
     FlushAll,
     /// Deliver a message that was published on another node.
     Publish { words: Command, shard: bool },
-    /// Unsubscribe clients from the shard channels of slots that my shard lost. redis: removeChannelsInSlot @7.0.15
+    /// Unsubscribe clients from shard channels in slots that this shard has lost. redis: removeChannelsInSlot @7.0.15
     CloseChannels(Box<SlotSet>),
     /// Exit with this code.
     Exit { code: i32 },
@@ -104,7 +104,7 @@ pub mod todo {
     pub const SAVE_CONFIG: u8 = 4;
     pub const FSYNC_CONFIG: u8 = 8;
     pub const HANDLE_MANUALFAILOVER: u8 = 16;
-    /// Broadcast my role and epoch in a PONG.
+    /// Broadcast this node's role and epoch in a PONG.
     pub const BROADCAST: u8 = 32;
 }
 
@@ -137,7 +137,7 @@ pub struct Bus {
     pub election: Election,
     /// The number of times a replica has been attached to a master.
     attachments: u32,
-    /// Whether I moved to another shard and do not have its data yet.
+    /// Whether this node has moved to another shard and does not have that shard's data yet.
     has_foreign_data: bool,
     /// The shard id that each node announced, indexed by row. See [`Bus::shard`].
     shards: Vec<NodeId>,

@@ -74,7 +74,7 @@ pub struct Row {
     pub(super) rare: Option<Box<Rare>>,
     pub id: NodeId,
     pub endpoint: EndpointId,
-    /// My link to the node, if I have opened one. It may not be connected yet.
+    /// The outbound link to the node, if one has been opened. It may not be connected yet.
     pub link: ConnId,
     pub slots: ClaimId,
     /// The row of the node's master. `NO_ROW` if the node is a master, or if its master is unknown.
@@ -82,12 +82,12 @@ pub struct Row {
     pub numslots: u16,
     pub flags: u16,
     pub link_up: bool,
-    /// Whether the node marked a master FAIL while it was a replica of that master. This stays true until the process restarts,
-    /// even if the node has another master by then.
+    /// Whether the node has marked its own master as FAIL. Stays set until the process restarts, even if the node switches to
+    /// another master.
     ///
     /// valkey: cluster_legacy.h CLUSTER_NODE_MY_PRIMARY_FAIL @9.1.0
     pub master_failed: bool,
-    /// The connection that the node opened to me, if there is one.
+    /// The inbound connection from the node, if any.
     pub inbound: ConnId,
     /// A sequence number that orders a master's replicas by when they were attached.
     pub attached: u32,
@@ -104,7 +104,7 @@ pub struct Rare {
     pub fail_time: u64,
     pub voted_time: u64,
     pub orphaned_time: u64,
-    /// When this node was last sent an additional MEET, because it had not connected to me.
+    /// When the node was last sent an extra MEET because it had not opened an inbound link.
     pub meet_sent: u64,
     pub hostname: Option<Arc<str>>,
     /// The trace event that marked the node PFAIL or FAIL.
@@ -140,7 +140,7 @@ impl Row {
     pub fn is_master(&self) -> bool {
         self.is(flag::MASTER)
     }
-    /// Only masters with slots vote.
+    /// Returns whether the node can vote, which requires it to be a master with slots.
     pub fn may_vote(&self) -> bool {
         self.is_master() && self.numslots > 0
     }

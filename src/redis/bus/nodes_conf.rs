@@ -222,7 +222,7 @@ impl Bus {
         cx.persist(DiskWrite::NodesConf { file, sync });
     }
 
-    /// Returns the state of a node that starts with this nodes.conf.
+    /// Restores a node's state from nodes.conf at startup.
     ///
     /// redis: clusterLoadConfig @7.0.15
     pub fn load(cx: &mut Cx<'_>, conf: Arc<Config>, image: &NodesImage) -> Bus {

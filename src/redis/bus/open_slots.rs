@@ -55,8 +55,8 @@ impl Bus {
         (row.config_epoch < claim.epoch || row.is(flag::SLAVE)) && self.same_shard(old, claim.sender)
     }
 
-    /// Takes a slot that I was importing and that the source no longer claims. This happens if the command that ends the
-    /// migration was lost.
+    /// Takes over an importing slot that the source no longer claims. This happens if the command that finalises the migration
+    /// was lost.
     fn take_unclaimed(&mut self, cx: &mut Cx<'_>, slot: u16, from: NodeId) {
         let me = self.me().id;
         if self.owners.get(slot) != Some(me) {

@@ -1,6 +1,6 @@
-//! Packets of the cluster bus. All begin with the same header, which describes the sender.
+//! Cluster bus packets. They all begin with the same header, which describes the sender.
 //!
-//! A new field of the header goes into [`Packet`]. `Bus::packet` fills it, and `Bus::process_header` reads it.
+//! To add a header field, declare it in [`Packet`], fill it in `Bus::packet` and read it in `Bus::process_header`.
 //!
 //! redis: cluster.h clusterMsg @7.0.15; sizes in bytes as measured on the wire.
 
@@ -51,7 +51,7 @@ pub mod mflag {
 /// The data after the header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
-    /// PING, PONG, MEET.
+    /// The gossip section of a PING, PONG or MEET.
     Gossip(Vec<Gossip>),
     Fail(NodeId),
     Update {
@@ -122,7 +122,7 @@ impl Packet {
 }
 
 impl Bus {
-    /// Returns a packet with my header. redis: clusterBuildMessageHdr @7.0.15
+    /// Builds a packet with this node's header. redis: clusterBuildMessageHdr @7.0.15
     #[inline]
     pub(super) fn packet(&self, cx: &Cx<'_>, host: &Host, kind: u16, body: Body) -> Packet {
         let rules = &cx.rules.cluster;
@@ -154,7 +154,7 @@ impl Bus {
         }
     }
 
-    /// Updates what I know about the sender from the header of a packet. redis: clusterProcessPacket @7.0.15
+    /// Updates the sender's row from the packet header. redis: clusterProcessPacket @7.0.15
     pub(super) fn process_header(&mut self, cx: &mut Cx<'_>, sender: RowIdx, p: &Packet) {
         let row = self.nodes.plain_row_mut(sender);
         row.data_received = cx.now.ms();

@@ -16,7 +16,7 @@ const LOOK_AHEAD_MS: u64 = 1000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pongs {
     All,
-    /// The other replicas of my master or, if I am a master, my own replicas.
+    /// This node's sibling replicas or, if it is a master, its own replicas.
     LocalReplicas,
 }
 
@@ -124,14 +124,15 @@ impl Bus {
         }
     }
 
-    /// Returns the budget of connections that one cron run can open before it skips recently tried nodes. The caller decrements
-    /// it. As in Valkey, nodes are skipped only while it is exactly 0, not negative. In a small cluster it starts at 0.
+    /// Returns how many connections one cron run may open before it starts skipping recently tried nodes. The caller decrements
+    /// this budget. As in Valkey, nodes are skipped only while it is exactly 0, not once it goes negative. In a small cluster
+    /// it starts at 0.
     fn connection_attempts(&self) -> i64 {
         let nodes = self.nodes.len() as u64 * 100 / (self.conf.cluster_node_timeout / 2).max(1);
         (nodes * TRIES_PER_TIMEOUT) as i64
     }
 
-    /// Sends MEET to a known node that has not connected to me within the handshake timeout, because it may not know me.
+    /// Sends MEET to a known node that has not connected back within the handshake timeout, since it may not know this node.
     fn meet_again(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, now: u64) {
         let row = self.row(r);
         let since = row.inbound_ctime.max(row.ctime).max(row.rare().meet_sent);
@@ -218,7 +219,7 @@ impl Bus {
         waits.then(|| ping_sent.max(row.data_received) + self.conf.cluster_node_timeout)
     }
 
-    /// Sends PING, MEET or PONG on my own link to the node.
+    /// Sends PING, MEET or PONG on the outbound link to the node.
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, kind: u16) {
         let link = self.row(r).link;
         self.send_ping_on(cx, host, link, Some(r), kind);

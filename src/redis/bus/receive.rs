@@ -21,7 +21,7 @@ impl Bus {
             return;
         }
 
-        // 2. The sender is the node that the link is bound to. If there is none, the header names the sender.
+        // 2. The sender is the node bound to the link or, if the link is unbound, the node named in the header.
         let bound = match tag {
             LinkTag::Out(r) | LinkTag::In(r) if !self.row(r).in_handshake() => Some(r),
             _ => None,
@@ -103,7 +103,7 @@ impl Bus {
         if let Some(s) = sender.filter(|&s| self.row(s).is(flag::MEET)) {
             self.set_flags(s, 0, flag::MEET);
         }
-        // a. On a link that I opened, the packet may end a handshake, or come from a different node than expected.
+        // a. On an outbound link, the packet may complete a handshake, or come from a different node than expected.
         if let LinkTag::Out(link_row) = tag {
             if self.row(link_row).in_handshake() {
                 if let Some(s) = sender {
@@ -158,7 +158,7 @@ impl Bus {
         } else if !self.update_replica(cx, s, p) {
             return;
         }
-        // f. Check whether the slots claimed for the sender or its master differ from my table.
+        // f. Check whether the slots claimed for the sender or its master differ from the local table.
         let claimant = if self.row(s).is_master() { s } else { self.row(s).slaveof };
         let dirty = claimant != NO_ROW && self.row(claimant).slots != p.slots;
         // g. Apply a master's slot claim.
@@ -167,7 +167,7 @@ impl Bus {
         if (dirty || succeeds) && self.row(s).is_master() {
             self.update_slots_with(cx, host, s, p.config_epoch, p.slots);
         }
-        // h. If I know a newer owner of claimed slots, tell the sender.
+        // h. If any claimed slot has a newer owner, tell the sender.
         if dirty {
             self.correct_claim(cx, host, s, p);
         }
@@ -193,7 +193,8 @@ impl Bus {
         }
     }
 
-    /// Closes my link to a known node that sends MEET again, so that I reconnect. The node did not recognise the old link.
+    /// Closes the outbound link to a known node that has sent MEET again, to force a reconnect. The node did not recognise the
+    /// old link.
     fn reconnect_after_meet(&mut self, cx: &mut Cx<'_>, r: RowIdx, now: u64) {
         let row = self.row(r);
         let is_late = now.saturating_sub(row.ctime) > self.handshake_timeout();

@@ -98,8 +98,8 @@ impl Bus {
         self.follow(cx, r, RoleBroadcast::Command)
     }
 
-    /// Makes me a replica of the node. `reason` decides whether I broadcast my new role. Returns false if the process
-    /// crashes.
+    /// Makes this node a replica of the node in row `r`. `reason` determines whether the new role is broadcast. Returns false
+    /// if the process crashes.
     ///
     /// redis: clusterSetMaster @7.0.15
     pub(super) fn follow(&mut self, cx: &mut Cx<'_>, r: RowIdx, reason: RoleBroadcast) -> bool {
@@ -109,7 +109,7 @@ impl Bus {
             return false;
         }
         let rules = &cx.rules.cluster;
-        // A successor of my old master continues that master's slot migrations.
+        // The old master's successor continues its slot migrations.
         let keeps_open =
             rules.setslot_replicated && reason == RoleBroadcast::NewMaster && self.same_shard(ME, r);
         self.has_foreign_data |= rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, r);
@@ -136,7 +136,7 @@ impl Bus {
         true
     }
 
-    /// CLUSTER REPLICATE NO ONE: makes me a master with no slots or data, in a new shard of my own.
+    /// Implements CLUSTER REPLICATE NO ONE: makes this node a master with no slots or data, in a new shard of its own.
     pub fn follow_nobody(&mut self, cx: &mut Cx<'_>) {
         if self.me().is_master() {
             return;
@@ -150,7 +150,7 @@ impl Bus {
         }
     }
 
-    /// Moves me to a new shard.
+    /// Moves this node to a new shard.
     pub(super) fn start_shard(&mut self, cx: &mut Cx<'_>) {
         let new = if cx.rules.texts.tells_shards {
             let name = NodeName::random(&mut self.rng_name);
@@ -161,7 +161,7 @@ impl Bus {
         self.set_shard(ME, new);
     }
 
-    /// If my master has become a replica, makes me replicate its master instead. Returns true if that happened.
+    /// If this node's master has itself become a replica, switches to that replica's master. Returns true if it switched.
     pub(super) fn fix_sub_replica(&mut self, cx: &mut Cx<'_>) -> bool {
         let master = self.me().slaveof;
         if master == NO_ROW || [NO_ROW, ME].contains(&self.row(master).slaveof) {
@@ -179,7 +179,7 @@ impl Bus {
 
     /// Processes a packet from a sender that claims to be a replica. Returns false if the packet is stale and must be ignored.
     pub(super) fn update_replica(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) -> bool {
-        // The master rarely changes, so checking the known one first usually saves a lookup.
+        // The master rarely changes, so checking the current one first usually saves a lookup.
         let known = self.row(s).slaveof;
         let is_known = known != NO_ROW && self.row(known).id == p.slaveof;
         let master = if is_known { Some(known) } else { self.find(p.slaveof) };
@@ -227,7 +227,8 @@ impl Bus {
         }
     }
 
-    /// Accepts `new`, a node of the same shard, as the master in place of `old`, unless `epoch` is older than that of `old`.
+    /// Accepts `new`, from the same shard, as the successor of the master `old`, unless `epoch` is lower than `old`'s config
+    /// epoch.
     fn accept_successor(&mut self, cx: &mut Cx<'_>, old: RowIdx, new: RowIdx, epoch: u64) {
         if self.row(old).config_epoch > epoch {
             return;
@@ -246,7 +247,7 @@ impl Bus {
         row.config_epoch = row.config_epoch.max(epoch);
     }
 
-    /// Returns my replication offset, or 0 while I still hold another shard's data.
+    /// Returns this node's replication offset, or 0 while it still holds another shard's data.
     pub(super) fn offset(&self, host: &Host) -> i64 {
         if self.has_foreign_data { 0 } else { host.repl_offset }
     }

@@ -11,7 +11,7 @@ use crate::base::Dur;
 use crate::slot::SlotSet;
 use crate::trace::{EpochCause, Fact, Level, NodeId};
 
-/// How long a master must have no replicas before one migrates to it. redis: CLUSTER_SLAVE_MIGRATION_DELAY @7.0.15
+/// How long a master must be orphaned before a replica migrates to it. redis: CLUSTER_SLAVE_MIGRATION_DELAY @7.0.15
 const MIGRATION_DELAY_MS: u64 = 5000;
 
 /// The counts that decide whether a replica migrates.
@@ -21,14 +21,14 @@ pub struct MigrationCounts {
     orphaned: u32,
     /// The largest number of working replicas that any master has.
     max_replicas: u32,
-    /// The number of working replicas of my master.
+    /// The number of working replicas that this node's master has.
     mine: u32,
 }
 
 impl Bus {
     // ---- ownership ------------------------------------------------------------------------------
 
-    /// Assigns the slots to a node, or to nobody.
+    /// Assigns the slots to a node, or unassigns them if `to` is `None`.
     ///
     /// redis: clusterDelSlot, clusterAddSlot for each slot @7.0.15
     pub fn assign_slots(&mut self, cx: &mut Cx<'_>, slots: &SlotSet, to: Option<RowIdx>) {
@@ -98,8 +98,8 @@ impl Bus {
         row.numslots = cx.names.claim_len(claim);
     }
 
-    /// Executes a valid CLUSTER SETSLOT NODE. After an import, I take a new config epoch, so that other nodes accept my
-    /// claim. If I give away my last slot, I may become a replica of its new owner. That depends on the version and on
+    /// Executes a valid CLUSTER SETSLOT NODE. After an import, this node bumps its config epoch so that others accept its
+    /// claim. If it gives away its last slot, it may become a replica of the new owner, depending on the version and on
     /// `cluster-allow-replica-migration`.
     ///
     /// redis: clusterCommand SETSLOT NODE @7.0.15
@@ -240,7 +240,7 @@ impl Bus {
         }
     }
 
-    /// Returns whether the sender has been elected master of my shard even though the shard has no slots.
+    /// Returns whether the sender has been elected master of this node's shard even though the shard has no slots.
     fn is_new_empty_master(&self, cx: &Cx<'_>, sender: RowIdx, epoch: u64, sender_slots: u16) -> bool {
         let me = self.me();
         cx.rules.cluster.replaces_empty_master
@@ -292,7 +292,7 @@ impl Bus {
         self.post(cx, link, sender, packet);
     }
 
-    /// Applies an UPDATE, unless I already have the same or a newer config epoch for the node.
+    /// Applies an UPDATE, unless the table already has the same or a newer config epoch for the node.
     /// redis: the UPDATE branch of clusterProcessPacket @7.0.15
     pub(super) fn receive_update(&mut self, cx: &mut Cx<'_>, node: NodeId, epoch: u64, slots: ClaimId) {
         let Some(r) = self.find(node) else { return };
@@ -327,7 +327,7 @@ impl Bus {
         cx.emit(Fact::EpochSet { epoch, cause: EpochCause::Collision { with } });
     }
 
-    /// Bumps my config epoch above all others, without an election. Returns false if it is already the highest.
+    /// Bumps this node's config epoch above all others, without an election. Returns false if it is already the highest.
     ///
     /// redis: clusterBumpConfigEpochWithoutConsensus @7.0.15
     pub fn bump_epoch(&mut self, cx: &mut Cx<'_>) -> bool {
@@ -349,7 +349,7 @@ impl Bus {
         true
     }
 
-    /// Schedules a broadcast of an epoch that I took without an election, in versions that do so.
+    /// Schedules a broadcast of an epoch that was bumped without an election, in versions that broadcast such epochs.
     fn broadcast_epoch(&mut self, cx: &Cx<'_>) {
         if cx.rules.cluster.broadcasts_epoch {
             self.todo |= todo::BROADCAST;
@@ -406,7 +406,7 @@ impl Bus {
         counts
     }
 
-    /// Makes me a replica of an orphaned master, if I am the replica that has to migrate.
+    /// Migrates this replica to an orphaned master, if it is the one that should move.
     ///
     /// redis: clusterCron, clusterHandleSlaveMigration @7.0.15
     pub(super) fn consider_migration(&mut self, cx: &mut Cx<'_>, now: u64) {
@@ -416,8 +416,8 @@ impl Bus {
         }
     }
 
-    /// Returns whether replicas may migrate, a master is orphaned, and my master has at least two working replicas and no
-    /// fewer than any other master.
+    /// Returns whether replica migration is allowed, some master is orphaned, and this node's master has at least two working
+    /// replicas and no fewer than any other master.
     pub(super) fn may_migrate(&mut self) -> bool {
         if !self.conf.cluster_allow_replica_migration {
             return false;

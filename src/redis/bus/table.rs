@@ -14,8 +14,8 @@ use crate::trace::{ConnId, NodeId};
 pub struct NodeTable {
     /// Row 0 is the node itself.
     rows: Vec<Row>,
-    /// My gossip entry for each node. Gossip picks nodes at random, so each access is a cache miss. Everything needed to send or
-    /// receive an entry is therefore packed into these 16 bytes.
+    /// The gossip entry for each node. Gossip picks nodes at random, so each access is a cache miss. Everything needed to send
+    /// or receive an entry is therefore packed into these 16 bytes.
     pub(super) gossip: Vec<Gossip>,
     heartbeats: Vec<Heartbeat>,
     quiet: Quiet,
@@ -32,12 +32,12 @@ pub struct NodeTable {
     voter_lost: bool,
     /// The chunks of [`CHUNK`] rows that have changed since the table was last saved.
     pub(super) unsaved: RowSet,
-    /// Nodes that cannot be picked at random for a gossip section: myself, PFAIL nodes, nodes in a handshake or without an
-    /// address, and nodes that have neither slots nor a link that I opened.
+    /// Nodes that cannot be picked at random for a gossip section: this node, PFAIL nodes, nodes in a handshake or without an
+    /// address, and nodes with neither slots nor an outbound link.
     pub(super) ineligible: RowSet,
     /// The nodes that the current gossip section already mentions, or must not mention.
     pub(super) mentioned: RowSet,
-    /// Nodes that are in a handshake or to which I have no link. With `wants_inbound`, also nodes that have no link to me.
+    /// Nodes that are in a handshake or lack an outbound link. With `wants_inbound`, also nodes that lack an inbound link.
     unlinked: RowSet,
     wants_inbound: bool,
     /// Counts of replicas for replica migration, cached until a role changes.
@@ -68,9 +68,9 @@ struct Quiet {
     /// time.
     rows: Vec<(RowIdx, u64)>,
     until: u64,
-    /// The lowest [`Heartbeat::last_sign`] of all nodes that are not in `rows`, when the list was made.
+    /// The earliest [`Heartbeat::last_sign`] among the nodes not in `rows`, as of when the list was built.
     others: u64,
-    /// A lower bound for the [`Heartbeat::last_sign`] of all nodes.
+    /// A lower bound on every node's [`Heartbeat::last_sign`].
     earliest: u64,
 }
 
@@ -104,8 +104,8 @@ impl NodeTable {
     pub fn row(&self, r: RowIdx) -> &Row {
         &self.rows[usize::from(r)]
     }
-    /// Like [`Bus::row_mut`], but faster because it does not update derived data, so use it only for fields that have none.
-    /// Call `mark_unsaved` after changing a field that is stored in nodes.conf.
+    /// Like [`Bus::row_mut`], but faster because it does not update derived data. Use it only for fields that nothing is
+    /// derived from, and call `mark_unsaved` after changing a field that is stored in nodes.conf.
     pub(super) fn plain_row_mut(&mut self, r: RowIdx) -> &mut Row {
         &mut self.rows[usize::from(r)]
     }
@@ -129,8 +129,8 @@ impl NodeTable {
         }
         self.quiet.earliest = self.quiet.earliest.min(sign);
     }
-    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order. Usually scans all
-    /// nodes only once every `ahead` ms.
+    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order. A full scan is usually
+    /// needed only once every `ahead` ms.
     pub(super) fn silent(&mut self, since: u64, ahead: u64) -> Vec<RowIdx> {
         let NodeTable { quiet, heartbeats, gossip, .. } = self;
         let until = since.saturating_add(ahead);
@@ -162,7 +162,8 @@ impl NodeTable {
         self.dict.sort(&mut silent);
         silent
     }
-    /// Returns whether any node is in a handshake or has no link. If `wants_inbound` is set, missing links to me count, too.
+    /// Returns whether any node is in a handshake or lacks an outbound link. With `wants_inbound`, missing inbound links also
+    /// count.
     pub(super) fn has_unlinked(&self) -> bool {
         self.unlinked.0.iter().any(|word| *word != 0)
     }
@@ -178,7 +179,7 @@ impl NodeTable {
         self.dict.sort(&mut rows);
         rows
     }
-    /// Returns a lower bound for the [`Heartbeat::last_sign`] of all nodes, in ms.
+    /// Returns a lower bound on every node's [`Heartbeat::last_sign`], in ms.
     pub(super) fn earliest_sign(&self) -> u64 {
         self.quiet.earliest
     }
@@ -187,7 +188,7 @@ impl NodeTable {
         self.unsaved.set(r / CHUNK as RowIdx, true);
     }
 
-    /// Returns the nodes with the flag PFAIL, in table order.
+    /// Returns the nodes flagged PFAIL, in table order.
     pub fn pfail(&self) -> &[RowIdx] {
         &self.pfail
     }
@@ -366,18 +367,18 @@ impl Bus {
         &self.nodes.rows
     }
 
-    /// Returns when the node was last known to be alive, from its own PONG or from gossip. In ms, 0 if never.
+    /// Returns the time in ms at which the node was last known to be alive, from its own PONG or from gossip, or 0 if never.
     pub fn pong_received(&self, r: RowIdx) -> u64 {
         self.nodes.heartbeat(r).pong_received
     }
 
-    /// Replaces my link to the node. The new one is not connected yet.
+    /// Replaces the outbound link to the node, and marks it as not yet connected.
     pub(super) fn set_link(&mut self, r: RowIdx, conn: ConnId) {
         let mut row = self.row_mut(r);
         (row.link, row.link_up) = (conn, false);
     }
 
-    /// The row of a node, if I know it.
+    /// Returns the node's row, or `None` if the node is unknown.
     pub fn find(&self, id: NodeId) -> Option<RowIdx> {
         self.nodes.find(id)
     }
@@ -393,17 +394,17 @@ impl Bus {
         self.nodes.order().iter().map(|&r| self.row(r))
     }
 
-    /// Returns my master, or myself if I am a master or don't know my master.
+    /// Returns the row of this node's master, or its own row if it is a master or its master is unknown.
     pub fn my_master_or_me(&self) -> RowIdx {
         if self.me().is(flag::SLAVE) && self.me().slaveof != NO_ROW { self.me().slaveof } else { ME }
     }
 
-    /// Returns the id of a node's master, or `NONE` if the node has no master or I do not know its master.
+    /// Returns the id of a node's master, or `NONE` if it has no master or its master is unknown.
     pub fn master_of(&self, row: &Row) -> NodeId {
         if row.is(flag::SLAVE) && row.slaveof != NO_ROW { self.row(row.slaveof).id } else { NodeId::NONE }
     }
 
-    /// The config epoch to print for a node. For a replica, it is the epoch of its master.
+    /// Returns the config epoch to display for a node. Replicas show their master's epoch.
     pub fn shown_epoch(&self, row: &Row) -> u64 {
         if row.is(flag::SLAVE) && row.slaveof != NO_ROW {
             self.row(row.slaveof).config_epoch
@@ -442,12 +443,12 @@ impl Bus {
         r
     }
 
-    /// Removes a row whose links are closed and whose slots are unassigned.
+    /// Removes a row. Its links must already be closed and its slots unassigned.
     pub(super) fn drop_row(&mut self, r: RowIdx) {
         let id = self.row(r).id;
         self.nodes.by_id[id.0 as usize] = NO_ROW;
         self.nodes.dict.remove(r);
-        // Keep `silent` from returning the free row.
+        // Prevent `silent` from returning the freed row.
         self.nodes.set_heartbeat(r, 0, u64::MAX);
         let mut row = self.row_mut(r);
         row.id = NodeId::NONE;
@@ -470,7 +471,7 @@ impl Bus {
         self.row_mut(r).id = id;
     }
 
-    /// Sets and clears flags of a row.
+    /// Sets and clears flags on a row.
     pub(super) fn set_flags(&mut self, r: RowIdx, set: u16, clear: u16) {
         let old = self.row(r).flags;
         let new = (old & !clear) | set;

@@ -29,8 +29,8 @@ const CHANGES: [(&str, &str, &str); 18] = [
     ("Valkey 9.1", "client|no-touch client|reply client|setinfo client|setname select", "+allow_busy"),
 ];
 
-/// Applies all changes up to `release` to `words`, a command's flags, tips or categories. `is_kind` selects the changes that
-/// belong to that list.
+/// Applies all changes up to `release` to `words`, which holds a command's flags, tips or categories. `is_kind` selects the
+/// changes that apply to this kind of list.
 pub(super) fn apply(name: &str, release: Release, words: &mut Vec<String>, is_kind: fn(&str) -> bool) {
     let of_command = |row: &&(&str, &str, &str)| row.1.split(' ').any(|known| known == name);
     for (since, _, changes) in CHANGES.iter().filter(of_command) {

@@ -24,7 +24,7 @@ use crate::base::Release;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Metadata {
     pub group: &'static str,
-    /// The first version that has the command, or one version for Redis and one for Valkey.
+    /// The version that introduced the command, or two versions if Redis and Valkey differ.
     pub since: &'static str,
     marks: &'static str,
     pub arguments: &'static str,

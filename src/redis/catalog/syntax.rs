@@ -31,7 +31,7 @@ impl Syntax {
         self.take(|c| !" |[](){}^.+#~@%!=".contains(c))
     }
 
-    /// Parses arguments up to the closing bracket of their group, or the end of the text. Also returns their joined names.
+    /// Parses arguments up to their group's closing bracket or the end of the text. Also returns their names joined together.
     fn arguments(&mut self) -> (String, Vec<Value>) {
         let (mut names, mut all) = (Vec::new(), Vec::new());
         while !self.rest.is_empty() && !self.eat(")") && !self.eat("}") {

@@ -16,9 +16,9 @@ impl Server {
         !self.loading && self.db.expire_at(key).is_some_and(|at| now_ms > at)
     }
 
-    /// Returns whether a key has expired for this caller. If so, a master deletes the key, and a writable replica deletes it
-    /// before a write. While writes are paused, no key is deleted. Commands from the replication stream still see expired
-    /// keys. redis: expireIfNeeded @7.0.15
+    /// Returns whether a key has expired from this caller's point of view. If so, a master deletes it, as does a writable
+    /// replica before a write. No key is deleted while writes are paused. Commands from the replication stream still see
+    /// expired keys. redis: expireIfNeeded @7.0.15
     pub(super) fn expire_if_needed(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8], write: bool) -> bool {
         if self.db.expires_len() == 0 || !self.has_expired(key, cx.now.ms()) {
             return false;
@@ -48,7 +48,7 @@ impl Server {
         self.read_key(cx, caller, key, true)
     }
 
-    /// Like [`lookup_read`](Self::lookup_read). Only with `uses` does it reset the key's idle time.
+    /// Like [`lookup_read`](Self::lookup_read), but resets the key's idle time only if `uses` is true.
     pub(crate) fn read_key(
         &mut self,
         cx: &Cx<'_>,
@@ -64,7 +64,7 @@ impl Server {
         found
     }
 
-    /// Like [`lookup_read`](Self::lookup_read), but does not count a hit or miss, or reset the key's idle time.
+    /// Like [`lookup_read`](Self::lookup_read), but neither counts a hit or miss nor resets the key's idle time.
     ///
     /// redis: lookupKeyReadWithFlags LOOKUP_NOSTATS @7.0.15
     pub(crate) fn peek(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {

@@ -166,20 +166,20 @@ impl Repl {
         self.second_offset = -1;
     }
 
-    /// Returns whether the waiting replicas get a diskless transfer.
+    /// Returns whether the waiting replicas should be synchronised with a diskless transfer.
     pub fn wants_sockets(&self, conf: &Config) -> bool {
         let mut waiting = self.replicas.iter().filter(|r| r.state == ReplicaState::WaitBgsaveStart);
         waiting.clone().any(ReplicaLink::is_rdb_channel)
             || conf.repl_diskless_sync && waiting.all(|r| r.eof_capable)
     }
 
-    /// Returns the replicas that INFO lists. An RDB channel is among them only if its main connection is gone.
+    /// Returns the replicas listed in INFO. An RDB channel is included only if its main connection has closed.
     pub fn listed(&self) -> impl Iterator<Item = &ReplicaLink> {
         let is_open = |main: ConnId| self.replicas.iter().any(|r| r.conn == main);
         self.replicas.iter().filter(move |r| !matches!(r.channel, Channel::Rdb { main } if is_open(main)))
     }
 
-    /// Assigns all waiting replicas to the dump that starts now, and announces its replication offset to them.
+    /// Attaches all waiting replicas to the dump that is about to start, and sends them its replication offset.
     ///
     /// redis: replicationSetupSlaveForFullResync @7.0.15
     /// deviates: replicas with and without an RDB channel share a dump; Redis 8 forks once for each kind.
@@ -199,7 +199,7 @@ impl Repl {
         self.selected_db = None;
     }
 
-    /// Disconnects the replicas in this state after a dump failed. redis: startBgsaveForReplication @7.0.15
+    /// Disconnects the replicas in `state` after a failed dump. redis: startBgsaveForReplication @7.0.15
     pub fn sync_failed(&mut self, cx: &mut Cx<'_>, state: ReplicaState) {
         let (gone, kept): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.replicas).into_iter().partition(|r| r.state == state);
@@ -404,7 +404,8 @@ impl Repl {
             || idle >= u64::from(conf.repl_diskless_sync_delay)
     }
 
-    /// Handles REPLCONF ACK: the replica on this connection has all data up to the offset. redis: replconfCommand @7.0.15
+    /// Handles REPLCONF ACK, which confirms that the replica on `conn` has all data up to `offset`. redis: replconfCommand
+    /// @7.0.15
     pub fn ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, offset: i64) {
         let Some(r) = self.replicas.iter_mut().find(|r| r.conn == conn) else { return };
         r.ack_offset = r.ack_offset.max(offset);

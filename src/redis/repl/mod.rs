@@ -1,9 +1,9 @@
-//! Replication: `replication.c` of Redis. [`Repl`] is the state of one server.
+//! Replication, modelled on Redis's `replication.c`. [`Repl`] holds one server's replication state.
 //!
 //! [`master`] is the master's side (PSYNC, full synchronisation, acknowledgements) and [`replica`] the replica's (handshake,
 //! transfer, stream). [`stream`] is the replication stream with its backlog.
 //!
-//! As in Redis, timeouts count whole seconds of the cached clock.
+//! As in Redis, timeouts are measured in whole seconds on the cached clock.
 
 pub mod master;
 pub mod replica;
@@ -50,19 +50,19 @@ pub struct ReplicaLink {
     pub channel: Channel,
 }
 
-/// What the connection of a replica carries in a full synchronisation.
+/// What a replica's connection carries during a full synchronisation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Channel {
     /// The snapshot, and then the stream.
     #[default]
     Single,
-    /// Only the stream. The replica names this connection by its client id when it opens the RDB channel.
+    /// Only the stream. The replica refers to this connection by client id when it opens the RDB channel.
     Main { id: u64 },
-    /// Only the snapshot, for the replica with this main connection.
+    /// Only the snapshot. `main` is the same replica's main connection.
     Rdb { main: ConnId },
 }
 
-/// A running FAILOVER command. redis: server.h failover_state, target_replica_host @7.0.15
+/// The state of a FAILOVER command in progress. redis: server.h failover_state, target_replica_host @7.0.15
 #[derive(Clone, Debug)]
 pub struct Failover {
     /// The replica to promote, or `None` for the first one to catch up.
@@ -71,7 +71,7 @@ pub struct Failover {
     pub deadline_ms: u64,
     /// Whether the replica takes over at the deadline even if it has not caught up.
     pub force: bool,
-    /// Whether this server already follows the replica and has asked it to take over.
+    /// Whether this server has already become a replica of the target and asked it to take over.
     pub in_progress: bool,
 }
 
@@ -123,9 +123,9 @@ pub enum ReplicaState {
     WaitBgsaveStart,
     WaitBgsaveEnd,
     SendBulk,
-    /// The main connection, until the snapshot for its RDB channel is started.
+    /// A main connection that is waiting for the snapshot on its RDB channel to start.
     WaitRdbChannel,
-    /// The main connection from then on, until the replica sends its first acknowledgement.
+    /// A main connection whose RDB channel snapshot has started. Lasts until the replica's first acknowledgement.
     SendBulkAndStream,
     /// After a diskless transfer, `streaming` stays false until the replica sends its first acknowledgement.
     Online {
@@ -193,9 +193,9 @@ pub struct Repl {
     /// The replication id and offset of the dataset that is being transferred.
     pub expected: Option<History>,
     pub transfer: Transfer,
-    /// The main connection and its client id on the master, while an RDB channel is open. `ConnId::NONE` if it was lost.
+    /// While an RDB channel is open, the main connection (`ConnId::NONE` if lost) and its client id on the master.
     main: Option<(ConnId, u64)>,
-    /// A snapshot that a background thread has written to disk, until the server starts to load it.
+    /// A snapshot that a background thread has written to disk and that the server has not started loading yet.
     download: Option<Arc<Databases>>,
     /// The part of the stream that arrived before the snapshot was loaded.
     early: Vec<(i64, Command)>,
@@ -213,7 +213,7 @@ pub struct Repl {
     /// The cluster node id that this replica sends to its master, so that the master can hand over to it before a shutdown.
     /// `None` if that is not supported.
     pub node_id: Option<NodeId>,
-    /// The latest offset that the cron has seen, and the time when it first saw that offset, in unix seconds.
+    /// The latest offset seen by the cron, and when the cron first saw it, in Unix seconds.
     last_growth: (i64, u64),
 
     // ---- history and stream ----
@@ -221,11 +221,11 @@ pub struct Repl {
     pub replid2: ReplId,
     pub second_offset: i64,
     pub backlog: Option<Backlog>,
-    /// The database that is selected in the stream to my replicas. `None` forces a SELECT before the next command.
+    /// The database selected in the outgoing replication stream. `None` forces a SELECT before the next command.
     pub selected_db: Option<u32>,
-    /// The database that is selected in my master's stream.
+    /// The database selected in the incoming stream from the master.
     pub master_db: u32,
-    /// The setting `repl-backlog-size`, in bytes.
+    /// The `repl-backlog-size` setting, in bytes.
     pub backlog_size: u64,
     rng: Rng,
     /// Why the last attempt to sync with the master failed.
@@ -240,7 +240,7 @@ pub struct Transfer {
     /// length (diskless transfer).
     pub total: Option<u64>,
     pub read: u64,
-    /// Whether the data is loaded from the socket, without a file.
+    /// Whether the data is loaded directly from the socket (diskless load).
     pub to_parser: bool,
     /// Whether the old data is kept and served during the transfer.
     pub swap: bool,
@@ -366,12 +366,12 @@ impl Repl {
     }
 }
 
-/// Returns whether this server offers or accepts a second connection for the snapshot.
+/// Returns whether this server offers or accepts an RDB channel, a second connection that carries the snapshot.
 pub fn has_rdb_channel(cx: &Cx<'_>, conf: &Config) -> bool {
     cx.rules.replication.rdb_channel && conf.value(RDB_CHANNEL).is_none_or(|value| value == "yes")
 }
 
-/// The SELECT command for the stream and the append-only file.
+/// Builds a SELECT command for the replication stream or the append-only file.
 pub fn select(db: u32) -> Command {
     [Bytes::from(b"SELECT"), Bytes::from(db.to_string())].into()
 }

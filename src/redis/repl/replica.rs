@@ -25,7 +25,7 @@ pub const VERSION: &[u8] = b"version";
 /// The capability of a replica that can receive the snapshot on a second connection, the RDB channel.
 pub const RDB_CAPABLE: &[u8] = b"rdb-channel-repl";
 
-/// The REPLCONF option with which an RDB channel names the client id of its main connection.
+/// The REPLCONF option that an RDB channel uses to send its main connection's client id.
 pub const MAIN_ID: &[u8] = b"main-ch-client-id";
 
 /// Tells the server how to react to a message from its master.
@@ -39,9 +39,9 @@ pub enum Apply {
     /// Replace the dataset, then call `Repl::loaded`.
     Load {
         data: Arc<Databases>,
-        /// Whether the data was loaded from the socket, without a file.
+        /// Whether the data was loaded directly from the socket (diskless load).
         parsed: bool,
-        /// Whether the data arrived in a single part, without a `BeginParsing` before it.
+        /// Whether the data arrived in a single part, with no preceding `BeginParsing`.
         first: bool,
     },
     /// Loading from the socket failed.
@@ -111,7 +111,7 @@ impl Repl {
         self.forget_transfer(cx);
     }
 
-    /// Drops what a full synchronisation has received so far, and closes the main connection if it had an RDB channel.
+    /// Discards the partial data of a full synchronisation. If an RDB channel was in use, also closes the main connection.
     fn forget_transfer(&mut self, cx: &mut Cx<'_>) {
         if let Some((main, _)) = self.main.take().filter(|(main, _)| main.is_some()) {
             cx.close(main);
@@ -122,7 +122,7 @@ impl Repl {
         self.expected = None;
     }
 
-    /// Returns whether the replica uses this connection to its master.
+    /// Returns whether `conn` is one of this replica's connections to its master.
     pub fn uses(&self, conn: ConnId) -> bool {
         conn == self.conn || self.main.is_some_and(|(main, _)| main == conn)
     }
@@ -230,7 +230,7 @@ impl Repl {
         self.abort_handshake(cx, false);
     }
 
-    /// Handles a connection that the master closed.
+    /// Called when the master closes a connection.
     ///
     /// redis: syncWithMaster, readSyncBulkPayload, the errors @7.0.15
     pub fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> Apply {
@@ -376,7 +376,7 @@ impl Repl {
         }
     }
 
-    /// Sends AUTH and REPLCONF, on the first connection or on the RDB channel.
+    /// Sends AUTH and REPLCONF on the main connection or the RDB channel.
     fn introduce(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         let port = if conf.replica_announce_port != 0 { conf.replica_announce_port } else { conf.port };
         let port = port.to_string();
@@ -411,7 +411,7 @@ impl Repl {
         };
     }
 
-    /// Returns whether the current connection sends `replica-announce-ip`.
+    /// Returns whether the handshake on the current connection includes `replica-announce-ip`.
     fn announces_ip(&self, cx: &Cx<'_>, conf: &Config) -> bool {
         !conf.replica_announce_ip.is_empty()
             && (self.main.is_none() || cx.rules.replication.rdb_channel_announces)
@@ -506,11 +506,12 @@ impl Repl {
         }
     }
 
-    /// Buffers the stream until the snapshot is loaded, and then has the server run it.
+    /// Buffers the replication stream until the snapshot is loaded, then passes it to the server to execute.
     ///
     /// redis: readSyncBulkPayload @7.0.15
-    /// deviates: the buffer beside an RDB channel has no limit, so `replica-full-sync-buffer-limit` has no effect. It is run
-    /// at once after loading, and is dropped if the master disconnects during loading. Log lines about the channel are missing.
+    /// deviates: with an RDB channel, the buffer is unbounded, so `replica-full-sync-buffer-limit` has no effect. It is
+    /// replayed in one go after loading, or dropped if the master disconnects during loading. The channel's log lines are
+    /// missing.
     fn receive_stream(&mut self, commands: Stretch, now: u64) -> Apply {
         if self.state != LinkState::Connected {
             self.early.extend(commands);
@@ -520,7 +521,7 @@ impl Repl {
         Apply::Commands(commands)
     }
 
-    /// Notes when the master's stream was last received, in unix seconds.
+    /// Records when data last arrived on the replication stream, in unix seconds.
     pub fn note_stream(&mut self, unix: u64) {
         (self.transfer_last_io, self.last_io) = (unix, unix);
     }

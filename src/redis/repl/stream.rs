@@ -42,7 +42,7 @@ pub struct Backlog {
 }
 
 impl Backlog {
-    /// An empty backlog that starts after the offset.
+    /// Creates an empty backlog that starts just after `offset`.
     pub fn new(offset: i64) -> Backlog {
         Backlog { first: offset + 1, items: VecDeque::new(), blocks: VecDeque::new(), room: 0 }
     }
@@ -57,7 +57,7 @@ impl Backlog {
         self.blocks.iter().sum()
     }
 
-    /// Appends a command that ends at this offset. Old commands are freed only by [`Backlog::trim`].
+    /// Appends a command that ends at offset `end`. Old commands are freed only by [`Backlog::trim`].
     pub fn push(&mut self, end: i64, command: Command, size: u64) {
         let len = command.wire_len();
         self.items.push_back((end, command));
@@ -85,8 +85,8 @@ impl Backlog {
         self.blocks.len() > 1 && self.histlen(offset) > (self.blocks[0] + size) as i64
     }
 
-    /// Frees the oldest blocks while the remaining ones still hold more than `size` bytes. Keeps everything from offset
-    /// `wanted` on, because a replica still needs it.
+    /// Frees the oldest blocks as long as more than `size` bytes remain. Never frees data from offset `wanted` onwards, because
+    /// a replica still needs it.
     pub fn trim(&mut self, offset: i64, size: u64, wanted: i64) {
         while self.is_overfull(offset, size) && self.first + self.blocks[0] as i64 <= wanted {
             self.first += self.blocks.pop_front().unwrap_or_default() as i64;

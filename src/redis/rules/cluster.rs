@@ -1,7 +1,7 @@
-//! Rules of the cluster bus: failure detection, elections, slots, membership.
+//! Version-dependent rules for the cluster bus: failure detection, elections, slots and membership.
 //!
-//! To change what a version does, edit the row of the rule in the table below. If the type of the rule has no suitable
-//! variant, add one.
+//! To change a version's behaviour, edit the rule's row in the table below. If the rule's type has no suitable variant, add
+//! one.
 
 use super::Choice;
 
@@ -9,7 +9,7 @@ choices! {
     /// Which nodes check for a quorum as soon as they mark a node PFAIL, instead of waiting for the next gossip about it.
     PfailCheck {
         Nobody = "nobody",
-        /// A master that is the only one with slots, since no other node can report the failure.
+        /// Only a master that is the sole owner of slots, since no other node can report the failure.
         SoleMaster = "sole-master",
         /// Any master, provided that only one master has slots. Otherwise no node.
         IfSoleVoter = "if-sole-voter",
@@ -50,13 +50,13 @@ choices! {
         /// A master that denies its vote sends nothing.
         Silent = "no",
         All = "yes",
-        /// Only those that another epoch can change: the master has voted already, or knows a newer epoch.
+        /// Only denials that a new epoch could overcome: the master has already voted, or knows a newer epoch.
         OfEpoch = "of-epoch",
     }
     /// When a replica without any data can replace a failed master.
     EmptyReplica {
         Always = "always",
-        /// Masters don't vote for it while they know a working replica of the same master that has data.
+        /// Masters refuse to vote for an empty replica if they know of a healthy sibling replica that has data.
         IfAlone = "if-alone",
         /// The replica does not start an election.
         Never = "never",
@@ -66,7 +66,7 @@ choices! {
         Never = "never",
         /// After CLUSTER REPLICATE.
         Command = "replicate",
-        /// After the node starts to follow the master that took the slots of its shard.
+        /// After the node starts replicating from the master that took over its shard's slots.
         NewMaster = "new-master",
         Always = "always",
     }
@@ -107,16 +107,16 @@ choices! {
     LastSlot {
         /// When the master receives the new owner's claim.
         Gossip = "gossip",
-        /// Immediately with `cluster-allow-replica-migration`. Without it, like `Gossip`.
+        /// Immediately if `cluster-allow-replica-migration` is enabled. Otherwise the same as `Gossip`.
         AtOnce = "at-once",
-        /// Immediately with `cluster-allow-replica-migration`. Without it, the node stays a master.
+        /// Immediately if `cluster-allow-replica-migration` is enabled. Otherwise the node stays a master.
         IfAllowed = "if-allowed",
     }
     /// How often a node sends MEET.
     MeetRetry {
         Once = "once",
         UntilPong = "until-pong",
-        /// Until it receives a PONG, and again if a known node has not connected to it within the handshake timeout.
+        /// Resends MEET until a PONG arrives, and again if a known node has not connected back within the handshake timeout.
         Again = "until-connected",
     }
 }
@@ -339,7 +339,7 @@ pub struct DelayMs {
 }
 
 impl Cluster {
-    /// Returns the delay before an election, for a node timeout in ms.
+    /// Returns the components of the election delay. `node_timeout` is in ms.
     pub fn election_delay_ms(&self, node_timeout: u64) -> DelayMs {
         // 500 ms. Since Valkey 9.0, a thirtieth of the node timeout if that is shorter.
         let unit = match self.election_delay {

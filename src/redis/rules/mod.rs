@@ -35,7 +35,7 @@ impl Version {
     pub const VALKEY_81: Version = Version::parse("valkey-8.1.7").unwrap();
     pub const VALKEY_90: Version = Version::parse("valkey-9.0.4").unwrap();
     pub const VALKEY_91: Version = Version::parse("valkey-9.1.0").unwrap();
-    /// The development branch of Valkey, whose servers report this version number.
+    /// Valkey's development branch, which reports its version as 255.255.255.
     const VALKEY_UNSTABLE: Version = Version(Release { valkey: true, number: [255; 3] });
 }
 
@@ -93,10 +93,10 @@ impl Version {
         if part > 0 && digits > 0 { Some(Version(Release { valkey, number })) } else { None }
     }
 
-    /// Finds a version by its name. A series such as `redis-7.4` means its latest known release.
+    /// Looks up a version by name. A series such as `redis-7.4` resolves to its latest known release.
     ///
     /// # Errors
-    /// If this is not the name of a release since Redis 6.2. The message suggests a similar one or lists the series.
+    /// If `name` is not a release from Redis 6.2 onwards. The message suggests a similar name or lists the known series.
     pub fn read(name: &str) -> Result<Version, String> {
         let name = name.to_ascii_lowercase();
         if let Some(named) = Version::parse(&name) {
@@ -110,7 +110,7 @@ impl Version {
         })
     }
 
-    /// The name in scenarios: `redis-7.2` for the latest known release of a series, `redis-7.2.3` for others.
+    /// Returns the name used in scenarios: `redis-7.2` for the latest known release of a series, otherwise `redis-7.2.3`.
     pub fn name(self) -> String {
         if self == Version::VALKEY_UNSTABLE {
             return "valkey-unstable".into();
@@ -124,7 +124,7 @@ impl Version {
         self.0
     }
 
-    /// If this release is too new to be known, returns a note saying which older release's rules are used instead.
+    /// If this release is newer than the simulator knows, returns a note saying which older release's rules are used instead.
     pub fn substitute_note(self) -> Option<String> {
         let older =
             Version::latest().filter(|known| known.0.valkey == self.0.valkey && *known <= self).last()?;
@@ -134,9 +134,9 @@ impl Version {
             .then(|| format!("the rules of {self} are not known yet: it follows those of {older}"))
     }
 
-    /// Returns the value of a rule in this version. `changes` contains the releases that changed it. A change in a patch
-    /// release applies only to the same series, so other series with this change have their own entry. If no Valkey release
-    /// in `changes` applies, Valkey uses the value of Redis 7.2.4, from which it was forked.
+    /// Returns a rule's value in this version, given the releases that changed it. A change in a patch release applies only to
+    /// its own series, so each backport needs its own entry in `changes`. If no Valkey entry applies, Valkey inherits the value
+    /// from Redis 7.2.4, from which it was forked.
     fn pick<T: Copy>(self, in_6_2: T, changes: &[(Version, T)]) -> T {
         let until = |release: Release| {
             let applies = |since: Release| {
@@ -157,7 +157,7 @@ impl std::fmt::Display for Version {
     }
 }
 
-/// A type that a rule's value can have. Scenarios specify the value as text.
+/// A type that can be used as a rule's value. Scenarios specify the value as text.
 pub trait Choice: Copy + PartialEq {
     fn read(text: &str) -> Option<Self>;
     fn text(self) -> String;
@@ -298,7 +298,7 @@ pub struct Rules {
     pub texts: Texts,
 }
 
-/// Returns the rules of Redis Cluster, replication and Sentinel.
+/// Returns all cluster, replication and Sentinel rules.
 pub fn all() -> impl Iterator<Item = &'static Rule> + Clone {
     [Cluster::TABLE, Replication::TABLE, Sentinel::TABLE].into_iter().flatten()
 }
@@ -483,7 +483,7 @@ mod tests {
         ),
     ];
 
-    /// Appends the contents of all `.rs` and `.txt` files below a folder, except those in this module's folder.
+    /// Recursively appends the contents of all `.rs` and `.txt` files in `folder`, skipping this module's directory.
     fn texts(folder: &Path, all: &mut String) {
         for entry in std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path()) {
             if entry.is_dir() && !entry.ends_with("src/redis/rules") {

@@ -32,7 +32,7 @@ impl Sentinel {
         self.clients.insert(conn, client);
     }
 
-    /// Closes connections. If they include the caller's own, sends the reply on it first and returns `None`.
+    /// Closes client connections. If the caller's is among them, sends the reply before closing it and returns `None`.
     pub(super) fn close_clients(
         &mut self,
         cx: &mut Cx<'_>,

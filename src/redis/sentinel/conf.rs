@@ -81,7 +81,7 @@ impl Sentinel {
         conf.leader_epoch = group.leader_epoch;
         conf.renamed.clone_from(&group.renamed);
         for &r in &group.replicas {
-            // The promoted replica was saved as the master, so the old master is saved in its place.
+            // The promoted replica was saved as the master, so list the old master as a replica instead.
             let addr = self.announced(if r == current { group.me } else { r });
             conf.replicas.push((address::shown(addr.ip), addr.port));
         }

@@ -191,7 +191,7 @@ impl Sentinel {
         peer.leader_epoch = epoch;
     }
 
-    /// Tells another sentinel whether the master at this address is down. Also votes if the request names a candidate.
+    /// Answers another sentinel's query about whether a master is down. Also votes if the request names a candidate.
     ///
     /// redis: sentinelCommand (is-master-down-by-addr) @7.0.15
     pub(super) fn is_master_down(

@@ -10,7 +10,7 @@ use crate::trace::thought::SentinelThought;
 const MIN_COORDINATED: Ms = 1000;
 
 impl Sentinel {
-    /// Emits a failover event, with the previous one as its cause.
+    /// Emits a failover event, with the previous failover event as its cause.
     fn step_event(&mut self, cx: &mut Cx<'_>, g: GroupId, kind: Kind, about: InstanceId, detail: Detail) {
         let cause = self.groups[g].because.or(cx.cause);
         self.groups[g].because = self.event_because(cx, kind, Some(about), detail, cause);

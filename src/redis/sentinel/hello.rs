@@ -126,7 +126,7 @@ impl Sentinel {
                 // The older entry with the same address is outdated.
                 self.event(cx, Kind::InvalidAddress, Some(other), Detail::None);
                 if !cx.rules.sentinel.invalid_forgotten {
-                    // The older entry loses its address but still counts as a voter.
+                    // The older entry's address is invalidated, but the entry still counts as a voter.
                     let peer = &mut self.instances[other];
                     (peer.addr.port, peer.peer.last_hello_text) = (0, None);
                     self.update_address_everywhere(cx, other);

@@ -116,7 +116,7 @@ impl Sentinel {
             && now - master.info_refresh < self.periods.info * 2
     }
 
-    /// Handles a replica that reports the role `master`. Either this sentinel has promoted it, or it must be reconfigured.
+    /// Handles a replica that reports itself as a master. Either this sentinel promoted it, or it must be reconfigured.
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
     fn replica_says_master(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
@@ -138,7 +138,7 @@ impl Sentinel {
         }
     }
 
-    /// Moves the failover on to reconfiguring the other replicas, once the selected one reports that it is a master.
+    /// Advances the failover to the reconfiguration step once the selected replica reports itself as a master.
     fn become_promoted(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
         let group = &mut self.groups[g];
         group.config_epoch = group.failover_epoch;

@@ -43,7 +43,7 @@ impl Sentinel {
         Ok(Addr { ip: ip.ok_or(UNRESOLVED)?, port })
     }
 
-    /// Returns the address of an instance as this sentinel announces it to others. It can contain a host name.
+    /// Returns the address that this sentinel announces for an instance, which may be a host name.
     ///
     /// redis: announceSentinelAddr @7.0.15
     pub fn announced(&self, x: InstanceId) -> Addr {
@@ -212,14 +212,14 @@ impl Sentinel {
         }
     }
 
-    /// Returns the address of the current master. During a failover, this is the promoted replica as soon as it is a master.
+    /// Returns the current master's address. During a failover, this changes as soon as the promotion is confirmed.
     ///
     /// redis: sentinelGetCurrentMasterAddress @7.0.15
     pub fn current_address(&self, g: GroupId) -> Addr {
         self.instances[self.current_master(g)].addr
     }
 
-    /// The master, or the promoted replica as soon as it is a master.
+    /// Returns the group's master, or the promoted replica once its promotion is confirmed.
     pub(super) fn current_master(&self, g: GroupId) -> InstanceId {
         use super::state::flag::FAILOVER_IN_PROGRESS;
         let group = &self.groups[g];
@@ -300,7 +300,8 @@ impl Sentinel {
         }
     }
 
-    /// Whether the instance has not been marked down within the last `time`. redis: sentinelRedisInstanceNoDownFor @7.0.15
+    /// Returns whether the instance has not been marked down in the last `time` ms. redis: sentinelRedisInstanceNoDownFor
+    /// @7.0.15
     pub(super) fn no_down_for(&self, x: InstanceId, time: Ms, now: Ms) -> bool {
         let x = &self.instances[x];
         let latest = x.s_down_since.max(x.o_down_since);

@@ -228,7 +228,7 @@ impl Sentinel {
         }
     }
 
-    /// Shares the link that another group already has to the same sentinel. redis: sentinelTryConnectionSharing @7.0.15
+    /// Reuses another group's link to the same sentinel, if there is one. redis: sentinelTryConnectionSharing @7.0.15
     pub(super) fn share_link(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
         let group = self.instances[x].group;
         let Some(id) = self.instances[x].runid.clone().filter(|_| self.link(x).users <= 1) else { return };

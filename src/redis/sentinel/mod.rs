@@ -45,7 +45,7 @@ use crate::trace::{ConnId, Fact};
 
 /// The channel on which sentinels find each other.
 pub const HELLO_CHANNEL: &str = "__sentinel__:hello";
-/// Minimum frequency of the timer in Hz. After each run, the frequency is set to a random value from `HZ` to `2 * HZ - 1`.
+/// Minimum timer frequency in Hz. After each tick, the frequency is set to a random value from `HZ` to `2 * HZ - 1`.
 ///
 /// redis: server.h CONFIG_DEFAULT_HZ @7.0.15
 const HZ: u32 = 10;
@@ -54,7 +54,7 @@ const FIRST_TIMER: Dur = Dur::ms(1);
 /// redis: SENTINEL_MAX_DESYNC @7.0.15
 const MAX_DESYNC: u32 = 1000;
 
-/// Declares the intervals and timeouts that SENTINEL DEBUG can change, in the order in which it lists them: `field = default in
+/// Declares the intervals and timeouts that SENTINEL DEBUG can change, in the order of its output. Syntax: `field = default in
 /// ms, "name"; ...`
 macro_rules! periods {
     ($($field:ident = $ms:literal, $name:literal;)*) => {
@@ -62,7 +62,7 @@ macro_rules! periods {
         pub struct Periods { $(pub $field: Ms,)* }
 
         impl Periods {
-            /// The name and the field of each interval.
+            /// The name of each interval, with an accessor for its field.
             const TABLE: &[(&str, fn(&mut Periods) -> &mut Ms)] = &[$(($name, |p| &mut p.$field),)*];
         }
         impl Default for Periods {
@@ -123,7 +123,7 @@ pub struct Sentinel {
     commands: u64,
     ip: std::net::Ipv4Addr,
     pub access: Access,
-    /// Incremented when a setting changes the text of hello messages.
+    /// Incremented whenever a setting that affects hello messages changes.
     hello_version: u32,
     /// Whether the process has exited. It then ignores all input.
     crashed: bool,
@@ -133,7 +133,7 @@ pub struct Sentinel {
 }
 
 impl Sentinel {
-    /// Starts a sentinel with the configuration on its disk, falling back to `given`.
+    /// Starts a sentinel from the configuration on its disk, or from `given` if there is none.
     ///
     /// redis: main, initSentinel, sentinelIsRunning @7.0.15
     pub fn boot(cx: &mut Cx<'_>, conf: Arc<Config>, given: &SentinelConf, disk: &Disk, pid: u32) -> Sentinel {
@@ -184,7 +184,7 @@ impl Sentinel {
                 s.flush(cx);
             }
         }
-        // Register the id, so that logs and screens show the host's name instead.
+        // Register the sentinel's id, so that logs and the UI can show the host's name in its place.
         if let Some(name) = super::registry::NodeName::from_hex(&s.myid) {
             let node = cx.names.node(name);
             cx.names.set_owner(node, cx.host);
@@ -285,7 +285,7 @@ impl Sentinel {
         cx.arm(Timer::Cron, Dur::ms(u64::from(1000 / self.hz)));
     }
 
-    /// Enters TILT mode if the time since the last run is negative or too long, because measured times are then unreliable.
+    /// Enters TILT mode if the time since the last tick is negative or too long, because timings are then unreliable.
     ///
     /// redis: sentinelCheckTiltCondition @7.0.15
     fn check_tilt(&mut self, cx: &mut Cx<'_>, now: Ms) {
@@ -298,7 +298,7 @@ impl Sentinel {
         self.previous_time = now;
     }
 
-    /// Carries out the timer's work for one instance. redis: sentinelHandleRedisInstance @7.0.15
+    /// Runs the periodic tasks for one instance. redis: sentinelHandleRedisInstance @7.0.15
     fn handle_instance(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         self.reconnect(cx, x, now);
         self.send_periodic(cx, x, now);

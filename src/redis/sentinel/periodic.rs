@@ -39,7 +39,7 @@ impl Sentinel {
         }
     }
 
-    /// Returns the prepared request for a command without arguments, unless the command is renamed on this instance.
+    /// Returns the prebuilt request for a command without arguments, or builds a new one if the command has been renamed.
     fn renamed_or(&self, x: InstanceId, name: &str, prepared: &Command) -> Command {
         let mapped = self.mapped(x, name);
         if mapped == name { prepared.clone() } else { request(&[mapped]) }
@@ -53,7 +53,7 @@ impl Sentinel {
         takes_part || instance.failover_since.is_some()
     }
 
-    /// Sends PING. `act_ping` is the time of the oldest unanswered one. redis: sentinelSendPing @7.0.15
+    /// Sends PING, and sets `act_ping` unless an earlier PING is still pending. redis: sentinelSendPing @7.0.15
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         self.send_words(cx, x, Pending::Ping(x), self.renamed_or(x, "PING", &self.ping));
         let link = self.link_mut(x);

@@ -6,7 +6,7 @@ use super::{Cx, GroupId, InstanceId, Ms, Sentinel, flag, place, state::Instance}
 use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 
 impl Sentinel {
-    /// Why a replica cannot be promoted, or `None` if it can. redis: sentinelSelectSlave @7.0.15
+    /// Returns why a replica is ineligible for promotion, or `None` if it is eligible. redis: sentinelSelectSlave @7.0.15
     pub fn unfit(&self, g: GroupId, r: InstanceId, now: Ms) -> Option<Unfit> {
         let master = self.master(g);
         let mut max_link_down = master.down_after * 10;

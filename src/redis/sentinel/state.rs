@@ -74,14 +74,13 @@ pub struct Instance {
     pub down_after: Ms,
     pub s_down_since: Ms,
     pub o_down_since: Ms,
-    /// When the last INFO reply of this instance arrived, 0 if never.
+    /// When the last INFO reply arrived from this instance, or 0 if none has.
     pub info_refresh: Ms,
     pub info: Option<Arc<str>>,
     pub role: Role,
     pub role_since: Ms,
     pub reboot_since: Ms,
-    /// When INFO first showed the FAILOVER that is running on this instance. Always `None` in versions that don't abort
-    /// stuck FAILOVERs.
+    /// When INFO first showed this instance's current FAILOVER. Always `None` in versions that don't abort a stuck FAILOVER.
     pub failover_since: Option<Ms>,
     /// Details of the replica. Only used if this instance is a replica.
     pub slave: SlaveInfo,
@@ -115,10 +114,10 @@ pub struct PeerInfo {
     pub leader_epoch: u64,
     /// The trace event for this peer's last reply to IS-MASTER-DOWN-BY-ADDR.
     pub down_reply: FactId,
-    /// The master address in the last request sent to this peer. `answered_about` is the one in the last request it answered.
+    /// The master address in the last query sent to this peer. `answered_about` is the address in the last query it answered.
     pub asked_about: Option<Place>,
     pub answered_about: Option<Place>,
-    /// The last hello message from this sentinel. An identical one changes nothing, so it is not processed again.
+    /// The last hello message from this peer, kept so that identical messages can be skipped.
     pub last_hello_text: Option<Bytes>,
 }
 
@@ -175,7 +174,7 @@ pub struct Group {
     pub client_reconfig_script: Option<String>,
     pub auth_pass: Option<String>,
     pub auth_user: Option<String>,
-    /// Renamed commands, with their new names.
+    /// Renamed commands, as (original name, new name) pairs.
     pub renamed: Vec<(String, String)>,
     /// The most recent trace event of the running failover, used as the cause of the next one.
     pub because: FactId,
@@ -212,7 +211,7 @@ impl Pending {
     }
 }
 
-/// The connections to a process. Groups share the connections to the same sentinel.
+/// The connections to one process. A link to another sentinel is shared between groups.
 #[derive(Clone, Debug, Default)]
 pub struct Link {
     pub users: u32,
@@ -259,7 +258,7 @@ impl Instance {
     pub fn is_master(&self) -> bool {
         self.kind == Watched::Master
     }
-    /// Whether the instance has this address. `addr` can also contain the placeholder address of a host name.
+    /// Returns whether the instance has this address. `addr` may also be the placeholder address for a host name.
     ///
     /// redis: sentinelAddrOrHostnameEqual @7.0.15
     pub(super) fn is_at(&self, addr: Addr) -> bool {

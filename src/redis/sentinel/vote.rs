@@ -6,7 +6,7 @@ use super::{Cx, Detail, GroupId, Kind, MAX_DESYNC, Ms, Sentinel};
 use crate::trace::thought::SentinelThought;
 
 impl Sentinel {
-    /// Moves on to an epoch that another sentinel has announced, if it is newer than the current one.
+    /// Adopts an epoch announced by another sentinel, if it is newer than the current one.
     pub(super) fn adopt_epoch(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) {
         if epoch > self.current_epoch {
             self.current_epoch = epoch;
@@ -15,8 +15,8 @@ impl Sentinel {
         }
     }
 
-    /// Votes for the candidate, unless this sentinel has already voted in this epoch or knows a later one. Returns its
-    /// latest vote and the epoch of that vote. A vote is saved before it is sent. redis: sentinelVoteLeader @7.0.15
+    /// Votes for the candidate, unless this sentinel has already voted in this epoch or knows a later one. Returns the latest
+    /// vote and its epoch. The vote is persisted before it is sent. redis: sentinelVoteLeader @7.0.15
     pub(super) fn vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -58,7 +58,7 @@ impl Sentinel {
         let votes: Vec<Arc<str>> =
             peers.filter(|p| p.leader_epoch == self.current_epoch).filter_map(|p| p.leader.clone()).collect();
         let count = |leader: &Arc<str>| votes.iter().filter(|vote| *vote == leader).count();
-        // In a tie, the candidate with the earliest vote wins.
+        // On a tie, the candidate that appears first in `votes` wins.
         let mut winner = votes.iter().rev().map(|leader| (leader.clone(), count(leader))).max_by_key(|w| w.1);
         let mine = winner.as_ref().map_or_else(|| self.myid.clone(), |(leader, _)| leader.clone());
         let (vote, vote_epoch) = self.vote(cx, g, epoch, &mine);

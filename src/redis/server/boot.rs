@@ -12,7 +12,7 @@ use crate::redis::repl::{Repl, random_replid};
 use crate::redis::{Disk, rules::Replication};
 use crate::slot::SlotSet;
 
-/// Applies the default values of this version to directives that are not set.
+/// Applies this version's defaults to any directives that were not set explicitly.
 fn set_defaults(conf: &mut Arc<Config>, release: Release, rules: &Replication) {
     if conf.release() != release {
         Arc::make_mut(conf).adapt(release);

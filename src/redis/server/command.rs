@@ -14,8 +14,7 @@ pub use table::COMMANDS;
 
 /// Flags of a command. redis: CMD_* @7.0.15
 pub mod prop {
-    /// Declares the command flags. Those that COMMAND INFO shows are given their display name. redis: addReplyFlagsForCommand
-    /// @7.0.15
+    /// Declares the command flags. Flags shown by COMMAND INFO also have a display name. redis: addReplyFlagsForCommand @7.0.15
     macro_rules! props {
         ($($(#[$doc:meta])* $name:ident $(= $text:literal)?;)*) => {
             #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
@@ -33,7 +32,7 @@ pub mod prop {
         DENYOOM = "denyoom";
         ADMIN = "admin";
         PUBSUB = "pubsub";
-        /// Refused in a script.
+        /// Not allowed in scripts.
         NOSCRIPT = "noscript";
         BLOCKING = "blocking";
         /// Allowed while the dataset is loading.
@@ -74,7 +73,7 @@ pub struct Caller {
     pub master: bool,
 }
 
-/// The reply to a command. `None` if the command gets no reply, or gets it later.
+/// The reply to a command, or `None` if there is no reply or it is deferred.
 pub type Reply = Option<Value>;
 
 /// The function that executes a command.
@@ -83,12 +82,12 @@ pub type Run = fn(&mut Server, &mut Cx<'_>, Caller, &Command) -> Reply;
 /// Locates the keys in a request whose key positions depend on its options.
 pub type FindKeys = fn(&[Bytes]) -> Vec<usize>;
 
-/// One command, or one subcommand.
+/// A command table entry, describing one command or subcommand.
 #[derive(Clone, Copy, Debug)]
 pub struct Spec {
     /// The name in lower case. For a subcommand, this does not include the container command.
     pub name: &'static str,
-    /// Number of arguments, including the name. A negative number is a minimum.
+    /// Number of arguments, including the command name. A negative value `-n` means at least `n`.
     pub arity: i32,
     pub props: u32,
     /// The position of the key if every request has exactly one key, otherwise 0.
@@ -104,7 +103,7 @@ pub struct Spec {
     pub subs: &'static [Spec],
 }
 
-/// Creates the table row of a command. [`Metadata`] describes the format of the last argument.
+/// Creates a command table entry. See [`Metadata`] for the format of the last argument.
 const fn cmd(
     name: &'static str,
     arity: i32,
@@ -117,7 +116,7 @@ const fn cmd(
     Spec { name, arity, props, only_key: 0, keys, find_keys: None, run, usage: "", summary, metadata, subs }
 }
 
-/// Creates the table row of a subcommand. HELP shows `usage` and `summary`.
+/// Creates a subcommand table entry. `usage` and `summary` are shown by HELP.
 pub(crate) const fn sub(
     name: &'static str,
     arity: i32,
@@ -162,7 +161,7 @@ impl Spec {
     }
 }
 
-/// The command or subcommand that a request names.
+/// The result of looking up a request's command or subcommand.
 #[derive(Clone, Copy, Debug)]
 pub struct Found {
     container: Option<&'static Spec>,
@@ -194,7 +193,7 @@ impl Found {
 /// Name of the parent command (empty unless this is a subcommand), and the command's own name.
 type Names = (&'static str, &'static str);
 
-/// Returns the commands in the table that a version lacks. `version` is an index in `Version::ALL`.
+/// Returns the command table entries that do not exist in a version. `version` is an index into `Version::ALL`.
 fn missing_in(version: usize) -> &'static [Names] {
     static OF: [OnceLock<Vec<Names>>; Version::ALL.len()] = [const { OnceLock::new() }; Version::ALL.len()];
     OF[version].get_or_init(|| {
@@ -254,7 +253,7 @@ static INDEX: [Option<(u64, u16)>; 512] = {
 const fn head(name: &[u8]) -> u64 {
     let (mut head, mut next) = (0, 0);
     while next < name.len() && next < 8 {
-        // Sets the bit that makes an ASCII letter lower case.
+        // Setting bit 0x20 lower-cases an ASCII letter.
         head = head << 8 | (name[next] | 0x20) as u64;
         next += 1;
     }
@@ -275,7 +274,7 @@ pub fn find(words: &[Bytes]) -> Option<Found> {
     Some(Found { container: Some(spec), spec: spec.subs.iter().find(|s| is_name_of(s, name))? })
 }
 
-/// Returns whether a command with this number of words, including its name, satisfies the arity.
+/// Returns whether `words` (the argument count, including the command name) satisfies `arity`.
 pub(crate) fn arity_ok(arity: i32, words: usize) -> bool {
     let n = words as i32;
     if arity >= 0 { n == arity } else { n >= -arity }

@@ -17,7 +17,7 @@ use crate::trace::Level;
 enum Outcome {
     /// The command was rejected or queued, with this reply.
     Answer(Value),
-    /// Executed. The reply may come later.
+    /// The command was executed. Its reply may be deferred.
     Ran(Reply),
     /// The command is deferred until the pause ends.
     Postponed,
@@ -41,7 +41,7 @@ impl Server {
         }
     }
 
-    /// The processor time that a command takes, in ns.
+    /// Returns the CPU time that a command takes, in ns.
     pub(super) fn work_of_command(&self, machine: &Machine, spec: Option<&Spec>) -> u64 {
         match spec {
             Some(spec) if spec.name == "info" => machine.info_ns,
@@ -62,7 +62,7 @@ impl Server {
         }
     }
 
-    /// Executes a client's request and sends the reply, unless it comes later.
+    /// Executes a client's request and sends the reply, unless the reply is deferred.
     ///
     /// redis: processCommandAndResetClient, resetClient @7.0.15
     pub(super) fn execute(&mut self, cx: &mut Cx<'_>, conn: ConnId, args: &Command) {
@@ -78,7 +78,7 @@ impl Server {
             if matches!(outcome, Outcome::Ran(_)) {
                 c.write_offset = offset;
             }
-            // ASKING applies to one command or transaction.
+            // ASKING only applies to the next command or transaction.
             if c.asking && c.multi.is_none() && !c.blocked && !name.eq_ignore_ascii_case(b"asking") {
                 c.asking = false;
             }
@@ -221,7 +221,7 @@ impl Server {
         Outcome::Ran(reply)
     }
 
-    /// Returns the error, formatted by `text`, if ACL rules forbid the client's user to run the command.
+    /// Returns an error, formatted by `text`, if the ACL does not allow the client's user to run the command.
     #[inline]
     pub(crate) fn denial(
         &self,
@@ -240,7 +240,7 @@ impl Server {
         Some(text(denial, user, &command, cx.release()))
     }
 
-    /// Makes `command` fail with this error from now on. `None` restores its normal behaviour.
+    /// Forces `command` to fail with `error` from now on. `None` restores its normal behaviour.
     pub fn answer_with(&mut self, command: &str, error: Option<&str>) {
         let command = command.to_ascii_lowercase();
         match error {
@@ -249,7 +249,7 @@ impl Server {
         };
     }
 
-    /// Whether a pause delays the command.
+    /// Returns whether the command must be postponed because clients are paused.
     ///
     /// redis: processCommand @7.0.15
     /// deviates: PUBLISH is delayed by CLIENT PAUSE, but not by a failover or a shutdown.
@@ -342,7 +342,7 @@ impl Server {
         calls.failed += u64::from(reply.as_ref().is_some_and(Value::is_error));
         // A replica relays its master's stream unchanged, so only its AOF needs these commands.
         let wanted = !caller.master || self.persist.aof.on;
-        // The commands that EXEC and scripts run are propagated one by one, so EXEC and EVAL themselves are not.
+        // Commands inside a transaction or script are propagated individually, so EXEC and EVAL themselves are not.
         let alone = !spec.is_exec() && !spec.is(prop::SCRIPT);
         if wanted && (self.dirty > before || self.force_propagation) && alone {
             let command = self.rewritten.take().unwrap_or_else(|| args.clone());
@@ -385,7 +385,7 @@ impl Server {
         if self.slot_migrations.under_way {
             self.feed_slot_migrations(db, &command);
         }
-        // A replica relays its master's stream instead.
+        // A replica only relays its master's stream and adds no commands of its own.
         if !self.repl.is_replica() {
             self.repl.feed(db, command);
         }
@@ -415,7 +415,7 @@ impl Server {
         }
     }
 
-    /// Whether the client uses RESP2 and is in subscriber mode, where few commands are allowed.
+    /// Returns whether the client is in RESP2 subscriber mode, which allows only a few commands.
     pub(super) fn is_resp2_subscriber(&self, conn: ConnId) -> bool {
         self.sessions.pubsub.listens(conn) && self.client(conn).is_some_and(|c| c.protocol == Protocol::Resp2)
     }
@@ -471,11 +471,11 @@ impl Props {
     fn with(self, transaction: Option<&Transaction>) -> Props {
         transaction.map_or(self, |t| Props { any: self.any | t.any_props, all: self.all & t.all_props })
     }
-    /// Whether any of the commands has one of these properties.
+    /// Returns whether any of the commands has any of the flags in `props`.
     pub(super) fn has(self, props: u32) -> bool {
         self.any & props != 0
     }
-    /// Whether any of the commands lacks this property.
+    /// Returns whether at least one of the commands lacks the flag `prop`.
     pub(super) fn lacks(self, prop: u32) -> bool {
         self.all & prop == 0
     }

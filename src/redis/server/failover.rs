@@ -78,7 +78,7 @@ impl Server {
         let apply = self.repl.receive(cx, &self.conf, message, empty);
         match self.repl.state {
             LinkState::ReceivePsync => {}
-            // `Connecting` means that the replica has accepted, and that I open an RDB channel.
+            // `Connecting` means that the replica has accepted and this server is now opening an RDB channel.
             LinkState::Connecting | LinkState::Transfer | LinkState::Connected if asked => {
                 self.end_failover()
             }

@@ -1,12 +1,12 @@
-//! MIGRATE's exchange with the target server. It blocks the whole process, including the cron and the cluster bus. Connections
-//! are cached for ten seconds after their last use.
+//! MIGRATE's exchange with the target server. MIGRATE blocks the whole process, including the cron and the cluster bus.
+//! Connections are cached for ten seconds after their last use.
 
 use super::command::{Caller, Reply};
 use super::{Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value, address};
 use crate::redis::{Input, data::keyspace::rdb::dump};
 use std::collections::BTreeMap;
 
-/// The `tag` of inputs from connections to MIGRATE targets.
+/// The `tag` that identifies inputs from connections to MIGRATE targets.
 pub(super) const MIGRATE_TAG: u32 = 0x0400_0000;
 /// redis: cluster.c MIGRATE_SOCKET_CACHE_ITEMS, MIGRATE_SOCKET_CACHE_TTL @7.0.15
 const CACHE_ITEMS: usize = 64;
@@ -44,7 +44,7 @@ pub(super) struct Socket {
 pub(super) struct Sockets(pub(super) BTreeMap<Vec<u8>, Socket>);
 
 impl Sockets {
-    /// Removes a connection that the target has closed.
+    /// Evicts a connection that the target has closed.
     pub fn closed(&mut self, conn: ConnId) {
         self.0.retain(|_, s| s.conn != conn);
     }
@@ -72,9 +72,9 @@ pub(crate) struct Migration {
     conn: ConnId,
     expect: Expect,
     select: bool,
-    /// Keys sent, in order.
+    /// The keys sent to the target, in order.
     sent: Vec<Bytes>,
-    /// Keys that the target has acknowledged, already deleted here.
+    /// Keys that the target has acknowledged. They have already been deleted locally.
     moved: Vec<Bytes>,
     may_retry: bool,
     auth_error: Option<String>,
@@ -128,7 +128,7 @@ impl Server {
             cx.close(old.conn);
         }
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        // A host name that cannot be resolved keeps its placeholder address, which is filtered out.
+        // An unresolvable host name keeps its placeholder address, so filter out placeholders.
         let ip = address::told(&text(&m.request.host)).map(|ip| cx.names.located(ip));
         let ip = ip.filter(|&ip| address::name(ip).is_none());
         let (Some(ip), Ok(port)) = (ip, text(&m.request.port).parse()) else {
@@ -261,7 +261,7 @@ impl Server {
         self.retry_migration(cx, true, Value::error("IOERR error or timeout writing to target instance"));
     }
 
-    /// Connects again if `retry` is set and this was the first attempt. Otherwise ends the MIGRATE with `error`.
+    /// Reconnects if `retry` is set and this was the first attempt. Otherwise fails the MIGRATE with `error`.
     fn retry_migration(&mut self, cx: &mut Cx<'_>, retry: bool, error: Value) {
         let Some(m) = self.migration.as_mut() else { return };
         let answer =

@@ -38,7 +38,7 @@ use crate::resp::Value;
 use crate::slot::key_slot;
 use crate::trace::{ConnId, Fact, HostId, Level};
 
-/// The `tag` of inputs from client connections.
+/// The `tag` that identifies inputs from client connections.
 const CLIENT_TAG: u32 = 0x0800_0000;
 /// Time from the start of the event loop to the first serverCron. redis: initServer @7.0.15
 const FIRST_CRON: Dur = Dur::ms(1);
@@ -89,7 +89,7 @@ pub struct Server {
     migrate_sockets: Sockets,
     shutdown: Option<Shutdown>,
     pub stats: Stats,
-    /// The number of keys in the dataset that was loaded last, from disk or from the master.
+    /// The number of keys in the most recently loaded dataset, whether from disk or from the master.
     pub keys_loaded: u64,
     /// Whether the last write was accepted. `None` after a start or role change, until the first write is accepted.
     accepts: Option<bool>,
@@ -100,7 +100,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Whether this node is a master. A cluster node can already be a replica before it starts to replicate.
+    /// Returns whether this node is a master. In a cluster, a node can count as a replica before replication has started.
     ///
     /// redis: iAmMaster @7.0.15
     pub(crate) fn is_master(&self) -> bool {
@@ -130,8 +130,8 @@ impl Server {
         }
     }
 
-    /// Calls `f` with the cluster bus, then carries out any orders that the bus issued, such as following a new master. Returns
-    /// `None` if there is no cluster bus.
+    /// Calls `f` with the cluster bus, then performs any actions that the bus requested, such as following a new master.
+    /// Returns `None` if there is no cluster bus.
     pub fn with_bus<T>(
         &mut self,
         cx: &mut Cx<'_>,
@@ -253,7 +253,7 @@ impl Server {
             Input::ConnectFailed { conn, tag: SLOTS_TAG, error } => {
                 self.migration_connected(cx, conn, Some(error))
             }
-            // The server may have stopped using the connection before it opened or failed.
+            // The server may have abandoned the connection while it was still being established.
             Input::Connected { conn, tag } => match LinkTag::unpack(tag) {
                 Some(LinkTag::Out(r)) => {
                     self.with_bus(cx, |b, cx, h| {
@@ -281,7 +281,7 @@ impl Server {
         }
     }
 
-    /// Returns all clients with their connections.
+    /// Iterates over all clients and their connection ids.
     pub fn each_client(&self) -> impl Iterator<Item = (&ConnId, &Client)> {
         self.sessions.clients.iter()
     }
@@ -413,7 +413,7 @@ impl Server {
 
     /// Returns how many cron runs can be skipped if no input arrives, and the time at which skipping must stop.
     ///
-    /// Each task reports when it is next due, in ms: `u64::MAX` if only after an input, or 0 if on every run.
+    /// Each task reports when it is next due, in ms. `u64::MAX` means only after new input, and 0 means on every run.
     pub fn next_duty(&mut self, rules: &Rules) -> (u32, NodeTime) {
         let (mut to_second, mut repl_due) = ((10 - self.cron_loops % 10) % 10, u64::MAX);
         if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.0.is_empty() {
@@ -423,7 +423,8 @@ impl Server {
             }
         }
         let runs = self.bus.as_ref().map_or(to_second, |bus| to_second.min(bus.runs_to_ping()));
-        // Check persistence first: a server that takes writes nearly always has saving to do, which makes the rest moot.
+        // Check persistence first. On a server that receives writes it is nearly always due, so the other checks can be
+        // skipped.
         let persist_due = if runs > 0 && self.conf.hz == 10 { self.persist_due() } else { 0 };
         if persist_due == 0 || self.is_engaged() {
             return (0, NodeTime(0));
@@ -434,7 +435,7 @@ impl Server {
         (runs as u32, NodeTime(due.saturating_mul(1000)))
     }
 
-    /// Returns whether anything is in progress that needs every turn of the event loop.
+    /// Returns whether an operation in progress requires the event loop to run on every turn.
     fn is_engaged(&self) -> bool {
         self.shutdown.is_some()
             || self.migration.is_some()
@@ -455,7 +456,7 @@ impl Server {
         self.bus.iter_mut().for_each(|bus| bus.rest(runs));
     }
 
-    /// Whether a task that runs `per_second` times a second is due in the current run of the cron.
+    /// Returns whether a task that runs `per_second` times a second is due in this cron run.
     fn cron_runs(&self, per_second: u64) -> bool {
         match (self.conf.hz, per_second) {
             (10, 1) => self.cron_loops.is_multiple_of(10),
@@ -464,13 +465,13 @@ impl Server {
         }
     }
 
-    /// Ends a turn of the event loop. The messages of the turn are sent afterwards. redis: beforeSleep @7.0.15
+    /// Ends a turn of the event loop, before the turn's messages are sent. redis: beforeSleep @7.0.15
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>) {
         if self.slot_migrations.under_way {
             self.end_task_turn(cx);
         }
-        // A queued bus packet makes the event loop wake up again immediately, because its socket is writable, and that next
-        // turn runs the bus's deferred work. Otherwise the work waits for the next event.
+        // If a bus packet is queued, its socket is writable, so the event loop wakes up again immediately and runs the bus's
+        // deferred work. Otherwise that work waits for the next event.
         let mut written = 0;
         while self.bus.as_ref().is_some_and(|b| b.todo != 0) {
             if written > 0 {
@@ -541,7 +542,7 @@ impl Server {
     }
 }
 
-/// The command that asks replicas for an acknowledgement.
+/// Builds the REPLCONF GETACK command, which asks replicas for an acknowledgement.
 fn get_ack() -> Command {
     [Bytes::from(b"REPLCONF"), Bytes::from(GETACK), Bytes::from(b"*")].into()
 }

@@ -27,7 +27,7 @@ type Due = (Dur, usize, Input);
 struct Steps {
     rig: Rig,
     servers: Vec<Option<Server>>,
-    /// The hosts at both ends of each connection, and the tags that these hosts have given it.
+    /// For each connection, the hosts at its two ends and the tag that each host assigned to it.
     conns: BTreeMap<ConnId, ([usize; 2], [u32; 2])>,
     due: Vec<Due>,
     said: Vec<String>,
@@ -218,7 +218,7 @@ impl Steps {
         self.due.push((self.rig.now + LATENCY, to, input));
     }
 
-    /// Closes a connection and notifies its ends, except the one that closed it.
+    /// Closes a connection and notifies both ends, except for the host `by` that closed it.
     fn close(&mut self, conn: ConnId, by: Option<usize>) {
         let Some((ends, _)) = self.conns.get(&conn).copied() else { return };
         for host in ends.into_iter().filter(|&host| host != OPERATOR && Some(host) != by) {

@@ -116,7 +116,7 @@ impl Server {
         self.db.database(db).is_some_and(|db| db.contains(key) && !is_over(db))
     }
 
-    /// The redirection or error for a client that is blocked on a key whose slot this node no longer serves.
+    /// Returns the redirection or error for a blocked client if this node no longer serves `slot`.
     ///
     /// redis: clusterRedirectBlockedClientIfNeeded @7.0.15
     pub(super) fn served_elsewhere(&self, cx: &Cx<'_>, slot: u16) -> Option<Value> {

@@ -7,7 +7,7 @@ use crate::redis::bus::failover::FailoverOption;
 use crate::redis::repl::{ReplicaLink, master::Job};
 use crate::trace::NodeId;
 
-/// Options of a shutdown.
+/// Shutdown options.
 #[derive(Clone, Copy, Debug)]
 pub struct Ending {
     pub save: bool,
@@ -58,7 +58,7 @@ impl Server {
         self.finish_shutdown(cx, how);
     }
 
-    /// Aborts a shutdown. Returns false if there is none. redis: abortShutdown @7.0.15
+    /// Aborts a pending shutdown. Returns false if none is in progress. redis: abortShutdown @7.0.15
     pub fn abort_shutdown(&mut self, cx: &mut Cx<'_>) -> bool {
         let Some(s) = self.shutdown.take() else { return false };
         for conn in s.waiting {
@@ -68,7 +68,7 @@ impl Server {
         true
     }
 
-    /// Returns how much longer a shutdown may wait for replicas, in ms. `None` if no shutdown is waiting.
+    /// Returns how much longer the shutdown can wait for replicas, in ms, or `None` if no shutdown is pending.
     pub fn shutdown_in(&self, now_ms: u64) -> Option<u64> {
         self.shutdown.as_ref().map(|s| s.deadline_ms.saturating_sub(now_ms))
     }

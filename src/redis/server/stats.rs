@@ -22,7 +22,7 @@ pub struct Stats {
     latest: usize,
 }
 
-/// Counters of a command. redis: redisCommand @7.0.15
+/// Call counters for one command. redis: redisCommand @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Calls {
     pub done: u64,

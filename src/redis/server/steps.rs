@@ -1,7 +1,7 @@
 //! Replays scripts of client requests. The expected replies come from a real redis-server 7.0.15, except in `versions.txt`.
 //!
-//! Each section of `versions.txt` starts with `rules VERSION [cluster] [directive=value...]` and must have a different outcome
-//! with Redis 7.0. In some scripts, the server has a replica, and the output also contains the replication stream.
+//! Each section of `versions.txt` starts with `rules VERSION [cluster] [directive=value...]` and must produce different output
+//! under Redis 7.0. In some scripts the server has a replica, and the output then includes the replication stream.
 
 use std::sync::Arc;
 
@@ -54,9 +54,9 @@ impl Talk {
         talk
     }
 
-    /// Executes `2> GET key`, a request of client 2, or `pass 200ms`. `gone 2` disconnects client 2. After `load`, the server is
-    /// loading its data. `ID1` is replaced by the ID of client 1. With `1> INFO | mode zone`, the output is limited to words that
-    /// contain `mode` or `zone`.
+    /// Runs one script step. `2> GET key` sends a request from client 2, `pass 200ms` advances time, `gone 2` disconnects client
+    /// 2, and `load` puts the server into the loading state. `ID1` expands to the ID of client 1. `1> INFO | mode zone` filters
+    /// the output to words that contain `mode` or `zone`.
     fn step(&mut self, input: &str) -> Vec<String> {
         if let Some((input, parts)) = input.split_once(" | ") {
             let shown = |word: &str| parts.split(' ').any(|part| word.contains(part));
@@ -113,7 +113,7 @@ impl Talk {
         self.server.before_sleep(&mut cx);
     }
 
-    /// The messages that clients have received since the last call, and the new part of the replication stream.
+    /// Returns the messages sent to clients and the commands added to the replication stream since the last call.
     fn said(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
         for effect in std::mem::take(&mut self.rig.out) {

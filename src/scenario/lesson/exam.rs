@@ -26,18 +26,18 @@ pub enum Truth {
 pub struct Found {
     pub verdict: Verdict,
     pub numbers: Vec<(Measure, u64)>,
-    /// Describes the failover or reply that decided the verdict. If there is none, this is the text of the verdict.
+    /// A description of the failover or reply that decided the verdict. Falls back to the verdict's own text.
     pub evidence: String,
 }
 
-/// A difference that the learner's actions made in an exercise, compared with a run without them.
+/// One way in which the learner's actions changed an exercise's result, compared with a run without them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
     Number { what: Measure, before: u64, after: u64 },
     Verdict { what: String, before: String, after: String },
 }
 
-/// Runs a plan with extra actions until `to`, measured from when the deployment was formed.
+/// Runs a plan with extra actions until time `to`, which is relative to when the deployment was formed.
 ///
 /// The actions must be sorted by time. As in [`crate::world::timeline::Timeline::act`], an action runs after all other events with the
 /// same timestamp.
@@ -57,7 +57,7 @@ pub fn replay(plan: &Arc<Plan>, seed: u64, actions: &[(SimTime, Action)], to: Du
 }
 
 impl Prediction {
-    /// Returns the correct answer in a world that has reached `until`, or `None` if there is none or it is ambiguous.
+    /// Returns the correct answer, or `None` if there is none or it is ambiguous. The world must have been run up to `until`.
     pub fn truth(&self, w: &World, book: &Book) -> Option<Truth> {
         match &self.answer {
             Answer::Choice(choices) => {
@@ -117,7 +117,7 @@ impl Lesson {
         found
     }
 
-    /// Returns the index of the explanation shown at `at`, measured from when the deployment was formed.
+    /// Returns the index of the explanation shown at time `at`, which is relative to when the deployment was formed.
     pub fn saying(&self, at: Dur) -> Option<usize> {
         self.says.partition_point(|s| s.at <= at).checked_sub(1)
     }
@@ -129,7 +129,7 @@ impl Lesson {
 }
 
 impl Exercise {
-    /// Returns the plan of the exercise: the lesson's deployment with the steps of the exercise.
+    /// Returns the exercise's plan, which combines the lesson's deployment with the exercise's steps.
     pub fn plan(&self, lesson: &Plan) -> Arc<Plan> {
         Arc::new(Plan { steps: self.steps.clone(), ..lesson.clone() })
     }
@@ -159,13 +159,13 @@ impl Exercise {
         self.find(&w, &book, lang)
     }
 
-    /// Checks the result in a world that has reached the end of the exercise.
+    /// Checks the exercise's expectations. The world must have been run to the end of the exercise.
     pub(crate) fn find(&self, w: &World, book: &Book, lang: Lang) -> Vec<Found> {
         let at = w.now().since(w.formed_at.unwrap_or_default());
         self.check.iter().map(|e| find(w, book, at, e, lang)).collect()
     }
 
-    /// Runs [`Exercise::plan`] with the actions of the solution, and checks the result.
+    /// Runs [`Exercise::plan`] with the model solution's actions and checks the result.
     pub fn solved(&self, plan: &Arc<Plan>, seed: u64) -> Vec<Verdict> {
         let (world, _) = replay(plan, seed, &[], Dur::ZERO);
         let formed = world.formed_at.unwrap_or_default();
@@ -175,8 +175,8 @@ impl Exercise {
     }
 }
 
-/// Returns the differences between two runs of an exercise. For each expectation, these are the changed measurements or, if
-/// there are none, the changed verdict.
+/// Returns the differences between two runs of an exercise. For each expectation, reports the measurements that changed or, if
+/// none did, any change in the verdict.
 pub fn changes(before: &[Found], after: &[Found], lang: Lang) -> Vec<Change> {
     let mut out = Vec::new();
     for (a, b) in before.iter().zip(after) {
@@ -218,7 +218,7 @@ fn holds(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdic
 }
 
 impl Measure {
-    /// Returns the numbers that an expectation is based on.
+    /// Returns the measurements that an expectation depends on.
     pub fn of(expect: &Expect) -> Vec<Measure> {
         match expect {
             Expect::Writes(want) => {
@@ -232,7 +232,7 @@ impl Measure {
         }
     }
 
-    /// Returns the events up to `until` that determine the measured number. Empty if it is not derived from events.
+    /// Returns the events up to `until` from which the measurement is derived. Empty if it is not based on events.
     pub fn events<'a>(&self, w: &World, record: &'a [Event], until: SimTime) -> Vec<&'a Event> {
         let from = w.formed_at.unwrap_or_default();
         let record = &record[..record.partition_point(|e| e.at <= until)];
@@ -290,7 +290,7 @@ fn first<'a>(w: &World, record: &'a [Event], what: &Pattern, from: SimTime) -> O
     record[i..].iter().find(|e| what.matches(w, e))
 }
 
-/// Parses a reply as a number, or the number after `field:` in it.
+/// Parses a reply as a number. If `field` is given, parses the number that follows `field:` instead.
 fn number_in(text: &str, field: Option<&str>) -> Option<u64> {
     let text = match field {
         None => text.trim_start_matches("(integer) "),

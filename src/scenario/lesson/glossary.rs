@@ -148,7 +148,7 @@ impl Term {
 }
 
 impl Lesson {
-    /// Returns the terms that the lesson uses: first the new ones, then those from earlier lessons.
+    /// Returns the terms that the lesson uses, as (new terms, terms from earlier lessons).
     pub fn terms(&self) -> (Vec<&'static Term>, Vec<&'static Term>) {
         static FIRST: OnceLock<Vec<u32>> = OnceLock::new();
         let first = FIRST.get_or_init(|| {

@@ -59,12 +59,12 @@ pub struct Note {
     pub text: Text,
 }
 
-/// A question about what will happen.
+/// A question that asks the learner to predict what will happen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prediction {
-    /// When the run pauses for the learner's answer, as time since the deployment was formed.
+    /// When the run pauses for the learner's answer, relative to when the deployment was formed.
     pub at: Dur,
-    /// When the answer is known, as time since the deployment was formed.
+    /// When the outcome is known, relative to when the deployment was formed.
     pub until: Dur,
     pub question: Text,
     pub answer: Answer,
@@ -72,12 +72,12 @@ pub struct Prediction {
     pub because: Text,
 }
 
-/// The type of an answer, and how to determine the correct answer.
+/// The kind of answer expected, and how the correct one is determined.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The correct choice is the only one whose expectations all hold.
     Choice(Vec<Choice>),
-    /// A number. Answers may differ from it by up to `near`, in the unit of `measure`.
+    /// A numeric answer. `near` is the tolerance, in the same unit as `measure`.
     Number { measure: Measure, near: u64 },
 }
 
@@ -96,9 +96,9 @@ pub enum Measure {
     Slot(String),
     /// Number of slots that a node believes it owns.
     Slots(String),
-    /// currentEpoch of a node.
+    /// A node's `currentEpoch`.
     Epoch(String),
-    /// Number of events that match the pattern, since the deployment was formed.
+    /// Number of events matching the pattern since the deployment was formed.
     Times(Pattern),
     /// Time from the first event that matches `from` to the next one that matches `to`.
     Between { from: Pattern, to: Pattern, unit: TimeUnit },
@@ -106,7 +106,8 @@ pub enum Measure {
     Gap(String),
     /// A count from the write ledger, for one client or for all of them. `count` is an index into [`crate::check::expect::WRITE_COUNTS`].
     Writes { client: Option<String>, count: usize },
-    /// The node's last reply to an operator, parsed as a number. If `field` is set, the number after `field:` in that reply.
+    /// The node's last reply to an operator command, parsed as a number. If `field` is set, only the value after `field:` is
+    /// parsed.
     Reply { node: String, field: Option<String> },
 }
 
@@ -125,7 +126,7 @@ pub struct Exercise {
     pub hints: Vec<Text>,
     /// Steps that run regardless of what the learner does.
     pub steps: Vec<Step>,
-    /// When the result is checked, as time since the deployment was formed.
+    /// When the result is checked, relative to when the deployment was formed.
     pub end: Dur,
     pub check: Vec<Expect>,
     /// Actions that solve the exercise, ordered by time.

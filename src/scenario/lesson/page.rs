@@ -34,8 +34,8 @@ pub(crate) const NOTES: Localized = localized(
     "给读过教材《Redis集群与高可用》一章的人",
 );
 
-/// Returns the page as Markdown. `truths` are the answers from [`Lesson::truths`], `images` is the path to the folder of screenshots, and
-/// `solution` is the solution of the exercise as text.
+/// Renders a lesson's page as Markdown. `truths` holds the answers from [`Lesson::truths`], `images` is the path to the screenshot
+/// directory, and `solution` is the text of the exercise's solution.
 pub fn markdown(
     name: &str,
     l: &Lesson,
@@ -100,7 +100,7 @@ fn story(name: &str, l: &Lesson, truths: &[Option<Truth>], lang: Lang, images: &
     parts.into_iter().map(|(_, _, text)| text).collect()
 }
 
-/// Formats an explanation with its time since the deployment was formed.
+/// Formats an explanation with its timestamp, which is relative to when the deployment was formed.
 fn told(at: Dur, text: &str, lang: Lang) -> String {
     let ms = at.0 / 1000;
     let seconds = format!("{}.{:03}", ms / 1000, ms % 1000);

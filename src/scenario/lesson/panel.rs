@@ -1,7 +1,7 @@
-//! The panels of the player. The terminal shows them in its lower half, and the web page in its side column. An explanation in a lesson can
+//! The player's panels. They appear in the lower half of the terminal and in the side column of the web page. A lesson's explanations can
 //! open a panel.
 //!
-//! A new panel needs a variant and a row here, and its content in `player::panels`.
+//! To add a panel, add a variant and a table row here, and implement its content in `player::panels`.
 
 use crate::base::{Localized, localized};
 use crate::world::plan::Plan;
@@ -35,7 +35,7 @@ struct Row {
     fits: fn(&Plan) -> bool,
 }
 
-/// Declares panels. Each has a letter, a title and a description in English and Chinese, and the function `fits`.
+/// Declares the panels. Each has a shortcut letter, a title and a description in English and Chinese, and a `fits` predicate.
 macro_rules! panels {
     ($($panel:ident $letter:literal $title:literal $title_zh:literal $what:literal $what_zh:literal $fits:expr;)*) => {
         &[$(Row {
@@ -85,7 +85,7 @@ impl Panel {
         all
     };
 
-    /// Finds a panel by its name in `--view` and in lessons, or by its title.
+    /// Finds a panel by its title, or by the name used in `--view` and in lesson files.
     pub fn named(name: &str) -> Option<Panel> {
         let is = |r: &&Row| [r.name, r.title.en].iter().any(|n| n.eq_ignore_ascii_case(name.trim()));
         PANELS.iter().find(is).map(|r| r.panel)

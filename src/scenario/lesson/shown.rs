@@ -1,4 +1,4 @@
-//! The panel, node and playback speed that the player switches to when it shows an explanation, and their names in scenario files.
+//! The panel, node and playback speed that the player switches to for an explanation, and how scenario files specify them.
 
 use super::panel::Panel;
 
@@ -31,7 +31,7 @@ pub const SPEEDS: [(u64, u64); 25] = [
     (100_000, 1),
 ];
 
-/// The display settings of an explanation. `None` keeps the learner's choice.
+/// An explanation's display settings. Fields that are `None` leave the learner's current choice unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Shown {
     pub panel: Option<Panel>,

@@ -20,7 +20,7 @@ pub const MAX_CLIENTS: usize = 1000;
 const KINDS: [&str; 6] = ["app", "cluster-writer", "sentinel-writer", "writer", "prober", "outside"];
 /// Maximum size of a recorded session in bytes. This is enough for about four million requests.
 pub const MAX_SESSION_BYTES: u64 = 256 << 20;
-/// Default timeout of a client that uses sentinels.
+/// Default timeout for Sentinel-aware clients.
 const SENTINEL_TIMEOUT: Dur = Dur::ms(500);
 
 /// Reports an error for each listed key that is set on the client, saying that only `$kinds` clients accept it.
@@ -78,7 +78,7 @@ impl Lower {
             let place = Place { host: c.host.clone(), rack: c.rack.clone(), zone: c.zone.clone() };
             let mut spec = spec.clone();
             if let ClientSpec::Sentinel(spec) = &mut spec {
-                // Each client has its own keys.
+                // Prefix the keys with the client's name, so that clients never share keys.
                 spec.prefix.clone_from(&name);
             }
             self.clients.push(ClientPlan { name, ip: Ipv4Addr::LOCALHOST, place, spec });

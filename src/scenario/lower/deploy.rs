@@ -23,7 +23,7 @@ use crate::world::plan::{Formation, NodeSpec, Place, Start};
 const START_WINDOW: Dur = Dur::secs(1);
 const DEFAULT_PORT: i64 = 7000;
 
-/// The content of a configuration file.
+/// The parsed contents of a configuration file.
 pub(super) type Read = (Config, Access);
 
 fn is_protected_mode(name: &Spanned<String>) -> bool {
@@ -31,7 +31,7 @@ fn is_protected_mode(name: &Spanned<String>) -> bool {
 }
 
 impl Lower {
-    /// Creates the nodes, and returns how they form a cluster.
+    /// Creates the nodes and returns the method used to form the cluster.
     pub(super) fn deployment(
         &mut self,
         c: &schema::Cluster,
@@ -75,7 +75,7 @@ impl Lower {
         }
     }
 
-    /// Reads the redis.conf files, if there are any. Files with errors are `None`.
+    /// Reads the redis.conf files, if any are listed. A file with errors yields a `None` entry.
     pub(super) fn conf_files(&mut self, c: &schema::Cluster) -> Option<Vec<Option<Read>>> {
         let list = c.conf_files.as_ref()?;
         if list.get_ref().is_empty() {
@@ -120,7 +120,7 @@ impl Lower {
         }
     }
 
-    /// Reads and parses a configuration file. Any errors are added to the errors of the scenario.
+    /// Reads and parses a configuration file. Any errors are reported along with the scenario's own.
     pub(super) fn read_conf(
         &mut self,
         name: &Spanned<String>,
@@ -215,7 +215,7 @@ impl Lower {
             if let Some(prefix) = text.strip_suffix('N').filter(|p| p.ends_with(['.', ':'])) {
                 let start = format!("{prefix}0");
                 let Some(first) = self.ip(&Spanned::new(one.span(), start)) else { return Vec::new() };
-                // Use only hosts .1 to .250 of each /24, which avoids .0 and .255. IPv6 addresses are simply consecutive.
+                // Use only hosts .1 to .250 in each /24, to avoid .0 and .255. IPv6 addresses are assigned consecutively.
                 let nth = |i: usize| if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 };
                 return (0..total).map(|i| address::after(first, nth(i) as u32)).collect();
             }
@@ -305,7 +305,7 @@ impl Lower {
         seen.push(name.get_ref().clone());
     }
 
-    /// Adds a node that is not part of the cluster at first, with the configuration of the first node and the next free port. It stays down
+    /// Adds a node that is not initially part of the cluster. It gets the first node's configuration and the next free port, and stays down
     /// until a step starts it.
     fn extra_node(&mut self, name: &Spanned<String>) -> usize {
         let own_name = self.new_name(name, "node");
@@ -462,7 +462,7 @@ impl Lower {
         model
     }
 
-    /// Parses an optional value, and reports the parser's error.
+    /// Parses an optional value, reporting any parse error.
     fn parsed<T>(
         &mut self,
         text: &Option<Spanned<String>>,

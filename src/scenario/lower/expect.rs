@@ -1,4 +1,4 @@
-//! Converts expectations.
+//! Converts a scenario's `expect` tables to expectations.
 
 use std::ops::Range;
 

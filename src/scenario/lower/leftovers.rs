@@ -102,7 +102,7 @@ impl Lower {
         }
     }
 
-    /// Explains why there is no server at an address.
+    /// Returns a message explaining why no server was found at an address.
     fn absence(&self, host: &str, port: u16) -> String {
         let ip = address::host(host);
         let is_there = |n: &&NodeSpec| n.sentinel.is_none() && (n.ip == ip || n.is_called(host));

@@ -197,8 +197,8 @@ impl Lower {
         time.map_or(Dur::ZERO, |time| time.get_ref().0)
     }
 
-    /// Returns a string for the plan. If the scenario contains it in several languages, returns the English text and stores
-    /// the translation.
+    /// Converts a user-visible string. If it is given in several languages, returns the English text and stores the
+    /// translation.
     pub(super) fn told(&mut self, told: &Spanned<schema::Told>, what: &str) -> String {
         match told.get_ref() {
             schema::Told::Each(each) => {

@@ -13,8 +13,8 @@ impl Lower {
         self.nodes.iter().position(|n| n.sentinel.is_none() && n.is_at(ip, port))
     }
 
-    /// Like [`Lower::known_at`], but if exactly one master has this port, an unknown host name is treated as that master,
-    /// because configuration files often name hosts that the scenario does not define.
+    /// Like [`Lower::known_at`], but an unknown host name matches a master if that is the only master with this port.
+    /// Configuration files often name hosts that the scenario does not define.
     pub(super) fn server_at(&mut self, host: &str, port: u16) -> Option<usize> {
         if let Some(found) = self.known_at(host, port) {
             return Some(found);

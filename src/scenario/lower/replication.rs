@@ -1,4 +1,4 @@
-//! Converts `[replication]`.
+//! Converts the `[replication]` table of a scenario.
 
 use std::{net::Ipv4Addr, sync::Arc};
 

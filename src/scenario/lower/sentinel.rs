@@ -15,7 +15,7 @@ use crate::world::plan::{Formation, NodeSpec, Place, Start};
 const NAME: &str = "mymaster";
 
 impl Lower {
-    /// Adds the sentinels, and returns how the deployment forms with them.
+    /// Adds the sentinels and returns the method used to form the deployment.
     pub(super) fn sentinels(
         &mut self,
         table: &Spanned<schema::Sentinel>,
@@ -110,7 +110,7 @@ impl Lower {
         }
     }
 
-    /// Builds a sentinel configuration from the table's keys. It monitors a single master.
+    /// Builds a sentinel configuration that monitors a single master, using the keys in the `[sentinel]` table.
     fn watched(&mut self, s: &schema::Sentinel, master: crate::redis::Addr, count: usize) -> SentinelConf {
         let name = s.master.as_ref().map_or(NAME, |n| n.get_ref());
         let quorum = self.number(&s.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);

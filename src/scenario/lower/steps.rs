@@ -43,12 +43,12 @@ impl Lower {
                 latest = this;
             }
         }
-        // A trigger applies to all later steps of the same time, so the steps without one come first.
+        // A trigger applies to all subsequent steps with the same timestamp, so steps without a trigger must come first.
         self.steps.append(&mut waiting);
         self.steps.sort_by_key(|step| step.at);
     }
 
-    /// Converts the `after` of a step.
+    /// Converts a step's `after` key to a trigger.
     fn trigger(&mut self, s: &schema::Step, is_lesson: bool) -> Option<Trigger> {
         let (place, after) = s.after.as_ref().map(|after| (after.span(), after.get_ref()))?;
         if is_lesson {
@@ -100,7 +100,7 @@ impl Lower {
         self.questions.push(Question { at, question, choices, answer });
     }
 
-    /// Converts the `do` of a step. Actions such as `kill` become one action per node. Returns `None` if a required key is
+    /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns `None` if a required key is
     /// missing or invalid.
     fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
         let each = |l: &mut Lower, words: &Words, make: fn(String) -> Action| -> Vec<Action> {
@@ -201,7 +201,7 @@ impl Lower {
         Some(Action::Cut { from, to, both: !c.one_way })
     }
 
-    /// Returns the action that restores all cut links of the given nodes. `all` means every cut link.
+    /// Returns the action that restores every cut link of the given nodes, or of all nodes for `all`.
     fn heal(&mut self, w: &Words) -> Vec<Action> {
         if w.0.iter().any(|word| word.get_ref() == "all") {
             return vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
@@ -293,7 +293,7 @@ impl Lower {
         Some(Action::Command { node: node?, words })
     }
 
-    /// Replaces `{n3.ip}`, `{n3.port}` and `{n3.bus-port}`. `{n3.id}` is replaced when the command is sent.
+    /// Expands `{n3.ip}`, `{n3.port}` and `{n3.bus-port}`. `{n3.id}` is left until the command is sent.
     fn placeholder(&mut self, word: String, run: &Spanned<String>) -> String {
         let inner = word.strip_prefix('{').and_then(|w| w.strip_suffix('}'));
         let Some((name, what)) = inner.and_then(|w| w.split_once('.')) else { return word };

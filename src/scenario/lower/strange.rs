@@ -29,7 +29,8 @@ impl Lower {
         }
     }
 
-    /// Records version-specific directives in a node's file. A directive that is in several files is reported only once.
+    /// Records version-specific directives from a node's configuration file. Each is reported once, even if several files set
+    /// it.
     pub(super) fn file_asks(&mut self, file: &str, read: &ConfFile, node: &str) {
         // If the file includes others, line numbers refer to the combined text and would be misleading.
         let is_whole = read.settings.iter().all(|s| s.name != "include");

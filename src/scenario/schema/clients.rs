@@ -54,7 +54,7 @@ table! {
 }
 
 words! {
-    /// Whether a client with a fixed rate sends commands at exact or at random intervals.
+    /// Whether a fixed-rate client sends commands at regular or random intervals.
     Arrivals { Exact = "exact", Poisson = "poisson", }
 }
 words! { ReadFromWord { Master = "master", Replica = "replica", } }

@@ -135,10 +135,10 @@ words! {
     Follow { Replicaof = "replicaof", None = "none", }
 }
 words! {
-    /// When the steps begin in a deployment with sentinels.
+    /// What to wait for before starting the steps in a deployment with sentinels.
     Watch { Sentinels = "sentinels", Replicas = "replicas", }
 }
 words! {
-    /// When the nodes start.
+    /// Whether the nodes start simultaneously or at random times.
     StartWord { Random = "random", Together = "together", }
 }

@@ -134,6 +134,6 @@ table! {
 }
 
 words! {
-    /// Whether to keep the files of a node.
+    /// Whether to keep or wipe a node's files.
     DiskWord { Keep = "keep", Empty = "empty", }
 }

@@ -26,7 +26,7 @@ pub struct SignedTime(pub i64);
 #[derive(Clone, Copy)]
 pub struct Number(pub Count);
 
-/// One word, or a list of them.
+/// A single string or a list of strings.
 #[derive(Clone, Default)]
 pub struct Words(pub Vec<Spanned<String>>);
 
@@ -56,7 +56,7 @@ pub enum Latency {
 }
 
 impl Reader {
-    /// Returns the converted value, or reports the error.
+    /// Unwraps the result of a conversion. On failure, reports the error at the value's position and returns `None`.
     fn made<T>(&mut self, value: &Value<'_>, made: Result<T, String>) -> Option<T> {
         made.map_err(|why| self.wrong(value.span(), why, None)).ok()
     }

@@ -20,7 +20,7 @@ form = "nodes.conf"
 config = { repl-diskless-sync-delay = 0, save = "", shutdown-on-sigterm = "failover" }
 "#;
 
-/// Returns whether all expectations are met if the rule has this value.
+/// Returns whether all expectations hold when `rule` is set to `value`.
 fn holds(deployment: &str, rule: &str, value: &str, steps: &str) -> bool {
     let text = format!("{deployment}rules = {{ \"{rule}\" = \"{value}\" }}\n{steps}");
     let scenario = parse(rule, &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
@@ -68,7 +68,7 @@ expect.role = { n4 = "master" }
     assert!(!holds(CLUSTER, "shutdown.hands-over", "yes", &format!("{old}{steps}")));
 }
 
-/// Assigns a slot that contains a key to another node, which makes the old owner delete the key.
+/// Steps that reassign a non-empty slot to another node, which makes the old owner delete its key.
 const LOST: &str = r#"
 [[step]]
 at = "1s"
@@ -161,7 +161,7 @@ expect.reply = { node = "n1", starts = "MOVED 5061" }
     differs(CLUSTER, "manual.unpauses", ["yes", "no"], steps);
 }
 
-/// The script runs after the first read of the writer's requests, which have 31 bytes each.
+/// The scripted command runs after the first read from the writer's connection. Each of the writer's requests is 31 bytes long.
 #[test]
 fn the_first_read_after_a_pause_takes_16_or_20_kib() {
     let steps = r#"
@@ -424,7 +424,7 @@ fn an_election_waits_for_the_disks() {
     assert!(replaced >= overwritten + Dur::us(600), "{overwritten}, {replaced}");
 }
 
-/// Returns steps that send a command to a node and expect a text in the reply.
+/// Returns steps that send a command to a node and expect the reply to contain `text`.
 fn replies(at: &str, node: &str, command: &str, text: &str) -> String {
     format!(
         "[[step]]\nat = \"{at}\"\ndo.command = {{ node = \"{node}\", run = \"{command}\" }}\n\
@@ -432,7 +432,7 @@ fn replies(at: &str, node: &str, command: &str, text: &str) -> String {
     )
 }
 
-/// The expected lines are those of Redis 8.2.3 and 8.6.2.
+/// The expected lines match the output of Redis 8.2.3 and 8.6.2.
 #[test]
 fn an_rdb_channel_is_listed_only_without_its_main_connection() {
     let pair = r#"
@@ -472,7 +472,8 @@ config = { repl-diskless-sync-delay = 3, rdb-key-save-delay = 2000, enable-debug
     differs(pair, "repl.rdb-channel-announces", ["no", "yes"], &steps.concat());
 }
 
-/// After a crash, only the SELECT and SET in the file count, as in Redis 8.2.3. The GETACK of WAIT is not in the file.
+/// After a crash, only the SELECT and SET in the AOF count towards the offset, as in Redis 8.2.3. WAIT's GETACK is not in the
+/// AOF.
 #[test]
 fn the_offset_survives_a_restart_with_an_append_only_file_or_not() {
     let pair = PAIR.replace("save", "appendonly = \"yes\", save");

@@ -63,11 +63,11 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
     })
 }
 
-/// Settings that contain a sentinel's file locations.
+/// The directives that specify a sentinel's file locations.
 const PLACES: [&str; 3] = ["dir", "logfile", "pidfile"];
 
-/// Returns whether two nodes have the same settings. For sentinels, ignores file locations and settings without effect,
-/// because scenarios have no keys for them.
+/// Returns whether two nodes have the same settings. For sentinels, file locations and settings that have no effect are
+/// ignored, because scenarios cannot express them.
 pub(super) fn same_conf(a: &NodeSpec, b: &NodeSpec) -> bool {
     let all = |n: &NodeSpec| [n.conf.changed(), n.conf.of_versions()].concat();
     let acts = |n: &NodeSpec| {
@@ -79,7 +79,7 @@ pub(super) fn same_conf(a: &NodeSpec, b: &NodeSpec) -> bool {
     if a.sentinel.is_some() { acts(a) == acts(b) } else { all(a) == all(b) }
 }
 
-/// The data for writing the table `[cluster]` or `[replication]`.
+/// The data needed to write the `[cluster]` or `[replication]` table.
 struct Head<'a> {
     plan: &'a Plan,
     deployed: &'a [&'a NodeSpec],
@@ -174,7 +174,7 @@ fn settings(all: &[(&'static str, String)]) -> String {
     format!("{{ {} }}", all.iter().map(one).collect::<Vec<_>>().join(", "))
 }
 
-/// Writes the version and individual rules, if they differ from `given`.
+/// Writes the version and any rule overrides that differ from the inherited rules in `given`.
 fn rules(out: &mut String, own: &versions::Rules, given: &versions::Rules) {
     put_if(out, own.version != given.version, "version", quoted(&own.version.name()));
     let given = given.in_version(own.version);
@@ -257,7 +257,7 @@ fn node(out: &mut String, n: &NodeSpec, base: &Base, extra: bool) {
     write_node(out, n, &text);
 }
 
-/// Writes a `[[node]]` table with these lines, unless there are none.
+/// Writes a `[[node]]` table containing `lines`. Writes nothing if `lines` is empty.
 fn write_node(out: &mut String, n: &NodeSpec, lines: &str) {
     if !lines.is_empty() {
         *out += &format!("\n[[node]]\nname = {}\n{lines}", quoted(&n.name));

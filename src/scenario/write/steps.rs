@@ -19,7 +19,8 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
     let mut steps = steps.into_iter().peekable();
     for at in times {
         let begin = |out: &mut String| *out += &format!("\n[[step]]\nat = {}\n", time(at));
-        // The trigger of the last table, if that table has only a caption so far. The next action may join it.
+        // Set if the last table holds only a caption so far, and contains that table's trigger. An action with the same trigger
+        // can then share the table.
         let mut caption = None;
         while let Some((_, step, trigger)) = steps.next_if(|(_, step, _)| step.at == at) {
             let is_caption = matches!(step.action, Action::Say { .. });
@@ -59,12 +60,12 @@ fn after(trigger: &Trigger) -> String {
     table(&[&pattern(&trigger.event)[..], &[by]].concat())
 }
 
-/// Formats the action of a step with the event that it waits for, such as `kill = "n4", after = { what = "promoted" }`.
+/// Formats a step's action and trigger, such as `kill = "n4", after = { what = "promoted" }`.
 pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
     action_text(plan, action) + &trigger.map_or_else(String::new, |t| format!(", after = {}", after(t)))
 }
 
-/// Formats all expectations without their line numbers, for comparisons.
+/// Formats all expectations without their line numbers, so that two scenarios can be compared.
 pub(super) fn expectations(s: &Scenario) -> String {
     s.script.expectations.iter().map(|e| format!("{} {:?}\n", e.at, e.expect)).collect()
 }

@@ -12,7 +12,7 @@ use super::{slot_pmull as slot_of_one, table};
 
 batch!(16, "neon,aes");
 
-/// Prefetches a cache line.
+/// Prefetches the cache line that contains `at`.
 #[inline(always)]
 fn call_for(at: *const u8) {
     // SAFETY: a prefetch is only a hint and never faults.
@@ -51,7 +51,7 @@ unsafe fn row(base: *const u8, ends: &[u32; 16], i: usize) -> uint8x16_t {
     unsafe { vld1q_u8(base.wrapping_add(ends[i] as usize)) }
 }
 
-/// Stores sixteen slots: eight from `first`, then eight from `second`.
+/// Stores sixteen slots in `out`: eight from `first`, then eight from `second`.
 #[inline]
 #[target_feature(enable = "neon")]
 fn store(first: uint8x16_t, second: uint8x16_t, out: &mut [u16; 16]) {
@@ -113,7 +113,7 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 16], ends: &[u32; 16], hashe
         let blocks = [block(0), block(1), block(2), block(3)];
         let live = u64::MAX >> (64 - len.clamp(1, 64)) & u64::from(len > 0).wrapping_neg();
         let (open, close) = (places_of(blocks, b'{') & live, places_of(blocks, b'}') & live);
-        // All bits up to the first `{`, or all bits if there is none. The tag starts after them and ends at the next `}`.
+        // Mask of all bits up to the first `{` (all ones if there is none). The tag runs from there to the next `}`.
         let through = open ^ open.wrapping_sub(1);
         let (from, to) = (64 - through.leading_zeros(), (close & !through).trailing_zeros());
         // Whether the key has a non-empty tag.

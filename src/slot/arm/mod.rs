@@ -1,4 +1,4 @@
-//! Kernels for 64-bit ARM. Single keys use carry-less multiplication as in [`pieces`](super::pieces), batches use `lookup`.
+//! Kernels for 64-bit ARM. Single keys use carry-less multiplication as in [`pieces`](super::pieces); batches use `lookup`.
 
 mod lookup_128;
 
@@ -69,9 +69,9 @@ fn places_of(block: uint8x16_t, byte: u8) -> u64 {
     vget_lane_u64::<0>(vreinterpret_u64_u8(vshrn_n_u16::<4>(hits)))
 }
 
-/// Returns the slot of a key with at least eight bytes and a brace in the first sixteen. `both` contains the first eight and
-/// the last eight of the key's first sixteen bytes. In shorter keys, these overlap. Tags that end in the first sixteen bytes
-/// take the same path for all lengths, because a branch on the length would often be mispredicted.
+/// Returns the slot of a key that is at least eight bytes long and has a brace in its first sixteen bytes. `both` holds the
+/// first and last eight bytes of that prefix, which overlap if the key is shorter. Tags that end within the prefix take the
+/// same path for all lengths, because a branch on the length would often be mispredicted.
 #[inline(never)]
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
@@ -129,7 +129,7 @@ fn quotient_of_turned(bytes: uint8x16_t) -> u64 {
     quotient_of_pieces(vqtbl1q_u8(bytes, table(&cut)), vextq_u8::<12>(bytes, vdupq_n_u8(0)))
 }
 
-/// Returns the CRC quotient of three pieces, two in `pieces` and one in `third`. The quotient is bits 48 to 63 of the sum of
+/// Returns the CRC quotient of three pieces, two in `pieces` and one in `third`. It is found in bits 48 to 63 of the sum of
 /// their products.
 #[inline]
 #[target_feature(enable = "neon,aes")]
@@ -152,7 +152,7 @@ fn products(bytes: uint8x16_t, by: [u64; 2]) -> uint8x16_t {
     )
 }
 
-/// Returns the CRC quotient of more than sixteen bytes, and whether they contain a `{`. A single pass determines both,
+/// Returns the CRC quotient of a slice longer than sixteen bytes, and whether it contains a `{`. Computes both in one pass,
 /// because a separate search for the tag would cost as much as the hash.
 #[inline]
 #[target_feature(enable = "neon,aes")]

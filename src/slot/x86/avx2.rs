@@ -172,8 +172,8 @@ pub(super) unsafe fn eight_short_keys<const MAX: usize>(
     true
 }
 
-/// Appends the CRC quotients of the next keys to the previous ones. Each 64-bit word collects the quotients of four keys,
-/// with the latest in its highest 16 bits.
+/// Shifts the next keys' CRC quotients into `quotients`. Each 64-bit word accumulates the quotients of four keys, with the
+/// latest in its top 16 bits.
 #[inline]
 #[target_feature(enable = "avx2")]
 pub(super) fn gather_256(quotients: __m256i, products: __m256i) -> __m256i {

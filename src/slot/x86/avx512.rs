@@ -35,8 +35,8 @@ pub(super) static CUT_TURNED: Lanes<u8, 64> = Lanes({
     }
     all
 });
-/// Masks for the used bytes of 8-byte words. A block of 64 bytes is split into eight pieces of six bytes (first mask), and
-/// three pieces of six, six and four bytes (second mask). Each piece is in its own word.
+/// Masks that select the used bytes of each 8-byte word. A 64-byte block is split into eight six-byte pieces (first mask) and
+/// three more of six, six and four bytes (second mask). Each piece gets its own word.
 pub(super) const SIX_OF_EIGHT: u64 = 0x3F3F_3F3F_3F3F_3F3F;
 pub(super) const ABOVE: u64 = 0x0F_3F3F;
 
@@ -316,7 +316,7 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
                 continue;
             }
         } else {
-            // How far each start and end lies before the end of the last key in its group of four. All four keys must fit in the 64
+            // Distance from each start and end to the end of the last key in its group of four. All four keys must fit in the 64
             // bytes before that end, and those bytes must lie within `bytes`.
             let last = _mm512_shuffle_epi32::<0xFF>(e);
             let back = _mm512_max_epu32(_mm512_sub_epi32(last, s), _mm512_sub_epi32(last, e));
@@ -363,8 +363,8 @@ pub(super) unsafe fn short_keys<const MAX: usize>(
     out: &mut [u16; GROUP],
 ) -> bool {
     const { assert!(MAX == 12 || MAX == 16) };
-    // The distance of each byte from the end of its key, or 99 for bytes that must be zero. Each key has a lane of two
-    // words. `place` puts pieces one and two of the key into them, and `place_3` puts piece three into the first one.
+    // The distance of each byte from the end of its key, or 99 for bytes that must be zero. Each key has a two-word lane.
+    // `place` fills the words with the key's first two pieces, and `place_3` puts the third piece in the first word.
     let place = lanes([0, 1, 2, 3, 4, 5, 99, 99, 6, 7, 8, 9, 10, 11, 99, 99]);
     let place_3 = lanes([12, 13, 14, 15, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99]);
     let windows =

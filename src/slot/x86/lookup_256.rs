@@ -15,7 +15,7 @@ use super::sse::slot_pclmul as slot_of_one;
 
 batch!(32, "avx2,pclmulqdq,bmi1,bmi2,lzcnt,popcnt");
 
-/// Prefetches a cache line.
+/// Prefetches the cache line that contains `at`.
 #[inline]
 #[target_feature(enable = "sse")]
 pub(super) fn call_for(at: *const u8) {
@@ -75,7 +75,7 @@ fn survey(starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) -> (usi
     (!most_of(_mm256_xor_si256(first, _mm256_set1_epi32(-1))) as usize, most_of(last) as usize)
 }
 
-/// Returns the maximum of eight numbers.
+/// Returns the largest of the eight 32-bit elements.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn most_of(numbers: __m256i) -> u32 {
@@ -162,8 +162,8 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashe
         };
         let open = _mm256_and_si256(eight(&open, i), live(len));
         let close = _mm256_and_si256(eight(&close, i), live(len));
-        // `through` has all bits up to and including the first opening brace, or all bits if there is none. `close` keeps
-        // only the closing braces after it.
+        // `through` masks all bits up to and including the first opening brace (all ones if there is none). `close` keeps only
+        // the closing braces after that brace.
         let through = _mm256_xor_si256(open, _mm256_sub_epi32(open, one));
         let close = _mm256_andnot_si256(through, close);
         // Start and end of the tag, both biased by 127.

@@ -125,8 +125,8 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 64], ends: &[u32; 64], hashe
         let live = _mm512_sub_epi64(_mm512_sllv_epi64(one, len), one);
         let open = _mm512_and_si512(words(&open), live);
         let close = _mm512_and_si512(words(&close), live);
-        // `through` has all bits up to the first opening brace, or all bits if there is none. `close` keeps only the closing
-        // braces after it.
+        // `through` masks all bits up to and including the first opening brace (all ones if there is none). `close` keeps only
+        // the closing braces after that brace.
         let through = _mm512_xor_si512(open, _mm512_sub_epi64(open, one));
         let close = _mm512_andnot_si512(through, close);
         let from = _mm512_sub_epi64(_mm512_set1_epi64(64), _mm512_lzcnt_epi64(through));

@@ -1,5 +1,5 @@
-//! Kernels for x86-64. `sse`, `avx2` and `avx512` use carry-less multiplication with different register widths. `lookup_256`
-//! and `lookup_512` hash batches with look-up tables. This file contains the list of kernels and shared functions.
+//! Kernels for x86-64. `sse`, `avx2` and `avx512` use carry-less multiplication at different register widths. `lookup_256` and
+//! `lookup_512` hash batches with look-up tables. This file lists the kernels and contains their shared helpers.
 
 mod avx2;
 mod avx512;
@@ -57,7 +57,7 @@ pub(super) static CHOICES: [Choice; 7] = [
         "pclmulqdq" "vpclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
         "avx512f" "avx512bw" "avx512vl" "avx512vbmi" "avx512vbmi2"
     ),
-    // Only processors from AMD have SSE4a.
+    // Requiring SSE4a restricts this kernel to AMD processors.
     choice!(
         "zen4", "avx512 for one key; for batches the fastest kernel for their length: AMD since Zen 4",
         slot_avx512, slots_zen4, |starts, ends, len| unsafe { in_bounds_512(starts, ends, len) },
@@ -66,8 +66,8 @@ pub(super) static CHOICES: [Choice; 7] = [
     ),
 ];
 
-/// Chooses the fastest kernel for a batch from the lengths of its first 32 keys. The limits were measured on Zen 4, which
-/// multiplies too slowly for `avx512` to win at every length.
+/// Chooses the fastest kernel for a batch based on the lengths of its first 32 keys. The thresholds were measured on Zen 4,
+/// where carry-less multiplication is too slow for `avx512` to win at every length.
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512dq,avx512cd,avx512vbmi,avx512vbmi2")]
 #[target_feature(enable = "vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 fn slots_zen4(keys: &Keys<'_>, out: &mut [u16]) {
@@ -101,7 +101,7 @@ fn in_bounds_256(starts: &[u32], ends: &[u32], len: u32) -> bool {
 /// Prefetch distance in bytes, for groups with a key longer than 16 bytes, where the hardware prefetcher cannot keep up.
 const AHEAD: usize = 1536;
 
-/// Makes the compiler load the value from memory. Otherwise it would use immediate values, or extract numbers from a vector
+/// Forces the compiler to load the value from memory. Otherwise it would use immediates, or extract the elements from a vector
 /// register that also holds them, which is slower.
 #[inline(always)]
 #[allow(clippy::pointers_in_nomem_asm_block)] // nothing is read or written there

@@ -6,8 +6,8 @@ use super::super::short::{self, Short};
 use super::super::{hash_tag, kernel::Keys, tag};
 use super::*;
 
-/// Generates `$slot`, which returns the slot of a key, and its helper `$braced` for keys of at least eight bytes with a `{`
-/// in the first sixteen. Keys that neither of them can hash go to `$more`.
+/// Generates `$slot`, which returns the slot of a key, and its helper `$braced` for keys of at least eight bytes with a `{` in
+/// the first sixteen. All keys that these two cannot hash fall back to `$more`.
 macro_rules! single {
     ($slot:ident, $braced:ident, $more:ident, $features:literal) => {
         #[target_feature(enable = $features)]
@@ -219,8 +219,8 @@ pub(super) fn quotient_of_products(products: __m128i) -> u64 {
     (_mm_cvtsi128_si64(products) as u64) >> 48
 }
 
-/// Generates a function for keys longer than one register. It returns the CRC quotient of all bytes, and whether they
-/// contain a `{`. It finds both in a single pass, because a separate search for the tag would cost as much as the hash.
+/// Generates a function that returns the CRC quotient of a key longer than one register, and whether the key contains a `{`.
+/// Both are computed in one pass, because a separate search for the tag would cost as much as the hash.
 macro_rules! fold {
     (
         $(#[$attribute:meta])* fn $name:ident: $width:literal, $finish:ident,

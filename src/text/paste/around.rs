@@ -32,7 +32,7 @@ pub(super) fn leave_out(lines: &mut [Line<'_>]) {
 }
 
 /// Returns whether a line is a prompt, a command, or a message that redis-cli, a shell or a container tool printed around a
-/// reply. This is for streams; use [`clean`](super::clean) for complete texts.
+/// reply. Meant for streamed input; use [`clean`](super::clean) if the whole text is available.
 pub fn is_around(line: &str) -> bool {
     let line = line.trim();
     SAID.iter().any(|said| line.starts_with(said))
@@ -41,7 +41,7 @@ pub fn is_around(line: &str) -> bool {
         || prompt(line).is_some()
 }
 
-/// Detects `(1.53s)`, which redis-cli prints after a slow reply.
+/// Returns whether the line is a duration such as `(1.53s)`, which redis-cli prints after a slow reply.
 fn is_duration(line: &str) -> bool {
     let number = line.strip_prefix('(').and_then(|l| l.strip_suffix("s)"));
     number.is_some_and(|n| n.contains('.') && n.bytes().all(|b| b.is_ascii_digit() || b == b'.'))
@@ -72,8 +72,8 @@ fn prompt_of_cli(line: &str) -> Option<&str> {
     (place || head == "not connected").then(|| command.trim_start())
 }
 
-/// Strips a shell prompt: `$ `, `root@host:/data# `, `[ops@db1 ~]$ `, `bash-5.1$ `, `/data # `, `PS C:\> `, `C:\redis>`. `#`
-/// or `%` alone counts only if redis-cli follows, because comments and the sections of INFO also start with `#`.
+/// Strips a shell prompt: `$ `, `root@host:/data# `, `[ops@db1 ~]$ `, `bash-5.1$ `, `/data # `, `PS C:\> `, `C:\redis>`. A bare
+/// `#` or `%` is a prompt only if redis-cli follows, because comments and INFO section titles also start with `#`.
 fn prompt_of_shell(line: &str) -> Option<&str> {
     if line.starts_with("PS ") || line.as_bytes().get(1..3) == Some(b":\\") {
         return line.split_once('>').map(|(_, command)| command.trim_start());

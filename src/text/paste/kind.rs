@@ -17,7 +17,7 @@ pub enum Kind {
     ClusterLinks,
     /// The output of `redis-cli --cluster check` and similar subcommands.
     ClusterCheck,
-    /// The output of `redis-cli --cluster info`: the number of keys and slots of each master.
+    /// The output of `redis-cli --cluster info`: each master's key and slot counts.
     ClusterTotals,
     Info,
     /// SENTINEL MASTERS or SENTINEL MASTER, possibly followed by other replies.
@@ -119,7 +119,7 @@ pub fn mistaken(text: &str, wanted: &[Kind]) -> Option<String> {
     Some(format!("this is {found}{reader}; expected {first}{command}"))
 }
 
-/// Detects the kind of a text from one of its lines. Returns `None` if the line is not typical of any kind.
+/// Guesses the kind of text from a single line. Returns `None` if the line is not characteristic of any kind.
 fn kind_of_line(line: &str) -> Option<Kind> {
     let mut words = line.split_ascii_whitespace();
     let (first, second) = (words.next()?, words.next().unwrap_or_default());
@@ -220,7 +220,7 @@ fn is_field(word: &str, names: &str) -> bool {
     word.split_once(':').is_some_and(|(name, _)| is_in(names, name))
 }
 
-/// Detects `[cluster]` or `[[step]]`, with an optional comment.
+/// Returns whether the line is a TOML table header such as `[cluster]` or `[[step]]`, with an optional comment.
 fn is_table(line: &str) -> bool {
     let name =
         line.split('#').next().unwrap_or_default().trim().trim_start_matches('[').trim_end_matches(']');

@@ -23,7 +23,7 @@ use super::shown;
 /// A log line without the timestamps, names and headers that other tools have added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unwrapped<'a> {
-    /// The source of the line, if another tool added it: a container, a pod, a host with a program, or a file.
+    /// The source of the line, if another tool recorded it: a container, a pod, a host and program name, or a file.
     pub from: Option<&'a str>,
     /// `PID:ROLE TIME LEVEL TEXT`, or whatever else the line contains.
     pub text: &'a str,
@@ -76,8 +76,8 @@ impl Unwrapper {
         Unwrapped { from, text: &self.line[start..] }
     }
 
-    /// Returns the offset at which the server's own log line starts. If the line has another format, such as JSON, first
-    /// converts `text` to the common format.
+    /// Returns the offset at which the server's own log line starts. If the line is in another format, such as JSON, `text` is
+    /// first converted to the standard Redis log format.
     fn unwrap(&mut self, text: &mut String) -> usize {
         if let Some(file) = text.strip_prefix("==> ").and_then(|t| t.trim_end().strip_suffix(" <==")) {
             self.section = Some(file_name(file).into());
@@ -120,7 +120,7 @@ impl Unwrapper {
         let rest = &text[start..];
         let is_text = !rest.is_empty() && !rest.starts_with(' ') && !self.headed;
         if let Some((stamp, pid)) = noted.filter(|_| is_text) {
-            // With `syslog-enabled`, the server writes only the text, without its own header.
+            // With `syslog-enabled`, the server logs only the message, without its own header.
             let is_event = rest.starts_with(['+', '-']) || rest.starts_with("Sentinel ");
             let role = if is_event || self.from.contains("sentinel") { 'X' } else { 'M' };
             *text = format!("{pid}:{role} {} * {rest}", &text[stamp]);
@@ -166,7 +166,7 @@ fn found<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
     here.or_else(|| object.values().filter(|_| depth > 0).find_map(|v| found(v, key, depth - 1)))
 }
 
-/// Builds a line in the common format from the parts of a line in Valkey's logfmt or JSON format.
+/// Builds a standard Redis log line from the fields of a line in Valkey's logfmt or JSON format.
 /// valkey: server.c serverLogRaw @9.1
 fn plain(pid: &str, role: &str, time: &str, level: &str, text: &str) -> String {
     let role = match role {
@@ -184,8 +184,8 @@ fn plain(pid: &str, role: &str, time: &str, level: &str, text: &str) -> String {
     format!("{pid}:{role} {time} {mark} {text}")
 }
 
-/// Converts a line in Valkey's logfmt format to the common format. The line looks like
-/// `pid=1 role=primary timestamp="..." level=notice message="..."`.
+/// Converts a line in Valkey's logfmt format to the standard Redis log format. The input looks like `pid=1 role=primary
+/// timestamp="..." level=notice message="..."`.
 fn logfmt(text: &str) -> Option<String> {
     let (pid, rest) = text.strip_prefix("pid=")?.split_once(" role=")?;
     let (role, rest) = rest.split_once(" timestamp=\"")?;
@@ -222,7 +222,7 @@ fn inside(line: &[u8]) -> Option<usize> {
     colon.or_else(|| memchr_iter(b'[', line).find(|&at| own(&line[at..])))
 }
 
-/// Reads a quoted CSV cell, in which quotes are doubled.
+/// Parses a quoted CSV cell, in which a literal quote is escaped by doubling it.
 fn cell(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     let mut chars = text.chars();
@@ -248,7 +248,7 @@ fn before(text: &str) -> String {
         return name.into();
     }
     let words = || text.split([' ', '\t', ',', '|', '"', '=', '(', ')', '{', '}']).filter(|w| !w.is_empty());
-    // `host redis-server[12]: ` after a date in any format.
+    // Look for a syslog header such as `host redis-server[12]: ` after a date in any format.
     let all: Vec<&str> = words().collect();
     if let [.., host, program] = all[..]
         && let Some(log) = Syslog::read(&format!("{host} {program} "))
@@ -257,7 +257,7 @@ fn before(text: &str) -> String {
     }
     let is_name = |w: &&str| w.contains(|c: char| c.is_alphabetic()) && stamp(w).is_none();
     let word = words().map(|w| w.trim_end_matches([':', '-', '>'])).find(is_name).unwrap_or("");
-    // `FILE:12:` from grep.
+    // Strip the line number from grep's `FILE:12:` prefix.
     let numbered = word.rsplit_once(':').filter(|(_, number)| number.bytes().all(|b| b.is_ascii_digit()));
     file_name(numbered.map_or(word, |(file, _)| file)).into()
 }
@@ -286,7 +286,7 @@ fn stamp(text: &str) -> Option<usize> {
     Some(end.map_or(text.len(), |end| form.len() + end))
 }
 
-/// The part that syslog and journald put after the date: `host redis-server[12]: `.
+/// The header that syslog and journald put after the date, such as `host redis-server[12]: `.
 struct Syslog<'a> {
     host: &'a str,
     program: &'a str,

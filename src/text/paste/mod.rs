@@ -30,7 +30,7 @@ pub(crate) use nodes::views;
 
 use crate::files::printable;
 
-/// A pasted text without the prompts, quote marks and other additions that [`clean`] removes.
+/// Pasted text after [`clean`] has removed prompts, `>` quote prefixes and other clutter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pasted<'a> {
     /// The text, with empty lines in place of removed ones.
@@ -152,7 +152,7 @@ fn shown(line: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// Returns the length of a terminal escape sequence after its ESC: `[1;31m`, `]0;title BEL`, `(B`, `=`.
+/// Returns the length of a terminal escape sequence, excluding the ESC. Examples: `[1;31m`, `]0;title BEL`, `(B`, `=`.
 fn command_len(text: &str) -> usize {
     let end = |from: usize, is_last: &dyn Fn(char) -> bool| {
         let last = text[from..].char_indices().find(|(_, c)| is_last(*c));

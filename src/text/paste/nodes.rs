@@ -112,8 +112,8 @@ fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
     errors
 }
 
-/// Returns the numbered lines of a text. If a tool such as pdsh put a host name before every line, groups the lines by host
-/// and removes the names.
+/// Splits the text into numbered lines. If a tool such as pdsh prefixed every line with a host name, groups the lines by host
+/// and strips the prefixes.
 fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
     let numbered = || (1..).zip(text.lines());
     let (mut known, mut hosts) = (BTreeMap::new(), Vec::<Vec<(usize, &str)>>::new());
@@ -139,7 +139,7 @@ fn host(line: &str) -> Option<(&str, &str)> {
     rest.filter(|_| !host.is_empty() && !matches!(host, "M:" | "S:")).map(|rest| (host, rest))
 }
 
-/// Unquotes a text that redis-cli printed as one quoted string, with `--no-raw` or `--json`.
+/// Unquotes a reply that redis-cli printed as a single quoted string, as it does with `--no-raw` or `--json`.
 fn in_quotes(text: &str) -> Option<String> {
     let text = text.trim();
     let words = split_words(text.as_bytes()).ok().filter(|_| text.starts_with('"'))?;

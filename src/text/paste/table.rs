@@ -14,7 +14,7 @@ const SHORT: usize = 20;
 pub(super) struct Table {
     /// The rows, with any lines wrapped by the terminal rejoined.
     pub rows: Vec<String>,
-    /// The line number of each row.
+    /// The input line number of each row.
     pub lines: Vec<usize>,
 }
 
@@ -42,7 +42,7 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
     let width = lines.iter().map(|(_, l)| l.chars().count()).max()?;
     let (mut rows, mut left_out): (Vec<Row>, Vec<usize>) = (Vec::new(), Vec::new());
     let (mut block, mut before, mut shortened) = (0, "", false);
-    // Whether the previous line belongs to the last row.
+    // Whether the previous line was part of the most recent row.
     let mut open = false;
     for (i, &(number, full)) in lines.iter().enumerate() {
         let start = if id(full).is_some() { 0 } else { find_row(full).unwrap_or(0) };
@@ -123,8 +123,8 @@ pub(super) fn find_row(line: &str) -> Option<usize> {
     Some(offset(word) + if has_id { glued } else { 0 })
 }
 
-/// Returns whether a line begins with an id, an address and flags. The id may be shortened, or follow other
-/// text without a space.
+/// Returns whether a line begins with a node id, an address and flags. The id may be shortened, or run on from preceding text
+/// without a space.
 fn is_row(line: &str) -> bool {
     let mut words = line.split_ascii_whitespace();
     let is_flags = |word: &str| word.split(',').all(|f| f == "noflags" || NodeFlags::NAMES.contains(&f));

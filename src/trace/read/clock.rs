@@ -10,9 +10,9 @@ const DAY: u64 = 86_400 * SECOND;
 /// Placeholder year for timestamps that have none, as in logs up to Redis 4.0. It is a leap year and predates Redis.
 const NO_YEAR: u64 = 2000;
 
-/// Parses a timestamp into microseconds since the epoch. Known formats are `23 Nov 2026 09:48:33.119`, the same without a
-/// year (up to Redis 4.0), ISO 8601 and milliseconds since the epoch (Valkey), `Sun Mar  1 10:07:00 2026`, and
-/// `Mar  1 10:07:00` (syslog). Time zones are ignored, since logs are only compared with each other.
+/// Parses a timestamp into microseconds since the epoch. Supported formats are `23 Nov 2026 09:48:33.119`, the same without a
+/// year (up to Redis 4.0), ISO 8601 and milliseconds since the epoch (Valkey), `Sun Mar  1 10:07:00 2026`, and `Mar  1
+/// 10:07:00` (syslog). Time zones are ignored, since logs are only compared with each other.
 pub fn clock(text: &str) -> Option<u64> {
     if let Some(clock) = usual(text.as_bytes()) {
         return Some(clock);

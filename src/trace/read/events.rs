@@ -5,7 +5,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 use super::{clock::clock, phrases::is_id};
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 
-/// Returns whether the text starts with the name of an event.
+/// Returns whether the text starts with the name of a sentinel event, such as `+sdown`.
 pub(super) fn is_known(text: &str) -> bool {
     text.starts_with(['+', '-']) && Kind::named(text.split(' ').next().unwrap_or(text)).is_some()
 }
@@ -82,7 +82,7 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
     Some(SentinelEvent { event, about, detail })
 }
 
-/// Parses a sentinel's log line that is not an event.
+/// Parses a sentinel log line that is not an event.
 pub(super) fn note(text: &str) -> Option<SentinelNote> {
     if let Some(until) = text.strip_prefix("Next failover delay: I will not start a failover before ") {
         // The line does not say which master it is about.

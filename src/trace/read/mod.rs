@@ -49,7 +49,7 @@ pub fn line(text: &str) -> Option<Line<'_>> {
 
 /// Splits a log line into its timestamp, level character (such as `*` or `#`) and message.
 fn parts(rest: &str) -> Option<(&str, u8, &str)> {
-    /// Length of the longest timestamp.
+    /// Maximum length of a timestamp, in bytes.
     const TIME: usize = 40;
     let bytes = rest.as_bytes();
     // Finds the level character (such as `*` or `#`) after a timestamp that ends at `end`. Markdown may escape it with a

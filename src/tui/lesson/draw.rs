@@ -13,7 +13,7 @@ use crate::tui::{layout::LEAST_ROWS, theme::Ink};
 
 /// Minimum size of the terminal for a lesson.
 const SMALLEST: (u16, u16) = (80, 24);
-/// Width of the panel on the right of wide screens.
+/// Width of the lesson panel when it is shown on the right of a wide screen.
 const COLUMN: u16 = 54;
 
 /// Returns the space that the panel takes, as (columns on the right, rows at the bottom). One of the two is always zero. During
@@ -73,7 +73,7 @@ struct Chrome {
     keys: Vec<String>,
     /// Number of rows for the key hints, or zero if they share the title row.
     key_rows: usize,
-    /// Width of the text.
+    /// Width available for text, in columns.
     room: usize,
 }
 
@@ -96,13 +96,13 @@ impl Chrome {
     }
 }
 
-/// Returns whether the panel is tall, as on the right of a wide screen. The key hints are then above the text.
+/// Returns whether the panel is a tall column, as it is on the right of a wide screen. If so, the key hints go above the text.
 fn is_column(area: Rect) -> bool {
     area.height > 30
 }
 
-/// Returns the area of the text, and the first row of the key hints. In a column, the key hints are above the text,
-/// otherwise below it.
+/// Returns the text area and the first row of the key hints. The hints go above the text if the panel is a column, and below it
+/// otherwise.
 fn inside(area: Rect, chrome: &Chrome) -> (Rect, u16) {
     let (heads, rows) = (chrome.heads.len() as u16, chrome.key_rows as u16);
     let above = area.y + heads + 1;
@@ -135,7 +135,7 @@ fn panel(c: &LessonPlayer, frame: &mut Frame<'_>, area: Rect) {
     frame.buffer_mut().set_stringn(area.x, area.y, rule, usize::from(area.width), style(Ink::Faint));
     let chrome = Chrome::new(c, area.width);
     for (y, head) in (area.y..area.bottom()).zip(&chrome.heads) {
-        // The first line is part of the border.
+        // The first heading line is drawn on the top border.
         let (x, head) =
             if y == area.y { (area.x + 1, format!(" {head} ")) } else { (area.x + 2, head.clone()) };
         frame.buffer_mut().set_stringn(x, y, &head, chrome.room, style(Ink::Accent));
@@ -240,7 +240,7 @@ fn dialog_layout(c: &LessonPlayer, all: Rect) -> (Rect, &'static str, Vec<Line>)
     (dialog_area(c.model.area().intersection(all), all, size), name, lines)
 }
 
-/// Returns whether a position is in the dialog.
+/// Returns whether screen position `at` is inside the dialog.
 pub(super) fn is_in_dialog(c: &LessonPlayer, at: Position) -> bool {
     dialog_layout(c, Rect::new(0, 0, c.size.0, c.size.1)).0.contains(at)
 }

@@ -1,5 +1,5 @@
-//! A lesson's exercise. After a successful check, the run plays on, and its result is compared with a run without the learner's
-//! actions.
+//! A lesson's exercise. After a successful check, playback continues, and the outcome is compared with that of a run without
+//! the learner's actions.
 
 use super::{LessonPlayer, Stage, words};
 use crate::base::Dur;

@@ -11,7 +11,7 @@ use crate::tui::{text::moment, theme::Ink};
 /// A line of text with its style.
 pub(super) type Line = (String, Ink);
 
-/// Collects lines of at most `room` columns.
+/// Builds a list of lines, each at most `room` columns wide.
 struct Page<'a> {
     c: &'a LessonPlayer,
     room: usize,
@@ -23,7 +23,7 @@ pub(super) fn is_narration(stage: Stage) -> bool {
     matches!(stage, Stage::Watch | Stage::Free)
 }
 
-/// Returns the text of the panel in lines of at most `room` columns. `height` is the number of visible lines.
+/// Returns the panel's text, wrapped to `room` columns. `height` is the number of visible lines.
 pub(super) fn panel(c: &LessonPlayer, room: usize, height: usize) -> Vec<Line> {
     let mut p = Page { c, room, lines: Vec::new() };
     match c.stage {
@@ -99,7 +99,7 @@ impl Page<'_> {
         self.lines.extend(lines.into_iter().map(|l| (format!("{mark}{l}"), ink)));
     }
 
-    /// Inserts the latest captions above a question or its answer, as many complete ones as fit.
+    /// Inserts as many of the latest captions as fit in full above a question or its answer.
     fn earlier_texts(&mut self, height: usize) {
         // Earlier captions don't count towards the panel's preferred size.
         let mut room = if height == usize::MAX { 0 } else { height.saturating_sub(self.lines.len()) };
@@ -115,7 +115,7 @@ impl Page<'_> {
         }
     }
 
-    /// Adds all captions so far. The latest is at the end.
+    /// Adds all captions shown so far, oldest first.
     fn narration(&mut self) {
         let free = self.c.stage == Stage::Free;
         // The first caption is already visible while the cluster forms.
@@ -220,7 +220,7 @@ impl Page<'_> {
 
     fn proof(&mut self) {
         let end = self.c.lesson.exercise.end;
-        // The learner may already be past the end.
+        // The run may already be past the end of the exercise.
         match self.c.now() > end {
             true => self.add(Ink::Good, self.say(&words::SOLVED)),
             false => self.add(Ink::Good, &words::PROOF.with(self.c.lang, &[&moment(end)])),
@@ -298,13 +298,13 @@ pub(super) fn dialog_text(c: &LessonPlayer, room: usize) -> (&'static str, Vec<L
     (name.get(c.lang), p.lines)
 }
 
-/// Returns an answer as text.
+/// Formats an answer to question `i` for display.
 fn said(c: &LessonPlayer, i: usize, truth: Truth) -> String {
     let said = answer(&c.lesson.predictions[i], truth, c.lang);
     said.unwrap_or_else(|| words::NO_ANSWER.get(c.lang).to_string())
 }
 
-/// Maximum number of events to list.
+/// Maximum number of events to list as evidence for an answer.
 const NAMED: usize = 3;
 
 /// Describes the events that prove the answer, or the measured value if there are none.

@@ -39,7 +39,7 @@ use crate::world::plan::{self, Plan};
 pub enum Stage {
     /// Introduces the lesson's topic.
     Goal,
-    /// Plays the run with explanations.
+    /// Plays the run with captions.
     Watch,
     /// Waits for the learner's answer to a question.
     Ask(usize),
@@ -57,7 +57,7 @@ pub enum Stage {
     Summary,
 }
 
-/// The learner's answer to a question, and the correct one.
+/// The learner's answer to a question, along with the correct answer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reply {
     pub asked: bool,
@@ -82,11 +82,11 @@ pub struct LessonPlayer {
     pub of: usize,
     pub stage: Stage,
     pub replies: Vec<Reply>,
-    /// The digits typed so far.
+    /// The digits of a numeric answer typed so far.
     pub typed: String,
     /// Number of visible hints.
     pub hints: usize,
-    /// The result of the last check.
+    /// The per-goal results of the last exercise check.
     pub verdicts: Vec<Verdict>,
     pub size: (u16, u16),
     /// Scroll position in lines, counted from the bottom during narration and from the top otherwise.
@@ -172,7 +172,7 @@ impl LessonPlayer {
         self.replies.iter().filter(|r| r.right).count()
     }
 
-    /// Saves the progress.
+    /// Saves the learner's progress in this lesson.
     pub fn keep(&mut self) {
         let mark = Mark { right: self.score(), questions: self.replies.len(), passed: self.passed };
         self.unkept = self.keeper.as_ref().and_then(|keeper| keeper(&self.name, mark).err());
@@ -234,7 +234,7 @@ impl LessonPlayer {
             let is_news = matches!(self.stage, Stage::Known(_) | Stage::Summary);
             self.locked_for = if is_news { LOCK_TIME } else { Dur::ZERO };
         }
-        // The learner has changed the run, so the result of the last check is outdated.
+        // The learner has changed the run, so the result of the last check is stale.
         if self.stage == Stage::Exercise && self.done() > done {
             self.verdicts.clear();
         }
@@ -353,10 +353,10 @@ impl LessonPlayer {
                 self.show_step();
             }
             (Stage::Advice, _) if next || key.code == KeyCode::Esc => self.stage = Stage::Exercise,
-            // Ignore Enter here. The learner probably meant to skip the previous text.
+            // Ignore Enter here, because the learner probably meant it for the previous text.
             _ if enter => {}
             (stage, action) if self.accepts(action) => {
-                // Any other key continues the exercise.
+                // Any other key dismisses the advice and returns to the exercise.
                 if stage == Stage::Advice {
                     self.stage = Stage::Exercise;
                 }

@@ -1,5 +1,5 @@
-//! The captions that appear while a lesson runs. Each one stays long enough to be read, and may change the panel, the view
-//! and the speed of the player.
+//! The captions shown while a lesson runs. Each stays on screen long enough to be read, and may change the player's panel, view
+//! and speed.
 
 use super::{LOCK_TIME, LessonPlayer, Stage, words};
 use crate::base::{Dur, Id};
@@ -34,7 +34,7 @@ struct Overrides {
 }
 
 impl Overrides {
-    /// Applies the settings of a caption.
+    /// Applies a caption's player settings, and records the values they replace.
     fn apply(m: &mut Model, shown: Shown) -> Overrides {
         let mut overrides = Overrides::default();
         if let Some(panel) = shown.panel.filter(|p| p.fits(m)) {
@@ -74,7 +74,7 @@ impl Narration {
 }
 
 impl LessonPlayer {
-    /// Returns a caption in the learner's language.
+    /// Returns the text of caption `i` in the learner's language.
     pub(super) fn text(&self, i: usize) -> String {
         let say = &self.lesson.says[i];
         let formed = self.model.timeline().formed_at().unwrap_or_default();

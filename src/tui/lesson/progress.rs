@@ -9,7 +9,7 @@ use crate::files::{lock_within, write_whole};
 /// The learner's progress in one lesson.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mark {
-    /// The highest number of correct answers so far.
+    /// The learner's best score so far, as a number of correct answers.
     pub right: usize,
     pub questions: usize,
     /// Whether the exercise is solved.
@@ -20,7 +20,7 @@ pub struct Mark {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress(pub BTreeMap<String, Mark>);
 
-/// Returns the path of the progress file, given the values of `XDG_STATE_HOME` and `HOME`. `None` if neither can be used.
+/// Returns the path of the progress file, given the values of `XDG_STATE_HOME` and `HOME`, or `None` if neither is usable.
 pub fn path(state: Option<String>, home: Option<String>) -> Option<PathBuf> {
     let state = state.filter(|s| Path::new(s).is_absolute()).map(PathBuf::from);
     let state = state.or_else(|| Some(Path::new(&home.filter(|h| !h.is_empty())?).join(".local/state")))?;

@@ -32,8 +32,8 @@ pub fn wrap(text: &str, room: usize) -> Vec<String> {
     lines
 }
 
-/// Breaks a line of program output into lines of at most `room` columns. Continuation lines are indented. In a table row,
-/// they start at the row's last column.
+/// Wraps a line of program output to `room` columns. Continuation lines are indented; for a table row, they are aligned with
+/// its last column.
 pub fn fold(text: &str, room: usize) -> Vec<String> {
     if width(text) <= room {
         return vec![text.to_string()];

@@ -25,7 +25,7 @@ pub struct Future {
     pub(super) accounts: Option<Accounts>,
 }
 
-/// A row in the side-by-side view of two traces. Contains the event's index in each trace that has the event.
+/// A row in the side-by-side view of two traces, holding the event's index in one or both of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Row {
     Both(usize, usize),
@@ -33,7 +33,7 @@ pub enum Row {
     Right(usize),
 }
 
-/// Merges two traces by time. Equal events share a row. `shown` selects the events.
+/// Merges two traces by time, including only events for which `shown` returns true. Equal events share a row.
 pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<Row> {
     let keep = |all: &[Event]| -> Vec<usize> { (0..all.len()).filter(|&i| shown(&all[i])).collect() };
     let (left, right) = (keep(a), keep(b));
@@ -220,7 +220,7 @@ impl Model {
         self.timeline.world().process(HostId::new(self.node))
     }
 
-    /// Returns the user's actions as steps of a scenario.
+    /// Formats the user's actions as scenario steps.
     pub fn steps_text(&self) -> String {
         let formed = self.timeline.formed_at().unwrap_or_default();
         let plan = self.timeline.plan();

@@ -1,4 +1,4 @@
-//! Handles keys and the mouse.
+//! Handles keyboard and mouse input.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Position;

@@ -1,6 +1,6 @@
-//! The state of the player, and [`update`], which handles all input. `time` moves through the run, `input` handles keys and
-//! the mouse, `actions` changes the run and manages its branches, `wait` lets time run until a command has replied,
-//! `totals` compares branches, and `scene` interprets the run for the picture of the cluster.
+//! The player's state, and [`update`], which handles all input. `time` navigates the run, `input` handles the keyboard and
+//! mouse, `actions` changes the run and manages its branches, `wait` advances time until a command completes, `totals` compares
+//! branches, and `scene` derives the contents of the cluster picture.
 
 mod actions;
 mod input;
@@ -50,13 +50,13 @@ pub enum Msg {
     Tick(Dur),
     /// Advance the simulation by roughly this many events.
     Work(u64),
-    /// Prepare the state for drawing.
+    /// Bring derived state up to date before drawing.
     Present,
     /// Run a console line.
     Line(String),
 }
 
-/// An input line at the bottom of the screen.
+/// The kind of input prompt shown at the bottom of the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ask {
     GoTo,
@@ -91,7 +91,7 @@ pub enum Overlay {
     Panels,
     /// The menu of actions on the selected node.
     Acts,
-    /// The user's actions as steps of a scenario.
+    /// The user's actions, formatted as scenario steps.
     Steps,
     /// The glossary, with its scroll position in lines.
     Glossary(u16),
@@ -128,7 +128,7 @@ pub struct Model {
     pub lesson: Option<Arc<Lesson>>,
     /// Size of the terminal in cells.
     pub size: (u16, u16),
-    /// Columns on the right and rows at the bottom that the player leaves free.
+    /// Space that the player leaves free, as (columns on the right, rows at the bottom).
     pub reserved: (u16, u16),
     timeline: Timeline,
     pub lanes: Lanes,
@@ -143,7 +143,7 @@ pub struct Model {
     /// Number of keys in each cell of the slot map.
     pub keys_by_cell: Vec<u64>,
     pub observer: Observer,
-    /// The selected node, as an index in the plan.
+    /// Plan index of the selected node.
     pub node: usize,
     /// The selected slot.
     pub slot: u16,
@@ -158,7 +158,7 @@ pub struct Model {
     carry: u64,
     goal: Goal,
     pub filter: Filter,
-    /// Indices of the listed events in the trace.
+    /// Trace indices of the events shown in the event list.
     pub listed: Vec<usize>,
     listed_done: usize,
     /// The observer that `listed` was built for.
@@ -168,7 +168,7 @@ pub struct Model {
     said: Option<String>,
     /// Whether narration is hidden because a lesson shows it.
     pub muted: bool,
-    /// Whether a lesson has disabled the keys that seek or change the run, so that their hints are hidden.
+    /// Whether a lesson has disabled the keys that seek or change the run. If so, their hints are hidden.
     pub only_looked_at: bool,
     zoom: u8,
     pub overlay: Overlay,
@@ -193,7 +193,7 @@ pub struct Model {
     recalled: Option<usize>,
     /// Output of the console's built-in commands.
     pub printed: Vec<(SimTime, String)>,
-    /// The scenario file. Without it, the run cannot be saved.
+    /// The scenario's source file, which is required to save the run.
     pub source: Option<crate::scenario::Source>,
     /// A snapshot of the files that the scenario refers to, taken at the start. If `None`, they are re-read when saving.
     pub named: Option<Vec<crate::scenario::Named>>,
@@ -224,7 +224,7 @@ pub struct Model {
     narrated: Dur,
     /// The lessons that the screen suggests.
     pub(crate) offers: Offers,
-    /// A request to the session, such as to open a lesson.
+    /// A pending request to the session, for example to open a lesson.
     pub(crate) request: Option<Request>,
 }
 
@@ -316,7 +316,7 @@ impl Model {
 
     // ---- live runs ------------------------------------------------------------------------------------
 
-    /// Goes to the end of the run. If the deployment is still forming, simulates that first.
+    /// Seeks to the end of the run. If the deployment is still forming, finishes forming it first.
     pub fn go_to_end(&mut self) {
         while self.is_forming() && self.is_waiting() {
             update(self, Msg::Work(u64::MAX));
@@ -347,14 +347,14 @@ impl Model {
     pub fn timeline(&self) -> &Timeline {
         &self.timeline
     }
-    /// Returns the name of a branch.
+    /// Returns the display name of branch `i`.
     pub fn future_name(&self, i: usize) -> &str {
         match self.futures[i].name.as_str() {
             "" => self.say(words::AS_WRITTEN),
             name => name,
         }
     }
-    /// Shows a message in the user's language.
+    /// Shows a transient note in the user's language.
     fn notify(&mut self, said: Localized, parts: &[&dyn std::fmt::Display]) {
         self.note = Some(said.with(self.lang, parts));
         self.noted = Dur::ZERO;
@@ -377,7 +377,7 @@ impl Model {
         &self.record()[..self.record().partition_point(|e| e.at <= self.now())]
     }
 
-    /// Returns the events of the last `span`, the latest first.
+    /// Returns the events within `span` before the current time, latest first.
     fn recent(&self, span: Dur) -> impl Iterator<Item = &Event> {
         self.past().iter().rev().take_while(move |e| e.at + span > self.now())
     }
@@ -420,14 +420,14 @@ impl Model {
         let name = names.host_name(event.host);
         match &event.fact {
             Fact::Say { .. } => self.say(localized("narrator", "旁白")),
-            // The event has no host.
+            // The event is global, not tied to any host.
             _ if name == "world" && names.find_host(name) != Some(event.host) => {
                 self.say(localized("world", "全局"))
             }
             _ => name,
         }
     }
-    /// Returns the text of an event in the user's language.
+    /// Describes an event in the user's language.
     pub fn words(&self, event: &Event) -> String {
         let words = self.words_of(&self.timeline, event);
         match event.fact {
@@ -435,7 +435,7 @@ impl Model {
             _ => words,
         }
     }
-    /// Returns the text of an event of any branch.
+    /// Describes an event from the given branch.
     pub fn words_of(&self, branch: &Timeline, event: &Event) -> String {
         match &event.fact {
             Fact::Say { text } => format!("“{}”", self.translated(text)),
@@ -446,7 +446,7 @@ impl Model {
     fn translated<'a>(&'a self, text: &'a str) -> &'a str {
         self.timeline.world().plan.text_in(text, self.lang)
     }
-    /// Flags scenario text if the user changed the run before `at`, because the text describes the original run.
+    /// Adds a caveat to scenario text if the user changed the run before `at`, because the text describes the original run.
     pub fn marked(&self, at: SimTime, written: String) -> String {
         let mut before = self.timeline.actions().iter().take_while(|(t, _)| *t <= at);
         match before.any(|(_, action)| steps::changes(action)) {
@@ -496,7 +496,7 @@ impl Model {
         Some(self.marked(at, self.translated(text).to_string()))
     }
 
-    /// Returns the end of the scenario.
+    /// Returns the time at which the scenario ends.
     pub fn end(&self) -> SimTime {
         self.timeline.formed_at().unwrap_or_default() + self.end
     }
@@ -522,7 +522,7 @@ impl Model {
     }
 }
 
-/// Changes the player in response to a message.
+/// Updates the model in response to a message.
 pub fn update(m: &mut Model, msg: Msg) {
     match msg {
         Msg::Tick(passed) => m.tick(passed),
@@ -680,7 +680,7 @@ impl Model {
         self.load_details();
     }
 
-    /// Loads the data of the current panel.
+    /// Loads the data that the current panel displays.
     fn load_details(&mut self) {
         let areas = super::layout::areas(self);
         let w = self.timeline.world();
@@ -713,7 +713,7 @@ impl Model {
         }
     }
 
-    /// Updates the list of events.
+    /// Brings the event list up to date with the trace.
     fn list(&mut self) {
         if self.listed_done > self.record().len() || self.listed_for != self.observer {
             self.listed_for = self.observer;
@@ -733,7 +733,7 @@ impl Model {
         self.stale = true;
     }
 
-    /// Returns whether the observer knows of an event. A node knows only its own events. Narration is always visible.
+    /// Returns whether an event is visible to the observer. A node sees only its own events. Narration is always visible.
     fn is_noticed(&self, e: &Event) -> bool {
         match self.observer {
             Observer::Truth => true,
@@ -760,7 +760,7 @@ impl Model {
         self.words(e).to_lowercase().contains(&wanted) || self.host_name(e.host).to_lowercase() == wanted
     }
 
-    /// Shows a panel. It replaces the list of events if there is no space for both.
+    /// Shows a panel. It replaces the event list if there is no room for both.
     pub fn show_panel(&mut self, panel: Panel) {
         if self.panel != panel {
             self.scroll = 0;

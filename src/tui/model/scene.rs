@@ -13,7 +13,7 @@ use crate::world::plan::Action;
 use crate::world::probe::lanes::{FailoverPhases, LaneState, MarkKind};
 use crate::world::probe::view::{Observer, Process, Role};
 
-/// Maximum number of nodes for which the picture of the cluster is drawn.
+/// Maximum number of nodes that the cluster picture can show.
 const MAX_NODES: usize = 200;
 /// Minimum wall-clock time for which an in-flight message stays visible. Most take under a millisecond and would otherwise
 /// never be seen. The minimum is shorter when playing faster than real time.
@@ -44,7 +44,7 @@ pub(crate) enum Scene {
     #[default]
     Forming,
     Healthy,
-    /// A master cannot reach most other nodes, but no node suspects anything.
+    /// A master is cut off from most other nodes, but none of them suspects it yet.
     CutOff(usize),
     /// A master is down, but no other node has noticed.
     Silent(usize),
@@ -87,8 +87,8 @@ pub(crate) struct Failover {
     pub victim: usize,
     /// True if the failed master's process is down, false if it is merely unreachable.
     pub is_down: bool,
-    /// Whether another master was refusing writes just before a replica requested votes or, if none has yet, is refusing them
-    /// now.
+    /// Whether another master was refusing writes just before the first vote request. If no replica has requested votes yet,
+    /// whether one of the other masters is refusing writes now.
     pub refuses: bool,
     /// All steps in order. The time is `None` if the step has not happened yet.
     pub steps: [(StepKind, Option<SimTime>); 6],
@@ -105,7 +105,7 @@ pub(crate) enum StepKind {
 }
 
 impl Failover {
-    /// Returns the time from the previous known step to this one.
+    /// Returns the time between the previous completed step and step `what`.
     pub fn took(&self, what: StepKind) -> Option<Dur> {
         let i = self.steps.iter().position(|(kind, _)| *kind == what)?;
         let before = self.steps[..i].iter().rev().find_map(|(_, at)| *at)?;
@@ -170,7 +170,7 @@ impl Model {
         }
         self.masters.resize(count, None);
         for (i, n) in self.shot.nodes.iter().take(count).enumerate() {
-            // The role of a node that is down is unknown, so it keeps its last master.
+            // A down node's role is unknown, so keep its last known master.
             match &n.master {
                 Some(name) => self.masters[i] = self.shot.nodes.iter().position(|m| m.name == *name),
                 None if n.role != Role::Unknown => self.masters[i] = None,
@@ -272,8 +272,8 @@ impl Model {
         islands
     }
 
-    /// Returns the client with the most acknowledged writes to the node's shard in the last second, and the number of these
-    /// writes. Ignores clients whose link to the node is cut.
+    /// Returns the client with the most acknowledged writes to the node's shard in the last second, along with its write count.
+    /// Ignores clients whose link to the node is cut.
     pub(crate) fn writer(&self, node: usize) -> Option<(HostId, usize)> {
         let shard = self.shard_of(node)?;
         let mut writes: BTreeMap<HostId, usize> = BTreeMap::new();
@@ -337,7 +337,7 @@ impl Model {
         self.lanes.failovers.iter().filter(done).max_by_key(|f| f.won)
     }
 
-    /// Returns whether a shard owns a slot. Always true without cluster mode.
+    /// Returns whether a shard owns a slot. Always true if cluster mode is off.
     fn owns(&self, shard: &Shard, slot: u16) -> bool {
         self.shot.slots.is_empty() || shard.slots.iter().any(|(a, b)| (*a..=*b).contains(&slot))
     }
@@ -371,7 +371,7 @@ impl Model {
                 scene => scene,
             };
         }
-        // Ignore the last failover if its new master has failed since then.
+        // Ignore the last failover if the promoted master has itself failed since.
         let is_latest =
             |f: &FailoverPhases, won| f.winner.and_then(|w| self.fault(w.index())).is_none_or(|t| t < won);
         let won = self.last_failover().and_then(|f| Some((f, f.won?))).filter(|(f, won)| is_latest(f, *won));
@@ -514,13 +514,13 @@ impl Model {
         })
     }
 
-    /// Returns the number of other nodes that a cluster node knows.
+    /// Returns the number of other nodes known to a cluster node.
     pub(crate) fn known_nodes(&self, node: usize) -> usize {
         let beliefs = self.timeline.world().beliefs();
         beliefs.rows.get(node).and_then(Option::as_ref).map_or(0, |row| row.iter().flatten().count() - 1)
     }
 
-    /// Returns whether applications write to this deployment.
+    /// Returns whether the deployment has any application clients that write.
     pub(crate) fn has_writers(&self) -> bool {
         self.timeline.world().plan.clients.iter().any(|c| matches!(c.spec, ClientSpec::App(_)))
     }
@@ -576,7 +576,7 @@ impl Model {
         out
     }
 
-    /// Returns the PINGs that masters have sent to nodes that have been silent for a while.
+    /// Returns the masters' outstanding PINGs to nodes that have been silent for a while.
     fn unanswered_pings(&self) -> Vec<Message> {
         let world = self.timeline.world();
         let waits = if world.is_cluster() { world.waits() } else { Vec::new() };
@@ -588,7 +588,7 @@ impl Model {
             .collect()
     }
 
-    /// For each master that is migrating slots, returns a message with the first of them.
+    /// Returns one message per master that is migrating slots, labelled with its first migrating slot.
     fn moving_slots(&self) -> impl Iterator<Item = Message> {
         (0..self.nodes()).filter_map(|from| {
             let (slot, to) = self.timeline.world().bus(HostId::new(from))?.migrating_to.first_key_value()?;
@@ -596,8 +596,8 @@ impl Model {
         })
     }
 
-    /// Returns the redirection (`ASK` or `MOVED`) with which a node replied to an operator's latest command, and the name
-    /// of the target node. `None` if the reply was something else, or is more than two seconds old.
+    /// Returns the redirection type (`ASK` or `MOVED`) and target node name from a node's reply to the latest operator command.
+    /// Returns `None` if that reply was not a redirection or is more than two seconds old.
     pub(crate) fn redirection(&self, node: usize) -> Option<(&str, &str)> {
         let reply =
             self.recent(Dur::secs(2)).filter(|e| e.host.index() == node).find_map(|e| match &e.fact {

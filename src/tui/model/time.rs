@@ -15,7 +15,7 @@ const SEARCH_LIMIT: Dur = Dur::secs(600);
 const NEAR: Dur = Dur::ms(300);
 const FAR: Dur = Dur::secs(3);
 
-/// The simulation's current task.
+/// The seek or search that the simulation is currently working on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Goal {
     Nothing,
@@ -24,7 +24,7 @@ pub(super) enum Goal {
     /// Find the next event of kind `what`.
     Find {
         what: Kind,
-        /// Index in the trace of the first event to look at.
+        /// Trace index at which to start searching.
         from: usize,
         /// The simulation time at which the search started. The player returns here if nothing is found.
         after: SimTime,
@@ -83,7 +83,7 @@ impl Model {
         self.packets.of == Some(self.interval())
     }
 
-    /// Continues the search for packets. Simulates at most `events` events.
+    /// Continues the packet search, simulating at most `events` events.
     pub(super) fn look_for_packets(&mut self, events: u64) {
         let of = self.interval();
         if self.packets.search.as_ref().is_none_or(|(which, _)| *which != of) {
@@ -281,7 +281,7 @@ impl Model {
         self.seek(SimTime(t));
     }
 
-    /// Goes to an event and selects it.
+    /// Seeks to event `i` and selects it.
     pub(super) fn show(&mut self, i: usize) {
         self.seek(self.record()[i].at);
         self.cursor = Some(i);
@@ -409,7 +409,7 @@ impl Model {
         self.notify(none, &[&(FAR.0 / 1_000_000)]);
     }
 
-    /// Describes a packet.
+    /// Returns a one-line description of a packet.
     pub fn flight_words(&self, f: &Flight) -> String {
         let to = f.to.map_or("?", |h| self.host_name(h));
         let kind = crate::trace::text::packet_kind(f.kind);
@@ -487,7 +487,8 @@ impl Model {
         self.notify(text, &[&who, &whom, &opinion.word()]);
     }
 
-    /// Goes to the last moment of an opinion, if it is in the past. Returns the message for the user.
+    /// Seeks to the last moment at which opinion `wanted` was held, unless it still is or never was. Returns a message for the
+    /// user.
     fn go_to_opinion(&mut self, all: &[(SimTime, Opinion, usize)], wanted: Opinion) -> Localized {
         let Some(i) = all.iter().rposition(|(_, o, _)| *o == wanted) else {
             return localized(

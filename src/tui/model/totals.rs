@@ -55,7 +55,7 @@ impl Model {
         both.is_none_or(|(timeline, accounts)| accounts.reach(timeline, self.now()))
     }
 
-    /// Returns a branch whose totals are needed but not complete.
+    /// Returns a branch whose totals are needed but have not been fully computed yet.
     pub(super) fn branch_to_count(&self) -> Option<usize> {
         if self.panel == Panel::Futures {
             return (0..self.futures.len()).find(|&i| !self.is_counted(i));
@@ -63,7 +63,7 @@ impl Model {
         (self.wants_accounts() && !self.accounts.are_ready(&self.timeline)).then_some(self.future)
     }
 
-    /// Returns the run and its write counts at time `t`, which the run must already have reached.
+    /// Returns the world and its write counts at time `t`, which the run must already have reached.
     pub(crate) fn counted_run(&mut self, t: SimTime) -> (&World, &Book) {
         self.accounts.run_at(&self.timeline, t)
     }

@@ -1,4 +1,4 @@
-//! Waits for slow commands. A paused run resumes until the command has finished, and then pauses again.
+//! Waits for slow commands. If the run is paused, it plays until the command finishes and then pauses again.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
@@ -45,8 +45,8 @@ pub(super) struct Awaited {
 }
 
 impl Model {
-    /// Lets time run until the last command has finished, unless the run is already playing. A paused lesson stays paused,
-    /// because the learner may need to take another action at the same simulation time.
+    /// Advances time until the last command finishes, unless the run is already playing. A paused lesson stays paused, because
+    /// the learner may need to take another action at the same simulation time.
     pub(super) fn wait_for_answer(&mut self) {
         let Some((at, action)) = self.timeline.actions().last().cloned() else { return };
         if self.lesson.is_some() && !self.held {
@@ -96,7 +96,7 @@ impl Model {
     fn end_wait(&mut self, said: Localized) {
         let Some(awaited) = self.awaited.take() else { return };
         self.goal = Goal::Nothing;
-        // A command that finishes before the run starts playing needs no message.
+        // No message is needed if the command finished before playback started.
         if std::mem::take(&mut self.playing) {
             self.notify(said, &[&about(self.now().since(awaited.at))]);
         }
@@ -166,7 +166,7 @@ impl Model {
         }
     }
 
-    /// Returns whether a node is still working on a command. `events` are its events since the command.
+    /// Returns whether a node is still working on a command. `events` holds the node's events since the command was sent.
     fn is_working_on_command<'a>(&self, host: HostId, events: impl Iterator<Item = &'a Event>) -> bool {
         // Paused and stopped nodes don't reply.
         if !matches!(self.timeline.world().process(host), Process::Up | Process::Busy) {

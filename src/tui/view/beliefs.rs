@@ -151,7 +151,7 @@ fn agree(beliefs: &[SlotBelief]) -> bool {
     beliefs.windows(2).all(|pair| pair[0].owner == pair[1].owner)
 }
 
-/// Draws the owner of each range of slots in each node's view.
+/// Draws which node owns each slot range, according to each node.
 fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let t = m.theme;
     let more = m.say(localized("owner in each node's view", "各节点认为由谁负责"));

@@ -28,10 +28,10 @@ const COLUMNS: [(Localized, usize, u16); 5] = [
     (localized("unavailable", "不可用"), 9, 100),
 ];
 const LONGEST_NAME: usize = 30;
-// Marks of the first difference, and of an event that both branches have.
+// Markers for the first difference and for events common to both branches.
 const FIRST: char = '◆';
 const SAME: char = ' ';
-/// Number of lines above the events.
+/// Number of header lines above the events.
 const HEAD: u16 = 4;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
@@ -170,7 +170,7 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     put(frame, area, HEAD - 1, &line, t.style(Ink::Accent));
 }
 
-/// Draws three lines about a branch: its name and health, its nodes, and the actions that the other branch doesn't have.
+/// Draws a three-line summary of a branch: its name and health, its nodes, and the actions that the other branch lacks.
 fn summary(m: &Model, frame: &mut Frame<'_>, area: Rect, ids: [usize; 2], t: &Timeline, view: &ClusterView) {
     let [future, other] = ids;
     let theme = m.theme;

@@ -172,7 +172,7 @@ pub fn mark(kind: MarkKind) -> (u8, char, Ink) {
     }
 }
 
-/// The marks in the chart, each with its description in the help.
+/// The chart's marks, each with its description for the help screen.
 pub const MARKS: [(MarkKind, Localized); 9] = [
     (MarkKind::Down, localized("killed, crashed or exited", "被杀死、崩溃或退出")),
     (MarkKind::Started, localized("started", "启动")),

@@ -15,7 +15,7 @@ const ABOUT: Localized = localized(
     "按 : 输入命令。命令在当前显示的时刻生效，回到过去也一样；如果它改变了运行，就会产生新的分支。backspace 回到你上一次操作之前。",
 );
 
-/// Examples of commands.
+/// Example commands, each with a description.
 const FORMS: [(&str, Localized); 5] = [
     ("CLUSTER NODES", localized("send a command to the selected node", "发给选中节点的命令")),
     (
@@ -66,7 +66,7 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Returns a line with the possible completions of the input.
+/// Returns a line listing the possible completions of the current input.
 fn completions(m: &Model, width: u16) -> Option<Line<'static>> {
     let Overlay::Asking(Ask::Console, line) = &m.overlay else { return None };
     if line.trim().is_empty() {

@@ -12,7 +12,7 @@ use crate::tui::words::{self, localized};
 use crate::tui::{layout::Areas, panel::Panel, theme::Ink};
 use crate::world::probe::view::Observer;
 
-/// Describes the filter of the list.
+/// Describes the event list's active filter.
 pub fn filter_text(m: &Model) -> String {
     let mut more = m.say(level_word(m.filter.level)).to_string();
     if let Observer::Node(h) = m.observer {
@@ -116,7 +116,8 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     put_line(frame, area, 1, t.line(shorten(&text, width), Ink::Faint));
 }
 
-/// Says whether the user or the scenario acted at the time of an event. Returns an empty string if neither did.
+/// Returns a label that attributes the event to the user or the scenario, if either acted at that time, or else an empty
+/// string.
 pub fn origin(m: &Model, e: &Event) -> &'static str {
     let timeline = m.timeline();
     if timeline.actions().iter().any(|(at, _)| *at == e.at) {

@@ -10,10 +10,10 @@ use crate::tui::picker::{Entry, List, Row, group};
 use crate::tui::theme::Ink;
 use crate::tui::words::{self, Localized, localized};
 
-/// Minimum width for a description beside the list.
+/// Minimum screen width for showing the description beside the list.
 pub(in crate::tui) const WIDE: u16 = 110;
 
-/// The keys and symbols that the help explains.
+/// The keys and symbols listed on the help screen, with their descriptions.
 const KEYS: [(&str, Localized); 9] = [
     ("↑ ↓", localized("select", "选择")),
     ("enter", localized("start; open or close a group", "开始；展开或收起一组")),

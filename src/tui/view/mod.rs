@@ -176,7 +176,7 @@ fn lines(m: &Model, frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'_>>) {
     }
 }
 
-/// Returns a heading with a description.
+/// Returns a heading line: `name`, followed by `more` in a faint style.
 fn head<'a>(m: &Model, name: &str, more: &str) -> Line<'a> {
     Line::from(vec![
         m.theme.span(format!(" {name}"), Ink::Accent),
@@ -210,7 +210,7 @@ fn put(frame: &mut Frame<'_>, area: Rect, row: u16, text: &str, style: Style) {
     }
 }
 
-/// Writes styled text in a row of an area.
+/// Writes a styled line to one row of `area`.
 fn put_line<'a>(frame: &mut Frame<'_>, area: Rect, row: u16, line: impl Into<Line<'a>>) {
     if row < area.height {
         frame.render_widget(line.into(), Rect { y: area.y + row, height: 1, ..area });
@@ -298,7 +298,7 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let middle_width: u16 = middle.iter().map(|s| s.width() as u16).sum();
     let mut room = usize::from(area.width.saturating_sub(width + middle_width + 6)).max(8);
     if let Some(name) = branch {
-        // The name of the branch is more important than the title.
+        // The branch name takes priority over the title.
         let name = format!("  ⑂ {}", shorten(name, room.saturating_sub(16).max(8)));
         room = room.saturating_sub(Span::raw(name.as_str()).width()).max(8);
         middle.insert(2, t.span(name, Ink::Paused));
@@ -338,7 +338,7 @@ fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let room = usize::from(area.width).saturating_sub(Span::raw(question.as_str()).width() + 3);
         let from = line.chars().count().saturating_sub(room);
         let shown: String = line.chars().skip(from).collect();
-        // Show the longest help that fits.
+        // Show the longest help text that fits.
         let left = usize::from(area.width).saturating_sub(width(&question) + width(&shown) + 1);
         let help = helps.into_iter().map(|help| m.say(help)).find(|help| width(help) <= left).unwrap_or("");
         let spans = vec![
@@ -355,7 +355,7 @@ fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     put_line(frame, area, 0, Line::from(footer_keys(m, usize::from(area.width))));
 }
 
-/// Draws the note at the bottom of an area.
+/// Draws the transient note, if any, at the bottom of `area`.
 fn note(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let Some(note) = &m.note else { return };
     let lines = wrap_any(note, usize::from(area.width).saturating_sub(2));
@@ -367,7 +367,7 @@ fn note(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Returns the footer's keyboard shortcuts, the most important ones first, as many as fit into `room` cells.
+/// Returns as many of the footer's keyboard shortcuts as fit in `room` cells, most important first.
 fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
     let t = m.theme;
     let has_picture = m.has_picture();

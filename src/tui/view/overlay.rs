@@ -13,7 +13,7 @@ use crate::tui::text::{about, seconds};
 use crate::tui::words::{self, Localized, localized};
 use crate::tui::{console::ACTS, layout::Areas, model::Model, panel::Panel, theme::Ink};
 
-/// Minimum width for two columns of help.
+/// Minimum screen width for laying out the help in two columns.
 const WIDE: u16 = 110;
 
 /// Returns the width of the glossary's text.
@@ -35,7 +35,7 @@ pub fn glossary(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     frame.render_widget(Text::from_iter(lines.into_iter().skip(usize::from(skip))), inside);
 }
 
-/// Returns the terms of the current lesson, then all others, in the order of the lessons.
+/// Returns the glossary's lines: first the terms used in the current lesson, then all others in lesson order.
 fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
     let (t, room) = (m.theme, glossary_width(m));
     let is_here = |term: &&Term| m.lesson.as_ref().is_some_and(|lesson| lesson.uses(term));
@@ -57,7 +57,7 @@ fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
     lines
 }
 
-/// Returns the height of the full help, including borders.
+/// Returns the full height of the help popup, including borders.
 pub fn help_height(m: &Model) -> u16 {
     let (_, column) = help_columns(m.size.0);
     let (keys, signs) = (key_lines(m, column).len(), sign_lines(m, column).len());
@@ -65,7 +65,7 @@ pub fn help_height(m: &Model) -> u16 {
     rows as u16 + 2
 }
 
-/// Returns the width of the help, and of a column in it.
+/// Returns the width of the help popup and the width of each of its columns.
 fn help_columns(screen: u16) -> (u16, usize) {
     if screen >= WIDE { (108, 52) } else { (screen.min(78), usize::from(screen.min(78)).saturating_sub(2)) }
 }
@@ -159,7 +159,7 @@ const SLOT_SIGNS: [(&str, Localized); 4] = [
     ("·", localized("no owner", "没有负责节点")),
 ];
 
-/// Returns a key or symbol with its meaning, wrapped.
+/// Formats a key or symbol next to its meaning, wrapped to `width`.
 fn pair(m: &Model, key: &str, means: &str, width: usize) -> Vec<Line<'static>> {
     let pad = 15usize.saturating_sub(columns(key));
     let mut out = Vec::new();
@@ -200,7 +200,7 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     }
 }
 
-/// Draws the user's actions as steps of a scenario file.
+/// Draws the user's actions as scenario steps.
 pub fn steps(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let text = m.steps_text();
     let lines: Vec<&str> = text.lines().skip(1).collect();

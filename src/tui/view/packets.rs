@@ -1,4 +1,4 @@
-//! Draws a sequence diagram of the cluster bus: a column for each node, a row for each packet, time from top to bottom.
+//! Draws a sequence diagram of the cluster bus, with a column per node, a row per packet, and time running downwards.
 
 use ratatui::{Frame, layout::Rect, style::Modifier, text::Span};
 
@@ -117,7 +117,7 @@ fn flight(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, f: &Flight, ends
     };
     let (left, right) = (from.min(to), from.max(to));
     let inner = usize::from(right - left).saturating_sub(1);
-    // Centre the name in the arrow if there is room.
+    // Centre the packet name on the arrow if there is room.
     let body = if inner >= name.len() + 4 {
         let pad = inner - name.len() - 2;
         format!("{} {name} {}", "─".repeat(pad / 2), "─".repeat(pad - pad / 2))

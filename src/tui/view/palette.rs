@@ -7,7 +7,7 @@ use super::{popup, put_line, sanitize, shorten};
 use crate::tui::theme::{Ink, Theme};
 use crate::tui::{lesson::wrap::width, palette::Palette, words::localized};
 
-/// Width of the first column, in cells.
+/// Width of the shortcut column, in cells.
 const KEY: usize = 10;
 
 pub fn draw(f: &Palette, t: Theme, frame: &mut Frame<'_>) {

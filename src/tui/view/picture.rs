@@ -160,7 +160,7 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
     all.flat_map(lines).collect()
 }
 
-/// Returns the end of a sentence about a completed failover: its duration and, if known, the duration of each phase.
+/// Returns the end of a sentence about a completed failover, giving its total duration and, if known, that of each phase.
 fn where_time_went(m: &Model, took: Dur) -> String {
     let of = |what| m.failover.as_ref().and_then(|f| f.took(what));
     let phases = [StepKind::Suspected, StepKind::Failed, StepKind::Candidate, StepKind::Elected].map(of);
@@ -229,8 +229,8 @@ fn hint(m: &Model) -> Option<String> {
     Some(text.get(m.lang).into())
 }
 
-/// Returns a sentence that suggests the lesson that Enter opens. `None` if there is no such lesson, or while the cluster is
-/// forming or has a failure that needs the user's attention.
+/// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such lesson, or while the cluster
+/// is forming or has a failure that needs the user's attention.
 fn lesson(m: &Model, scene: &Scene) -> Option<String> {
     let o = m.offer()?;
     let text = match scene {
@@ -266,7 +266,7 @@ fn heading(m: &Model, frame: &mut Frame<'_>, area: Rect, shard: &Shard) {
     put(frame, Rect { x, width: area.right() - x, ..area }, 0, &text, m.theme.style(ink));
 }
 
-/// Draws the stream of writes between the node in row `row` of a shard and the one below it.
+/// Draws the replication stream between the node in row `row` of a shard and the node below it.
 fn replication(m: &Model, frame: &mut Frame<'_>, shard: &Shard, row: usize, (above, below): (Rect, Rect)) {
     let Some(master) = shard.owner.and_then(|owner| shard.nodes.iter().position(|i| *i == owner)) else {
         return;
@@ -336,7 +336,7 @@ fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, nod
     let role = t.span(format!("  {}", role.get(lang)), if answers { Ink::Text } else { Ink::Bad });
     let used = 3 + width(&n.name) + role.width();
     let has_rows = inside.height > 1;
-    // If there is only one row and both don't fit, show the detail rather than the role.
+    // If there is only one row, and the role and the detail don't both fit, drop the role.
     if has_rows || more.is_empty() || used + 2 + width(&more) <= room {
         head.push(role);
     }
@@ -418,7 +418,7 @@ fn detail(m: &Model, node: usize) -> (String, Ink) {
     }
 }
 
-/// Draws the number of acknowledged writes as bars, the newest on the right.
+/// Draws acknowledged writes as a bar chart, with the newest interval on the right.
 fn bars(m: &Model, frame: &mut Frame<'_>, r: Rect, writes: &[u32], peak: u32, ink: Ink) {
     const LEVELS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
     // Draw only complete intervals since the cluster was formed.
@@ -503,7 +503,7 @@ fn fly(m: &Model, frame: &mut Frame<'_>, p: &Picture, message: &Message) -> Opti
 
 // ---- steps of a failover ------------------------------------------------------------------------------
 
-/// Draws the steps of the failover that the current scene is about, with their times. In other scenes, draws a legend.
+/// Draws the steps of the current scene's failover with their times, or a legend if the scene has no failover.
 fn steps(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let (t, lang) = (m.theme, m.lang);
     let Some(failover) = &m.failover else {

@@ -48,7 +48,7 @@ fn sentinel_box(m: &Model, s: &SentinelView, width: u16) -> Vec<Line<'static>> {
     out
 }
 
-/// Adds the lines about a master and its replicas, as the sentinel `me` knows them.
+/// Appends lines describing a master and its replicas, as seen by the sentinel `me`.
 fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'static>>) {
     let t = m.theme;
     let (down, ink) = match (g.master.o_down, g.master.s_down) {

@@ -7,7 +7,7 @@ use super::lines;
 use crate::player::panels::{self, Moment};
 use crate::tui::{lesson::wrap::fold, model::Model, panel::Panel};
 
-/// Minimum width of a column in the inspector. Its lines are short, so a wide screen shows up to four columns.
+/// Minimum width of an inspector column. The inspector's lines are short, so a wide screen fits up to four columns.
 const INSPECTOR: u16 = 50;
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {

@@ -16,7 +16,7 @@ const SLOW: Localized = localized("slow", "变慢");
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let n = m.nodes();
-    // Width of the matrix of links: a cell for each node, and the names on the left.
+    // Width of the link matrix: one cell per node, plus the names on the left.
     let matrix = (cell(m) * n as u16 + 10).max(28);
     let beside = n <= 32 && area.width >= matrix + 58;
     let shards = shards(m);
@@ -76,7 +76,7 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
     out
 }
 
-/// Returns the successor of a master that is down.
+/// Returns the node that replaced master `i`, provided that `i` is down.
 fn replaced(m: &Model, i: usize) -> Option<usize> {
     m.successor(i).filter(|_| m.shot.nodes[i].process.is_down())
 }
@@ -177,7 +177,7 @@ fn ranges(m: &Model, i: usize) -> String {
     }
 }
 
-/// Returns the width of a column in the matrix of links.
+/// Returns the width of a column in the link matrix.
 fn cell(m: &Model) -> u16 {
     if m.nodes() <= 12 { 3 } else { 2 }
 }

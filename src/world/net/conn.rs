@@ -14,16 +14,16 @@ pub enum ConnState {
 /// ACK state for the data sent by the client end.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Acks {
-    /// When the sender will have all its data acknowledged, or `MAX` if that is not known yet.
+    /// When all the sender's data will have been acknowledged, or `MAX` if that is not known yet.
     pub(super) acked_at: SimTime,
     pub(super) last_received: SimTime,
     /// Microseconds from `last_received` to the delayed acknowledgement. Zero if there is nothing to acknowledge.
     pub(super) delay: u16,
-    /// Bytes of the segment in flight. Zero once it is received.
+    /// Size of the in-flight segment in bytes, or zero once it has been received.
     pub(super) on_way: u16,
-    /// The receiver's estimate of the length of a full segment in bytes, usually the longest segment so far.
+    /// The receiver's estimate of the full segment size in bytes, usually the size of the largest segment so far.
     pub(super) full: u16,
-    /// Length of the last segment, if that was shorter than a full one.
+    /// Length of the last segment, if it was shorter than a full segment.
     pub(super) short: u16,
 }
 
@@ -64,7 +64,7 @@ impl Acks {
         (WINDOW / (2 * u32::from(self.full).max(1))).clamp(2, QUICK_ACKS) as u16
     }
 
-    /// Returns when the delayed-ACK timer fires, if there is something to acknowledge.
+    /// Returns the time at which the delayed-ACK timer fires, if there is anything to acknowledge.
     pub(super) fn delayed(&self) -> Option<SimTime> {
         (self.delay > 0).then(|| self.last_received + Dur(u64::from(self.delay)))
     }
@@ -95,7 +95,7 @@ pub(super) mod bit {
     pub const ESTABLISHED: u16 = 1 << 1;
     /// The connection is a cluster bus link, so Nagle's algorithm applies to its client end.
     pub const BUS: u16 = 1 << 2;
-    /// The ends are in different zones.
+    /// The two ends are in different zones.
     pub const ZONES: u16 = 1 << 3;
     /// Interactive mode: the server end replies quickly, so its kernel delays ACKs to piggyback them on data.
     /// linux: inet_csk_in_pingpong_mode
@@ -185,7 +185,7 @@ impl Conn {
     pub fn holds(&self, side: usize, now: SimTime) -> bool {
         self.has_nagle(side) && self.acks.acked_at > now
     }
-    /// Returns when the client end will have all its data acknowledged, or `MAX` if that is not known yet.
+    /// Returns the time at which all the client end's data will have been acknowledged, or `MAX` if that is not known yet.
     pub fn acked_at(&self) -> SimTime {
         self.acks.acked_at
     }
@@ -212,7 +212,7 @@ impl Conn {
             self.set_count(self.count().saturating_sub(1));
         }
     }
-    /// Returns how long `bytes` bytes take on the wire, including the wait for earlier data.
+    /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind earlier data.
     #[inline]
     pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
         let size = u64::from(bytes) * 1_000_000;

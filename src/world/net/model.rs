@@ -38,7 +38,7 @@ impl NetModel {
         mss: 65_483,
         lost_names: None,
     };
-    /// One switch, 10 Gbit/s.
+    /// Hosts connected by a single 10 Gbit/s switch.
     pub const LAN: NetModel = NetModel {
         preset: "lan",
         latency: Quantiles::new(80, 200, 400, 1200, 5000),
@@ -49,7 +49,7 @@ impl NetModel {
         mss: ETHERNET_MSS,
         lost_names: None,
     };
-    /// Availability zones of one region.
+    /// Availability zones within one region.
     pub const MULTI_AZ: NetModel = NetModel {
         preset: "multi-az",
         latency_zones: Quantiles::new(400, 700, 1200, 3000, 20_000),

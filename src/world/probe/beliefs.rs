@@ -108,7 +108,7 @@ impl World {
         keys.iter().take(at_most).map(|k| String::from_utf8_lossy(&k[..]).into_owned()).collect()
     }
 
-    /// Divides the slots into `cells` equal ranges, and returns how many keys the owners have in each.
+    /// Divides the slots into `cells` equal ranges, and returns the number of keys in each, as stored on the slots' owners.
     pub fn keys_by_part(&self, owners: &[super::view::SlotRun], cells: usize) -> Vec<u64> {
         let mut out = vec![0; cells];
         for (host, server) in self.servers() {

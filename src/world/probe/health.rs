@@ -44,7 +44,7 @@ impl Overall {
     }
 }
 
-/// The health of a cluster, with reasons.
+/// A cluster's overall health, with the issues behind it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Health {
     pub overall: Overall,
@@ -81,7 +81,7 @@ impl Health {
         Health { overall, issues, hides_a_failure: !info.state_ok && overall != Overall::Unhealthy }
     }
 
-    /// Describes the health and its issues in `lang`. The issues must already be in this language.
+    /// Describes the health and its issues in `lang`. The issues must already have been translated.
     pub(crate) fn text(&self, lang: Lang) -> String {
         let mut text = self.overall.text().get(lang).to_string();
         if !self.issues.is_empty() {

@@ -37,7 +37,7 @@ fn entry(name: &str, value: impl Display) -> Entry {
     Entry { name: name.to_string(), value: value.to_string(), level: None }
 }
 
-/// Builds a list of entries whose names are in the given language.
+/// A builder for a list of entries, with names translated into `lang`.
 struct Entries {
     lang: Lang,
     all: Vec<Entry>,
@@ -111,7 +111,7 @@ impl World {
         LinkView { a, b, bus: 0, moving: [false; 2], cut, slow: slow(a, b).max(slow(b, a)) }
     }
 
-    /// Returns all details of a node.
+    /// Returns a detailed description of a node, as name-value entries.
     pub fn inspect_node(&self, host: HostId) -> Vec<Entry> {
         self.inspect_node_in(host, Lang::En)
     }
@@ -264,7 +264,7 @@ impl World {
         }
     }
 
-    /// Returns all details of the link between two nodes, and what each believes about the other.
+    /// Returns a detailed description of the link between two nodes, including what each believes about the other.
     pub fn inspect_link(&self, a: HostId, b: HostId) -> Vec<Entry> {
         let name = |h: HostId| self.names.host_name(h).to_string();
         let mut out = vec![entry(&format!("{} and {}", name(a), name(b)), "")];

@@ -27,7 +27,7 @@ pub struct LaneState {
     pub failed_by: u16,
 }
 
-/// An event that is marked on a lane.
+/// The kind of event that a mark on a lane represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkKind {
     /// The process was killed or exited, or its machine crashed.
@@ -109,20 +109,20 @@ impl FailoverPhases {
     }
 }
 
-/// The data of the timeline chart: a lane for each node, and the phases of each failover.
+/// Data for the timeline chart: a lane for each node, and the phases of each failover.
 #[derive(Clone, Debug, Default)]
 pub struct Lanes {
     pub lanes: Vec<Lane>,
     pub failovers: Vec<FailoverPhases>,
     addresses: Vec<Addr>,
-    /// For each node, whether it is not a cluster node, as with a sentinel.
+    /// For each node, true if it has no cluster state because it is a sentinel or has cluster mode disabled.
     bare: Vec<bool>,
     /// Events that started a disagreement between nodes about a failure, the owner of slots, or the cluster state.
     pub disagreements: Vec<FactId>,
     /// Nodes about which the others currently disagree.
     split: BTreeSet<HostId>,
     states_differ: bool,
-    /// Number of facts read so far.
+    /// Number of facts processed so far.
     done: usize,
     /// Current suspicions, keyed by (suspected node, observer): `true` for FAIL, `false` for PFAIL.
     opinions: BTreeMap<(HostId, HostId), bool>,
@@ -157,7 +157,7 @@ impl Lanes {
         self.failovers.iter().filter(|f| !f.phases().is_empty())
     }
 
-    /// Returns the number of facts read so far.
+    /// Returns the number of facts processed so far.
     pub fn done(&self) -> usize {
         self.done
     }
@@ -264,7 +264,7 @@ impl Lanes {
         self.recount(about, at);
     }
 
-    /// Notes that `holder` no longer suspects a node.
+    /// Records that `holder` no longer suspects `about`.
     fn trust(&mut self, about: HostId, holder: HostId, at: SimTime) {
         self.set_opinion(about, holder, at, None);
         if !self.opinions.keys().any(|(a, _)| *a == about) {
@@ -479,7 +479,7 @@ impl Lanes {
         }
     }
 
-    /// Adds the fact to `disagreements` if it starts one.
+    /// Adds the fact to `disagreements` if it makes the nodes' views diverge.
     fn compare(&mut self, id: FactId, fact: &Fact, names: &Registry) {
         let begins = match fact {
             Fact::Sentinel(e) if e.event == Kind::Sdown => {
@@ -522,7 +522,8 @@ impl Lanes {
         (0..self.lanes.len()).map(HostId::new).filter(|&h| self.now(h).process == Process::Up)
     }
 
-    /// Extends recent failovers to `at`, when a node's cluster state returned to ok, provided that all running nodes now report ok.
+    /// Called when a node's cluster state returns to ok at `at`. If all running nodes now report ok, extends recent failovers to
+    /// that time.
     fn spread(&mut self, at: SimTime) {
         let all =
             (0..self.lanes.len()).map(|i| self.now(HostId::new(i))).all(|s| s.state_ok || !s.process.runs());

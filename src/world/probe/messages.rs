@@ -11,7 +11,7 @@ use crate::trace::{Event, Fact, HostId, Level};
 use crate::world::World;
 use crate::world::timeline::{Replay, Timeline};
 
-/// One packet.
+/// A single cluster bus packet, with its send and receive times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Flight {
     pub from: HostId,
@@ -27,7 +27,7 @@ pub struct Flight {
 }
 
 impl Flight {
-    /// Returns when the packet was sent or, if that is unknown, when it was received.
+    /// Returns the packet's send time, falling back to its receive time.
     pub fn begins(&self) -> SimTime {
         self.sent.or(self.read).unwrap_or_default()
     }

@@ -34,7 +34,7 @@ use crate::slot::SlotSet;
 use crate::trace::{HostId, NodeId};
 
 impl World {
-    /// Returns the running servers, in the order of the plan.
+    /// Returns the running servers, in plan order.
     pub fn servers(&self) -> impl Iterator<Item = (HostId, &Server)> {
         self.hosts.enumerate().filter(|(_, h)| h.is_up()).filter_map(|(id, h)| Some((id, h.server()?)))
     }
@@ -59,7 +59,7 @@ impl World {
         }
         self.hosts.get(host)?.disk.nodes_conf.as_ref()?.myself().map(|(id, _)| id)
     }
-    /// Returns the node of the plan that has this id now. After a reset, others may still know a node by its old id.
+    /// Returns the plan node that currently has this id. After a reset, other nodes may still know a node by its old id.
     fn node_with_id(&self, id: NodeId) -> Option<HostId> {
         self.names.owner(id).filter(|&h| h.index() < self.plan.nodes.len() && self.node_id(h) == Some(id))
     }
@@ -115,8 +115,8 @@ pub(super) fn unsettled(w: &World, before: Option<HostId>) -> Option<HostId> {
     before.filter(lags).or_else(|| w.forming_servers().find(lags))
 }
 
-/// Returns whether a server is in sync with its master, knows `count` nodes, sees no failures, and agrees with the `first` node on the slots
-/// and the master of each node.
+/// Returns whether a server is in sync with its master, knows `count` nodes, sees no failures, and agrees with `first` about every node's
+/// slots and master.
 fn is_settled(s: &Server, count: usize, first: Option<&Bus>) -> bool {
     let synced = !s.repl.is_replica() || s.repl.state == LinkState::Connected;
     let (Some(bus), true) = (&s.bus, synced) else { return synced && first.is_none() };

@@ -67,7 +67,7 @@ impl World {
         self.node_hosts().filter_map(|h| Some((h, self.sentinel(h)?)))
     }
 
-    /// Returns the name of the node at an address, or the address itself.
+    /// Returns the name of the node at an address, falling back to the address itself.
     pub(super) fn name_of(&self, addr: Addr) -> String {
         self.host_at(addr).map_or_else(|| addr.to_string(), |h| self.hosts[h].name.clone())
     }
@@ -87,7 +87,7 @@ impl World {
         }
     }
 
-    /// Fills in what a sentinel knows from INFO and PING.
+    /// Fills in `nodes` with what a sentinel has learned from INFO and PING replies.
     fn fill_from_sentinel(&self, s: &Sentinel, nodes: &mut [NodeView]) {
         for g in s.order.iter().map(|&g| &s.groups[g]) {
             let master = self.name_of(s.instances[g.me].addr);
@@ -110,7 +110,7 @@ impl World {
         }
     }
 
-    /// Fills in the nodes that a server knows, which are its master and its replicas.
+    /// Fills in `nodes` with what a server knows about its master and its replicas.
     fn fill_from_server(&self, s: &Server, nodes: &mut [NodeView]) {
         if let Some(h) = s.repl.masterhost.and_then(|a| self.host_at(a)) {
             nodes[h.index()].role = Role::Master;

@@ -23,7 +23,7 @@ pub(crate) enum Lack {
     Connection { group: Arc<str>, to: Addr },
     /// The sentinel does not know all sentinels that monitor this master. `known` and `of` include the sentinel itself.
     Sentinels { group: Arc<str>, known: usize, of: usize },
-    /// The number of replicas that the sentinel knows differs from the number that the master has.
+    /// The sentinel's replica count for this master differs from the master's actual number of replicas.
     Replicas { master: Addr, known: usize, of: usize },
     /// The sentinel `with` monitors a different address under the same name, or knows a different number of replicas.
     Agreement { group: Arc<str>, with: HostId },
@@ -36,7 +36,7 @@ impl World {
         self.plan.nodes[h.index()].start.is_by_itself() || self.hosts[h].power != Power::Stopped
     }
 
-    /// Returns what the sentinels still need before they count as ready. Empty if nothing is missing.
+    /// Returns the reasons why sentinels are not ready yet. Empty if all of them are ready.
     pub(crate) fn sentinels_lack(&self) -> impl Iterator<Item = (HostId, Lack)> {
         let all: Vec<HostId> =
             self.node_hosts().filter(|&h| self.is_sentinel(h) && self.takes_part(h)).collect();
@@ -65,7 +65,7 @@ impl World {
         let sentinels = sentinels.filter(|&x| match with_id(&s.instances[x].runid) {
             0 => self.exists(s, x),
             1 => true,
-            // Sentinels that share an id keep replacing each other, so connections to them come and go.
+            // Sentinels that share an id keep replacing each other, so connections to them are unstable.
             _ => false,
         });
         let replicas = || group.replicas.iter().copied().filter(|&x| self.exists(s, x));

@@ -30,7 +30,7 @@ pub struct WatchedView {
     /// unanswered PING. With no PING outstanding, it is measured from the last reply if the link is down, and is zero if the
     /// link is up.
     pub silent: Dur,
-    /// Replication offset of a replica.
+    /// The replication offset, if this is a replica.
     pub offset: u64,
     pub priority: i64,
     pub link_up: bool,
@@ -70,7 +70,7 @@ pub struct SentinelView {
 }
 
 impl World {
-    /// Returns all sentinels of the plan. Sentinels that are down have no groups.
+    /// Returns a view of every sentinel in the plan. Sentinels that are down have no groups.
     pub fn sentinel_views(&self) -> Vec<SentinelView> {
         let hosts = self.node_hosts().filter(|h| self.plan.nodes[h.0 as usize].sentinel.is_some());
         let view = |host: HostId| {
@@ -90,7 +90,7 @@ impl World {
         hosts.map(view).collect()
     }
 
-    /// Returns the name of the sentinel with this run id. If there is none, returns the first eight characters of the id.
+    /// Returns the name of the sentinel with this run id, falling back to the first eight characters of the id.
     fn sentinel_name(&self, id: &str) -> String {
         let found = self.sentinels().find(|(_, s)| &*s.myid == id);
         found.map_or_else(|| id.chars().take(8).collect(), |(h, _)| self.hosts[h].name.clone())
@@ -99,7 +99,7 @@ impl World {
     fn watched(&self, s: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
         let x = &s.instances[id];
         let link = s.link(id);
-        // The time that sentinels compare with down-after-milliseconds.
+        // How long the instance has been silent, which sentinels compare with down-after-milliseconds.
         let silent = match link.act_ping {
             0 if link.disconnected => now - link.last_avail,
             0 => 0,

@@ -48,7 +48,7 @@ impl Process {
             Process::Off => localized("off", "断电"),
         }
     }
-    /// Returns whether the process has finished starting and has not ended. It may be busy or paused.
+    /// Returns whether the process has finished starting and is still alive. It may be busy or paused.
     pub fn runs(self) -> bool {
         matches!(self, Process::Up | Process::Busy | Process::Paused)
     }
@@ -63,7 +63,7 @@ pub enum Role {
     Master,
     Replica,
     Sentinel,
-    /// Not known to the observer, for example because the node is not running.
+    /// The role is unknown to the observer, for example because the node is not running.
     Unknown,
 }
 
@@ -71,11 +71,11 @@ pub enum Role {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Opinion {
     Fine,
-    /// In handshake, or without an address.
+    /// The node is still in handshake, or has no known address.
     Stranger,
-    /// PFAIL.
+    /// The node is flagged PFAIL.
     Suspected,
-    /// FAIL.
+    /// The node is flagged FAIL.
     Failed,
     /// The observer does not know the node, or is not running.
     Unknown,
@@ -320,7 +320,7 @@ impl World {
         ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
     }
 
-    /// Returns a row of the observer's node table.
+    /// Builds the view of the node in row `r` of the observer's node table.
     fn seen(&self, bus: &Bus, r: RowIdx, now_ms: u64) -> NodeView {
         let (row, pong_received) = (bus.row(r), bus.pong_received(r));
         let myself = row.is(flag::MYSELF);
@@ -434,7 +434,7 @@ impl World {
     }
 }
 
-/// Fills in how far each replica is behind its master, if the master is running.
+/// Fills in the replication lag of each replica whose master is running.
 pub(super) fn fill_lags(nodes: &mut [NodeView]) {
     for i in 0..nodes.len() {
         let master = nodes[i].master.as_ref().and_then(|m| nodes.iter().find(|n| n.name == *m));
@@ -442,7 +442,7 @@ pub(super) fn fill_lags(nodes: &mut [NodeView]) {
     }
 }
 
-/// Converts the flags in a row of a node table to an opinion.
+/// Derives an opinion from the flags in a node table row.
 pub(super) fn opinion(row: &Row) -> Opinion {
     if row.failed() {
         Opinion::Failed

@@ -1,4 +1,4 @@
-//! How long it will be before a node or sentinel starts to suspect a silent peer.
+//! The time remaining until a node or sentinel suspects a silent peer.
 
 use crate::base::{Dur, Id};
 use crate::redis::sentinel::state::flag::S_DOWN;

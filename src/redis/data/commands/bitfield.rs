@@ -9,7 +9,7 @@ use super::{
 #[derive(Clone, Copy, Debug)]
 struct Field {
     signed: bool,
-    /// The width of the field: at most 64, or 63 if it is unsigned.
+    /// The field's width in bits: at most 64 if signed, or 63 if unsigned.
     bits: u32,
     /// The offset of the first bit.
     at: usize,
@@ -40,7 +40,7 @@ impl Field {
             _ => return Err(error(wrong)),
         };
         let bits = integer(&kind[1..]).filter(|bits| (1..=max).contains(bits)).ok_or_else(|| error(wrong))?;
-        // An offset of the form `#N` is counted in fields of this width, not in bits.
+        // An offset of the form `#N` is in multiples of the field width, not in bits.
         let (unit, digits) = offset.strip_prefix(b"#").map_or((1, offset), |digits| (bits, digits));
         let at = integer(digits).and_then(|n| n.checked_mul(unit)).and_then(|n| usize::try_from(n).ok());
         let at = at.filter(|at| at >> 3 < MAX_LEN);
@@ -75,7 +75,8 @@ impl Field {
         (if self.signed { value << rest >> rest } else { ((value as u128) << rest >> rest) as i128 }) as i64
     }
 
-    /// Returns the value to store. `None` means that the value does not fit and the field keeps its old value.
+    /// Returns the value to store under the given overflow policy, or `None` if it does not fit and the field must stay
+    /// unchanged.
     ///
     /// redis: checkSignedBitfieldOverflow, checkUnsignedBitfieldOverflow @7.0.15
     fn fit(self, value: i128, overflow: Overflow) -> Option<i64> {

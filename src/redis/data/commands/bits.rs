@@ -6,7 +6,7 @@ use super::{
     integer, refuse, signal_modified, typed,
 };
 
-/// Parses the offset of a bit. Returns the index of its byte and the shift within it. redis: getBitOffsetFromArgument @7.0.15
+/// Parses a bit offset into a byte index and a shift within that byte. redis: getBitOffsetFromArgument @7.0.15
 fn bit_offset(word: &[u8]) -> Result<(usize, u8), Value> {
     let offset = integer(word).and_then(|n| usize::try_from(n).ok()).filter(|n| n >> 3 < MAX_LEN);
     let offset = offset.ok_or_else(|| error("bit offset is not an integer or out of range"))?;
@@ -39,8 +39,8 @@ pub fn setbit(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     Some(Value::Int(before.into()))
 }
 
-/// Converts the start and end arguments of a command, in bits or bytes, to the first and last bit. Negative arguments
-/// count from the end. Returns `None` for an empty range.
+/// Converts a command's start and end arguments, given in bits or bytes, to inclusive bit offsets. Negative arguments count
+/// from the end. Returns `None` for an empty range.
 fn bit_range(len: usize, by_bit: bool, from: i64, to: i64) -> Option<(usize, usize)> {
     let unit = if by_bit { 1 } else { 8 };
     let count = len as i64 * 8 / unit;

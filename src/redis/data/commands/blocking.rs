@@ -1,4 +1,4 @@
-//! Commands that pop from the first non-empty key in a list of keys: LMPOP, ZMPOP, and blocking commands such as BLPOP.
+//! Commands that pop from the first non-empty key among several: LMPOP, ZMPOP, and blocking commands such as BLPOP.
 
 use super::lists::{is_left, move_element, pop_elements};
 use super::zsets::{double, pop_members};
@@ -11,7 +11,7 @@ use super::{
 #[derive(Clone, Debug)]
 pub struct Pop {
     pub kind: Kind,
-    /// True pops from the head of a list, or the lowest scores of a sorted set. False pops from the other end.
+    /// Whether to pop from the head of a list (or the lowest scores of a sorted set) rather than the other end.
     first: bool,
     pub target: Target,
 }
@@ -20,15 +20,15 @@ pub struct Pop {
 pub enum Target {
     /// Return one element to the client.
     One,
-    /// Return up to this number of elements to the client.
+    /// Return up to this many elements to the client.
     Several(usize),
     /// Move one element to another list: to its head if the flag is true, otherwise to its tail.
     Move(Bytes, bool),
-    /// Move one element from the tail of a list to the head of this list, for BRPOPLPUSH.
+    /// Move one element from the tail of the source list to the head of the named list, for BRPOPLPUSH.
     RPopLPush(Bytes),
 }
 
-/// Pops from a key that exists and has the right type. Replicas receive the nonblocking command, such as LPOP for BLPOP.
+/// Pops from a key, which must exist and have the right type. Propagated as the non-blocking command, such as LPOP for BLPOP.
 ///
 /// redis: serveClientBlockedOnList, listPopRangeAndReplyWithKey, genericZpopCommand @7.0.15
 pub fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &Bytes, pop: &Pop) -> Result<Value, Value> {
@@ -143,7 +143,8 @@ pub fn brpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     pop_or_block(s, cx, caller, &args[1..2], Some(deadline_ms), wanted)
 }
 
-/// `numkeys key [key ...] LEFT | RIGHT [COUNT count]`, or MIN | MAX for sorted sets. A blocking command begins with a timeout.
+/// `numkeys key [key ...] LEFT | RIGHT [COUNT count]`, with MIN | MAX for sorted sets. The blocking variants take a timeout
+/// first.
 ///
 /// redis: lmpopGenericCommand, zmpopGenericCommand @7.0.15
 fn mpop(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, kind: Kind, blocks: bool) -> Reply {

@@ -18,7 +18,7 @@ impl Server {
     pub(crate) fn database(&self, word: &[u8]) -> Result<u32, Value> {
         self.check_database(number(word)?)
     }
-    /// Returns the number of databases. Redis keeps the full number in cluster mode too, although only database 0 is usable.
+    /// Returns the number of databases. Redis allocates all of them even in cluster mode, where only database 0 is usable.
     ///
     /// valkey: server.c initServer @9.0.0
     pub(crate) fn databases(&self) -> u32 {

@@ -1,4 +1,4 @@
-//! Commands on hashes.
+//! Hash commands.
 
 use super::super::keyspace::{Hash, LongDouble};
 use super::strings::{float_sum, long_double};
@@ -98,7 +98,7 @@ pub fn hincrbyfloat(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comm
 /// HRANDFIELD key \[count \[WITHVALUES\]\]
 ///
 /// redis: hrandfieldCommand, hrandfieldWithCountCommand @7.0.15
-/// deviates: with a positive count, fields come in the order of the hash.
+/// deviates: with a positive count, fields are returned in the hash's iteration order.
 pub fn hrandfield(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (count, with_values) = granted!(parse_random_options(&args[2..], b"withvalues"));
     let hash = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::hash));

@@ -64,7 +64,7 @@ fn last_use(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command, fre
     ))
 }
 
-/// Returns the seconds since the last use of a key.
+/// Returns the number of seconds since the key was last accessed.
 pub(crate) fn idle_time(s: &Server, cx: &Cx<'_>, key: &[u8]) -> u64 {
     let used = s.db.last_use(key);
     cx.now.unix().saturating_sub(if used == 0 { s.started_unix } else { used })
@@ -151,7 +151,7 @@ expireat = expire_generic(EXAT);
 pexpireat = expire_generic(PXAT);
 }
 
-/// Converts a key's expiry time and the current time, both in ms, to the reply.
+/// Computes a reply from a key's expiry time and the current time, both in ms.
 type Format = fn(u64, u64) -> u64;
 
 /// Implements TTL and its variants. `format` computes the reply from the expiry and the current time, both as Unix times in ms.

@@ -29,7 +29,7 @@ impl Table {
     }
 }
 
-/// A run of equal bytes, with its offsets in both strings.
+/// A run of matching bytes, with its offset in each string.
 struct Match {
     a: usize,
     b: usize,

@@ -1,4 +1,4 @@
-//! Commands on lists.
+//! List commands.
 
 use super::super::keyspace::List;
 use super::{
@@ -168,7 +168,8 @@ pub(super) fn is_left(word: &[u8]) -> Result<bool, Value> {
     }
 }
 
-/// Moves an element between two lists. `left` selects the head (true) or tail (false) of the source and the destination.
+/// Moves an element between two lists. `left` gives the end to use for the source and for the destination: true for the head,
+/// false for the tail.
 ///
 /// redis: lmoveGenericCommand @7.0.15
 pub(super) fn move_element(

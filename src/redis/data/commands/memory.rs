@@ -14,7 +14,7 @@ pub const SUBS: &[Spec] = &[
     sub("doctor", 2, 0, doctor, "DOCTOR",
         "Return memory problems reports.",
         "server 4.0.0 O(1) ~output >all_shards <special"),
-    // The reply of a server without jemalloc.
+    // This is what a server built without jemalloc replies.
     sub("malloc-stats", 2, 0, |_, _, _, _| Some(Value::bulk("Stats not supported for the current allocator")), "MALLOC-STATS",
         "Return internal statistics report from the memory allocator.",
         "server 4.0.0 ~output >all_shards <special"),
@@ -35,7 +35,7 @@ pub const SUBS: &[Spec] = &[
 const MIN_EXAMINED: u64 = 5 << 20;
 
 /// redis: getMemoryDoctorReport @7.0.15
-/// deviates: finds no problem, because no allocator is modelled.
+/// deviates: never reports a problem, because the allocator is not modelled.
 pub fn doctor(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (_, data) = s.db.total();
     Some(Value::text(if data < MIN_EXAMINED {
@@ -48,7 +48,7 @@ pub fn doctor(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 }
 
 /// redis: getMemoryOverheadData @7.0.15
-/// deviates: only the data, the replication backlog and the append-only buffer have a size, and the allocator wastes nothing.
+/// deviates: only the dataset, the replication backlog and the AOF buffer use memory, and there is no allocator overhead.
 pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (keys, data) = s.db.total();
     let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.histlen(s.repl.offset).max(0) as u64);
@@ -126,7 +126,7 @@ const SKIPLIST_NODE: u64 = 53;
 /// The maximum size of a list node, for `list-max-listpack-size -2`.
 const LIST_NODE_BYTES: u64 = 8192;
 
-/// Returns the size of a string with its header. redis: sds.c sdsReqType, sdsHdrSize @7.0.15
+/// Returns the size of an SDS string, including its header. redis: sds.c sdsReqType, sdsHdrSize @7.0.15
 fn sds(text: &[u8]) -> u64 {
     let header = match text.len() {
         1..32 => 1,

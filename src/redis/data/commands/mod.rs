@@ -64,7 +64,7 @@ pub(super) fn positive(word: &[u8], why: &str) -> Result<usize, Value> {
     not_negative(word, why).and_then(|n| if n == 0 { Err(error(why)) } else { Ok(n) })
 }
 
-/// Parses the number of random elements to return. A negative number allows repeated elements.
+/// Parses the count of random elements to return. A negative count allows duplicates.
 ///
 /// redis: getRangeLongFromObjectOrReply @7.0.15
 pub(super) fn parse_random_count(word: &[u8]) -> Result<i64, Value> {
@@ -177,7 +177,7 @@ pub(super) fn change_existing<T, R>(
     Ok(done)
 }
 
-/// Records that elements of a key have changed. redis: signalModifiedKey @7.0.15
+/// Records that `elements` elements of the key were modified. redis: signalModifiedKey @7.0.15
 pub(super) fn signal_modified(s: &mut Server, key: &[u8], elements: u64) {
     if elements > 0 {
         s.touched(key);

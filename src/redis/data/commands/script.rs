@@ -54,7 +54,7 @@ fn run(
     by_sha: bool,
     read_only: bool,
 ) -> Reply {
-    // Monitors see EVAL before the commands that the script calls.
+    // MONITOR clients must see EVAL before the commands that the script calls.
     if !s.sessions.monitors.is_empty() {
         s.show_monitors(cx, caller.conn, args);
     }
@@ -85,7 +85,7 @@ fn run(
 /// SCRIPT DEBUG YES | SYNC | NO
 ///
 /// redis: scriptCommand @7.0.15
-/// deviates: the debugger is missing, so the client's scripts fail until it turns debugging off.
+/// deviates: the debugger is not implemented, so the client's scripts fail until it turns debugging off.
 fn debug(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     s.client_mut(caller.conn)?.debugs_scripts = match args[2].to_ascii_lowercase().as_slice() {
         b"no" => false,

@@ -1,4 +1,4 @@
-//! Commands on sets.
+//! Set commands.
 
 use super::super::keyspace::Set;
 use super::{
@@ -94,7 +94,7 @@ pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
 /// SRANDMEMBER key \[count\]
 ///
 /// redis: srandmemberCommand, srandmemberWithCountCommand @7.0.15
-/// deviates: with a positive count, members come in the order of the set.
+/// deviates: with a positive count, members are returned in the set's iteration order.
 pub fn srandmember(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let count = match &args[2..] {
         [] => None,

@@ -45,8 +45,8 @@ fn parse_options<'a>(s: &Server, mut rest: &'a [Bytes], can_store: bool) -> Resu
     Ok(o)
 }
 
-/// Looks up the value for an element: replaces the first `*` of the pattern with the element, then reads that key. If the
-/// pattern ends in `->field`, reads this field of the hash at the key. The pattern `#` returns the element itself.
+/// Looks up the value for an element by substituting it for the first `*` in the pattern and reading that key. A pattern ending
+/// in `->field` reads that field of the hash instead. The pattern `#` returns the element itself.
 /// redis: lookupKeyByPattern @7.0.15
 fn lookup_by_pattern(
     s: &mut Server,
@@ -89,7 +89,7 @@ fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can
         Some(Object::ZSet(set)) => set.iter().map(|(_, member)| member.clone()).collect(),
         Some(Object::Set(set)) => {
             if !sorts && o.store.is_some() {
-                // Master and replica iterate a set in different orders, so the stored list must be sorted to match on both.
+                // Set iteration order differs between master and replica, so force a sort to make both store the same list.
                 (sorts, o.alpha, o.by) = (true, true, None);
             }
             set.iter().map(Bytes::from).collect()

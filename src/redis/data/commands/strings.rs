@@ -1,4 +1,4 @@
-//! Commands on strings and counters.
+//! String and counter commands.
 
 use super::super::keyspace::LongDouble;
 use super::{
@@ -10,7 +10,7 @@ use super::{
 pub(super) const MAX_LEN: usize = 512 << 20;
 const TOO_LONG: &str = "string exceeds maximum allowed size (proto-max-bulk-len)";
 
-/// The format of an expiry argument: seconds or milliseconds, relative or as Unix time.
+/// The format of an expiry argument: seconds or milliseconds, and relative or absolute (Unix time).
 ///
 /// redis: OBJ_EX, OBJ_PX, OBJ_EXAT, OBJ_PXAT @7.0.15
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -262,7 +262,8 @@ pub fn getrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     let (from, to) = (granted!(int(&args[2])), granted!(int(&args[3])));
     let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::bulk("")) };
-    // redis: getrangeCommand: unlike in LRANGE, an end index before the first byte is clamped to the first byte.
+    // redis: getrangeCommand: unlike LRANGE, this clamps an end index that falls before the start of the string to the first
+    // byte.
     let len = value.len() as i64;
     if from < 0 && to < 0 && from > to {
         return Some(Value::bulk(""));

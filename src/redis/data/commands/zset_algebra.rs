@@ -1,4 +1,4 @@
-//! Intersection, union and difference of sorted sets. The members of plain sets have score 1.
+//! Intersection, union and difference of sorted sets. Members of plain sets are treated as having a score of 1.
 
 use std::sync::Arc;
 

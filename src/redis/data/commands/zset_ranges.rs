@@ -89,7 +89,7 @@ impl<'a> Range<'a> {
         })
     }
 
-    /// Returns up to `take` members in this range, after skipping the first `skip`. Ranges by rank ignore both arguments.
+    /// Returns up to `take` members in this range, after skipping the first `skip`. Rank ranges ignore `skip` and `take`.
     fn select<'z>(&self, set: &'z ZSet, reverse: bool, skip: usize, take: usize) -> Vec<&'z (Score, Bytes)> {
         let part = |from, to| {
             let all = set.between(from, to);
@@ -129,7 +129,7 @@ impl<'a> Range<'a> {
     }
 }
 
-/// Returns the members with these ranks, which count from the end if `reverse`. Walks from the nearer end.
+/// Returns the members at `ranks`, counted from the end if `reverse` is set. Iterates from whichever end is closer.
 fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Score, Bytes)> {
     let (before, after) = (ranks.start, set.len() - ranks.end);
     let take = ranks.len();

@@ -1,4 +1,4 @@
-//! Commands on sorted sets.
+//! Sorted set commands.
 
 use super::{
     Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Score, Server, Value, View, ZSet,

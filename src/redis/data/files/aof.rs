@@ -12,12 +12,12 @@ const MAX_LINE: usize = 1024;
 
 pub struct AofReader<'a> {
     file: &'a [u8],
-    /// The offset after the last command that was read.
+    /// The byte offset just past the last command read.
     pub at: usize,
 }
 
 impl<'a> AofReader<'a> {
-    /// Starts reading at an offset.
+    /// Creates a reader that starts at byte offset `at`.
     pub fn new(file: &'a [u8], at: usize) -> AofReader<'a> {
         AofReader { file, at }
     }
@@ -54,7 +54,7 @@ impl<'a> AofReader<'a> {
         FileError::truncated(self.at as u64, "the file ends in the middle of this command")
     }
 
-    /// Returns the line at an offset without its line break, and advances the offset.
+    /// Returns the line starting at `at`, without its line break, and advances `at` past it.
     fn line(&self, at: &mut usize) -> Result<&'a [u8], FileError> {
         let rest = &self.file[*at..];
         match memchr(b'\n', &rest[..rest.len().min(MAX_LINE)]) {

@@ -93,7 +93,7 @@ impl Manifest {
     }
 }
 
-/// Parses fields in any order, and ignores unknown ones.
+/// Parses a manifest line. Fields may come in any order, and unknown ones are ignored.
 fn parse_line(line: &[u8]) -> Option<(Part, u8)> {
     let words = split_args(line).ok()?;
     let (pairs, []) = words.as_chunks::<2>() else { return None };

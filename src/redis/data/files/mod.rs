@@ -1,9 +1,9 @@
-//! The formats of RDB files and append-only files.
+//! The RDB and append-only file formats.
 //!
-//! Redis keeps its append-only files in a folder: a base, which is an RDB file ([`rdb`]), incremental files with
-//! commands ([`aof`]), and a manifest that lists them ([`manifest`]). [`replay`] restores the data from all of them.
+//! Redis keeps its append-only files in one folder: a base file in RDB format ([`rdb`]), incremental files containing commands
+//! ([`aof`]), and a manifest that lists them ([`manifest`]). [`replay`] restores the data from these files.
 //!
-//! This module only converts bytes. The caller reads and writes the files, and supplies the current time.
+//! This module only encodes and decodes bytes. The caller does the file I/O and supplies the current time.
 
 pub mod aof;
 pub mod manifest;
@@ -21,7 +21,7 @@ pub struct FileError {
     pub file: String,
     pub position: Position,
     pub text: String,
-    /// Whether more input could fix the error.
+    /// Whether the input ended too early, so that more data might resolve the error.
     pub truncated: bool,
 }
 

@@ -14,7 +14,7 @@ const MAGIC: &[u8] = b"REDIS";
 /// redis: rdb.h RDB_OPCODE_* @7.0.15
 mod opcode {
     pub const LIBRARY: u8 = 245;
-    /// A function library in the format that only release candidates of Redis 7.0 wrote.
+    /// A function library in the format used only by the Redis 7.0 release candidates.
     pub const OLD_LIBRARY: u8 = 246;
     pub const MODULE: u8 = 247;
     pub const IDLE: u8 = 248;
@@ -96,7 +96,7 @@ impl RdbFile {
 
     // ---- reading --------------------------------------------------------------------------------
 
-    /// Reads a file, and ignores any bytes after the RDB data. Keeps expired keys.
+    /// Parses an RDB file, ignoring any trailing bytes. Expired keys are kept.
     pub fn read(file: &[u8]) -> Result<RdbFile, FileError> {
         RdbFile::read_front(file).map(|(rdb, _)| rdb)
     }
@@ -205,7 +205,7 @@ impl Entry<'_> {
             Ok(object) => object,
             Err(reason) => return wrong(format!("has an invalid value: {reason}")),
         };
-        // A bug in old servers could create empty collections.
+        // Skip empty collections, which a bug in old servers could create.
         if object.is_empty() {
             return Ok(());
         }
@@ -261,7 +261,7 @@ impl RdbReader {
         }
     }
 
-    /// Reads the next item. If `reader` is `None`, reads the header to initialise it instead, and returns `None`.
+    /// Reads the next item. If `reader` is `None`, instead reads the header, initialises `reader` and returns `None`.
     pub fn step<'a>(
         reader: &mut Option<RdbReader>,
         rest: &mut &'a [u8],

@@ -17,8 +17,8 @@ use crate::trace::{FactId, HostId, Level, Trace};
 /// the server will append to it.
 pub type Truncation = (String, u64);
 
-/// Reads the files of a manifest. `open` returns the contents of a file. `allow_truncated` is the setting
-/// `aof-load-truncated`, which only applies to the last file. redis: loadAppendOnlyFiles @7.0.15
+/// Loads the files listed in a manifest. `open` returns a file's contents. `allow_truncated` is the `aof-load-truncated`
+/// setting, which applies only to the last file. redis: loadAppendOnlyFiles @7.0.15
 pub fn load(
     manifest: &Manifest,
     allow_truncated: bool,
@@ -74,7 +74,7 @@ struct Env {
 }
 
 impl Env {
-    /// Calls `f` with the clock at 0, so that no key expires while files are read. Ignores the effects.
+    /// Calls `f` with the clock at 0, so that no key expires during loading. Any effects are discarded.
     fn run<T>(&mut self, f: impl FnOnce(&mut Cx<'_>) -> T) -> T {
         f(&mut Cx {
             now: NodeTime(0),
@@ -168,7 +168,7 @@ impl Replay {
         self.server.db
     }
 
-    /// Runs a command. Fails if the simulator does not know it, because the data could then be incomplete.
+    /// Runs a command. Fails if the simulator does not support it, because skipping it could leave the data incomplete.
     fn run(&mut self, at: usize, command: &Command) -> Result<(), FileError> {
         let wrong = |text: &str| {
             let words: Vec<String> = command.iter().take(2).map(|word| quoted(word)).collect();

@@ -139,7 +139,7 @@ fn loads_a_truncated_aof() {
         let valid = replay.file(&log[..len], true).unwrap();
         let open = (end(b"MULTI")..end(b"EXEC")).contains(&len);
         let last = ends.iter().map(|(_, end)| *end).filter(|&end| end <= len).max().unwrap_or(0);
-        // The valid part can end after the last command, because a timestamp annotation may follow it.
+        // The valid prefix may extend past the last command, because a timestamp annotation can follow it.
         assert!(
             if open { valid == begin(b"MULTI") } else { valid >= last && valid <= len },
             "{len}: {valid}"
@@ -244,7 +244,7 @@ proptest! {
     fn reads_or_rejects_mutated_manifests(changes in fuzz::changes()) {
         let text = b"file a.1.base.rdb seq 1 type b\nfile a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type i\n";
         let read = Manifest::read(&fuzz::mutate(text, &changes));
-        // A manifest that only has comments is written as an empty one, which is rejected.
+        // A manifest containing only comments serialises to an empty file, which the parser rejects.
         if let Some(manifest) = read.ok().filter(|manifest| *manifest != Manifest::default()) {
             prop_assert_eq!(Manifest::read(manifest.text().as_bytes()), Ok(manifest));
         }

@@ -15,7 +15,7 @@ pub struct Databases {
     number: u32,
     /// All databases except the selected one. A database with no entry is empty.
     others: BTreeMap<u32, Keyspace>,
-    /// Slots that are being imported, with the id of each migration. Clients can't see their keys yet.
+    /// The id and slots of each migration being imported. Clients cannot see keys in these slots yet.
     pub(crate) arrivals: Vec<(ReplId, Arc<SlotSet>)>,
 }
 
@@ -34,7 +34,7 @@ impl DerefMut for Databases {
 }
 
 impl PartialEq for Databases {
-    /// Compares the data, and ignores which database is selected.
+    /// Compares the data, ignoring which database is selected.
     fn eq(&self, other: &Self) -> bool {
         self.each().eq(other.each())
     }
@@ -56,7 +56,7 @@ impl Databases {
         }
     }
 
-    /// Swaps the data of the selected database and another database. redis: dbSwapDatabases @7.0.15
+    /// Swaps the contents of the selected database with those of database `other`. redis: dbSwapDatabases @7.0.15
     pub fn swap(&mut self, other: u32) {
         if other != self.number {
             self.exchange(other, other);

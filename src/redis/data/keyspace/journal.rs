@@ -1,8 +1,8 @@
-//! An undo journal from which earlier states of a dataset can be restored. The simulator uses it to reconstruct the contents of
-//! an append-only file, which are only needed when the process restarts.
+//! An undo journal for restoring earlier states of a dataset. The simulator uses it to reconstruct the contents of an
+//! append-only file, which are only needed when the process restarts.
 //!
-//! Taking a snapshot after each write to the file would be simpler, but every write would then copy [`Trie`] nodes. That cost a
-//! third more instructions in a scenario with `appendonly yes`.
+//! A snapshot after each AOF write would be simpler, but every write would then copy [`Trie`] nodes. That raised the
+//! instruction count by a third in a scenario with `appendonly yes`.
 
 use std::collections::VecDeque;
 
@@ -10,7 +10,7 @@ use triomphe::Arc;
 
 use super::{Bytes, Databases, Entry, Keyspace, Trie, place};
 
-/// Identifies an earlier state of a dataset by the number of changes before it.
+/// Identifies an earlier state of a dataset by the number of changes made up to that point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Moment(u64);
 
@@ -32,9 +32,9 @@ pub(super) struct Journal {
     /// The number of old changes that were dropped from the front of `changes`.
     dropped: u64,
     changes: VecDeque<Undo>,
-    /// The number of the database that is selected now.
+    /// The index of the currently selected database.
     selected: u32,
-    /// The number of the database in which the latest change happened.
+    /// The index of the most recently changed database.
     latest: u32,
 }
 
@@ -127,7 +127,7 @@ impl Keyspace {
         }
     }
 
-    /// Tells the journal which database is selected now.
+    /// Records in the journal that database `number` is now selected.
     pub(super) fn continue_journal(&mut self, number: u32) {
         if let Some(journal) = &mut self.journal {
             Arc::make_mut(journal).selected = number;

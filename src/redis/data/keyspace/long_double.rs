@@ -13,10 +13,10 @@ pub struct LongDouble(X87DoubleExtended);
 impl LongDouble {
     pub const ZERO: LongDouble = LongDouble(X87DoubleExtended::ZERO);
 
-    /// Parses a number as `strtold` does. Fails if anything follows the number.
+    /// Parses a number like `strtold`, but fails on trailing characters.
     ///
     /// redis: util.c string2ld @7.0.15
-    /// deviates: hexadecimal numbers are refused.
+    /// deviates: hexadecimal numbers are rejected.
     pub fn parse(text: &[u8]) -> Option<LongDouble> {
         let text = std::str::from_utf8(text).ok().filter(|text| text.len() < MAX_TEXT)?;
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text).to_ascii_lowercase();

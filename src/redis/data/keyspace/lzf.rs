@@ -1,5 +1,5 @@
-//! LZF compression, used for long strings in the RDB format. The output matches Redis byte for byte, which no existing crate
-//! does. Compressed data consists of literal runs and back-references.
+//! LZF compression, used for long strings in the RDB format. Unlike any existing crate, this matches Redis's output byte for
+//! byte. Compressed data consists of literal runs and back-references.
 //!
 //! redis: lzf_compress, lzf_decompress @7.0.15
 //! deviates: the hash table starts empty; Redis leaves it uninitialised, which occasionally changes the output.
@@ -12,7 +12,7 @@ const MAX_MATCH: usize = (1 << 8) + (1 << 3);
 const MAX_RUN: usize = 1 << 5;
 const TABLE_SIZE: usize = 1 << 16;
 
-/// Returns the index in the hash table for the three bytes at this offset.
+/// Returns the hash table index for the three bytes at offset `at`.
 fn slot(text: &[u8], at: usize) -> usize {
     let h = u32::from_be_bytes([0, text[at], text[at + 1], text[at + 2]]);
     (h >> 8).wrapping_sub(h.wrapping_mul(5)) as usize & (TABLE_SIZE - 1)
@@ -49,7 +49,7 @@ pub struct Compressor {
 }
 
 impl Compressor {
-    /// Returns the compressed string, if this saves at least four bytes.
+    /// Compresses `text`. Returns `None` unless this saves at least four bytes.
     pub fn compress(&mut self, text: &[u8]) -> Option<Vec<u8>> {
         let next = u32::try_from(text.len()).ok()?.checked_add(self.begin);
         if self.table.is_empty() || next.is_none() {
@@ -111,7 +111,7 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
 fn match_len(text: &[u8], earlier: usize, at: usize) -> usize {
     let equal = |len: usize| text[earlier + len] == text[at + len];
     let most = (text.len() - at - 2).min(MAX_MATCH);
-    // Like Redis, compare the first 16 bytes of a long text without regard to `most`.
+    // Like Redis, ignore `most` for the first 16 comparisons when the input is long.
     let end = if most > 16 { most.max(19) } else { most.max(3) };
     (3..end).find(|&len| !equal(len)).unwrap_or(end)
 }

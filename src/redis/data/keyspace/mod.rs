@@ -1,9 +1,9 @@
-//! The dataset of a server: keys, values, expiries, and how Redis encodes them.
+//! A server's dataset: keys, values, expiries, and how Redis encodes them.
 //!
-//! A [`Keyspace`] is one database, ordered by slot. Cloning it is cheap, because the clones share their keys. A write to a
-//! clone copies only a few dozen keys. [`Databases`] holds all databases of a server.
+//! A [`Keyspace`] is one database, ordered by slot. Cloning is cheap, because clones share their keys and a write copies only a
+//! few dozen of them. [`Databases`] holds all of a server's databases.
 //!
-//! Expired keys stay here until the server deletes them, because this module does not compare times.
+//! This module never checks expiry times, so expired keys remain until the server deletes them.
 
 mod compact;
 mod databases;
@@ -44,7 +44,7 @@ pub struct Keyspace {
     bytes: u64,
     /// The undo journal, present only while an earlier state may be needed.
     journal: Option<Arc<Journal>>,
-    /// The time of the current command in Unix seconds. Keys that it reads or writes get this as their last use.
+    /// The current command's time in Unix seconds, stored as the last access time of any key that it reads or writes.
     pub(crate) now: u32,
 }
 
@@ -54,12 +54,12 @@ struct Entry {
     /// The insertion sequence number (from `Keyspace::inserted`), which orders the keys within a slot.
     number: u64,
     encoding: StringEncoding,
-    /// The time of the last use in Unix seconds. Zero for a key that was loaded from a real file and not used since.
+    /// The last access time in Unix seconds. Zero if the key was loaded from a real file and has not been accessed since.
     used: u32,
 }
 
 impl PartialEq for Entry {
-    /// Compares everything but the encoding and the last use.
+    /// Compares all fields except the encoding and the last access time.
     fn eq(&self, other: &Self) -> bool {
         self.object == other.object && self.number == other.number
     }
@@ -69,7 +69,7 @@ impl Eq for Entry {}
 /// The size of an expiry in an RDB file. redis: rdbSaveKeyValuePair @7.0.15
 const EXPIRY_BYTES: u64 = 9;
 
-/// Returns the approximate number of bytes that a key takes in an RDB file, including its type and value.
+/// Returns the approximate size of a key in an RDB file, in bytes, including its type and value.
 fn entry_bytes(key: &[u8], object: &Object) -> u64 {
     1 + object::stored(key.len()) + object.bytes()
 }
@@ -93,13 +93,13 @@ impl Keyspace {
         self.get(key).is_some()
     }
 
-    /// Returns the value of a key, and notes its use. redis: db.c lookupKey @7.0.15
+    /// Returns a key's value and updates its last access time. redis: db.c lookupKey @7.0.15
     pub(crate) fn touch(&mut self, key: &[u8]) -> Option<&Object> {
         let entry = self.keys.get_mut_at(place(key), key)?;
         entry.used = self.now;
         Some(&entry.object)
     }
-    /// Returns the time of a key's last use in Unix seconds, or zero if it is unknown.
+    /// Returns a key's last access time in Unix seconds, or zero if it is unknown.
     pub(crate) fn last_use(&self, key: &[u8]) -> u64 {
         self.entry(key).map_or(0, |entry| entry.used.into())
     }
@@ -107,7 +107,7 @@ impl Keyspace {
     pub fn string_encoding(&self, key: &[u8]) -> StringEncoding {
         self.entry(key).map_or(StringEncoding::default(), |e| e.encoding)
     }
-    /// Sets the encoding of the string stored at `key`. It lasts until the string changes.
+    /// Sets the encoding of the string stored at `key`. The encoding is reset when the value changes.
     pub fn set_string_encoding(&mut self, key: &[u8], encoding: StringEncoding) {
         if encoding == self.string_encoding(key) {
             return;
@@ -137,7 +137,7 @@ impl Keyspace {
     pub fn set(&mut self, key: &[u8], object: Object) {
         self.set_at(place(key), &Bytes::from(key), object);
     }
-    /// Like [`set`](Self::set), for a key whose [`place`] is known.
+    /// Like [`set`](Self::set), but takes the key's precomputed [`place`].
     pub fn set_at(&mut self, place: u64, key: &Bytes, object: Object) {
         if let Some(entry) = self.keys.get_mut_at(place, key) {
             journal::record(&mut self.journal, &self.expires, key, Some(&*entry));
@@ -230,10 +230,10 @@ impl Keyspace {
     pub fn count_in_slot(&self, slot: u16) -> u64 {
         self.slot_entries(slot).count() as u64
     }
-    /// Returns the keys of a slot. The most recently inserted key comes first.
+    /// Returns the keys in a slot, most recently inserted first.
     ///
     /// redis: cluster.c slotToKeyAddEntry @7.0.15
-    /// deviates: loading an RDB file keeps this order; Redis inserts keys in the order of its hash table.
+    /// deviates: loading an RDB file preserves this order; Redis inserts keys in hash table order.
     pub fn keys_in_slot(&self, slot: u16) -> Vec<&Bytes> {
         let mut keys: Vec<_> = self.slot_entries(slot).collect();
         keys.sort_unstable_by_key(|(_, entry)| std::cmp::Reverse(entry.number));

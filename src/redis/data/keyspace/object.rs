@@ -125,7 +125,7 @@ impl Object {
             Object::ZSet(_) => "skiplist",
         }
     }
-    /// Returns the next cursor and a batch of elements, like [`Trie::scan`]. A small collection is returned in one batch.
+    /// Returns the next cursor and a batch of elements, like [`Trie::scan`]. Small collections are returned in a single batch.
     ///
     /// redis: db.c scanGenericCommand @7.0.15
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Elements) {
@@ -216,7 +216,7 @@ impl List {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Fields {
-    /// Fields and values, in the order of insertion.
+    /// Field-value pairs, in insertion order.
     Listpack(Vec<(Bytes, Bytes)>),
     Table(Trie<Bytes>),
 }
@@ -249,7 +249,7 @@ impl Hash {
     pub fn is_listpack(&self) -> bool {
         matches!(self.fields, Fields::Listpack(_))
     }
-    /// Converts to a hash table if one of these words is too long for a listpack. redis: hashTypeTryConversion @7.0.15
+    /// Converts to a hash table if any of `words` is too long for a listpack. redis: hashTypeTryConversion @7.0.15
     pub fn convert_for<'a>(&mut self, mut words: impl Iterator<Item = &'a [u8]>) {
         if self.is_listpack() && words.any(|w| w.len() > LISTPACK_VALUE) {
             self.convert();
@@ -333,7 +333,7 @@ impl Set {
     pub fn is_intset(&self) -> bool {
         matches!(self.members, Members::Intset(_))
     }
-    /// Returns the integers of an intset in ascending order.
+    /// Returns the members in ascending order if the set is an intset, or `None` otherwise.
     pub fn integers(&self) -> Option<&[i64]> {
         if let Members::Intset(v) = &self.members { Some(v) } else { None }
     }

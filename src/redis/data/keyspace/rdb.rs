@@ -33,7 +33,7 @@ pub mod kind {
     pub const ZSET_LISTPACK: u8 = 17;
     pub const LIST_QUICKLIST_2: u8 = 18;
     pub const STREAM_2: u8 = 19;
-    /// Since Redis 7.2.
+    /// A listpack-encoded set, added in Redis 7.2.
     pub const SET_LISTPACK: u8 = 20;
     pub const STREAM_3: u8 = 21;
 }
@@ -70,10 +70,10 @@ pub fn seal(mut out: Vec<u8>) -> Vec<u8> {
     out
 }
 
-/// Returns a digest of a value in 40 hex digits, or zeros for a missing key.
+/// Returns a value's digest as 40 hex digits, or all zeros for a missing key.
 ///
 /// redis: debug.c xorObjectDigest @7.0.15
-/// deviates: computes a different digest; Redis combines SHA-1 sums.
+/// deviates: the digest differs from Redis's, which combines SHA-1 sums.
 pub fn digest(object: Option<&Object>) -> String {
     let Some(object) = object else { return "0".repeat(40) };
     let mut bytes = dump(object);
@@ -150,7 +150,7 @@ impl Output {
         }
     }
 
-    /// Writes a byte that names an encoding, and the encoded number.
+    /// Writes the encoding byte `code`, followed by the encoded number.
     fn coded(&mut self, code: u8, number: &[u8]) {
         self.bytes.push(code);
         self.bytes.extend_from_slice(number);
@@ -299,7 +299,7 @@ impl Input<'_> {
         }
     }
 
-    /// Reads a value of this type. It may be an empty collection. redis: rdbLoadObject @7.0.15
+    /// Reads a value of type `kind`. The result may be an empty collection. redis: rdbLoadObject @7.0.15
     pub fn value(&mut self, kind: u8) -> Result<Object, Reason> {
         match kind {
             kind::STRING => Ok(Object::String(Bytes::from(self.string()?))),

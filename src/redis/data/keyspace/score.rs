@@ -16,10 +16,10 @@ impl Score {
     pub const MIN: Score = Score(f64::NEG_INFINITY);
     pub const MAX: Score = Score(f64::INFINITY);
 
-    /// Parses a number as `strtod` does. Fails if anything follows the number.
+    /// Parses a number like `strtod`, but fails on trailing characters.
     ///
     /// redis: util.c string2d @7.0.15
-    /// deviates: hexadecimal numbers are refused.
+    /// deviates: hexadecimal numbers are rejected.
     pub fn parse(text: &[u8]) -> Option<Score> {
         let text = std::str::from_utf8(text).ok()?;
         let value: f64 = text.parse().ok()?;
@@ -28,7 +28,7 @@ impl Score {
         (!value.is_nan() && !overflowed).then_some(Score(value))
     }
 
-    /// Returns the score times 1000, rounded up, or `None` if it does not fit an `i64`.
+    /// Returns the score multiplied by 1000 and rounded up, or `None` if the result does not fit in an `i64`.
     pub fn thousandths(self) -> Option<i64> {
         let n = (self.0 * 1000.0).ceil();
         (n.abs() < i64::MAX as f64).then_some(n as i64)
@@ -40,7 +40,7 @@ impl Score {
         (!sum.is_nan()).then_some(Score(sum))
     }
 
-    /// Returns the product, or 0 instead of NaN. redis: zunionInterDiffGenericCommand @7.0.15
+    /// Returns the product, or 0 if it would be NaN. redis: zunionInterDiffGenericCommand @7.0.15
     pub fn times(self, other: Score) -> Score {
         let product = self.0 * other.0;
         Score(if product.is_nan() { 0.0 } else { product })

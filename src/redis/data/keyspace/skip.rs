@@ -13,7 +13,7 @@ mod module {
 }
 
 impl<'a> Input<'a> {
-    /// Skips a value of this type and returns its bytes.
+    /// Skips a value of type `kind` and returns its raw bytes.
     pub fn skip_value(&mut self, kind: u8) -> Result<&'a [u8], Reason> {
         let all = self.0;
         match kind {

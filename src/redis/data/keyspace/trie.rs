@@ -124,7 +124,8 @@ impl<T> Trie<T> {
         iter.map(|item| (item.place, &item.key, &item.value))
     }
 
-    /// Returns the next cursor (0 at the end) and the items starting at `cursor`: at least `count`, if that many remain.
+    /// Returns the next cursor (0 at the end) and at least `count` items starting at `cursor`, or all that remain if there are
+    /// fewer.
     ///
     /// An item that exists throughout the scan is returned at least once. Cursors are limited to 48 bits, because some clients
     /// parse them as doubles.
@@ -276,7 +277,7 @@ mod tests {
     enum Op {
         Insert(u16, u8),
         Remove(u16),
-        /// Keep a clone, and compare it at the end.
+        /// Saves a clone of the trie, to check at the end of the test that it has not changed.
         Checkpoint,
     }
 

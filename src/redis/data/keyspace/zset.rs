@@ -12,7 +12,7 @@ use crate::base::Bytes;
 pub struct ZSet {
     order: BTreeSet<(Score, Bytes)>,
     pub(super) scores: Trie<Score>,
-    /// Whether the set was ever too large for a listpack.
+    /// Whether the set has ever outgrown the listpack encoding.
     skiplist: bool,
     pub(super) bytes: u64,
 }
@@ -52,7 +52,7 @@ impl ZSet {
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &(Score, Bytes)> {
         self.order.iter()
     }
-    /// Iterates over the members between two bounds. Inverted bounds select nothing.
+    /// Iterates over the members between two bounds. Yields nothing if the bounds are inverted.
     pub fn between(
         &self,
         from: Bound<(Score, Bytes)>,

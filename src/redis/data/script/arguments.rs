@@ -20,7 +20,7 @@ functions.iter().try_for_each(|&(name, run)| table.raw_set(name, create(run)?))
 
 /// Converts a float to an integer with x86 semantics.
 pub fn to_i64(number: f64) -> i64 {
-    // Every number that is out of range becomes `i64::MIN`.
+    // Out-of-range values become `i64::MIN`.
     if (-9.3e18..9_223_372_036_854_775_808.0).contains(&number) { number as i64 } else { i64::MIN }
 }
 

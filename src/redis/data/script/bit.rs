@@ -1,4 +1,4 @@
-//! The Lua library `bit`, with bitwise operations on the lower 32 bits of numbers.
+//! The Lua `bit` library: bitwise operations on the low 32 bits of numbers.
 
 use mlua::{MultiValue, Result};
 

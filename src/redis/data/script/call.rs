@@ -13,7 +13,7 @@ use crate::slot::key_slot;
 use crate::redis::server::{Server, commands::absent::absent, dispatch::Props};
 use crate::redis::{Cx, request::Command, users::Denial};
 
-/// The cost of running a Redis command, in Lua instructions.
+/// The cost charged for running a Redis command, measured in Lua instructions.
 const COMMAND_COST: u64 = 20;
 /// The cost of TIME, in Lua instructions. Set high so that a script that busy-waits on the clock is quick to simulate.
 const TIME_COST: u64 = 10_000;
@@ -30,8 +30,8 @@ pub struct RunCtx<'a, 'b> {
     pub slot: Option<u16>,
     /// Whether the script has written anything. Later writes then skip `check_write`, which could abort the script halfway.
     pub has_written: bool,
-    /// The most recent command error, not yet counted in INFO. If the script returns this error, it is counted with the
-    /// script's reply. Otherwise it is counted when the next command fails or the script ends.
+    /// The most recent command error, not yet counted in INFO's error statistics. If the script returns this error, it is
+    /// counted along with the script's reply. Otherwise it is counted when the next command fails or the script ends.
     pub last_error: Option<String>,
 }
 
@@ -170,7 +170,7 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         allowed.map_err(|why| redis_error(lua, why, false))
     }
 
-    /// Counts the pending command error in INFO, since the script carried on instead of returning it.
+    /// Adds the pending command error to INFO's error statistics, since the script continued instead of returning it.
     pub fn count_last_error(&mut self) {
         if let Some(error) = self.last_error.take() {
             self.server.stats.error(&error);

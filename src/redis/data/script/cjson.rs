@@ -1,4 +1,4 @@
-//! The Lua library `cjson`. It cannot be built on `serde_json`, because it is not strict JSON: it escapes `/`, parses NaN,
+//! The Lua `cjson` library. `serde_json` cannot be used here, because cjson is not strict JSON: it escapes `/`, parses NaN,
 //! infinity and hexadecimal numbers, and accepts strings that are not UTF-8.
 
 use mlua::{Function, Lua, MultiValue, Result, Table, Value};
@@ -100,7 +100,7 @@ fn enum_option(args: &Args<'_>, n: usize, field: Field, names: &[&str]) -> Resul
 /// A table that is being encoded.
 struct Open {
     table: Table,
-    /// The length of an array, or `None` for an object.
+    /// The table's length if it is encoded as an array, or `None` if it is encoded as an object.
     len: Option<i64>,
     /// The key of the element that is being encoded.
     key: Value,
@@ -153,8 +153,8 @@ impl Encoder<'_> {
         Err(lua_error(self.lua, format!("Cannot serialise {}: {why}", type_name(value))))
     }
 
-    /// Writes the separator and, in an object, the key of a table's next element. Returns the element's value, or `None` at
-    /// the end.
+    /// Advances to a table's next element, writing the separator and, for an object, the key. Returns the element's value, or
+    /// `None` at the end.
     ///
     /// redis: lua_cjson.c json_append_array, json_append_object @7.0.15
     fn element(&mut self, open: &mut Open) -> Result<Option<Value>> {
@@ -289,7 +289,7 @@ impl Token {
 struct Reader<'a> {
     text: &'a [u8],
     at: usize,
-    /// The offset of the latest token or, in an invalid string, of the error.
+    /// The offset of the most recent token, or of the error if the token is an invalid string.
     begin: usize,
     /// Whether numbers may be NaN, infinite or hexadecimal.
     invalid_numbers: bool,
@@ -466,7 +466,7 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
         let text = format!("Expected {what} but found {} at character {}", got.name(), r.begin + 1);
         lua_error(lua, text)
     };
-    // Converts the token of a key to a Lua string, and reads the colon after it.
+    // Converts a key token to a Lua string and consumes the colon that follows.
     let key = |r: &mut Reader<'_>, token: Token| match token {
         Token::String(key) => match r.next() {
             Token::Punctuation(b':') => args.new_string(key),
@@ -474,7 +474,7 @@ fn decode(args: &Args<'_>) -> Result<MultiValue> {
         },
         other => Err(expected(r, "object key string", &other)),
     };
-    // Nested tables that are not closed yet, each with the key of its current element.
+    // The stack of tables still being parsed, each with the key of its current element.
     let mut open: Vec<(Table, Value)> = Vec::new();
     let mut token = r.next();
     loop {

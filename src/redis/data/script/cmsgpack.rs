@@ -1,4 +1,4 @@
-//! The library `cmsgpack`, which encodes and decodes MessagePack.
+//! The Lua `cmsgpack` library, which encodes and decodes MessagePack.
 
 use mlua::{Lua, MultiValue, Result, Table, Value};
 

@@ -1,4 +1,4 @@
-//! The Lua library `struct`, which packs numbers and strings like a C struct and unpacks them.
+//! The Lua `struct` library, which packs and unpacks numbers and strings as C structs.
 
 use mlua::{MultiValue, Result, Value};
 
@@ -78,7 +78,7 @@ impl<'a> Format<'a> {
         Ok(Some(Item { letter, size, padding }))
     }
 
-    /// Applies an option for byte order or alignment. redis: lua_struct.c controloptions @7.0.15
+    /// Applies a byte order or alignment option. redis: lua_struct.c controloptions @7.0.15
     fn control(&mut self, letter: u8) -> Result<()> {
         match letter {
             b' ' => {}
@@ -100,7 +100,7 @@ impl<'a> Format<'a> {
         Ok(())
     }
 
-    /// Converts between little-endian and the byte order of the format.
+    /// Converts between little-endian and the format string's current byte order.
     fn ordered(&self, mut bytes: Vec<u8>) -> Vec<u8> {
         if self.big {
             bytes.reverse();

@@ -5,7 +5,7 @@ use mlua::{Error, Lua, Result, Table, Value};
 use super::environment::PRELUDE;
 use crate::resp;
 
-/// A Lua value raised as an error by a library function. mlua can only raise its own error type, so this is wrapped in one.
+/// Wraps a Lua value that a library function raises as an error, since mlua can only raise its own error type.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("an error raised by a script")]
 struct Raised(Value);
@@ -22,7 +22,8 @@ pub fn redis_error(lua: &Lua, text: &str, counted: bool) -> Error {
     error_table(lua, text, counted).map_or_else(|e| e, |table| raise(Value::Table(table)))
 }
 
-/// Creates an error whose message begins with the caller's script and line. redis: lauxlib.c luaL_error, luaL_where @7.0.15
+/// Creates an error whose message is prefixed with the caller's script name and line number. redis: lauxlib.c luaL_error,
+/// luaL_where @7.0.15
 pub fn lua_error(lua: &Lua, text: impl AsRef<str>) -> Error {
     let position = lua.inspect_stack(1, |caller| {
         let line = caller.current_line().filter(|&line| line > 0)?;
@@ -47,7 +48,7 @@ table.raw_set("err", if text.contains(' ') { text.to_string() } else { format!("
 
 const COUNTED: &str = "ignore_error_stats_update";
 
-/// Returns whether this error has already been counted in INFO.
+/// Returns whether this error has already been counted in INFO's error statistics.
 pub fn is_counted(error: &Table) -> bool {
     error.raw_get(COUNTED).unwrap_or(false)
 }
@@ -96,7 +97,7 @@ pub fn handle_uncaught(lua: &Lua, error: Value) -> Result<Table> {
     Ok(error)
 }
 
-/// Returns the source and line that raised an error. For a C function, returns the position of its caller.
+/// Returns the source name and line at which an error was raised. For a C function, returns its caller's position.
 fn position(lua: &Lua) -> Option<(String, i64)> {
     let frame = |level| {
         lua.inspect_stack(level, |f| {
@@ -109,7 +110,7 @@ fn position(lua: &Lua) -> Option<(String, i64)> {
     if frame(level)?.1 == "C" {
         level += 1;
     }
-    // In Redis, the functions of the prelude are written in C, so their stack frames are skipped.
+    // Skip the prelude's stack frames, because Redis implements those functions in C.
     while frame(level)?.0 == PRELUDE || (level > 2 && frame(level)?.1 == "tail") {
         level += 1;
     }

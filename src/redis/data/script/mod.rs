@@ -57,10 +57,10 @@ pub struct Script {
     pub flags: Flags,
 }
 
-/// A call of EVAL or EVALSHA.
+/// An EVAL or EVALSHA invocation.
 pub struct Request<'a> {
     pub script: &'a Script,
-    /// The SHA-1 of the script in hex digits.
+    /// The script's SHA-1 digest, in hex.
     pub sha1: &'a str,
     pub keys: &'a [Bytes],
     pub args: &'a [Bytes],
@@ -98,7 +98,7 @@ impl Scripts {
         self.cache = Arc::default();
     }
 
-    /// Returns the command flags of EVAL or EVALSHA with these arguments. They depend on the flags of the script.
+    /// Returns the effective command flags for an EVAL or EVALSHA call, which depend on the flags that the script declares.
     ///
     /// redis: evalGetCommandFlags @7.0.15
     pub fn props_of(&self, spec: &Spec, args: &[Bytes]) -> u32 {
@@ -111,7 +111,7 @@ impl Scripts {
         flags.unwrap_or(Flags::NONE).props(spec.props)
     }
 
-    /// Compiles a script and adds it to the cache. Fails with the message for the client. redis: luaCreateFunction @7.0.15
+    /// Compiles a script and caches it. On failure, returns the error message for the client. redis: luaCreateFunction @7.0.15
     pub fn add(&mut self, sha1: Sha1, source: &Bytes) -> Result<Script, String> {
         if let Some(cached) = self.cache.get(&sha1) {
             return Ok(cached.clone());

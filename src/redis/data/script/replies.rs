@@ -13,7 +13,7 @@ const MAX_DEPTH: usize = 256;
 /// expand until memory ran out.
 const ELEMENT_COST: u64 = 32;
 
-/// Converts the reply of a command to the Lua value that the script gets. redis: redisProtocolToLuaType @7.0.15
+/// Converts a command's reply to the Lua value returned to the script. redis: redisProtocolToLuaType @7.0.15
 pub fn from_reply(lua: &Lua, reply: &resp::Value, resp3: bool) -> Result<Value> {
     use resp::Value::*;
     let table = || lua.create_table();
@@ -126,7 +126,7 @@ fn table_to_reply(lua: &Lua, table: &Table, resp3: bool, depth: usize) -> Result
     }
 }
 
-/// Returns whether a result is an error that INFO has already counted, or a list that contains one.
+/// Returns whether a result is, or is a list containing, an error already counted in INFO's error statistics.
 pub fn has_counted_error(value: &Value) -> bool {
     let counted = |value: &Value| matches!(value, Value::Table(table) if is_counted(table));
     let Value::Table(table) = value else { return false };

@@ -1,4 +1,4 @@
-//! Runs Lua scripts, including the checks beforehand and the conversion of the result to a reply.
+//! Runs a Lua script: performs the preliminary checks, executes it and converts the result to a reply.
 
 use std::sync::Mutex;
 
@@ -41,8 +41,8 @@ struct Outcome {
 }
 
 impl Server {
-    /// Returns an error message if the script must not run. The dispatcher has already made the checks that apply to all
-    /// commands.
+    /// Returns an error message if the script is not allowed to run. The dispatcher has already performed the checks common to
+    /// all commands.
     ///
     /// redis: scriptPrepareForRun @7.0.15
     fn script_refusal(&self, flags: Flags, read_only: bool) -> Option<&'static str> {

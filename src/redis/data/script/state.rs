@@ -1,4 +1,4 @@
-//! The state of a running script outside its interpreter: its settings, and how long it has run.
+//! Per-script state kept outside the interpreter: the script's settings and elapsed run time.
 
 use mlua::{Function, HookTriggers, Lua, Result, Table, Value, VmState};
 
@@ -6,11 +6,11 @@ use super::errors::{KILLED, redis_error};
 use crate::base::Dur;
 use super::{Rand48, cjson::Options};
 
-/// Number of instructions between two calls of the interpreter's hook. redis: luaMaskCountHook @7.0.15
+/// Number of instructions between calls to the interpreter hook. redis: luaMaskCountHook @7.0.15
 const HOOK_INTERVAL: u64 = 100_000;
 /// Number of instructions that a script runs per millisecond of simulated time.
 const PER_MS: u64 = 100_000;
-/// Maximum run time of a script in milliseconds, even if `busy-reply-threshold` is longer or 0.
+/// Hard limit on a script's run time in milliseconds. Applies even if `busy-reply-threshold` is higher or 0.
 const MAX_MS: u64 = 5_000;
 /// Maximum memory that a script can use, in bytes.
 const MAX_MEMORY: usize = 256 << 20;
@@ -28,7 +28,7 @@ pub struct State {
     pub next: Function,
     /// Addresses of read-only tables.
     pub read_only: Vec<usize>,
-    /// The addresses that `tostring` has printed. They are fake, because real ones would differ from run to run.
+    /// The fake addresses that `tostring` has assigned to objects. Real addresses would differ from run to run.
     addresses: Table,
     last_address: usize,
     /// Number of instructions that the script has run.
@@ -38,7 +38,7 @@ pub struct State {
 }
 
 impl State {
-    /// Attaches the state to an interpreter. A limit of 0 ms means the maximum.
+    /// Attaches the state to an interpreter. A `limit_ms` of 0 selects the maximum time limit.
     pub fn attach(lua: &Lua, random: Rand48, limit_ms: u64) -> Result<()> {
         let weak = lua.create_table()?;
         weak.raw_set("__mode", "k")?;

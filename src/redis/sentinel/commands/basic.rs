@@ -182,7 +182,7 @@ pub fn auth(s: &mut Sentinel, _: &mut Cx<'_>, conn: ConnId, words: &Words) -> Re
     log_in(s, conn, &words[1..]).or(Some(Value::ok()))
 }
 
-/// Authenticates the client. Returns the error if that fails.
+/// Authenticates the client. Returns an error reply on failure.
 fn log_in(s: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
     let refusal = s.access.auth_error(&s.conf, words);
     if let (None, Some(client)) = (&refusal, s.clients.get_mut(&conn)) {

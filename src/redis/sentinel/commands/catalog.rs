@@ -53,7 +53,7 @@ pub fn not_simulated(_: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words)
     refuse(format!("{container} {name} is not simulated on a sentinel"))
 }
 
-/// The command table of a sentinel, as COMMAND describes it.
+/// Sentinel's command table, as reported by COMMAND.
 pub const CATALOG: Catalog = Catalog {
     all: || COMMANDS.iter().map(|spec| entry(None, spec)).collect(),
     find: |name| find(COMMANDS, name).map(|spec| entry(None, spec)),

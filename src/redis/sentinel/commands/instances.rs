@@ -7,7 +7,7 @@ use crate::redis::server::commands::{NOT_AN_INTEGER, error};
 
 pub const NO_SUCH_MASTER: &str = "No such master with that name";
 
-/// Returns the group of the master that `words[2]` names.
+/// Looks up the group for the master name in `words[2]`.
 ///
 /// # Errors
 /// The error reply if there is no such master. redis: sentinelGetMasterByNameOrReplyError @7.0.15

@@ -1,4 +1,4 @@
-//! The commands of a sentinel. As in Redis, there are fifteen.
+//! The commands that a sentinel accepts. As in Redis, there are fifteen.
 
 mod basic;
 mod catalog;
@@ -31,7 +31,7 @@ type Run = fn(&mut Sentinel, &mut Cx<'_>, ConnId, &Words) -> Reply;
 
 pub(super) struct Spec {
     pub name: &'static str,
-    /// The number of arguments including the name; a negative number is a minimum.
+    /// The number of arguments, including the command name. A negative value `-n` means at least `n`.
     pub arity: i32,
     pub run: Run,
     pub subs: &'static [Spec],

@@ -12,7 +12,7 @@ use crate::trace::sentinel::{Detail, Kind};
 const SCRIPTS_DENIED: &str = "Reconfiguration of scripts path is denied for security reasons. Check the \
                               deny-scripts-reconfig configuration directive in your Sentinel configuration";
 
-/// SENTINEL SET name option value [option value...]. An invalid option does not undo the ones before it.
+/// SENTINEL SET name option value [option value...]. If an option is invalid, the earlier ones stay applied.
 ///
 /// redis: sentinelSetCommand @7.0.15
 pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {

@@ -5,7 +5,7 @@ use crate::base::address;
 use crate::redis::sentinel::state::{InstanceId, Ms, Role, flag};
 use crate::trace::sentinel::Watched;
 
-/// Ordered fields with string values.
+/// An ordered list of field-value pairs, with all values as strings.
 #[derive(Default)]
 struct Fields(Vec<(Value, Value)>);
 

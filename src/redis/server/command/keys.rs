@@ -17,8 +17,7 @@ pub struct KeySpec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begin {
     Index(i32),
-    /// After this keyword. The search for the keyword goes backwards from the given position. A negative position counts
-    /// from the end.
+    /// After the given keyword, which is searched for backwards from the given position. Negative positions count from the end.
     Keyword(&'static str, i32),
     Unknown,
 }
@@ -26,13 +25,13 @@ pub enum Begin {
 /// Which arguments are keys, relative to the position found by [`Begin`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Find {
-    /// Every `step`th argument up to position `last`, which counts from the first key or, if it is negative, from the end.
+    /// Every `step`th argument up to `last`, which is relative to the first key or, if negative, to the end of the request.
     Range { last: i32, step: i32 },
     /// The first argument is `numkeys`, and the keys follow it.
     Counted,
 }
 
-/// The letters in [`KeySpec::flags`], with the flags' names in COMMAND INFO. redis: server.c addReplyFlagsForKeyArgs @7.0.15
+/// Maps the letters in [`KeySpec::flags`] to their COMMAND INFO names. redis: server.c addReplyFlagsForKeyArgs @7.0.15
 pub const FLAGS: [(char, &str); 11] = [
     ('r', "RO"),
     ('w', "RW"),
@@ -57,7 +56,7 @@ pub(crate) const fn keys(index: i32, last: i32, step: i32, flags: &'static str) 
 pub(crate) const fn counted_keys(index: i32, flags: &'static str) -> KeySpec {
     KeySpec { begin: Begin::Index(index), find: Find::Counted, flags }
 }
-/// All arguments after a keyword. The search for the keyword goes backwards from position `from`. A negative position counts
+/// A key spec for all arguments after `word`, which is searched for backwards from position `from`. Negative positions count
 /// from the end.
 pub(crate) const fn keys_after(word: &'static str, from: i32, flags: &'static str) -> KeySpec {
     KeySpec { begin: Begin::Keyword(word, from), find: Find::Range { last: -1, step: 1 }, flags }
@@ -68,7 +67,7 @@ pub(crate) const fn unknown_keys(flags: &'static str) -> KeySpec {
 }
 
 impl KeySpec {
-    /// Returns whether these keys give the command the flag `movablekeys` in COMMAND INFO.
+    /// Returns whether this key spec makes COMMAND INFO report the `movablekeys` flag.
     pub fn is_movable(&self) -> bool {
         !matches!((self.begin, self.find), (Begin::Index(_), Find::Range { .. })) || self.flags.contains('X')
     }

@@ -1,8 +1,7 @@
-//! The command table. To add a command, add a row here, or to the subcommands of its container.
+//! The command table. To add a command, add a row here. To add a subcommand, add a row to its container's table.
 //!
-//! A row has the name, arity, flags, function and summary of a command, and the other details that COMMAND shows, in the
-//! notation of [`Metadata`](crate::redis::catalog::Metadata). The key positions in a row determine which node serves a
-//! request.
+//! Each row holds the command's name, arity, flags, handler and summary, plus the other details that COMMAND shows, in
+//! [`Metadata`](crate::redis::catalog::Metadata) notation. The key positions determine which node serves a request.
 
 use super::super::commands::{
     acl, basic, catalog, client, cluster, config, debug, help, info, migrate, observe, persistence, pubsub,
@@ -19,7 +18,7 @@ use crate::resp::Value;
 
 const ANYTIME: u32 = STALE | LOADING;
 
-/// All commands of a server, sorted by name.
+/// All server commands, sorted by name.
 #[rustfmt::skip]
 pub static COMMANDS: &[Spec] = &[
     cmd("acl", -2, 0, help, "A container for Access Control List commands",

@@ -1,4 +1,4 @@
-//! Commands of Redis and Valkey that the simulator does not support.
+//! Redis and Valkey commands that the simulator does not support.
 
 use crate::base::{Bytes, Release};
 

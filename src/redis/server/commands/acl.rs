@@ -65,7 +65,7 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     Some(Value::bulk(format!("{who} has no permissions to {what}")))
 }
 
-/// ACL DELUSER name... Also closes the connections of these users. redis: acl.c ACLFreeUserAndKillClients @7.0.15
+/// ACL DELUSER name... Also disconnects the deleted users' clients. redis: acl.c ACLFreeUserAndKillClients @7.0.15
 fn deluser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let removed = granted!(s.sessions.access.users.remove(&args[2..]));
     let is_of = |user: &str| removed.iter().any(|name| name == user);

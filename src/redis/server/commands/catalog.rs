@@ -1,4 +1,4 @@
-//! COMMAND for a server. The replies are built in `redis::catalog`.
+//! The server's implementation of COMMAND. The replies are built in `redis::catalog`.
 
 use super::super::command::{COMMANDS, lookup, prop::*};
 use super::{Caller, Command, Cx, Reply, Server, Spec, help_sub, sub};
@@ -34,7 +34,7 @@ pub const SUBS: &[Spec] = &[
     help_sub(ANY, "server 5.0.0 O(1) @connection"),
 ];
 
-/// The commands of a server, for the replies to COMMAND.
+/// The server's command table, as reported by COMMAND.
 pub const CATALOG: Catalog = Catalog {
     all: || COMMANDS.iter().map(|spec| entry(None, spec)).collect(),
     find: |name| lookup(name).map(|spec| entry(None, spec)),

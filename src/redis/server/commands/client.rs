@@ -90,7 +90,7 @@ pub fn setname(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -
     set_name(s, caller, &args[2]).or(Some(Value::ok()))
 }
 
-/// Sets the client name. Returns the error if it is invalid. redis: clientSetNameOrReply @7.0.15
+/// Sets the client name. Returns an error reply if the name is invalid. redis: clientSetNameOrReply @7.0.15
 fn set_name(s: &mut Server, caller: Caller, name: &[u8]) -> Reply {
     if !name.iter().all(u8::is_ascii_graphic) {
         return refuse("Client names cannot contain spaces, newlines or special characters.");
@@ -195,7 +195,7 @@ fn is_replica(s: &Server, conn: ConnId) -> bool {
     s.repl.replicas.iter().any(|r| r.conn == conn)
 }
 
-/// A line of CLIENT LIST.
+/// Formats a client's line in CLIENT LIST.
 ///
 /// redis: catClientInfoString @7.0.15
 /// deviates: the link to a master is not listed, and buffer sizes are zero.
@@ -248,7 +248,7 @@ pub fn auth(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     s.authenticate_node(cx, caller.conn, words).or_else(|| log_in(s, caller, words)).or(Some(Value::ok()))
 }
 
-/// Authenticates the client. Returns the error if that fails.
+/// Authenticates the client. Returns an error reply on failure.
 fn log_in(s: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value> {
     let refusal = s.sessions.access.auth_error(&s.conf, words);
     if let (None, Some(client)) = (&refusal, s.sessions.clients.get_mut(&caller.conn)) {

@@ -12,7 +12,7 @@ use crate::redis::{Effect, bus::packet, data::keyspace::Object};
 /// The longest that DEBUG SLEEP can block: one year.
 const LONGEST_SLEEP: Dur = Dur::secs(365 * 86_400);
 
-/// The subcommands of Redis 7.0 that the simulator does not support.
+/// Redis 7.0 DEBUG subcommands that the simulator does not support.
 const ABSENT: &str = "aof-flush-sleep assert change-repl-id client-eviction config-rewrite-force-all crash-and-recover error \
                       help htstats htstats-key leak listpack loadaof log mallctl mallctl-str oom panic pause-cron protocol \
                       quicklist quicklist-packed-threshold replicate replybuffer restart sdslen segfault \
@@ -55,7 +55,7 @@ fn object(s: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
     let mut stored = Output::default();
     stored.value(object);
     let (encoding, idle) = (object.encoding(s.db.string_encoding(key)), idle_time(s, cx, key));
-    // Redis keeps the lowest 24 bits of the time.
+    // Redis's LRU clock keeps only the low 24 bits of the time.
     let (length, lru) = (stored.bytes.len(), (cx.now.unix() - idle) % (1 << 24));
     Some(Value::status(format!(
         "Value at:0x0 refcount:1 encoding:{encoding} serializedlength:{length} lru:{lru} lru_seconds_idle:{idle}"

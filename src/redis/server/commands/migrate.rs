@@ -4,7 +4,7 @@ use super::super::migrate::Request;
 use super::{Bytes, Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse};
 use crate::base::Dur;
 
-/// The timeout if the argument is 0 or negative.
+/// The timeout used if the `timeout` argument is 0 or negative.
 const DEFAULT_TIMEOUT: Dur = Dur::secs(1);
 
 /// Returns the key positions in a MIGRATE request. Empty if it has both a single key and the KEYS option.

@@ -17,7 +17,7 @@ pub mod replication;
 pub mod transaction;
 pub mod wait;
 
-// The files in this folder import most of these names from here.
+// The submodules import most of these names from here.
 use super::Server;
 use super::command::{Caller, Reply, Spec, clip, lookup, sub};
 use crate::base::Bytes;
@@ -62,7 +62,7 @@ pub(crate) fn wrong_arity(name: &str) -> Reply {
     refuse(format!("wrong number of arguments for '{}' command", name.to_ascii_lowercase()))
 }
 
-/// Returns the argument as C's `%s` prints it, up to the first NUL byte.
+/// Converts an argument to a string, truncating it at the first NUL byte as C's `%s` does.
 pub(crate) fn shown(word: &[u8]) -> String {
     clip(word, usize::MAX)
 }

@@ -81,11 +81,11 @@ const SAMPLES: usize = 160;
 /// redis: slowlog.h SLOWLOG_ENTRY_MAX_ARGC, SLOWLOG_ENTRY_MAX_STRING @7.0.15
 const MOST_WORDS: usize = 32;
 const LONGEST_WORD: usize = 128;
-/// An upper bound on the duration of ordinary commands, in µs. They can reach the slow log only if its threshold is lower.
+/// An upper bound on the duration of ordinary commands, in µs. They are logged as slow only if the threshold is below this.
 const ORDINARY: i64 = 1000;
 
 impl Server {
-    /// Returns whether executed commands have to be passed to [`Server::observe`].
+    /// Returns whether executed commands must be passed to [`Server::observe`].
     #[inline]
     pub(crate) fn is_observed(&self) -> bool {
         !self.sessions.monitors.is_empty()

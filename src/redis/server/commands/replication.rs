@@ -112,7 +112,7 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     None
 }
 
-/// Handles PSYNC FAILOVER, with which the master asks this replica to take over. redis: syncCommand @7.0.15
+/// Handles PSYNC FAILOVER, which the master sends to ask this replica to take over. redis: syncCommand @7.0.15
 fn take_over(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) -> Result<(), Value> {
     cx.emit(Fact::FailoverAsked { replid: shown(id).into() });
     if !s.repl.is_replica() {

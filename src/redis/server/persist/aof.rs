@@ -26,7 +26,7 @@ struct CommandLog {
 }
 
 impl CommandLog {
-    /// Encodes the waiting commands for the file.
+    /// Drains the pending commands and encodes them in AOF format.
     fn take(&mut self) -> DiskWrite {
         let mut out = Vec::new();
         self.waiting.drain(..).for_each(|(db, command)| self.feed.push(&mut out, db, &command, None));
@@ -60,8 +60,8 @@ pub struct Aof {
     has_incremental: bool,
     /// See [`AofImage::offsets`].
     offsets: (i64, Option<i64>),
-    /// Whether `DiskWrite::AofWritten` has reported data that the kernel has not yet written back. While this is set, further
-    /// writes are not reported.
+    /// Whether `DiskWrite::AofWritten` has reported data that the kernel has not yet written back. Further writes are not
+    /// reported while this flag is set.
     dirty: bool,
     /// The file's contents and size at the start of the fsync in progress, if any.
     pub syncing: Option<(Held, u64)>,
@@ -94,7 +94,7 @@ impl Aof {
         self.commands = Some(CommandLog::default());
     }
 
-    /// Whether everything is written and synced.
+    /// Returns whether all commands have been written and fsynced.
     pub(super) fn is_flushed(&self) -> bool {
         self.buffer == 0 && self.known_bytes == self.bytes
     }
@@ -136,7 +136,7 @@ impl Aof {
         [&mut self.written, &mut self.synced].into_iter().chain(self.syncing.as_mut().map(|(held, _)| held))
     }
 
-    /// Trims the journal entries that the file no longer needs. If the journal is too long, replaces it with copies of the
+    /// Trims journal entries that the AOF no longer needs. If the journal has grown too long, replaces it with snapshots of the
     /// dataset.
     fn release(&mut self, db: &mut Databases) {
         if db.remembered() > db.total().0.max(MAX_JOURNAL) {
@@ -212,7 +212,7 @@ impl Server {
         }
     }
 
-    /// Stores the replication offset with the file before a shutdown, in versions that do so.
+    /// Stores the replication offset with the AOF before a shutdown, in versions that support this.
     pub(crate) fn close_aof(&mut self, cx: &mut Cx<'_>) {
         if self.persist.aof.on && cx.rules.replication.aof_keeps_offset {
             self.persist.aof.offsets.1 = Some(self.repl.offset);
@@ -322,7 +322,7 @@ impl Server {
         }
     }
 
-    /// Returns the file's growth in percent if an automatic rewrite is due. redis: serverCron, aofRewriteLimited @7.0.15
+    /// Returns the AOF's growth as a percentage if an automatic rewrite is due. redis: serverCron, aofRewriteLimited @7.0.15
     pub(crate) fn rewrite_due(&self, now: u64) -> Option<u64> {
         let aof = &self.persist.aof;
         let percent = u64::from(self.conf.auto_aof_rewrite_percentage);
@@ -380,7 +380,7 @@ impl Server {
         aof.sequence += 1;
         aof.offsets = (child.history.map_or(self.repl.offset, |(_, offset, _)| offset), None);
         if let Some(log) = &mut aof.commands {
-            // The next commands go to a new file.
+            // Subsequent commands go to a new file.
             log.feed = AofWriter::default();
         }
         aof.incremental += u64::from(aof.on);
@@ -412,7 +412,7 @@ impl Server {
         }
     }
 
-    /// Stops appending to the file. Later changes must not reach it, so it gets its own copy of the dataset.
+    /// Stops appending to the AOF. The file gets its own copy of the dataset, so that later changes do not affect it.
     pub(super) fn stop_aof(&mut self, cx: &mut Cx<'_>) {
         let aof = &mut self.persist.aof;
         aof.on = false;

@@ -30,13 +30,13 @@ enum From {
 }
 
 impl Loading {
-    /// Bytes read so far.
+    /// Returns the number of bytes read so far.
     pub fn read(&self) -> u64 {
         let done = self.time.0 - self.left.0;
         (u128::from(self.bytes) * u128::from(done) / u128::from(self.time.0.max(1))) as u64
     }
 
-    /// Applies a changed `key-load-delay`.
+    /// Recalculates the loading time if `key-load-delay` has changed.
     fn set_delay(&mut self, delay: i64) {
         let Some(data) = self.data.as_ref().filter(|_| delay != self.delay) else { return };
         let keys = data.total().0;
@@ -47,7 +47,7 @@ impl Loading {
 }
 
 impl Server {
-    /// Loads the dataset at startup, from the AOF if it is enabled, else from the RDB file. redis: loadDataFromDisk @7.0.15
+    /// Loads the dataset at startup: from the AOF if enabled, otherwise from the RDB file. redis: loadDataFromDisk @7.0.15
     pub(crate) fn load(&mut self, cx: &mut Cx<'_>, disk: &Disk) {
         if self.conf.appendonly {
             match &disk.aof {
@@ -177,8 +177,8 @@ impl Server {
 
     // ---- data from the master -------------------------------------------------------------------
 
-    /// Starts parsing a diskless transfer. Drops the old data now, unless `transfer.swap` keeps it until the new data is
-    /// complete. redis: readSyncBulkPayload @7.0.15
+    /// Starts parsing a diskless transfer. The old data is dropped now or, with `transfer.swap`, once the new data is complete.
+    /// redis: readSyncBulkPayload @7.0.15
     pub(crate) fn begin_parsing(&mut self, cx: &mut Cx<'_>) {
         self.stop_aof(cx);
         let swap = self.repl.transfer.swap;
@@ -187,7 +187,7 @@ impl Server {
             self.db = Databases::default();
         }
         cx.emit(Fact::SyncLoading);
-        // The old data may only be served if it has the same replication history.
+        // Only serve the old data if it has the same replication history as the incoming data.
         let swap = swap && self.repl.expected.is_some_and(|h| h.replid == self.repl.replid);
         let (since, time, from) = (cx.now.unix(), Dur::ZERO, From::Master);
         let loading = Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
@@ -199,7 +199,7 @@ impl Server {
     pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
         let (_, bytes) = data.total();
         if parsed {
-            // The data was parsed as it arrived, so only a configured delay adds any time.
+            // The data was parsed as it arrived, so the only remaining time is `key-load-delay`.
             if let Some(l) = &mut self.persist.loading {
                 (l.data, l.bytes, l.time, l.left) = (Some(data), bytes, Dur::us(1), Dur::us(1));
                 l.set_delay(self.conf.key_load_delay);

@@ -1,6 +1,6 @@
-//! Persistence: RDB files (`rdb`), the append-only file (`aof`), loading (`load`), and the child process that saves.
+//! Persistence: RDB files (`rdb`), the append-only file (`aof`), loading (`load`), and the background save child process.
 //!
-//! The server reaches the disk only through effects. The world decides what survives a crash.
+//! The server accesses the disk only through effects. The simulated world decides what survives a crash.
 
 pub mod aof;
 mod load;
@@ -15,7 +15,7 @@ use crate::redis::repl::{master::Job, part_len};
 use crate::redis::{ABORTED, Cx, Databases, Effect, Message, Rdb, ReplId, Timer, request::Command};
 use crate::trace::Fact;
 
-/// Minimum interval in seconds between a replica's disk error log lines.
+/// Minimum interval, in seconds, at which a replica logs disk errors.
 const DISK_ERROR_LOG_INTERVAL: u64 = 10;
 /// Size of a memory page in bytes. Copy-on-write copies whole pages.
 const PAGE: u64 = 4096;
@@ -110,8 +110,8 @@ impl Server {
         Arc::new(self.db.snapshot())
     }
 
-    /// Handles the child's timer, which fires when the child has finished its work, or when the next part of a diskless transfer
-    /// is due. redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
+    /// Handles the child process's timer, which fires when the child finishes or the next chunk of a diskless transfer is due.
+    /// redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
     pub(super) fn child_step(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
         let Some(child) = self.persist.child.as_mut().filter(|c| c.ended.is_none()) else { return };
@@ -177,7 +177,7 @@ impl Server {
         (self.dirty.saturating_sub(child.dirty) * PAGE).min(child.bytes)
     }
 
-    /// Kills the running child process if it is doing this job. redis: killRDBChild @7.0.15
+    /// Kills the child process if it is running `job`. redis: killRDBChild @7.0.15
     pub(super) fn kill_child(&mut self, job: Job) {
         if let Some(c) = self.persist.child.as_mut().filter(|c| c.job == job && c.ended.is_none()) {
             c.ended = Some(false);
@@ -209,7 +209,7 @@ impl Server {
         self.flush_aof(cx, false);
     }
 
-    /// Returns when [`Server::persist_cron`] is next due, in ms: 0 for every run, or `u64::MAX` for never.
+    /// Returns the time in ms at which [`Server::persist_cron`] is next due. 0 means on every run, and `u64::MAX` means never.
     pub(super) fn persist_due(&self) -> u64 {
         let Persist { child, scheduled, aof, .. } = &self.persist;
         let flushes = aof.on && !aof.is_flushed();
@@ -243,7 +243,7 @@ impl Server {
         }
     }
 
-    /// Kills the child process if its dump is only for replicas and all of them have disconnected.
+    /// Kills the child process if it is saving only for replicas and they have all disconnected.
     ///
     /// redis: freeClient, rdbPipeWriteHandlerConnRemoved @7.0.15
     pub(super) fn child_without_replicas(&mut self) {
@@ -267,8 +267,8 @@ impl Server {
         c.job == Job::Sockets && c.sent > 0 && now.saturating_sub(c.moved) > timeout
     }
 
-    /// Returns the replication id, offset and selected database of the current data, or `None` if no replica could continue
-    /// from them.
+    /// Returns the replication id, offset and selected database of the current dataset, or `None` if they could not be used for
+    /// a partial resynchronisation.
     ///
     /// redis: rdbPopulateSaveInfo @7.0.15
     pub(super) fn history(&self) -> Option<(ReplId, i64, u32)> {
@@ -305,8 +305,8 @@ impl Server {
         false
     }
 
-    /// Returns the error for writes and PING after a failed write to the append-only file or, with
-    /// `stop-writes-on-bgsave-error`, after a failed RDB save.
+    /// Returns the error that writes and PING get after an AOF write has failed, or after an RDB save has failed with
+    /// `stop-writes-on-bgsave-error` enabled.
     ///
     /// redis: writeCommandsDeniedByDiskError, writeCommandsGetDiskErrorMessage @7.0.15
     pub(crate) fn disk_error(&self) -> Option<&'static str> {

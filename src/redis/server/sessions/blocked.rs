@@ -9,7 +9,7 @@ use crate::slot::key_slot;
 #[derive(Clone, Debug)]
 pub struct ReplicaWait {
     pub conn: ConnId,
-    /// The deadline in ms. 0 if there is no timeout.
+    /// The deadline in ms, or 0 if there is no timeout.
     pub deadline_ms: u64,
     pub replicas: i64,
     pub offset: i64,
@@ -20,7 +20,7 @@ pub struct ReplicaWait {
 impl Server {
     // ---- BLPOP and similar commands -------------------------------------------------------------
 
-    /// Blocks a client until one of the keys has an element for it.
+    /// Blocks a client until one of `keys` has an element to pop.
     pub(crate) fn wait_for(&mut self, conn: ConnId, keys: &[Bytes], deadline_ms: u64, want: Pop) {
         if let Some(client) = self.sessions.clients.get_mut(&conn) {
             client.blocked = true;
@@ -52,7 +52,7 @@ impl Server {
                 let Some(conn) = self.sessions.key_waits.first(db, &key, kind) else { break };
                 self.hand_over(cx, conn, &key);
             }
-            // `peek` deletes an expired key, and replicas must delete it, too.
+            // `peek` may have deleted an expired key, so propagate the deletion to the replicas.
             self.propagate_pending(true);
         }
         self.db.select(0);
@@ -95,7 +95,7 @@ impl Server {
 
     // ---- pauses ---------------------------------------------------------------------------------
 
-    /// Holds a command back until the pause ends. redis: blockClient BLOCKED_POSTPONE @7.0.15
+    /// Postpones a command until the pause ends. redis: blockClient BLOCKED_POSTPONE @7.0.15
     pub(crate) fn postpone(&mut self, conn: ConnId, args: &Command) {
         if let Some(client) = self.client_mut(conn) {
             client.blocked = true;
@@ -123,7 +123,7 @@ impl Server {
 
     // ---- WAIT -----------------------------------------------------------------------------------
 
-    /// The number of online replicas that have acknowledged this offset. redis: replicationCountAcksByOffset @7.0.15
+    /// Counts the online replicas that have acknowledged `offset`. redis: replicationCountAcksByOffset @7.0.15
     pub(crate) fn acks(&self, offset: i64) -> i64 {
         let replicas = self.repl.replicas.iter();
         replicas.filter(|r| r.state.is_online() && r.ack_offset >= offset).count() as i64
@@ -155,7 +155,8 @@ impl Server {
         }
     }
 
-    /// Unblocks a client as if it had timed out, or with an error. Returns false if it is not blocked on replicas or keys.
+    /// Unblocks a client with a timeout reply or, if `error` is set, an error. Returns false if the client is not waiting for
+    /// replicas or keys.
     ///
     /// redis: replyToBlockedClientTimedOut @7.0.15
     pub(crate) fn unblock_early(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: bool) -> bool {
@@ -177,7 +178,7 @@ impl Server {
         self.sessions.key_waits.remove(conn);
         self.reply(cx, conn, answer);
         if let Some(client) = self.client_mut(conn) {
-            // ASKING applies until the command has finished.
+            // The blocked command has now finished, so ASKING no longer applies.
             client.asking = false;
         }
         self.unblock(conn);
@@ -191,7 +192,7 @@ impl Server {
         }
     }
 
-    /// Runs the commands that clients sent while they were blocked, once they are unblocked.
+    /// Runs the commands that newly unblocked clients sent while they were blocked.
     ///
     /// redis: processUnblockedClients @7.0.15
     pub(crate) fn resume_unblocked(&mut self, cx: &mut Cx<'_>) {
@@ -212,8 +213,8 @@ impl Server {
         self.sessions.unblocked.clear();
     }
 
-    /// Disconnects blocked clients when the server becomes a replica. Some versions instead redirect clients blocked on keys
-    /// that this cluster node no longer serves.
+    /// Disconnects blocked clients when the server becomes a replica. In cluster mode, some versions instead redirect clients
+    /// that are blocked on keys this node no longer serves.
     ///
     /// redis: disconnectAllBlockedClients @7.0.15
     pub(crate) fn disconnect_blocked(&mut self, cx: &mut Cx<'_>) {

@@ -33,7 +33,7 @@ pub struct Client {
     pub(crate) debugs_scripts: bool,
     pub readonly: bool,
     pub asking: bool,
-    /// Whether the client sent the password, or did not need one when it connected.
+    /// Whether the client has authenticated, or no password was required when it connected.
     pub authenticated: bool,
     /// The ACL user. `None` means the default user.
     pub user: Option<Arc<str>>,

@@ -11,7 +11,7 @@ use crate::trace::ConnId;
 pub struct KeyWait {
     pub db: u32,
     pub keys: Vec<Bytes>,
-    /// The deadline in ms. 0 if there is no timeout.
+    /// The deadline in ms, or 0 if there is no timeout.
     pub deadline_ms: u64,
     pub want: Pop,
 }
@@ -30,7 +30,7 @@ struct Queue {
 #[derive(Clone, Debug, Default)]
 pub struct KeyWaits {
     clients: BTreeMap<ConnId, KeyWait>,
-    /// The queue of blocked clients for each key, keyed by database.
+    /// The queues of blocked clients, keyed by database and then by key.
     queues: BTreeMap<u32, Trie<Queue>>,
     /// Keys with new elements, in the order in which the elements arrived.
     ready: VecDeque<(u32, Bytes)>,
@@ -71,7 +71,7 @@ impl KeyWaits {
                 queues.insert(key.clone(), Queue::default());
             }
             let queue = queues.get_mut(&key).expect("it is there");
-            // The command may name a key twice.
+            // Don't queue the client twice if the command repeats a key.
             if queue.conns.back() != Some(&conn) {
                 queue.conns.push_back(conn);
                 named.push(key);
@@ -127,7 +127,7 @@ impl KeyWaits {
         Some((db, key))
     }
 
-    /// Returns the longest-waiting client blocked on `key` that wants a value of this type.
+    /// Returns the longest-waiting client that is blocked on `key` and can pop from a value of type `kind`.
     pub fn first(&self, db: u32, key: &[u8], kind: Kind) -> Option<ConnId> {
         let queue = self.queues.get(&db)?.get(key)?;
         let fits = |conn: &ConnId| self.clients.get(conn).is_some_and(|w| w.want.kind == kind);

@@ -36,18 +36,18 @@ pub struct Sessions {
     /// Clients blocked by BLPOP and similar commands.
     pub(crate) key_waits: KeyWaits,
     pub(crate) tracking: Tracking,
-    /// The clients watching each key, keyed by database and key.
+    /// The watching clients for each (database, key) pair.
     pub(crate) watchers: BTreeMap<(u32, Bytes), Vec<ConnId>>,
     /// Clients with CLIENT REPLY OFF or SKIP.
     pub(crate) mutes: Vec<(ConnId, Mute)>,
-    /// The connection to close after the reply to the current command.
+    /// The connection to close once the current command's reply has been sent.
     pub(crate) closing: Option<ConnId>,
-    /// MONITOR lines to send to the client of the current command after its reply.
+    /// MONITOR lines for the current client, held back until its reply has been sent.
     pub(crate) after_reply: Vec<Value>,
     pub clients: Clients,
     pub(crate) pubsub: PubSub,
     pub(crate) monitors: Vec<ConnId>,
-    /// Commands that are held back until a pause ends.
+    /// Commands postponed until a pause ends.
     pub(crate) postponed: Vec<(ConnId, Command)>,
     /// Error replies forced by the scenario, keyed by command name.
     pub(crate) forced_errors: BTreeMap<String, String>,
@@ -88,7 +88,7 @@ impl Server {
         self.sessions.clients.get_mut(&conn)
     }
 
-    /// Runs after each client command, once its reply is on its way. redis: processCommand, resetClient @7.0.15
+    /// Runs after each client command, once its reply has been queued. redis: processCommand, resetClient @7.0.15
     pub(super) fn after_command(&mut self, cx: &mut Cx<'_>, conn: ConnId, name: &[u8]) {
         for line in self.sessions.after_reply.drain(..) {
             cx.send(conn, Message::Reply(line));

@@ -157,7 +157,7 @@ impl Server {
             let Some(client) = self.client_mut(conn) else { continue };
             if let Some(w) = client.watched.iter_mut().find(|w| w.db == db && w.key == key && w.expired) {
                 if !here {
-                    // The key had expired before WATCH, so its deletion is not a change.
+                    // The key had already expired at the time of WATCH, so deleting it does not count as a change.
                     w.expired = false;
                     continue;
                 }

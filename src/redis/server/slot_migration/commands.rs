@@ -1,4 +1,4 @@
-//! Slot migration commands that are common to Redis and Valkey, or dispatch to one of them.
+//! Slot migration commands that Redis and Valkey share, or that dispatch to the Redis or Valkey implementation.
 
 use super::{Caller, Command, ConnId, Cx, Reply, Server, SlotMigrations, redis, valkey};
 
@@ -29,8 +29,8 @@ impl Server {
         knows
     }
 
-    /// Returns an error if a migration prevents CLUSTER SETSLOT. In Valkey, any unfinished migration does. In Redis, only a
-    /// migration of this slot does, or a pending deletion of its keys.
+    /// Returns an error if a migration conflicts with CLUSTER SETSLOT. In Valkey, any unfinished migration conflicts. In Redis,
+    /// only a migration of this slot or a pending deletion of its keys conflicts.
     ///
     /// valkey: clusterParseSetSlotCommand @9.1
     /// redis: clusterCommandSpecial @8.4

@@ -17,13 +17,13 @@ pub(super) struct SlotCopy {
     commands: Arc<[(u32, Command)]>,
     next: usize,
     keys: u64,
-    /// The size of all commands, in bytes.
+    /// The total size of the snapshot's commands, in bytes.
     bytes: u64,
     end: Command,
 }
 
 impl Server {
-    /// Forks a child that sends the keys in `slots` over `conn`, and then the command `end`. Returns the number of keys.
+    /// Forks a child that sends the keys in `slots` over `conn`, followed by the `end` command. Returns the number of keys.
     pub(super) fn start_slot_copy(
         &mut self,
         cx: &mut Cx<'_>,
@@ -68,7 +68,7 @@ impl Server {
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, vec![copy.conn]));
     }
 
-    /// Closes a connection of a migration, unless it is [`ConnId::NONE`].
+    /// Closes a migration connection. Does nothing for [`ConnId::NONE`].
     pub(super) fn close_migration_conn(&mut self, cx: &mut Cx<'_>, conn: ConnId) {
         if conn.is_some() {
             self.stop_slot_copy(conn);

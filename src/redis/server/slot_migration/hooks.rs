@@ -1,5 +1,5 @@
-//! Hooks that the rest of the server calls: on events on migration connections, after each event loop iteration, and when the
-//! role or the dataset changes.
+//! Slot migration hooks. The server calls them for events on migration connections, after each event loop iteration, and when
+//! its role or dataset changes.
 
 use super::{ConnId, Cx, Message, Server, SlotMigrations};
 
@@ -93,7 +93,8 @@ impl Server {
         }
     }
 
-    /// Cleans up migrations that were in progress when the newly loaded data was saved. Replicas leave this to their master.
+    /// After loading a dataset, cleans up migrations that were in progress when it was saved. Replicas leave this to their
+    /// master.
     pub(crate) fn slot_migrations_after_load(&mut self, cx: &mut Cx<'_>) {
         match cx.release().valkey {
             true => self.jobs_after_load(cx),
@@ -103,7 +104,8 @@ impl Server {
         self.slot_migrations.under_way |= !self.slot_migrations.is_idle();
     }
 
-    /// Handles the loss of a slot. Returns false if no migration exported it, in which case the caller must delete its keys.
+    /// Handles the loss of a slot. Returns false if no migration exported the slot, in which case the caller must delete its
+    /// keys.
     pub(crate) fn delete_exported_slot(&mut self, slot: u16) -> bool {
         self.delete_exported_by_job(slot)
             || self.slot_migrations.task.as_ref().is_some_and(|task| task.exports(slot))

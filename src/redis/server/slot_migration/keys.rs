@@ -4,7 +4,7 @@ use super::{Bytes, Command};
 use crate::redis::data::keyspace::{Databases, Object};
 use crate::slot::SlotSet;
 
-/// Maximum number of elements in a command. redis: server.h AOF_REWRITE_ITEMS_PER_CMD @7.0.15
+/// Maximum number of elements per command. redis: server.h AOF_REWRITE_ITEMS_PER_CMD @7.0.15
 const ITEMS_PER_COMMAND: usize = 64;
 
 /// Returns the number of keys in the slots, and the commands that recreate them, each with its database.

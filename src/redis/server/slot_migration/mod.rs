@@ -52,7 +52,7 @@ use crate::redis::{Addr, Cx, Message, data::keyspace::Keyspace, repl::stream::St
 use crate::slot::{SlotSet, key_slot};
 use crate::trace::{ConnId, NodeId};
 
-/// The `tag` of inputs from connections for slot migrations.
+/// The `tag` that identifies inputs from slot migration connections.
 pub(super) const SLOTS_TAG: u32 = 0x0200_0000;
 
 /// Size of a client's static reply buffer in bytes. redis: server.h PROTO_REPLY_CHUNK_BYTES @7.0.15
@@ -67,11 +67,11 @@ pub(super) struct SlotMigrations {
     copy: Option<SlotCopy>,
     /// A Valkey server's migration jobs, newest first.
     jobs: Vec<Job>,
-    /// Flags of `bus::todo` for newly claimed slots, to be handled in the next event loop iteration.
+    /// The `bus::todo` flags for newly claimed slots, deferred until the next event loop iteration.
     pending_todo: u8,
-    /// The current migration of a Redis server.
+    /// The current migration (Redis only).
     task: Option<Box<Task>>,
-    /// The finished migrations of a Redis server.
+    /// Finished migrations (Redis only).
     archive: Vec<Task>,
     /// Slots whose keys will be deleted as soon as writes are no longer paused.
     trims: Vec<Ranges>,
@@ -126,7 +126,7 @@ fn owner_of(s: &Server, ranges: &Ranges) -> Option<NodeId> {
 }
 
 impl Server {
-    /// Queues an executed write for the target that is importing its slot.
+    /// Queues an executed write for the migration target if the write's slot is being exported.
     pub(super) fn feed_slot_migrations(&mut self, db: u32, command: &Command) {
         let Some(spec) = command.first().and_then(|name| lookup(name)) else { return };
         let Some(slot) = spec.keys_of(command).next().map(|key| key_slot(key)) else { return };
@@ -166,7 +166,8 @@ impl Server {
         });
     }
 
-    /// Deletes the keys in those `slots` that this node does not own, here and on the replicas. Returns the number deleted.
+    /// Deletes the keys in any of `slots` that this node does not own, and replicates the deletions. Returns the number
+    /// deleted.
     fn delete_foreign_keys(&mut self, slots: &SlotSet) -> u32 {
         let me = self.bus.as_ref().map(|bus| bus.me().id);
         let foreign = |slot: &u16| self.bus.as_ref().and_then(|bus| bus.owners.get(*slot)) != me;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::base::Bytes;
 use crate::slot::SlotSet;
 
-/// Slot ranges that do not overlap.
+/// Non-overlapping slot ranges.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ranges {
     pub list: Arc<[(u16, u16)]>,
@@ -22,7 +22,7 @@ impl Ranges {
         Ranges { text: text.join(" ").into(), list: list.into(), slots: Arc::new(slots) }
     }
 
-    /// The ranges of a slot set, in ascending order.
+    /// Converts a slot set to ranges in ascending order.
     pub fn of(slots: &SlotSet) -> Ranges {
         Ranges::new(slots.ranges().into_iter().map(|range| (*range.start(), *range.end())).collect())
     }

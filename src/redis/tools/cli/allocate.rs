@@ -9,13 +9,13 @@ use crate::slot::{SLOTS, SlotSet};
 /// A layout under construction. Nodes are identified by their index in [`Tool::list`].
 struct Layout {
     ips: Vec<Ipv4Addr>,
-    /// For each node, the master that it will replicate. `None` for masters.
+    /// Nodes that will become replicas but have not been assigned a master yet.
     master: Vec<Option<usize>>,
-    /// The future replicas that have no master yet.
+    /// Nodes that will become replicas but have not been assigned a master yet.
     left: VecDeque<usize>,
 }
 
-/// A node: its shard, the IP address of its host, whether it is a replica, and its index.
+/// A node, as (shard, host IP address, is replica, node index).
 type Member = (usize, u32, bool, usize);
 
 /// Assigns roles and slots to all nodes and prints them. Prints an error and returns false if there are too few nodes.
@@ -132,8 +132,8 @@ impl Layout {
         t.println(cx, ">>> Trying to optimize slaves allocation for anti-affinity");
         let mut rng: Rng = cx.stream("anti-affinity");
         let replicas: Vec<usize> = (0..self.ips.len()).filter(|&i| self.master[i].is_some()).collect();
-        // If all nodes are on one host, no swap can improve the score and the loop merely shuffles, so fewer steps suffice. The
-        // step count must be even, as in Redis, because its parity decides which half of the permutations is reachable.
+        // If all nodes are on one host, no swap can improve the score and the loop only shuffles, so fewer steps suffice. Keep
+        // the count even, as Redis does, because its parity determines which permutations are reachable.
         let one_host = self.ips.iter().all(|ip| *ip == self.ips[0]);
         let steps = if one_host { 10 } else { 500 } * self.ips.len();
         for _ in 0..steps.min(4000) {

@@ -1,4 +1,4 @@
-//! `backup`: saves a dump file of each master, and the layout as JSON.
+//! `backup`: saves an RDB dump from each master, and the cluster layout as JSON.
 
 use super::{Cx, Event, Flow, Tool};
 use crate::base::address;
@@ -16,7 +16,7 @@ pub(super) struct Backup {
     dir: String,
     /// Index in [`Tool::list`] of the master that is sending its data.
     at: Option<usize>,
-    /// Number of errors that the check found.
+    /// Number of errors found by the cluster check.
     errors: usize,
     /// The JSON for each node processed so far.
     nodes: Vec<String>,
@@ -36,7 +36,7 @@ impl Backup {
         self.next(t, cx, 0)
     }
 
-    /// Adds the JSON of all nodes up to the next master, and requests that master's data.
+    /// Appends the JSON for each node up to the next master, then requests that master's dump.
     fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, from: usize) -> Flow {
         for i in from..t.list.len() {
             let node = t.list[i];

@@ -43,7 +43,8 @@ impl ShowInfo {
     }
 }
 
-/// Checks that all nodes agree, that no slot is open, and that each slot has an owner. `fix` also repairs these problems.
+/// Checks that all nodes agree on the slot configuration, that no slot is open, and that every slot has an owner. `fix` also
+/// repairs any problems found.
 ///
 /// The result is stored in [`Tool::ok`].
 ///
@@ -77,7 +78,7 @@ enum At {
 }
 
 impl Check {
-    /// Creates the check for subcommands other than `check` and `fix`.
+    /// Creates a check to run as part of a subcommand other than `check` or `fix`.
     pub fn new(quiet: bool) -> Check {
         Check { quiet, result: true, ..Check::default() }
     }

@@ -99,7 +99,7 @@ impl Create {
             let master = t.nodes[node].replicate.clone().unwrap_or_default();
             return Flow::ask(node, format!("CLUSTER REPLICATE {master}"));
         }
-        // Loading the cluster opens new connections to all nodes but the first.
+        // Loading the cluster reconnects to every node except the first, so close the old connections.
         for i in 1..t.list.len() {
             t.disconnect(cx, t.list[i]);
         }

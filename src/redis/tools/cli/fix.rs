@@ -3,7 +3,7 @@
 use super::move_slot::{DelSlot, MostKeys, MoveOptions, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool};
 
-/// Closes one open slot, in the cases that redis-cli can handle. redis: redis-cli.c clusterManagerFixOpenSlot @7.0.15
+/// Closes one open slot, if it falls under a case that redis-cli handles. redis: redis-cli.c clusterManagerFixOpenSlot @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixOpen {
     slot: u16,
@@ -17,7 +17,7 @@ pub(super) struct FixOpen {
     /// The addresses of the migrating nodes and of the importing nodes, formatted for output.
     states: [String; 2],
     owner: Option<usize>,
-    /// In case 3, the importing node that the migrating node names as its target, and that will receive the slot.
+    /// The node that will receive the slot in case 3: the migrating node's target, if it is importing the slot.
     target: Option<usize>,
 }
 
@@ -35,7 +35,7 @@ enum At {
     MigratingKeys,
 }
 
-/// Prints an error and returns true if masters are unreachable, unless `--cluster-fix-with-unreachable-masters` is set.
+/// Prints an error and returns true if any master is unreachable, unless `--cluster-fix-with-unreachable-masters` is set.
 ///
 /// redis: redis-cli.c CLUSTER_MANAGER_CMD_FLAG_FIX_WITH_UNREACHABLE_MASTERS @7.0.15
 pub(super) fn refuses_unreachable(t: &mut Tool, cx: &mut Cx<'_>, what: &str) -> bool {
@@ -128,8 +128,8 @@ impl FixOpen {
         }
     }
 
-    /// Collects the slot's owners. The other masters are asked whether they have keys in it, because any that do count as
-    /// owners too.
+    /// Collects the slot's owners. Any master with keys in the slot also counts as an owner, so the others are queried for
+    /// keys.
     fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             if !t.nodes[node].slots.contains(self.slot) {
@@ -146,7 +146,7 @@ impl FixOpen {
         self.next_state(t, cx)
     }
 
-    /// Collects the nodes with the slot in migrating or importing state. A node that only has keys counts as importing.
+    /// Collects the nodes that are migrating or importing the slot. A node that merely has keys in it counts as importing.
     fn next_state(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             let has = |list: &[(u16, String)]| list.iter().any(|(slot, _)| *slot == self.slot);
@@ -190,7 +190,7 @@ impl FixOpen {
         Flow::Again(vec![SetSlot::stable(owner, slot).into(), SetOwner::new(owner, slot, false).into()])
     }
 
-    /// Reduces the slot to a single owner. The other owners give it up and mark it as importing.
+    /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
     fn make_single(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         let (slot, owner) = (self.slot, self.owner.unwrap_or_default());
         self.at = At::Single;
@@ -248,8 +248,8 @@ impl FixOpen {
         Flow::Then(steps)
     }
 
-    /// Case 3: one node is migrating the slot, and several are importing it but have no keys in it. Moves the slot to the
-    /// migrating node's target if that is one of the importing nodes, and otherwise closes the slot on all of them.
+    /// Case 3: one node is migrating the slot, and several are importing it but have no keys in it. If the migration's target
+    /// is one of the importing nodes, moves the slot there. Otherwise closes the slot on all nodes involved.
     fn next_importing(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if let Some(&node) = self.importing.get(self.asked) {
             return Flow::count_keys(node, self.slot);

@@ -27,7 +27,7 @@ pub struct Options {
     /// Whether the first nodes become masters, regardless of their hosts. redis-cli has no such option.
     pub masters_first: bool,
     pub master_id: Option<String>,
-    /// The password in REDISCLI_AUTH.
+    /// The password from the REDISCLI_AUTH environment variable.
     pub password: Option<String>,
     pub from: Option<String>,
     pub to: Option<String>,
@@ -66,11 +66,11 @@ const NAMES: &str =
     "create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout, backup";
 
 impl Line {
-    /// Parses the arguments of redis-cli. The error is redis-cli's own message, or says what is unsupported.
+    /// Parses a redis-cli command line. On failure, returns redis-cli's own error message or says which feature is unsupported.
     ///
     /// redis: redis-cli.c parseOptions, validateClusterManagerCommand, getClusterHostFromCmdArgs @7.0.15
     ///
-    /// deviates: `reshard` requires options for slots, source and target, where redis-cli prompts for them. Passwords, TLS,
+    /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts for them. Passwords, TLS,
     /// hostnames and `import` are not modelled.
     pub fn parse(words: &[String]) -> Result<Line, String> {
         let mut name = None;

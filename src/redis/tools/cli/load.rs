@@ -1,15 +1,15 @@
-//! Loading the nodes of a cluster, and checking whether they agree about slots.
+//! Loads a cluster's nodes and checks whether they agree on slot ownership.
 
 use super::node::{Node, signature};
 use super::{Addr, Cx, Dur, Event, Flow, Step, Tool, Value};
 use crate::text::{NodeFlags, parse_nodes};
 
-/// Delay before the first check for agreement, so that the nodes have time to start joining.
+/// Delay before the first consistency check, which gives the nodes time to start joining.
 const BEFORE_JOIN: Dur = Dur::secs(1);
-/// Interval at which the nodes are polled for agreement.
+/// Interval between consistency checks while the nodes are joining.
 const JOIN_POLL: Dur = Dur::secs(1);
 
-/// Returns the value of a field of an INFO reply. redis: redis-cli.c getInfoField @7.0.15
+/// Looks up a field in an INFO reply. redis: redis-cli.c getInfoField @7.0.15
 pub(super) fn field<'a>(info: &'a str, name: &str) -> Option<&'a str> {
     // The first line is a heading, so each field follows a newline.
     let begin = ["\n", name, ":"].concat();
@@ -21,7 +21,7 @@ fn text_of(value: &Value) -> &str {
     value.as_str().unwrap_or("")
 }
 
-/// Loads the cluster's layout starting from one node: connects to every node that it knows and asks each for its own state.
+/// Loads the cluster layout from a seed node, by connecting to every node that the seed knows and querying its state.
 /// redis: redis-cli.c clusterManagerLoadInfoFromNode @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Load {
@@ -37,7 +37,7 @@ enum At {
     Nodes,
     /// Connecting to the node at this index of `friends`.
     Friend(usize),
-    /// Waiting for the reply to CLUSTER NODES from the node at this index.
+    /// Waiting for the CLUSTER NODES reply from the node at this index of `friends`.
     FriendNodes(usize),
 }
 
@@ -122,7 +122,7 @@ impl Load {
     }
 }
 
-/// Returns the message of redis-cli for a connection that failed. redis: redis-cli.c clusterManagerNodeConnect @7.0.15
+/// Returns redis-cli's error message for a failed connection. redis: redis-cli.c clusterManagerNodeConnect @7.0.15
 pub fn no_connection(addr: Addr, error: &str) -> String {
     format!("Could not connect to Redis at {addr}: {error}")
 }

@@ -112,7 +112,7 @@ impl AddNode {
         }
     }
 
-    /// Chooses a master if the new node is to be a replica. Returns false if it finds none.
+    /// Chooses a master if the new node is being added as a replica. Returns false if no master is found.
     fn choose_master(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> bool {
         if !t.options.slave {
             return true;

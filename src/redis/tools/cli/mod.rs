@@ -67,7 +67,7 @@ pub struct Admin {
     /// The parsed command line, or the error to print.
     line: Result<Line, String>,
     tool: Tool,
-    /// The stack of remaining steps, with the next one last.
+    /// The stack of remaining steps. The next step to run is at the end.
     script: Vec<Step>,
     waiting: Option<(Step, Wait)>,
     /// Whether to retry refused connections, because nodes may still be starting.
@@ -186,7 +186,7 @@ impl Admin {
         self.waiting = Some((step, Wait::Connection(node, conn)));
     }
 
-    /// Runs steps until one has to wait.
+    /// Runs steps until one of them blocks.
     fn go(&mut self, cx: &mut Cx<'_>, mut step: Step, mut event: Event) {
         let wait = loop {
             let flow = step.run(&mut self.tool, cx, event);

@@ -27,7 +27,7 @@ pub(super) struct SetSlot {
 enum OnError {
     #[default]
     Fail,
-    /// Fails on any error except one saying that the node is a replica, because the source may have become one.
+    /// Fails on any error except one reporting that the node is a replica, because the source may have turned into a replica.
     FailUnlessReplica,
     GoOn,
 }
@@ -73,8 +73,8 @@ impl SetSlot {
     }
 }
 
-/// Asks a node who owns a slot, and stores the owner in [`Tool::found`] if there is one. If the reply is an error, prints it
-/// and sets [`Tool::ok`] to false. redis: redis-cli.c clusterManagerGetSlotOwner @7.0.15
+/// Asks a node who owns a slot, and stores the owner, if any, in [`Tool::found`]. On an error reply, prints the error and sets
+/// [`Tool::ok`] to false. redis: redis-cli.c clusterManagerGetSlotOwner @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct OwnerOf {
     pub node: usize,
@@ -105,7 +105,8 @@ impl OwnerOf {
     }
 }
 
-/// Sends `CLUSTER DELSLOTS slot`. Also succeeds if the slot has no owner. redis: redis-cli.c clusterManagerDelSlot @7.0.15
+/// Sends `CLUSTER DELSLOTS slot`. Errors are ignored if the slot is unassigned. redis: redis-cli.c clusterManagerDelSlot
+/// @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct DelSlot {
     node: usize,
@@ -229,11 +230,11 @@ pub(super) struct MoveOptions {
     /// Whether to update the tool's own record of the two nodes' slots.
     pub update: bool,
     pub quiet: bool,
-    /// Whether to store errors in [`Tool::error`], for the caller's message.
+    /// Whether to store errors in [`Tool::error`], so that the caller can report them.
     pub keep_error: bool,
 }
 
-/// Moves a slot with its keys. redis: redis-cli.c clusterManagerMoveSlot @7.0.15
+/// Moves a slot and its keys to another node. redis: redis-cli.c clusterManagerMoveSlot @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct MoveSlot {
     pub source: usize,
@@ -458,7 +459,7 @@ impl MigrateKeys {
         self.again(t, true)
     }
 
-    /// Returns a command that ends with the keys of the current batch.
+    /// Builds a command from `words` followed by the keys in the current batch.
     fn with_keys(&self, words: &[&str]) -> Command {
         request(words).iter().chain(&self.keys).cloned().collect()
     }

@@ -1,6 +1,6 @@
-//! Atomic slot migration: the servers move a set of slots in one operation.
+//! Atomic slot migration, in which the servers move a set of slots in one operation.
 //!
-//! The tool starts it with a command to the source in Valkey, or to the target in Redis, and polls until it is done.
+//! The tool sends the initial command to the source (Valkey) or the target (Redis), then polls until the migration finishes.
 
 use super::{Cx, Dur, Event, Flow, Tool, Value};
 use crate::slot::SlotSet;

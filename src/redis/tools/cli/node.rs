@@ -11,7 +11,7 @@ pub(super) struct Node {
     pub addr: Addr,
     pub cport: u16,
     pub conn: Option<ConnId>,
-    /// Empty until the node is loaded.
+    /// The node id. Empty until the node has been loaded.
     pub id: String,
     pub flags: NodeFlags,
     /// Whether this node has ever been a replica. redis-cli never resets this.
@@ -23,7 +23,7 @@ pub(super) struct Node {
     pub slots: SlotSet,
     /// Number of slots when the node was loaded, or when `create` assigned them. Not updated when slots are moved.
     pub slots_count: u16,
-    /// The migrating slots (and below, the importing ones), each with the other node's id, in CLUSTER NODES order.
+    /// Migrating slots, each with the other node's id, in CLUSTER NODES order. `importing` has the same format.
     pub migrating: Vec<(u16, String)>,
     pub importing: Vec<(u16, String)>,
     pub epoch: u64,
@@ -71,12 +71,12 @@ impl Node {
         self.dirty = false;
     }
 
-    /// Returns whether the node has never been a replica and is not going to be one.
+    /// Returns whether the node has never been a replica and has not been assigned a master.
     pub fn is_master(&self) -> bool {
         !self.slave && self.replicate.is_none()
     }
 
-    /// Returns the address in a line of CLUSTER NODES, if it is complete.
+    /// Returns the address from a CLUSTER NODES line, or `None` if the IP address or port is missing.
     pub fn address_in(line: &NodeLine) -> Option<Addr> {
         let ip = address::read(&line.ip)?;
         (line.port != 0).then_some(Addr { ip, port: line.port })

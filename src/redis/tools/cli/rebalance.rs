@@ -96,7 +96,7 @@ impl Rebalance {
                 _ => threshold.is_below(100 * u64::from(node.balance.unsigned_abs()), has as u64),
             };
         }
-        // Because of rounding, some slots are left over. Masters without a surplus get one more each.
+        // Rounding leaves some slots unallocated. Distribute them round-robin among the masters without a surplus.
         while over && total > 0 && self.nodes.iter().any(|&n| t.nodes[n].balance <= 0) {
             for &n in &self.nodes {
                 if t.nodes[n].balance <= 0 && total > 0 {

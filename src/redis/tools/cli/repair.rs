@@ -1,4 +1,4 @@
-//! The parts of `redis-cli --cluster fix` for slots without an owner and for slots with several owners.
+//! The parts of `redis-cli --cluster fix` that repair uncovered slots and slots with multiple owners.
 
 use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool, fix::refuses_unreachable, node::ranges};
@@ -157,8 +157,8 @@ impl FixCoverage {
         let mut steps: Vec<Step> = Vec::new();
         for &node in holders.iter().filter(|&&n| n != target) {
             steps.push(SetSlot::new(node, slot, "NODE", target).into());
-            // This node no longer owns the slot but still holds its keys. In importing state, it accepts MIGRATE instead of
-            // redirecting it.
+            // This node no longer owns the slot but still holds its keys. Mark the slot as importing, so that the node executes
+            // MIGRATE instead of redirecting it.
             steps.push(SetSlot::new(node, slot, "IMPORTING", target).into());
             steps.push(MoveSlot::keys_only(node, target, slot).into());
             steps.push(SetSlot::stable(node, slot).into());
@@ -167,7 +167,7 @@ impl FixCoverage {
     }
 }
 
-/// Makes the node with the most keys the only owner of a slot. redis: redis-cli.c clusterManagerFixMultipleSlotOwners @7.0.15
+/// Makes the node with the most keys in a slot its sole owner. redis: redis-cli.c clusterManagerFixMultipleSlotOwners @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct FixOwners {
     slot: u16,

@@ -7,7 +7,7 @@ use crate::slot::SlotSet;
 /// redis: redis-cli.c clusterManagerCommandReshard @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reshard {
-    /// Number of slots that have moved or are moving. `None` until the slots are chosen.
+    /// Number of slot moves started so far. `None` until the slots have been chosen.
     moved: Option<usize>,
     target: usize,
     /// The slots to move, each with its source node.
@@ -33,7 +33,7 @@ impl Reshard {
         self.next(t, self.moved.unwrap_or(0))
     }
 
-    /// Moves the next slot, or with atomic migration all slots of the next source.
+    /// Moves the next slot or, with atomic migration, all the chosen slots from the next source.
     fn next(&mut self, t: &Tool, i: usize) -> Flow {
         let Some(&(source, slot)) = self.table.get(i) else { return Flow::Done };
         if t.options.atomic {

@@ -1,5 +1,5 @@
-//! C's `float` arithmetic, implemented with integers. redis-cli uses `float` to calculate how many slots to move, and its
-//! rounding can make a difference of one slot.
+//! Emulates C's `float` arithmetic with integers. redis-cli uses `float` to calculate how many slots to move, and rounding can
+//! change the result by one slot.
 
 /// A non-negative number `mantissa * 2^exponent`, with a mantissa below 2^24.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,7 +34,7 @@ impl Single {
         Single { mantissa, exponent }
     }
 
-    /// Converts an integer, rounded to 24 bits.
+    /// Converts an integer, rounding it to 24 significant bits.
     pub fn from_int(n: u32) -> Single {
         Single::ratio(u128::from(n), 1, 0)
     }
@@ -96,7 +96,7 @@ impl Single {
     }
 }
 
-/// Prints two decimals, like `%.2f`.
+/// Formats the number with two decimal places, like `%.2f`.
 impl std::fmt::Display for Single {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (n, d) = self.fraction();

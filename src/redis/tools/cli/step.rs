@@ -15,9 +15,9 @@ pub(super) enum Event {
     /// The step is starting, or resuming after the steps it started with [`Flow::Again`].
     Go,
     Reply(Value),
-    /// A part of the dump that SYNC requested.
+    /// A chunk of the RDB dump sent in response to SYNC.
     Bulk(Arc<BulkPart>),
-    /// There is no connection, or it was closed before the reply.
+    /// The node is not connected, or the connection closed before the reply arrived.
     Lost,
     Connected,
     Refused(&'static str),
@@ -37,7 +37,7 @@ pub(super) enum Flow {
     Sleep(Dur),
     /// Run these steps, then continue with this one.
     Again(Vec<Step>),
-    /// Replace this step with these.
+    /// Replace the current step with the given steps.
     Then(Vec<Step>),
     Done,
     Fail,

@@ -27,13 +27,13 @@ pub(super) struct Tool {
     pub ok: bool,
     /// Index of the node that the last search step found.
     pub found: Option<usize>,
-    /// The last error, for the step that handles the failure.
+    /// The most recent error message, kept for the step that handles the failure.
     pub error: Option<String>,
     /// The current, unterminated line of output.
     text: String,
-    /// Whether the unfinished line is one of many similar lines, which the trace records as notices, not as headlines.
+    /// Whether the current line is routine, repetitive output, which is traced at notice level instead of headline level.
     routine: bool,
-    /// All finished lines.
+    /// All complete lines of output so far.
     pub output: Vec<Arc<str>>,
 }
 
@@ -104,7 +104,8 @@ impl Tool {
         self.list.iter().copied().filter(|&n| !self.nodes[n].slave).collect()
     }
 
-    /// Returns the first master with the fewest replicas. redis: redis-cli.c clusterManagerNodeWithLeastReplicas @7.0.15
+    /// Returns the master with the fewest replicas (the first, on a tie). redis: redis-cli.c
+    /// clusterManagerNodeWithLeastReplicas @7.0.15
     pub fn least_replicas(&self) -> Option<usize> {
         self.masters().into_iter().min_by_key(|&n| self.nodes[n].replicas)
     }
@@ -145,13 +146,13 @@ impl Tool {
         self.print(cx, line);
         self.print(cx, "\n");
     }
-    /// Prints why a step fails.
+    /// Prints `why` and fails the current step.
     pub fn fail(&mut self, cx: &mut Cx<'_>, why: impl AsRef<str>) -> Flow {
         self.println(cx, why);
         Flow::Fail
     }
 
-    /// Marks the current line as one of many similar ones, which the trace records at a lower level.
+    /// Marks the current line as routine, repetitive output, so that it is traced at a lower level.
     pub fn routine(&mut self) {
         self.routine = true;
     }
@@ -177,7 +178,7 @@ impl Tool {
         say!(self, cx, "Node {} replied with error:\n{error}", self.addr(node));
     }
 
-    /// Returns the reply, or `None` if there is none or if it is an error. Prints the error.
+    /// Returns the reply, or `None` if it is missing or an error. Error replies are printed.
     ///
     /// redis: redis-cli.c clusterManagerCheckRedisReply @7.0.15
     pub fn checked(&mut self, cx: &mut Cx<'_>, node: usize, event: Event) -> Option<Value> {

@@ -39,8 +39,8 @@ pub struct AppSpec {
     pub keys: Keys,
     /// Size of values in bytes.
     pub value_size: u32,
-    /// The replica count and timeout for a WAIT sent after each write. A write that fewer replicas confirm does not count as
-    /// acknowledged.
+    /// The replica count and timeout for a WAIT after each write. A write counts as acknowledged only if enough replicas
+    /// confirm it.
     pub wait: Option<(u32, Dur)>,
 }
 
@@ -82,11 +82,12 @@ pub(super) struct Lane {
     /// Incremented with each attempt. Replies to earlier attempts are ignored.
     pub serial: u32,
     key: u32,
-    /// For a write, its sequence number. For a read, that of the key's last write acknowledged before the read began.
+    /// For a write, its sequence number. For a read, the sequence number of the key's last acknowledged write when the read
+    /// began.
     version: u32,
     write: bool,
     slot: u16,
-    /// The node of the current or next attempt.
+    /// The target node for the current or next attempt.
     pub node: Node,
     pub link: u32,
     pub deadline: NodeTime,
@@ -108,7 +109,7 @@ impl Lane {
         Lane { node: NOBODY, deadline: NEVER, ..Lane::default() }
     }
 
-    /// Returns whether the command waits for this connection to open.
+    /// Returns whether the command is waiting for `link` to connect.
     pub fn waits_for(&self, link: u32) -> bool {
         self.stage == Stage::Connecting && self.link == link
     }
@@ -161,7 +162,7 @@ pub struct App {
     next_due: NodeTime,
     chooser: Chooser,
     names: Arc<[Bytes]>,
-    /// Whether the history's slots have been grouped by shard, which happens when the first slot map arrives.
+    /// Whether the slots in the history have been grouped by shard yet. This happens when the first slot map arrives.
     pub(super) grouped: bool,
     keys: Rng,
     pub(super) chance: Rng,
@@ -217,7 +218,7 @@ impl App {
         self.names[n as usize].clone()
     }
 
-    /// Requests the slot map and starts the load.
+    /// Requests the slot map and starts the workload.
     pub fn begin(&mut self, cx: &mut Cx<'_>) {
         self.start_refresh(cx, None);
         match self.spec.load {
@@ -243,7 +244,7 @@ impl App {
             Some(lane) => self.start(cx, lane),
             None => self.history.counts.dropped += 1,
         }
-        // After a pause of the process, missed commands are skipped.
+        // If the process was paused, skip the commands it missed instead of catching up.
         self.next_due = (self.next_due + self.spec.load.gap(&mut self.keys)).max(cx.now);
         cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
     }
@@ -281,7 +282,7 @@ impl App {
 
     /// Ends the command in this lane. If the lane belongs to a worker, its next command starts after a pause.
     fn rest(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
-        // Later replies to the command are ignored.
+        // Bump the serial number, so that late replies to this command are ignored.
         let lane = &mut self.lanes[at as usize];
         (lane.stage, lane.serial) = (Stage::Free, lane.serial.wrapping_add(1));
         match self.spec.load {
@@ -436,7 +437,7 @@ impl App {
                 self.topology.patch(slot, node);
             }
             OnMoved::Refresh if !ask => {
-                // The command goes to the node that MOVED named, even if the new map has a different one.
+                // Use the node named by MOVED, even if the new slot map disagrees.
                 self.lanes[at as usize].node = node;
                 return self.await_map(cx, at, Some(from));
             }
@@ -462,7 +463,7 @@ impl App {
 
     // ---- failures -------------------------------------------------------------------------------
 
-    /// Handles a command that got no reply. If its connection has to be closed, the caller has already done so.
+    /// Handles a command that got no reply. The caller must already have closed the connection, if necessary.
     pub(super) fn failed(&mut self, cx: &mut Cx<'_>, at: u32, why: Why) {
         let rules = self.spec.rules;
         let lane = &mut self.lanes[at as usize];
@@ -513,7 +514,7 @@ impl App {
         true
     }
 
-    /// Pauses a command before its next attempt, for as long as the library does.
+    /// Delays a command's next attempt according to the library's backoff policy.
     fn back_off(&mut self, cx: &mut Cx<'_>, at: u32) {
         let lane = &self.lanes[at as usize];
         let pause = match self.spec.rules.pause {
@@ -542,7 +543,7 @@ impl App {
     pub(super) fn end(&mut self, cx: &mut Cx<'_>, at: u32, outcome: Outcome, text: &str) {
         let lane = &self.lanes[at as usize];
         let (key, version, node, slot) = (lane.key, lane.version, lane.node, lane.slot);
-        // An earlier attempt may have been executed.
+        // If an earlier attempt may have been executed, a refusal leaves the outcome unknown.
         let outcome = if outcome == Outcome::Refused && lane.maybe { Outcome::Unknown } else { outcome };
         let ok = outcome == Outcome::Acked;
         if lane.write {

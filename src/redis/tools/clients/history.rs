@@ -21,7 +21,7 @@ pub struct Counts {
     pub unknown: u64,
     pub reads: u64,
     pub reads_failed: u64,
-    /// Reads that missed a write which was acknowledged before they began.
+    /// Reads that did not see a write that had been acknowledged before they began.
     pub stale_reads: u64,
     /// Commands that were not sent, because too many were in progress.
     pub dropped: u64,
@@ -81,7 +81,7 @@ impl History {
         History { registers: slots.map(register).collect(), ..History::default() }
     }
 
-    /// Assigns each key to its slot's group. [`History::outages`] are measured per group.
+    /// Assigns each key to a group based on its slot. [`History::outages`] are measured per group.
     pub fn group(&mut self, part: impl Fn(u16) -> u16) {
         self.registers.iter_mut().for_each(|r| r.part = part(r.slot));
     }
@@ -165,7 +165,7 @@ impl History {
     }
 }
 
-/// Returns the value of write number `version`, padded to `size` bytes.
+/// Returns the value to store for write number `version`, padded to `size` bytes.
 pub fn value(version: u32, size: usize) -> Bytes {
     Bytes::padded(version, size, b'.')
 }

@@ -15,7 +15,7 @@ pub enum Expected {
     Command { lane: u32, serial: u32 },
     /// ASKING or READONLY, whose reply is ignored.
     Nothing,
-    /// CLUSTER SLOTS.
+    /// CLUSTER SLOTS, sent to refresh the slot map.
     Map,
 }
 
@@ -96,7 +96,7 @@ impl Links {
         }
     }
 
-    /// Removes a connection and returns its last state.
+    /// Removes a connection and returns it.
     pub fn remove(&mut self, link: u32) -> Link {
         let node = self.get(link).node;
         let pool = self.pool(node);

@@ -40,7 +40,7 @@ pub enum ClientSpec {
     App(Box<AppSpec>),
     /// A writer that finds its master through sentinels.
     Sentinel(Box<sentinel::SentinelClientSpec>),
-    /// Real programs connected to the simulation. The session holds their previously recorded actions.
+    /// Real programs connected to the simulation. The session holds any recorded actions to replay.
     Outside(Arc<session::Session>),
 }
 
@@ -79,7 +79,7 @@ pub struct Client {
     /// The distribution of a prober's wake-up latency, and the random stream used to sample it.
     pub late: Option<(Quantiles, Rng)>,
     pub writes: Vec<Write>,
-    /// Each point at which a prober's outcome changed, with the time and the new outcome.
+    /// Every change in a prober's outcome, as (time, new outcome).
     pub changes: Vec<(NodeTime, Answer)>,
     probe: probe::State,
     app: Option<Box<App>>,
@@ -115,7 +115,7 @@ impl Client {
         }
     }
 
-    /// Stops sending commands. Replies to earlier ones still count.
+    /// Stops sending commands. Replies to commands already sent are still counted.
     pub fn stop(&mut self) {
         self.running = false;
         if let Some(app) = &mut self.app {
@@ -137,7 +137,7 @@ impl Client {
         let acked = |w: &Write| matches!(w.done, Some((_, Outcome::Acked)));
         self.writes.iter().enumerate().filter(move |(_, w)| acked(w)).map(|(i, _)| i)
     }
-    /// Returns the longest time without a successful write. If no write ever succeeded, this is zero for an application, and
+    /// Returns the longest time without a successful write. If no write ever succeeded, returns zero for an application and
     /// `None` for other clients.
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
         if let Some(app) = &self.app {

@@ -1,7 +1,6 @@
-//! Clients of a master that is monitored by sentinels. Most presets model a real library, and ask the sentinels for the
-//! master's address.
+//! Clients of a Sentinel-monitored master. Most presets model a real library and ask the sentinels for the master's address.
 //!
-//! They write numbered keys and record which address acknowledged each write.
+//! Each client writes numbered keys and records which address acknowledged each write.
 
 use super::{Addr, ConnId, Cx, Dur, Input, Message, NodeTime, Timer, Value, address};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -11,7 +10,7 @@ use crate::redis::{pubsub::published, request::request};
 use crate::slot::key_slot;
 use crate::trace::Fact;
 
-/// How a client finds the master, and when it asks again.
+/// How a client discovers the master, and when it repeats the discovery.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Preset {
     /// Always uses one address, and never closes an open connection.
@@ -84,8 +83,7 @@ pub struct SentinelClientSpec {
     pub interval: Dur,
     /// Maximum number of requests in flight.
     pub window: usize,
-    /// Timeout for connecting and for replies, after which the client closes the connection. A sticky client has no timeout
-    /// for replies.
+    /// Connect and reply timeout, after which the client closes the connection. Sticky clients have no reply timeout.
     pub timeout: Dur,
 }
 
@@ -103,7 +101,7 @@ enum Phase {
     /// Pausing before the next attempt.
     #[default]
     Resting,
-    /// Waiting for the reply of the sentinel at this index of `order`.
+    /// Waiting for a reply from the sentinel at this index of `order`.
     Asking(usize),
     Connecting,
     Connected,
@@ -128,7 +126,7 @@ pub struct SentinelClient {
     next_send: NodeTime,
     order: Vec<usize>,
     sentinel_conns: Vec<ConnId>,
-    /// Sentinels whose subscription was lost, each with the time at which to resubscribe.
+    /// Sentinels to which the client has lost its subscription, each with the time at which to resubscribe.
     lost_subscriptions: Vec<(NodeTime, usize)>,
     /// The last known master.
     believed: Option<Addr>,
@@ -142,13 +140,13 @@ const EXPIRE: u8 = 1;
 const LISTEN: u8 = 2;
 /// Pause before the client looks for the master again. With Lettuce, the pause grows after each failure instead.
 const REST: Dur = Dur::ms(10);
-/// Timeout for the reply of a sentinel.
+/// How long to wait for a sentinel's reply.
 const ASK_TIMEOUT: Dur = Dur::ms(100);
 /// Interval between checks for timeouts.
 const TIMEOUT_CHECK: Dur = Dur::ms(50);
 /// A client that falls behind schedule by more than this skips the oldest overdue writes.
 const MAX_BACKLOG: Dur = Dur::ms(200);
-/// Maximum pause before Lettuce's next attempt. lettuce: Delay.exponential
+/// Upper limit on Lettuce's reconnect backoff. lettuce: Delay.exponential
 const LONGEST_WAIT: Dur = Dur::secs(30);
 /// Delay before Jedis resubscribes to a sentinel after losing the connection.
 const RESUBSCRIBE: Dur = Dur::secs(5);
@@ -339,7 +337,7 @@ impl SentinelClient {
         cx.send(conn, Message::Request(request(&["SUBSCRIBE", "+switch-master"])));
     }
 
-    /// Resubscribes to sentinels whose connection was lost.
+    /// Resubscribes to sentinels after losing the connection to them.
     ///
     /// jedis: JedisSentinelPool.MasterListener.run, subscribeRetryWaitTimeMillis
     fn listen_again(&mut self, cx: &mut Cx<'_>) {

@@ -1,6 +1,6 @@
-//! Real programs that are connected to the simulation. Inside the simulation, they are one client with many connections.
+//! Real programs connected to the simulation, which sees them as a single client with many connections.
 //!
-//! `serve` forwards the data that arrives on real sockets. Replaying a recorded session gives the same run.
+//! `serve` forwards the data that arrives on real sockets. Replaying a recorded session reproduces the same run.
 
 use super::{Addr, ConnId, Cx, Dur, Input, Message, Timer, address};
 use std::fmt::Write as _;
@@ -13,7 +13,7 @@ use crate::resp::{quote_if_odd, split_args};
 /// The first line of a session file.
 const HEAD: &str = "# slotscope session 1";
 
-/// An action of a real program on a connection.
+/// An action that a real program performs on a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientAction {
     Open(Addr),
@@ -56,7 +56,7 @@ impl Session {
     /// Parses a session file.
     ///
     /// # Errors
-    /// Returns the number of the first invalid line, and a message.
+    /// Returns the line number of the first invalid line and an error message.
     pub fn read(text: &str) -> Result<Session, (usize, String)> {
         if text.lines().next().map(str::trim_end) != Some(HEAD) {
             return Err((1, format!("a recorded session must begin with `{HEAD}`")));
@@ -112,14 +112,14 @@ pub enum Received {
 #[derive(Clone, Debug, Default)]
 pub struct Outside {
     session: Arc<Session>,
-    /// Index of the next action of the session.
+    /// Index of the next session action to replay.
     next: usize,
     /// When the deployment was formed.
     formed: Option<SimTime>,
-    /// New actions, to be carried out when the timer fires.
+    /// Pending actions to run when the timer fires.
     due: Vec<(u32, ClientAction)>,
     conns: BTreeMap<u32, ConnId>,
-    /// Received data and events, if [`Outside::listen`] was called.
+    /// Received data and events. `None` until [`Outside::listen`] is called.
     heard: Option<Vec<(u32, Received)>>,
 }
 

@@ -1,5 +1,5 @@
-//! The client that writes during recorded reshards. It has a slot map, follows MOVED and ASK, sets one key at a time, and
-//! counts the replies. With [`Pick::All`], it sends all keys to the source node in batches instead.
+//! The client that writes during recorded reshards. It keeps a slot map, follows MOVED and ASK, sets one key at a time and
+//! counts the replies. With [`Pick::All`], it instead writes all keys to the source node in batches.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -79,7 +79,7 @@ enum State {
     Connecting,
     Asking,
     Set,
-    /// Waiting for this many replies to a batch.
+    /// Waiting for the replies to a batch. The value is the number still outstanding.
     Batch(u32),
     Pause,
     Done,

@@ -7,7 +7,7 @@ use crate::slot::SLOTS;
 
 /// Index of a node in [`Topology::nodes`].
 pub type Node = u16;
-/// Means "no node" or "no shard".
+/// A placeholder index meaning "no node" or "no shard".
 pub const NOBODY: u16 = u16::MAX;
 
 /// Highest group number in a [`History`](super::History). Shards with a higher index share this group.
@@ -29,7 +29,7 @@ pub struct Topology {
     pub nodes: Vec<Addr>,
     by_addr: BTreeMap<Addr, Node>,
     shards: Vec<Shard>,
-    /// Shard of each slot. Empty before the first reply.
+    /// The shard index for each slot. Empty until the first slot map arrives.
     of_slot: Arc<Vec<u16>>,
     /// The slot ranges of the latest CLUSTER SLOTS reply, each with the index of its shard. Cleared when MOVED changes the
     /// map.
@@ -44,7 +44,7 @@ impl Topology {
         })
     }
 
-    /// Returns whether a slot map was ever received.
+    /// Returns whether a slot map has been received yet.
     pub fn is_known(&self) -> bool {
         !self.of_slot.is_empty()
     }
@@ -109,7 +109,7 @@ impl Topology {
             return false;
         }
         self.shards = shards;
-        // Most replies are the same as the previous one.
+        // Rebuild the per-slot table only if the ranges have changed, which is rare.
         if ranges != self.ranges {
             let mut of_slot = vec![NOBODY; usize::from(SLOTS)];
             for (range, shard) in &ranges {
@@ -124,7 +124,7 @@ impl Topology {
     }
 }
 
-/// Returns the address of a node in CLUSTER SLOTS. An empty endpoint means the address that the reply came from.
+/// Parses a node's address from a CLUSTER SLOTS entry. An empty endpoint means the host that sent the reply.
 fn address(node: &Value, from: Addr) -> Option<Addr> {
     let [endpoint, port, ..] = node.as_array()? else { return None };
     let port = u16::try_from(port.as_int()?).ok()?;

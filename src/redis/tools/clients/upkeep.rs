@@ -34,7 +34,7 @@ impl App {
         l.attempts += 1;
     }
 
-    /// Returns whether an event belongs to the current connection of a link.
+    /// Returns whether `conn` is still the current connection of the link identified by `tag`.
     pub(super) fn is_current(&self, conn: ConnId, tag: u32) -> bool {
         self.links.has(tag) && self.links.get(tag).conn == conn
     }
@@ -129,8 +129,8 @@ impl App {
 
     // ---- slot map -------------------------------------------------------------------------------
 
-    /// Parks a command until a new slot map arrives, then sends it to the node already chosen for it or, if there is none
-    /// ([`NOBODY`]), routes it using the new map. If `first` is given, that node is asked for the map first.
+    /// Parks a command until a new slot map arrives. The command then goes to its chosen node or, if it has none ([`NOBODY`]),
+    /// is routed using the new map. If `first` is given, that node is asked for the map first.
     pub(super) fn await_map(&mut self, cx: &mut Cx<'_>, lane: u32, first: Option<Node>) {
         let at = &mut self.lanes[lane as usize];
         (at.stage, at.deadline) = (Stage::NeedsMap, NEVER);
@@ -143,8 +143,8 @@ impl App {
         }
     }
 
-    /// Requests the slot map in the background, unless a request is in progress or the last background request was less than
-    /// `rest` ago.
+    /// Refreshes the slot map in the background, unless a refresh is in progress or the last background refresh started less
+    /// than `rest` ago.
     pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, rest: Dur) {
         if self.refresh.is_some() || self.asked_at.is_some_and(|t| cx.now.since(t) < rest) {
             return;
@@ -276,7 +276,7 @@ impl App {
         let node = self.lanes[lane as usize].node;
         let first = self.lanes[lane as usize].failures < 2;
         match self.spec.rules.trouble {
-            // No node is selected, because these libraries first request a new slot map.
+            // No node has been chosen yet, because these libraries refresh the slot map before retrying.
             OnFailure::RefreshAndRetry | OnFailure::RetryThenRefresh if node == NOBODY => {
                 self.await_map(cx, lane, None)
             }
@@ -285,7 +285,7 @@ impl App {
         }
     }
 
-    /// Makes sure that [`App::expire`] runs at the deadline.
+    /// Schedules [`App::expire`] to run no later than `deadline`.
     pub(super) fn expire_by(&mut self, cx: &mut Cx<'_>, deadline: NodeTime) {
         if deadline < self.expiry_at {
             self.expiry_at = deadline;

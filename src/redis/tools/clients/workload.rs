@@ -23,7 +23,7 @@ impl Load {
             Load::Closed { workers, .. } => workers,
         }
     }
-    /// Returns the time until the next command of [`Load::Open`]. It is random if `poisson` is set.
+    /// Returns the time until the next command under [`Load::Open`]. The interval is random if `poisson` is set.
     pub fn gap(&self, rng: &mut Rng) -> Dur {
         match *self {
             Load::Open { interval, poisson: true, .. } => exponential(interval, rng.u32()).max(Dur::us(1)),
@@ -50,7 +50,7 @@ pub struct Keys {
     pub tag: Option<String>,
 }
 
-/// Draws random keys.
+/// A random key selector.
 #[derive(Clone, Debug)]
 pub enum Chooser {
     Uniform(u32),

@@ -19,7 +19,7 @@ struct Filter {
 }
 
 impl Filter {
-    /// Adds an option. Returns the error if it is invalid.
+    /// Adds a filter option. Returns an error reply if the option is invalid.
     fn add(&mut self, s: &Server, option: &[u8], value: &[u8]) -> Reply {
         match option.to_ascii_lowercase().as_slice() {
             b"id" => match integer(value).filter(|&n| n > 0) {
@@ -62,7 +62,7 @@ impl Filter {
     }
 }
 
-/// Closes connections. The caller's own connection is closed after the reply.
+/// Closes the connections in `gone`. If the caller's is among them, it is closed after the reply has been sent.
 pub fn part_with(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<ConnId>) {
     for conn in gone {
         if conn == caller.conn {
@@ -197,7 +197,7 @@ impl Server {
         self.sessions.mutes.iter().any(|(c, mute)| *c == conn && *mute != Mute::Next)
     }
 
-    /// Runs after each command. Limits CLIENT REPLY SKIP to the command that follows it. redis: resetClient @7.0.15
+    /// Advances the CLIENT REPLY SKIP state after each command, so that only one command is skipped. redis: resetClient @7.0.15
     #[cold]
     pub(crate) fn pass_mute(&mut self, conn: ConnId) {
         self.sessions.mutes.retain(|(c, mute)| *c != conn || *mute != Mute::Now);

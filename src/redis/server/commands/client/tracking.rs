@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 /// The channel for invalidation messages to RESP2 clients. redis: tracking.c TrackingChannelName @7.0.15
 const CHANNEL: &str = "__redis__:invalidate";
 
-/// Which clients cache which keys. redis: tracking.c TrackingTable, PrefixTable @7.0.15
+/// Tracks which keys each client may have cached. redis: tracking.c TrackingTable, PrefixTable @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Tracking {
     clients: BTreeMap<ConnId, Tracker>,
@@ -28,7 +28,7 @@ pub struct Tracking {
 /// The tracking options of a client.
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
-    /// The ID of another client that gets the invalidation messages instead of this one. 0 if there is none.
+    /// The ID of the client to which invalidation messages are redirected, or 0 if they are not redirected.
     pub redirect: u64,
     /// Whether the client with the ID in `redirect` has disconnected.
     pub redirect_broken: bool,
@@ -133,7 +133,7 @@ impl Server {
         }
     }
 
-    /// Sends the invalidation messages of BCAST mode at the end of an event loop iteration, and evicts keys beyond
+    /// Sends BCAST invalidation messages at the end of an event loop iteration, and evicts tracked keys in excess of
     /// `tracking-table-max-keys`.
     ///
     /// redis: trackingBroadcastInvalidationMessages, trackingLimitUsedSlots @7.0.15
@@ -305,7 +305,7 @@ pub fn caching(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -
 }
 
 impl Tracking {
-    /// Ends the effect of CLIENT CACHING after a command or transaction. redis: resetClient @7.0.15
+    /// Clears the CLIENT CACHING flag after a command or transaction. redis: resetClient @7.0.15
     pub fn end_command(&mut self, conn: ConnId, in_multi: bool, name: &[u8]) {
         if let Some(tracker) = self.clients.get_mut(&conn) {
             tracker.caching &= in_multi || name.eq_ignore_ascii_case(b"client");

@@ -31,14 +31,14 @@ pub fn setslot(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     set_state(s, cx, slot, state)
 }
 
-/// Applies the command, either on a replica or on the master once its replicas have acknowledged it. Returns an error if the
+/// Applies CLUSTER SETSLOT on a replica, or on the master once its replicas have acknowledged it. Returns an error if the
 /// command is no longer valid.
 pub fn finish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (slot, state, _) = granted!(parse(s, cx, caller, args));
     set_state(s, cx, slot, state)
 }
 
-/// Returns the slot, its requested state, and the deadline for replicas in ms, or 0 if there is none.
+/// Parses the slot, its requested state, and the deadline in ms for replicas to acknowledge (0 if there is none).
 ///
 /// valkey: clusterParseSetSlotCommand @8.0.0
 fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16, SlotState, u64), Value> {

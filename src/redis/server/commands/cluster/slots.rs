@@ -1,4 +1,4 @@
-//! CLUSTER ADDSLOTS, DELSLOTS, FLUSHSLOTS and the commands about the keys in a slot.
+//! CLUSTER ADDSLOTS, DELSLOTS and FLUSHSLOTS, and the subcommands that inspect the keys in a slot.
 
 use super::super::{
     Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse, shown,

@@ -53,7 +53,7 @@ pub fn info(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| Value::text(info_with(bus, &cx.rules.texts) + &moves))
 }
 
-/// The output of CLUSTER INFO in Redis 7.0.
+/// Returns the CLUSTER INFO text in the format of Redis 7.0.
 pub fn info_text(bus: &Bus) -> String {
     info_with(bus, &Rules::default().texts)
 }
@@ -126,7 +126,7 @@ impl Shown<'_> {
     fn hostname(&self) -> Option<Value> {
         self.row.rare().hostname.as_deref().map(Value::bulk)
     }
-    /// Returns the endpoint selected by `cluster-preferred-endpoint-type`, or the `unknown` argument for `unknown-endpoint`.
+    /// Returns the endpoint selected by `cluster-preferred-endpoint-type`, or `unknown` if that is set to `unknown-endpoint`.
     /// redis: getPreferredEndpoint @7.0.15
     fn endpoint(&self, unknown: Value) -> Value {
         match self.prefer {

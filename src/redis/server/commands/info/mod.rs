@@ -12,7 +12,7 @@ use super::{Caller, Command, Cx, Reply, Server, Value, shown};
 use crate::base::address;
 
 struct Section {
-    /// The argument that selects the section.
+    /// The INFO argument that selects this section.
     name: &'static str,
     title: &'static str,
     write: fn(&Server, &Cx<'_>, &mut Fields),
@@ -36,7 +36,7 @@ const SECTIONS: &[Section] = &[
     Section { name: "keyspace", title: "Keyspace", write: storage::keyspace },
 ];
 
-/// The text of a section, in lines of `name:value`.
+/// The text of an INFO section, as `name:value` lines.
 #[derive(Default)]
 pub(crate) struct Fields(pub String);
 
@@ -53,7 +53,7 @@ impl Fields {
     }
 }
 
-/// A value that can be written to a field of INFO. Integers are written without `std::fmt`, which is slower.
+/// A value that can be written to an INFO field. Integers bypass `std::fmt` for speed.
 pub(crate) trait Shown {
     fn show(&self, out: &mut String);
 }

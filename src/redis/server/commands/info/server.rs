@@ -16,7 +16,7 @@ pub(crate) struct Process<'a> {
     pub pid: u32,
     pub run_id: &'a [u8; 20],
     pub port: u16,
-    /// The current Unix time in seconds. `started` has the same unit.
+    /// The current Unix time, in seconds like `started`.
     pub now: u64,
     pub started: u64,
     pub hz: u32,
@@ -116,7 +116,7 @@ pub fn clients(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     write_clients(cx, out, clients, bus_links, s.conf.maxclients, &held);
 }
 
-/// Counts of the clients that are blocked, subscribed or watching keys, and of the keys that they wait for or watch.
+/// Counts of blocked, subscribed and watching clients, and of the keys that are blocked on or watched.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Held {
     pub blocked: usize,

@@ -4,7 +4,7 @@ use super::super::{Cx, Server};
 use super::{Fields, Shown};
 use crate::redis::{repl::master::Job, server::persist::Child};
 
-/// A number of bytes that is shown with a unit, such as `1.50K`. redis: server.c bytesToHuman @7.0.15
+/// A byte count in human-readable form, such as `1.50K`. redis: server.c bytesToHuman @7.0.15
 struct Human(u64);
 
 impl Shown for Human {
@@ -20,7 +20,7 @@ impl Shown for Human {
     }
 }
 
-/// Writes `hundredths / 100` with two decimals.
+/// Writes `hundredths / 100` with two decimal places.
 fn decimal(hundredths: u64, out: &mut String) {
     (hundredths / 100).show(out);
     out.push_str(if hundredths % 100 < 10 { ".0" } else { "." });

@@ -33,8 +33,8 @@ fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
     Ok(Ranges::new(list))
 }
 
-/// Returns the owner of the slots, or an error if they cannot be imported. With `retry`, they may overlap with the current
-/// import task.
+/// Returns the owner of the slots, or an error if they cannot be imported. If `retry` is set, the slots are allowed to overlap
+/// the current import task.
 ///
 /// redis: validateImportSlotRanges @8.4
 pub(super) fn source_of(s: &Server, ranges: &Ranges, retry: bool) -> Result<NodeId, String> {
@@ -140,7 +140,7 @@ impl Server {
         out
     }
 
-    /// Handles AUTH from another node of the cluster. Returns `None` if an ordinary client sent it.
+    /// Handles AUTH from another cluster node. Returns `None` if the request came from an ordinary client.
     pub(crate) fn authenticate_node(&mut self, cx: &Cx<'_>, conn: ConnId, words: &[Bytes]) -> Reply {
         let [user, password] = words else { return None };
         if !self.cluster_enabled || !cx.release().has("Redis 8.0") || *user != *INTERNAL.as_bytes() {

@@ -1,4 +1,4 @@
-//! The destination of a migration. It imports the snapshot and then the later writes. After the last write, it claims the slots.
+//! The destination side of a migration. It imports the snapshot and subsequent writes, then claims the slots.
 
 use super::{Command, ConnId, Cx, Fact, Message, Server, State, Value, ms, request};
 use crate::base::Hex;
@@ -146,7 +146,7 @@ impl Server {
         }
     }
 
-    /// Buffers writes until the snapshot is complete. Applies later writes immediately.
+    /// Buffers incoming writes while the snapshot is incomplete, and applies them immediately after that.
     fn receive_writes(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         if task.state != State::WaitStreamEof {

@@ -1,8 +1,8 @@
-//! Atomic slot migration of Redis 8.4, started with CLUSTER MIGRATION IMPORT on the destination.
+//! Atomic slot migration in Redis 8.4, started by running CLUSTER MIGRATION IMPORT on the destination.
 //!
-//! The destination opens two connections to the source: the RDB channel for the snapshot and the main channel for later writes,
-//! which it buffers until the snapshot is complete. There is one task at a time. The destination retries a failed task every
-//! second until it is cancelled.
+//! The destination opens two connections to the source: the RDB channel for the snapshot, and the main channel for subsequent
+//! writes, which are buffered until the snapshot is complete. Only one task runs at a time. The destination retries a failed
+//! task every second until the task is cancelled.
 
 pub(super) mod commands;
 mod destination;
@@ -61,9 +61,9 @@ pub(super) struct Task {
     /// The RDB channel, which carries the snapshot.
     keys: ConnId,
     pub(super) waiting: PendingWrites,
-    /// Bytes of writes that the destination has applied.
+    /// Total size in bytes of the writes that the destination has applied.
     applied: u64,
-    /// Bytes of writes that the source has queued for the destination.
+    /// Total size in bytes of the writes that the source has queued for the destination.
     sent: u64,
     retries: i64,
     /// When the task was created. This and the following times are in ms. -1 or 0 means that the event has not happened yet.
@@ -116,7 +116,7 @@ impl Task {
     pub(super) fn has(&self, conn: ConnId) -> bool {
         self.main == conn || self.keys == conn
     }
-    /// Forgets a closed connection. Returns an error if the task cannot continue without this connection.
+    /// Removes a closed connection from the task. Returns an error if the task cannot continue without it.
     pub(super) fn connection_lost(&mut self, conn: ConnId) -> Option<&'static str> {
         let is_main = self.main == conn;
         *(if is_main { &mut self.main } else { &mut self.keys }) = ConnId::NONE;
@@ -124,7 +124,7 @@ impl Task {
             (true, true) => Some("Main channel - Connection is closed"),
             (true, false) => Some("RDB channel - Connection is closed"),
             (false, true) => Some("Main and RDB channel clients are disconnected."),
-            // The destination closes the RDB channel after the snapshot. If the snapshot is incomplete, the child process fails.
+            // The destination normally closes the RDB channel after the snapshot. If it does so early, the child process fails.
             (false, false) => None,
         }
     }
@@ -133,7 +133,7 @@ impl Task {
         if self.imports { "Import" } else { "Migrate" }
     }
 
-    /// Returns whether writes to the slot have to be sent to the destination.
+    /// Returns whether writes to `slot` must be forwarded to the destination.
     pub(super) fn wants_writes_to(&self, slot: u16) -> bool {
         matches!(self.state, State::SendBulkAndStream | State::SendStream | State::Handoff)
             && !self.imports
@@ -143,7 +143,7 @@ impl Task {
     pub(super) fn covers(&self, slot: u16) -> bool {
         self.ranges.slots.contains(slot)
     }
-    /// Returns whether this node has sent the destination all writes to the slot and is waiting for it to claim the slot.
+    /// Returns whether this node has forwarded all writes for `slot` and is waiting for the destination to claim it.
     pub(super) fn exports(&self, slot: u16) -> bool {
         !self.imports && self.state == State::StreamEof && self.ranges.slots.contains(slot)
     }
@@ -175,7 +175,7 @@ fn ms(cx: &Cx<'_>) -> i64 {
 }
 
 impl Server {
-    /// Ends the current attempt. The destination tries again within a second.
+    /// Fails the current attempt. The destination retries within a second.
     pub(crate) fn fail_task(&mut self, cx: &mut Cx<'_>, why: &str) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         let (state, keys_state) = (task.state, task.keys_state);
@@ -340,8 +340,8 @@ impl Server {
         }
     }
 
-    /// Schedules the deletion of keys left behind by a promotion or restart, whether from an unfinished import or already
-    /// exported. redis: asmFinalizeMasterTask @8.4
+    /// After a promotion or restart, schedules the deletion of keys left over from unfinished imports and from exports. redis:
+    /// asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
         self.slot_migrations.trims.extend(self.slot_migrations.leaving.take());
         for (_, slots) in std::mem::take(&mut self.db.arrivals) {

@@ -19,7 +19,7 @@ fn check_start(s: &Server) -> Result<(), Value> {
     }
 }
 
-/// Parses ranges up to the first word that is not a number. Returns them with their owner and the position of that word.
+/// Parses slot ranges up to the first non-numeric argument. Returns the ranges, their owner and that argument's index.
 ///
 /// valkey: parseSlotRangesOrReply @9.1
 fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, NodeId, usize), Value> {
@@ -126,7 +126,7 @@ pub fn cancelslotmigrations(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: 
     Some(Value::ok())
 }
 
-/// CLUSTER SYNCSLOTS from an ordinary client, the master, or a node that opens a connection for a migration.
+/// Handles CLUSTER SYNCSLOTS from an ordinary client, from the master, or from a node that is setting up a migration.
 ///
 /// valkey: clusterCommandSyncSlots @9.1
 pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {

@@ -1,7 +1,7 @@
-//! Atomic slot migration of Valkey 9.0, started with CLUSTER MIGRATESLOTS on the source.
+//! Atomic slot migration in Valkey 9.0, started by running CLUSTER MIGRATESLOTS on the source.
 //!
-//! The source connects to the target. Both nodes have a job for the migration, and send each other CLUSTER SYNCSLOTS. Finished
-//! jobs stay in the list for CLUSTER GETSLOTMIGRATIONS.
+//! The source connects to the target. Each node tracks the migration as a job, and the two communicate through CLUSTER
+//! SYNCSLOTS. Finished jobs are kept for CLUSTER GETSLOTMIGRATIONS.
 
 pub(super) mod commands;
 mod rounds;
@@ -24,7 +24,7 @@ states! {
     ReceiveSnapshot = "receiving-snapshot",
     WaitingForPaused = "waiting-for-paused",
     FailoverRequested = "failover-requested",
-    /// The target may claim the slots.
+    /// The target has permission to claim the slots.
     ImportGranted = "failover-granted",
     /// The job failed, and imported keys have to be deleted.
     CleaningUp = "cleaning-up",
@@ -68,8 +68,8 @@ pub(super) struct Job {
     ranges: Ranges,
     source: NodeId,
     target: NodeId,
-    /// Whether this node merely tracks the import, which is run by its master or was found in a loaded dataset.
-    /// GETSLOTMIGRATIONS then omits the source and target.
+    /// Whether this node only tracks the import, because its master is running it or it was found in a loaded dataset. If so,
+    /// GETSLOTMIGRATIONS omits the source and target.
     tracks_master: bool,
     /// When the job was created. This and the following times are in Unix seconds.
     created: u64,
@@ -121,7 +121,7 @@ impl Job {
         }
     }
 
-    /// Whether writes to the slot have to be sent to the target. valkey: clusterFeedSlotExportJobs @9.1
+    /// Returns whether writes to `slot` must be forwarded to the target. valkey: clusterFeedSlotExportJobs @9.1
     pub(super) fn wants_writes_to(&self, slot: u16) -> bool {
         use State::{ExportGranted, Paused, Snapshotting, Streaming, WaitingToPause};
         matches!(self.state, Snapshotting | Streaming | WaitingToPause | Paused | ExportGranted)
@@ -143,7 +143,7 @@ impl Job {
         self.wrote = true;
     }
 
-    /// An entry of GETSLOTMIGRATIONS. valkey: clusterCommandGetSlotMigrations @9.1
+    /// Returns the job's entry in the GETSLOTMIGRATIONS reply. valkey: clusterCommandGetSlotMigrations @9.1
     fn status(&self, cx: &Cx<'_>) -> Value {
         let text = |text: &str| Value::bulk(text);
         let node = |node: NodeId| Value::bulk(cx.names.node_name(node).to_string());
@@ -175,7 +175,8 @@ fn syncslots(word: &str) -> Command {
 }
 
 impl Server {
-    /// Finishes a job. A failed import first deletes its keys at the end of the turn. valkey: finishSlotMigrationJob @9.1
+    /// Finishes a job. A failed import stays open until its keys are deleted at the end of the turn. valkey:
+    /// finishSlotMigrationJob @9.1
     fn finish_job(&mut self, cx: &mut Cx<'_>, i: usize, state: State, message: Option<&str>) {
         let (is_master, loads) = (self.is_master(), self.loading);
         let job = &mut self.slot_migrations.jobs[i];
@@ -215,7 +216,7 @@ impl Server {
         self.finish_job(cx, i, State::Failed, Some(why));
     }
 
-    /// Closes the connection of a job. valkey: resetSlotMigrationJob @9.1
+    /// Closes a job's connection. valkey: resetSlotMigrationJob @9.1
     fn disconnect_job(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &mut self.slot_migrations.jobs[i];
         job.waiting = PendingWrites::default();

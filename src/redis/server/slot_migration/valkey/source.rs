@@ -201,7 +201,7 @@ impl Server {
         }
     }
 
-    /// Deletes the keys of a lost slot if an unfinished job exports it. Returns false if there is no such job.
+    /// Deletes the keys of a lost slot if an unfinished job is exporting it. Returns false if there is no such job.
     pub(crate) fn delete_exported_by_job(&mut self, slot: u16) -> bool {
         let gave = |job: &Job| job.exports && job.state.is_under_way() && job.ranges.slots.contains(slot);
         let Some(i) = self.slot_migrations.jobs.iter().position(gave) else { return false };

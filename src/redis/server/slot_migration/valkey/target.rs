@@ -1,5 +1,5 @@
-//! The target of a migration. It imports the keys, hides them from clients, and claims the slots when the source allows it.
-//! Its replicas know about the import, so that they can clean up after a failover.
+//! The target side of a migration. It imports the keys, hides them from clients, and claims the slots when the source allows
+//! it. Its replicas track the import, so that they can clean up after a failover.
 
 use super::{Cx, Fact, Job, NodeId, Ranges, Server, State, owner_of, request};
 use crate::base::Hex;
@@ -136,7 +136,7 @@ impl Server {
         }
     }
 
-    /// Keeps track of an import that the master runs, or that was in progress when the loaded data was saved.
+    /// Tracks an import that the master is running, or that was in progress when the loaded dataset was saved.
     pub(super) fn track_import(&mut self, cx: &mut Cx<'_>, name: ReplId, ranges: Ranges) {
         let mut job = Job::new(cx, name, false, ranges, (NodeId::NONE, NodeId::NONE));
         (job.tracks_master, job.state) = (true, State::OnMaster);
