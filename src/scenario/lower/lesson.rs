@@ -59,7 +59,11 @@ impl Lower {
             let at = self.time(&say.get_ref().at, &say.span(), "what is said");
             let text = self.text(say.get_ref().text.as_ref(), &say.span(), "text");
             if says.last().is_some_and(|before| at < before.at) {
-                self.wrong(say.span(), "time goes back", "what is said comes in order of time");
+                self.wrong(
+                    say.span(),
+                    "this is earlier than the line before it",
+                    "list the lines in order of time",
+                );
             }
             // Insert the explanation before any actions scheduled for the same time.
             let place = self.steps.partition_point(|s| s.at < at);

@@ -30,7 +30,7 @@ impl Lower {
             let time = s.at.as_ref().map_or(last, |at| at.get_ref().0);
             if let Some(at) = s.at.as_ref().filter(|_| time < last) {
                 let help = format!("the step before is at {last}; steps come in order of time");
-                self.wrong(at.span(), "time goes back", help);
+                self.wrong(at.span(), "this step is earlier than the one before it", help);
             }
             last = last.max(time);
             let first = self.steps.len();
@@ -163,7 +163,7 @@ impl Lower {
             Do::ClockJump(jump) => {
                 let node = self.one_node(jump.node.as_ref(), &place, "clock-jump");
                 let help = "add: by = \"-5s\"";
-                let by = self.need(&jump.by, place, "clock-jump does not say by how much", help)?;
+                let by = self.need(&jump.by, place, "clock-jump needs `by`", help)?;
                 vec![Action::ClockJump { node: node?, by_us: by.0 }]
             }
             Do::Busy(busy) => {
@@ -212,7 +212,7 @@ impl Lower {
     pub(super) fn slow(&mut self, s: &schema::Slow, place: Range<usize>) -> Option<Action> {
         let (from, to) = self.two_groups(&s.from, &s.to, place.clone(), "slow")?;
         let help = "add: extra = \"50ms\"; \"0ms\" undoes it";
-        let extra = self.need(&s.extra, place, "slow does not say by how much", help)?;
+        let extra = self.need(&s.extra, place, "slow needs `extra`", help)?;
         Some(Action::Slow { from, to, extra: extra.0 })
     }
 
