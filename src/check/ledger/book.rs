@@ -343,7 +343,7 @@ impl Book {
         }
     }
 
-    /// Adds the write counts of a client that finds its master through sentinels to `out`.
+    /// Adds a Sentinel client's write counts to `out`.
     pub(super) fn count_sentinels(&self, w: &World, host: HostId, c: &SentinelClient, out: &mut Ledger) {
         let acked = c.acks.len() as u64;
         let unknown = c.unacked.len() as u64;

@@ -17,8 +17,8 @@ pub(super) mod recording;
 
 /// Compare the simulator with real servers or with a recording
 ///
-/// Runs a scenario on real redis-server and redis-sentinel processes on loopback and in the simulator, and compares
-/// each metric of their logs. The exit code is 3 if the two differ.
+/// Runs a scenario both in the simulator and on real redis-server and redis-sentinel processes on loopback, then compares the
+/// metrics derived from their logs. The exit code is 3 if the two differ.
 #[derive(clap::Args, Debug)]
 pub struct VerifyArgs {
     /// Scenario file

@@ -51,7 +51,7 @@ const LOGS: Quantiles = Quantiles::new(100, 150, 240, 600, 1500);
 /// A predicate for trace events.
 type Test = fn(&Fact) -> bool;
 
-/// Time to read the logs for the first time in a trial.
+/// Duration of the first log read in a trial.
 const FIRST_LOGS: Quantiles = Quantiles::new(600, 870, 1300, 1800, 2500);
 /// Time to read the logs while five servers on two processors are saving and logging the new slot owner. Measured over 24
 /// takeovers.

@@ -1,4 +1,4 @@
-//! Log lines that the recorder doesn't recognise. It was written for Redis 7.0, and later versions reworded some lines, so the
+//! Log lines that the recorder doesn't recognise. The recorder was written for Redis 7.0, and later versions reworded some lines, so the
 //! corresponding events are missing from recordings of those versions.
 
 use serde::Deserialize;

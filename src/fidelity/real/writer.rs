@@ -61,8 +61,9 @@ impl Writer<'_> {
     }
 }
 
-/// Adds the `n_lost_writes` metric: the number of acknowledged writes that no node returns. It has no value if no node serves a
-/// writer's key. `acked` holds each writer's acknowledged numbers, and `ask` sends a command to the node with the given index.
+/// Adds the `n_lost_writes` metric: the number of acknowledged writes that cannot be read back from any node.
+/// The metric is unset if no node serves a
+/// writer's key. `acked` holds the sequence numbers of each writer's acknowledged writes, and `ask` sends a command to the node with the given index.
 pub(super) fn count_lost(
     metrics: &mut Metrics,
     plan: &Plan,

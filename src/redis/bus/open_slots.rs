@@ -19,7 +19,7 @@ pub(super) struct Claim<'a> {
 }
 
 impl Bus {
-    /// Updates or closes open slots after a master's claim.
+    /// Updates or clears the migrating and importing state of slots when a master claims them.
     ///
     /// valkey: clusterUpdateSlotsConfigWith @8.0.0
     pub(super) fn follow_open_slots(&mut self, cx: &mut Cx<'_>, claim: &Claim<'_>) {

@@ -162,7 +162,7 @@ fn lines(m: &Model, frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'_>>) {
     let mut more = words::MORE_LINES.with(m.lang, &[&(hidden - skip)]);
     let mut shown: Vec<Line<'_>> =
         lines.into_iter().skip(usize::from(skip)).take(usize::from(area.height)).collect();
-    // If the "more lines" hint doesn't fit next to the last line, it replaces it.
+    // Drop the last line if the "more lines" hint doesn't fit next to it.
     let room = usize::from(area.width).saturating_sub(width(&more) + 1);
     if hidden > skip && shown.len() > 1 && shown.last().is_some_and(|line| line.width() > room) {
         shown.pop();

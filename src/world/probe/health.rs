@@ -3,13 +3,13 @@
 //! Most tutorials use this rule: a cluster is unhealthy if its state is not ok or if a failed node owns slots, and degraded if a slot has
 //! no owner. The rule has blind spots:
 //!
-//! - It asks one node. A node that is cut off reports fail while the others work, or ok for up to a node timeout.
-//! - Slots of a suspected node (PFAIL) do not count, so a dead master looks healthy for a node timeout.
+//! - It queries only one node. An isolated node reports `ok` for up to one node timeout, then `fail` although the others work.
+//! - Slots of a suspected node (PFAIL) are not counted as failed, so a dead master looks healthy for a node timeout.
 //! - The check for unassigned slots overrides the check of the state. A cluster that refuses all commands because a slot has
 //!   no owner counts as degraded: see [`Health::hides_a_failure`].
 //! - Replicas do not count. A cluster without any is healthy, although the next failure loses data.
 //! - Open slots, and slots with several owners, count as assigned.
-//! - A restarted node reports fail for two seconds, although the cluster works.
+//! - A restarted node reports `fail` for two seconds, although the cluster works.
 
 use std::fmt;
 
