@@ -49,6 +49,8 @@ const FILES: &[(&str, &str)] = files! {
         "never-synced-replica.toml" "needless-second-failover.toml" "stuck-failover.toml";
     "hunt":
         "cluster.toml" "sentinel.toml";
+    "debates":
+        "second-successor.toml" "empty-replica.toml" "failover-after-move.toml" "best-replica.toml";
     "regressions":
         "ok-fail-ok.toml" "fail-by-replica.toml" "old-votes.toml" "old-votes-forced.toml" "ghost-keys.toml"
         "chosen-without-data.toml" "clusterdown-alone.toml" "stale-mark.toml" "given-up-to-each-other.toml"

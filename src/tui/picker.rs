@@ -71,6 +71,7 @@ pub fn group(folder: &str) -> Option<Localized> {
         "incidents" => localized("Incidents: how writes are lost", "事故：写入是怎样丢失的"),
         "sentinel" => localized("Sentinel", "哨兵"),
         "hunt" => localized("Clusters for finding bugs automatically", "用于自动查找缺陷的集群"),
+        "debates" => localized("Questions that maintainers argue about", "维护者争论的问题"),
         "regressions" => localized("Rare bugs, kept as tests", "罕见的缺陷，留作测试"),
         _ => return None,
     })
