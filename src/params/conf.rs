@@ -6,7 +6,7 @@ use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
 use crate::resp::split_words;
 
-/// Maximum size of a configuration file, about ten times that of the largest one that ships with Redis.
+/// Maximum size of a configuration file, about ten times the size of the largest one that ships with Redis.
 pub const MAX_CONF_BYTES: usize = 1 << 20;
 
 /// Number of errors after which parsing stops.

@@ -1,5 +1,5 @@
 //! Directives, names, values and defaults that Redis 7.0.15 does not have. Configuration files may use all of them, but CONFIG
-//! GET and CONFIG SET recognise only those of the server's release.
+//! GET and CONFIG SET recognise only the directives that the server's release has.
 
 use std::ops::Deref;
 

@@ -50,7 +50,7 @@ pub struct ReplicaLink {
     pub channel: Channel,
 }
 
-/// What a replica's connection carries during a full synchronisation.
+/// The kind of data on a replica's connection during a full synchronisation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Channel {
     /// The snapshot, and then the stream.

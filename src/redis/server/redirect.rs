@@ -89,7 +89,7 @@ impl Server {
             if !served {
                 return error("CLUSTERDOWN The cluster is down");
             }
-            // Redis checks only EXEC's own flags here, not those of the queued commands, so a transaction with writes gets
+            // Redis checks only EXEC's own flags here, not the queued commands' flags, so a transaction with writes gets
             // through.
             if write && !spec.is_exec() {
                 return error("CLUSTERDOWN The cluster is down and only accepts read commands");

@@ -8,7 +8,7 @@ use super::{Expect, NODE, NODES, SignedTime, TIME, TOLD, Time, Told, Words};
 table! {
     Step = "[[step]]",
         "Steps are ordered by time. The text comes first, then the action. Expectations are checked after everything that happens at that time.";
-    at: Option<Spanned<Time>> = TIME, "needed; with `after`, that of the step before", "The time, counted from the moment the cluster is formed.";
+    at: Option<Spanned<Time>> = TIME, "needed; with `after`, the previous step's time", "The time, counted from the moment the cluster is formed.";
     after: Option<Spanned<After>> = "table", "none", "An event to wait for, from `at` on; see `after`.";
     say: Option<Spanned<Told>> = TOLD, "none", "A comment for the reader. Like `title`, one text or one per language.";
     r#do: Option<Spanned<Do>> = "one action", "none", "The action; see `do`.";

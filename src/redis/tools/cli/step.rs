@@ -26,7 +26,7 @@ pub(super) enum Event {
     Failed,
 }
 
-/// What a step does next after handling an event.
+/// A step's next action after it has handled an event.
 #[derive(Clone, Debug)]
 pub(super) enum Flow {
     /// Send a command to a node and wait for the reply.
