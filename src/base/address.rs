@@ -30,6 +30,7 @@ fn placeholder(text: &str) -> Ipv4Addr {
 }
 
 /// Returns the IPv6 address or host name behind a placeholder, or `None` for a real IPv4 address.
+#[inline]
 fn text_of(ip: Ipv4Addr) -> Option<Arc<str>> {
     let number = u32::from(ip);
     if number < FIRST {
@@ -61,6 +62,7 @@ pub fn told(text: &str) -> Option<Ipv4Addr> {
 }
 
 /// Returns the host name behind a placeholder, or `None` if `ip` is an IPv4 address or an IPv6 placeholder.
+#[inline]
 pub fn name(ip: Ipv4Addr) -> Option<Arc<str>> {
     text_of(ip).filter(|text| !text.contains(':'))
 }

@@ -106,6 +106,7 @@ fn long_numbered(text: &[u8], n: u32) -> Bytes {
 
 impl Deref for Bytes {
     type Target = [u8];
+    #[inline]
     fn deref(&self) -> &[u8] {
         match &self.0 {
             Held::Short(short) => short.text(),

@@ -78,14 +78,21 @@ impl Quantiles {
     /// Returns the quantile `u / 2^32`.
     #[inline]
     pub fn at(&self, u: u32) -> Dur {
-        // Branchless, because the interval is random and a branch would often be mispredicted.
+        // No branch chooses between the first two intervals, because it would be mispredicted half of the time.
         let u = u64::from(u);
-        let part = usize::from(u >= ENDS[1]) + usize::from(u >= ENDS[2]) + usize::from(u >= ENDS[3]);
-        let (from, slope) = (ENDS[part & 3], self.slopes[part & 3]);
-        if slope == STEEP {
-            return self.at_steep(part & 3, u - from);
+        if u < ENDS[2] {
+            return self.within((u / ENDS[1]) as usize, u % ENDS[1]);
         }
-        Dur(self.bounds[part & 3].0 + ((u128::from(u - from) * u128::from(slope)) >> 64) as u64)
+        let part = 2 + usize::from(u >= ENDS[3]);
+        self.within(part, u - ENDS[part])
+    }
+
+    #[inline]
+    fn within(&self, part: usize, place: u64) -> Dur {
+        match self.slopes[part] {
+            STEEP => self.at_steep(part, place),
+            slope => Dur(self.bounds[part].0 + ((u128::from(place) * u128::from(slope)) >> 64) as u64),
+        }
     }
 
     #[cold]

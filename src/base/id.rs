@@ -54,6 +54,7 @@ impl<I: Id, T> IdVec<I, T> {
     pub fn is_empty(&self) -> bool {
         self.items.is_empty()
     }
+    #[inline]
     pub fn get(&self, id: I) -> Option<&T> {
         self.items.get(id.index())
     }

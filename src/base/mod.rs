@@ -3,6 +3,7 @@
 //! Nothing here uses wall clocks, floats or hash maps, so runs are deterministic. Start with [`time`], then [`rng`].
 
 pub mod address;
+mod bits;
 pub mod bytes;
 pub mod dist;
 #[cfg(test)]
@@ -10,18 +11,21 @@ pub(crate) mod fuzz;
 pub mod hex;
 pub mod id;
 pub mod lang;
+mod prefetch;
 pub mod release;
 pub mod rng;
 pub mod time;
 
 #[doc(hidden)]
 pub use crate::deprecated::base::*;
+pub(crate) use bits::BitSet;
 pub use bytes::Bytes;
 pub use dist::{Quantiles, exponential};
 pub use hex::Hex;
 pub use id::{Id, IdVec};
 pub(crate) use lang::listed;
 pub use lang::{Lang, Localized, localized};
+pub(crate) use prefetch::{prefetch, prefetch_all, prefetch_line};
 pub use release::Release;
 pub use rng::Rng;
 pub use time::{Dur, NodeTime, SimTime};

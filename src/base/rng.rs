@@ -82,6 +82,9 @@ pub struct Counter(u64);
 const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
 
 impl Counter {
+    /// A placeholder for a stream that is not used.
+    pub const UNSEEDED: Counter = Counter(0);
+
     /// Opens the stream that `kind`, `a` and `b` identify. `key` should come from a named [`Rng`].
     pub fn named(key: u64, kind: u64, a: u64, b: u64) -> Counter {
         Counter(mix(key ^ mix(kind ^ mix(a ^ mix(b)))))

@@ -187,8 +187,8 @@ pub struct Monitor {
     /// Replicas whose latest election was part of a manual failover.
     ordered: BTreeSet<HostId>,
     downs: BTreeMap<HostId, u32>,
-    /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspecting host and the suspected node.
-    suspicions: BTreeMap<(HostId, NodeId), SimTime>,
+    /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspected node, then by the suspecting host.
+    suspicions: BTreeMap<NodeId, BTreeMap<HostId, SimTime>>,
     last_fault: SimTime,
     /// The time by which every clock that was set back has caught up with its earlier reading.
     clocks_right: SimTime,
@@ -311,10 +311,10 @@ impl Monitor {
             }
             Fact::Command { .. } | Fact::Started { .. } => self.last_fault = e.at,
             Fact::Pfail { node } | Fact::FailMessage { node, .. } => {
-                self.suspicions.insert((e.host, node), SimTime::MAX);
+                self.suspicions.entry(node).or_default().insert(e.host, SimTime::MAX);
             }
             Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                self.suspicions.insert((e.host, node), e.at);
+                self.suspicions.entry(node).or_default().insert(e.host, e.at);
             }
             Fact::FailQuorum { node, needed, .. } => self.fail(w, e, node, needed),
             Fact::VoteGranted { to, epoch } => self.vote(w, e, to, epoch),
@@ -578,20 +578,20 @@ impl Monitor {
 
     /// Clears the suspicions held by a process that has stopped.
     fn silence(&mut self, host: HostId, at: SimTime) {
-        let range = (host, NodeId(0))..=(host, NodeId::NONE);
-        self.suspicions.range_mut(range).filter(|(_, t)| **t == SimTime::MAX).for_each(|(_, t)| *t = at);
+        let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
+        own.filter(|t| **t == SimTime::MAX).for_each(|t| *t = at);
     }
 
     /// Records which nodes a starting process suspects according to its nodes.conf.
     fn suspicions_of(&mut self, w: &World, host: HostId) {
         let Some(bus) = w.bus(host) else { return };
         for row in bus.in_order().filter(|r| r.is(flag::PFAIL | flag::FAIL)) {
-            self.suspicions.insert((host, row.id), SimTime::MAX);
+            self.suspicions.entry(row.id).or_default().insert(host, SimTime::MAX);
         }
     }
 
     fn fail(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
-        self.suspicions.insert((e.host, node), SimTime::MAX);
+        self.suspicions.entry(node).or_default().insert(e.host, SimTime::MAX);
         let Some(bus) = w.bus(e.host) else { return };
         if bus.me().is(flag::SLAVE) {
             self.met.insert(What::FailByReplica);
@@ -599,11 +599,9 @@ impl Monitor {
         let window = Dur::ms(bus.conf.cluster_node_timeout * REPORT_VALIDITY) + REPORT_SLACK;
         let since = e.at.since(SimTime::ZERO + window);
         let recent = |until: SimTime| until.since(SimTime::ZERO) >= since;
-        let masters = self
-            .suspicions
-            .iter()
-            .filter(|((by, about), until)| *about == node && recent(**until) && is_or_was_master(w, *by))
-            .count() as u32;
+        let suspecting =
+            self.suspicions[&node].iter().filter(|&(&by, &until)| recent(until) && is_or_was_master(w, by));
+        let masters = suspecting.take(needed as usize).count() as u32;
         if masters < needed {
             let (who, about) = (w.names.host_name(e.host), w.names.nick(node));
             let seen = format!("{who} marked {about} with {masters} of {needed} masters suspecting it");

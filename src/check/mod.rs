@@ -136,6 +136,21 @@ impl Run {
         Run { world, monitor, verdicts: Vec::new() }
     }
 
+    /// Starts a run and advances it only as far as other seeds share it. See [`Plan::formations`].
+    #[cfg(feature = "lab")]
+    pub(crate) fn shared(plan: &Arc<Plan>, seed: u64, level: Level) -> Run {
+        let (mut world, mut monitor) = (World::new(plan.clone(), seed, level), Monitor::default());
+        form_until(&mut world, &mut monitor, |world| world.agreed_at.is_some());
+        Run { world, monitor, verdicts: Vec::new() }
+    }
+
+    /// Turns a [shared](Run::shared) run into the one that [`Run::new`] returns for `seed`.
+    #[cfg(feature = "lab")]
+    pub(crate) fn continue_as(&mut self, seed: u64) {
+        self.world.continue_as(seed);
+        form(&mut self.world, &mut self.monitor);
+    }
+
     /// Advances to `to`, measured from the formation of the deployment, and checks the expectations that fall due.
     pub fn advance(&mut self, script: &Script, to: Dur) {
         let Some(formed) = self.world.formed_at else { return };
@@ -192,7 +207,15 @@ fn triggered(w: &World) -> Vec<Verdict> {
 
 /// Dispatches events until the deployment is formed, `FORMATION_LIMIT` is reached, or no events are left.
 pub fn form(world: &mut World, monitor: &mut Monitor) {
-    while world.formed_at.is_none() && world.now() < SimTime::ZERO + FORMATION_LIMIT && world.step() {
+    form_until(world, monitor, |_| false);
+}
+
+fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> bool) {
+    while world.formed_at.is_none()
+        && !stops(world)
+        && world.now() < SimTime::ZERO + FORMATION_LIMIT
+        && world.step()
+    {
         monitor.watch(world);
     }
 }

@@ -135,7 +135,7 @@ pub fn command() -> clap::Command {
         for Subcommand { name, define, .. } in subcommands {
             let subcommand = define(clap::Command::new(name)).hide(hidden);
             if let Some(about) = subcommand.get_about().filter(|_| !hidden) {
-                list += &format!("  {literal}{name:<8}{literal:#}  {about}\n");
+                list += &format!("  {literal}{name:<8}{literal:#}  {}\n", about.ansi());
             }
             program = program.subcommand(subcommand);
         }

@@ -1,10 +1,13 @@
 //! Deprecated aliases for items in `world`.
 
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, Id, Lang, SimTime};
+use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::session::{ClientAction, Received};
 use crate::trace::HostId;
 use crate::world::host::Host;
+use crate::world::net::{Flight, InFlight, Network};
 use crate::world::plan::Action;
+use crate::world::probe::inspect::Entry;
 use crate::world::queue::Queue;
 use crate::world::timeline::Timeline;
 use crate::world::{Ev, World};
@@ -30,6 +33,66 @@ impl Ev {
 impl Host {
     pub fn next_look(&self, now: SimTime) -> SimTime {
         self.next_run().max(now)
+    }
+}
+
+impl Network {
+    pub fn flight_mut(&mut self, i: Flight) -> &mut InFlight {
+        &mut self.flights[i as usize]
+    }
+}
+
+fn entry(name: &str, value: impl std::fmt::Display) -> Entry {
+    Entry { name: name.to_string(), value: value.to_string(), level: None }
+}
+
+/// Queries that the program no longer uses.
+impl World {
+    /// Returns a detailed description of a node, as name-value entries.
+    pub fn inspect_node(&self, host: HostId) -> Vec<Entry> {
+        self.inspect_node_in(host, Lang::En)
+    }
+
+    /// Returns a detailed description of the link between two nodes, including what each believes about the other.
+    pub fn inspect_link(&self, a: HostId, b: HostId) -> Vec<Entry> {
+        let name = |h: HostId| self.names.host_name(h).to_string();
+        let mut out = vec![entry(&format!("{} and {}", name(a), name(b)), "")];
+        let link = self.link_views().into_iter().find(|l| (l.a, l.b) == (a.min(b), a.max(b)));
+        match link {
+            None => out.push(entry("connections", "none")),
+            Some(l) => {
+                out.push(entry("bus connections", format!("{} of 2", l.bus)));
+                for (i, (from, to)) in [(l.a, l.b), (l.b, l.a)].into_iter().enumerate() {
+                    let what = match (l.cut[i], l.moving[i]) {
+                        (true, true) => "cut, data is waiting",
+                        (true, false) => "cut",
+                        (false, true) => "data on the way",
+                        (false, false) => "quiet",
+                    };
+                    out.push(entry(&format!("{} to {}", name(from), name(to)), what));
+                }
+                if l.slow > Dur::ZERO {
+                    out.push(entry("slower by", l.slow));
+                }
+            }
+        }
+        let beliefs = self.beliefs();
+        for (from, to) in [(a, b), (b, a)] {
+            let Some(x) = beliefs.get(from.index(), to.index()) else { continue };
+            let pong = x.pong_age.map_or("never".into(), |d| format!("{} ms ago", d.0 / 1000));
+            let what = format!("{}, last PONG {pong}, {} failure reports", x.opinion.word(), x.reports);
+            out.push(entry(&format!("{} sees {} as", name(from), name(to)), what));
+        }
+        out
+    }
+
+    /// Describes the value of a key on a node, such as `string of 12 bytes`.
+    pub fn key_text(&self, host: HostId, key: &str) -> Option<String> {
+        let object = self.server(host)?.db.get(key.as_bytes())?;
+        Some(match object {
+            Object::String(v) => format!("string of {} bytes", v.len()),
+            other => other.kind().name().to_string(),
+        })
     }
 }
 

@@ -322,7 +322,7 @@ mod tests {
             shared_clusters(Experiment::new(Path::new(""), identity(&[&sweeps[0]])).unwrap().formations())
         };
         assert_eq!(note("3,199"), None);
-        assert!(note("3,200").is_some_and(|note| note.contains("one of 4 formed clusters")));
+        assert!(note("3,200").is_some_and(|note| note.contains("one of 2 formed clusters")));
     }
 
     #[test]

@@ -22,8 +22,8 @@ impl Formed {
     pub(crate) fn run(&self, s: &Scenario, seed: u64, level: Level) -> Outcome {
         let Some(which) = seed.checked_rem(s.plan.formations) else { return s.run(seed, level) };
         let cluster = self.find(&s.plan, which);
-        let mut run = cluster.get_or_init(|| Run::new(&s.plan, which, level)).clone();
-        run.world.continue_as(seed);
+        let mut run = cluster.get_or_init(|| Run::shared(&s.plan, which, level)).clone();
+        run.continue_as(seed);
         run.advance(&s.script, s.script.over());
         run.finish(&s.script)
     }
@@ -50,9 +50,9 @@ mod tests {
     #[test]
     fn trials_are_the_same_as_single_runs() {
         let text = "title = \"t\"\nend = \"3s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
-                    config = { cluster-node-timeout = 500 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
-        let mut s = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
-        Arc::make_mut(&mut s.plan).formations = 2;
+                    formations = 2\nconfig = { cluster-node-timeout = 500 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+        let s = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
+        assert!(crate::scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
         let formed = Formed::default();
         let digest = |outcome: Outcome| outcome.world.trace.digest;
         let all: Vec<_> = (0..6).map(|seed| digest(formed.run(&s, seed, Level::Headline))).collect();
@@ -64,6 +64,15 @@ mod tests {
             assert_eq!(*one, played.world().trace.digest, "seed {seed}");
         }
         assert!(all[0] != all[2] && all[1] != all[3]);
+        let times = |seed| {
+            let world = formed.run(&s, seed, Level::Headline).world;
+            (world.agreed_at, world.formed_at)
+        };
+        let ((agreed, begun), (same, other)) = (times(0), times(2));
+        assert!(
+            agreed.is_some() && agreed == same && begun != other,
+            "copies diverge before the steps begin"
+        );
         assert_eq!(formed.0.lock().unwrap().len(), 2);
     }
 }

@@ -195,10 +195,6 @@ impl Config {
     /// value, or if the server's release does not have the directive.
     #[inline]
     pub fn set_number(&self, name: &str) -> Option<u32> {
-        // Fast path: this is called for every packet, and such directives are hardly ever set.
-        if self.others.is_empty() {
-            return None;
-        }
         self.others.get(&(self.lookup(name)?.0 as u16))?.parse().ok()
     }
 

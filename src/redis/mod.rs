@@ -233,7 +233,7 @@ impl Effect {
 /// A write to the host's disk.
 #[derive(Clone, Debug)]
 pub enum DiskWrite {
-    /// Replaces nodes.conf. With `sync`, the process waits for fsync.
+    /// The program has replaced nodes.conf. With `sync`, the process waits for fsync.
     NodesConf {
         file: NodesFile,
         sync: bool,
@@ -371,8 +371,10 @@ pub struct Cx<'a> {
     pub machine: &'a machine::Machine,
     pub disk_full: bool,
     pub refused: Refused,
+    /// The nodes.conf on the host's disk.
+    pub(crate) nodes_conf: &'a mut Option<NodesFile>,
     pub out: &'a mut Vec<Effect>,
-
+    pub(crate) spare_packets: &'a mut SparePackets,
     pub conns: &'a mut ConnIds,
     pub(crate) at: SimTime,
     /// The distribution of the time taken to rewrite a configuration file.
@@ -380,6 +382,9 @@ pub struct Cx<'a> {
     /// Simulated processing time since `now`. It is added to the timestamps of log lines.
     pub(crate) spent: Dur,
 }
+
+/// Heartbeats that have been read, and whose memory can be used again.
+pub(crate) type SparePackets = Vec<Box<Packet>>;
 
 /// Allocates connection ids.
 #[derive(Clone, Debug, Default)]
@@ -435,20 +440,24 @@ impl Cx<'_> {
     }
 
     /// Records an event if the trace includes its level. Otherwise `fact` is not called.
+    #[inline(always)] // usually a single comparison
     pub fn note(&mut self, level: Level, fact: impl FnOnce() -> Fact) {
         if self.trace.keeps(level) {
-            let fact = fact();
-            if level == Level::Headline {
-                self.report_next_event();
-            }
-            let (at, clock, host, cause) = (self.at, self.now.0, self.host, self.cause);
-            self.trace.emit(Event { at, clock, host, cause, fact });
+            self.record(level, fact());
         }
     }
 
+    fn record(&mut self, level: Level, fact: Fact) {
+        if level == Level::Headline {
+            self.report_next_event();
+        }
+        let (at, clock, host, cause) = (self.at, self.now.0, self.host, self.cause);
+        self.trace.emit(Event { at, clock, host, cause, fact });
+    }
+
+    #[inline]
     pub fn send(&mut self, conn: ConnId, message: Message) {
-        // `extend` constructs the effect in place. `push` would copy it.
-        self.out.extend(std::iter::once_with(|| Effect::Send(conn, message, self.cause)));
+        self.out.push(Effect::Send(conn, message, self.cause));
     }
 
     /// Sends a message immediately, not at the end of the turn.
@@ -467,6 +476,7 @@ impl Cx<'_> {
         self.busy(time);
     }
 
+    #[inline]
     pub fn connect(&mut self, addr: Addr, tag: u32) -> ConnId {
         let conn = self.conns.take();
         self.out.push(Effect::Connect(conn, addr, tag));
@@ -481,8 +491,9 @@ impl Cx<'_> {
         self.out.push(Effect::Tag(conn, tag));
     }
 
+    #[inline]
     pub fn arm(&mut self, timer: Timer, after: Dur) {
-        self.out.extend(std::iter::once_with(|| Effect::Arm(timer, after)));
+        self.out.push(Effect::Arm(timer, after));
     }
 
     pub fn persist(&mut self, write: DiskWrite) {

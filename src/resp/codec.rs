@@ -319,6 +319,7 @@ fn find_c(bytes: &[u8], wanted: u8) -> Option<usize> {
 }
 
 /// Parses a 64-bit integer in canonical form, without a plus sign or leading zeros. redis: util.c string2ll @7.0.15
+#[inline]
 pub fn integer(text: &[u8]) -> Option<i64> {
     let digits = text.strip_prefix(b"-").unwrap_or(text);
     if text != b"0" && !digits.first().is_some_and(|d| (b'1'..=b'9').contains(d)) {

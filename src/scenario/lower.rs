@@ -35,10 +35,6 @@ pub const MAX_STEPS: usize = 10_000;
 const TAIL: Dur = Dur::secs(10);
 /// Default length of a run without steps.
 const IDLE: Dur = Dur::secs(30);
-/// The range of node counts for which runs reuse a few cached, pre-formed deployments, because forming one is slow. Larger
-/// deployments would take too much memory to cache.
-const SHARED_SIZES: std::ops::RangeInclusive<usize> = 200..=1000;
-const FORMATIONS: u64 = 4;
 /// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the epoch.
 pub(super) const EPOCH_US: u64 = 1_767_225_600_000_000;
 
@@ -150,22 +146,24 @@ impl Lower {
         let unix = self.number(&file.unix_time, 0..=253_402_300_799, "unix time");
         let breaks = self.breaks(&file.breaks);
         let oracle = file.oracle.as_ref().and_then(|o| self.oracle(o));
+        let formations =
+            cluster.as_ref().and_then(|c| self.number(&c.formations, 0..=64, "number of formations"));
         if !self.problems.is_empty() {
             return None;
         }
-        let is_shared = SHARED_SIZES.contains(&self.nodes.len()) && formation != Formation::None;
-        let plan = Plan {
+        let mut plan = Plan {
             title: title.clone(),
             translations: std::mem::take(&mut self.translations),
             nodes: std::mem::take(&mut self.nodes),
             clients: std::mem::take(&mut self.clients),
             formation,
-            formations: if is_shared { FORMATIONS } else { 0 },
+            formations: 0,
             network,
             host: Default::default(),
             steps: std::mem::take(&mut self.steps),
             epoch_us: unix.map_or(EPOCH_US, |secs| secs as u64 * 1_000_000),
         };
+        plan.formations = formations.map_or(plan.usual_formations(), |n| n as u64);
         if plan.has_random_pairs() {
             let names = |i: usize| &plan.nodes[i].name;
             self.notes.push(format!(

@@ -1,6 +1,5 @@
 //! A hash map from addresses to hosts.
 
-use crate::base::rng::mix;
 use crate::redis::Addr;
 use crate::trace::HostId;
 
@@ -19,13 +18,16 @@ impl Addresses {
     /// Returns the index of the bucket that holds the address, or of the empty bucket where it would be inserted.
     fn place(&self, addr: Addr) -> usize {
         let last = self.places.len() - 1;
-        let mut place = mix(addr.number()) as usize & last;
+        // Fibonacci hashing spreads consecutive addresses evenly, so that they rarely collide.
+        let mut place =
+            (addr.number().wrapping_mul(0x9E37_79B9_7F4A_7C15) >> (last as u64).leading_zeros()) as usize;
         while self.places[place].is_some_and(|(other, _)| other != addr) {
             place = (place + 1) & last;
         }
         place
     }
 
+    #[inline]
     pub fn get(&self, addr: Addr) -> Option<Who> {
         if self.places.is_empty() {
             return None;

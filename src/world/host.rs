@@ -4,7 +4,7 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use super::inbox::Inbox;
 use super::plan::{ClockSpec, HostModel, Place};
-use crate::base::{Dur, NodeTime, Rng, SimTime};
+use crate::base::{Dur, NodeTime, Rng, SimTime, prefetch};
 use crate::redis::tools::clients::{Client, sentinel::SentinelClient, session::Outside, setter::Setter};
 use crate::redis::{
     Cx, Disk, Effect, Input, Refused, Timer, machine::Machine, rules::Rules, sentinel::Sentinel,
@@ -28,7 +28,7 @@ pub enum Program {
 
 impl Program {
     /// Passes an input to the program.
-    #[inline]
+    #[inline(always)] // the caller usually knows the kind of input
     pub(super) fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match self {
             Program::Server(s) => s.handle(cx, input),
@@ -58,6 +58,7 @@ impl Program {
             Program::Admin(_) | Program::SentinelClient(_) | Program::Outside(_) => {}
         }
     }
+    #[inline(always)] // once in every turn
     pub(super) fn before_sleep(&mut self, cx: &mut Cx<'_>) {
         if let Program::Server(s) = self {
             s.before_sleep(cx);
@@ -131,10 +132,26 @@ pub struct CronTimer {
 }
 
 impl CronTimer {
+    /// Arms the timer after a cron run that began at `from`. Returns the time at which that run ended.
+    ///
+    /// redis: ae.c processTimeEvents @7.0.15
+    #[inline(always)] // in the loop of `Host::rest`
+    fn arm(&mut self, from: SimTime, period: Dur, random: u64, model: &HostModel) -> SimTime {
+        // The timer is re-armed when the handler returns, so add the handler's run time.
+        let end = SimTime(from.0 + model.cron.at(random as u32).0);
+        (self.at, self.period, self.wake) =
+            (SimTime(end.0 + period.0), period, model.wake.at((random >> 32) as u32));
+        (self.look, self.armed, self.runs) = (self.fires(end, period), true, self.runs + 1);
+        end
+    }
     /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll timeouts are whole
     /// milliseconds.
     pub fn due(&self, last_poll: SimTime) -> SimTime {
-        last_poll + self.at.since(last_poll).ceil_ms() + self.wake
+        self.fires(last_poll, self.at.since(last_poll))
+    }
+    #[inline]
+    fn fires(&self, last_poll: SimTime, timeout: Dur) -> SimTime {
+        SimTime(last_poll.0 + timeout.ceil_ms().0 + self.wake.0)
     }
     /// Invalidates the timer's events that are already in the queue. Returns the generation for the next event.
     pub fn renew(&mut self) -> u32 {
@@ -162,9 +179,11 @@ impl Clock {
     /// Returns a lower bound on the simulation time at which this clock reaches `t`.
     fn before(&self, t: NodeTime) -> SimTime {
         let left = t.0.saturating_sub(self.base_clock);
-        let drift = (left / 1_000_000 + 1).saturating_mul(self.drift_ppm.max(0) as u64);
+        let drift =
+            if self.drift_ppm > 0 { (left / 1_000_000 + 1).saturating_mul(self.drift_ppm as u64) } else { 0 };
         SimTime(self.base.0.saturating_add(left.saturating_sub(drift)))
     }
+    #[inline(always)] // once in every turn
     pub fn read(&self, now: SimTime) -> NodeTime {
         let passed = now.since(self.base).0;
         if self.drift_ppm == 0 {
@@ -204,9 +223,11 @@ pub struct Host {
     pub waits_for: Option<ConnId>,
     /// Inputs that arrived while the process could not read.
     pub inbox: Inbox,
-    pub rng: Rng,
     pub ip: Ipv4Addr,
     pub boots: u32,
+    /// Whether every cron run gets its own event. If not, idle runs are coalesced.
+    pub(super) shows_ticks: bool,
+    pub rng: Rng,
     pub pid: u32,
     /// Incremented when the process starts or ends. Events that were scheduled with an older value are ignored.
     pub life: u32,
@@ -221,8 +242,6 @@ pub struct Host {
     pub disk: Disk,
     /// Extra latency added to each fsync.
     pub slow_disk: Dur,
-    /// Whether every cron run gets its own event. If not, idle runs are coalesced.
-    pub(super) shows_ticks: bool,
     /// The exit code, if the process is going to exit once its current work is done.
     pub exiting: Option<i32>,
 }
@@ -255,7 +274,7 @@ impl Host {
         self.power == Power::Up && !self.paused && self.busy_until <= now
     }
     /// Returns whether input on this connection is read immediately.
-    #[inline]
+    #[inline(always)] // on the hot path of `World::receive`
     pub fn takes(&self, conn: Option<ConnId>, now: SimTime) -> bool {
         let awaited = self.waits_for.is_some() && conn == self.waits_for;
         self.is_running(now) && (awaited || (self.waits_for.is_none() && self.inbox.is_empty()))
@@ -270,24 +289,19 @@ impl Host {
     }
 
     /// Re-arms the cron timer after a cron run that began at `from`.
-    ///
-    /// redis: ae.c processTimeEvents @7.0.15
-    #[inline(always)] // in the loop of `rest`
+    #[inline]
     pub fn set_cron(&mut self, from: SimTime, period: Dur, model: &HostModel) {
-        // The timer is re-armed when the handler returns, so add the handler's run time.
         let random = self.rng.u64();
-        self.last_poll = from + model.cron.at(random as u32);
-        let wake = model.wake.at((random >> 32) as u32);
-        (self.cron.at, self.cron.wake, self.cron.armed) = (self.last_poll + period, wake, true);
-        (self.cron.look, self.cron.period) = (self.cron.due(self.last_poll), period);
-        self.cron.runs += 1;
+        self.last_poll = self.cron.arm(from, period, random, model);
+        self.cron.event = SimTime::MAX;
     }
 
     /// Returns the time of the next cron run, assuming nothing else wakes the process first. Each wake-up can shift this time
     /// in either direction.
     #[inline]
     pub(crate) fn next_run(&self) -> SimTime {
-        self.cron.look.max(self.cron.due(self.last_poll))
+        let has_woken = self.last_poll.0 + self.cron.period.0 != self.cron.at.0;
+        if has_woken { self.cron.look.max(self.cron.due(self.last_poll)) } else { self.cron.look }
     }
 
     /// Catches up on the idle cron runs that were skipped, up to `now`.
@@ -297,18 +311,21 @@ impl Host {
         if !self.cron.armed || !self.is_reading(at) {
             return;
         }
-        while at <= now && runs < self.cron.idle_runs && at < self.cron.idle_until {
-            self.set_cron(at, self.cron.period, model);
-            (last, at, runs) = (at, self.cron.look, runs + 1);
+        // Working on a copy lets the compiler keep the timer in registers.
+        let (mut cron, mut last_poll) = (self.cron, self.last_poll);
+        let end = cron.idle_until.min(SimTime(now.0 + 1));
+        while at < end && runs < cron.idle_runs {
+            last_poll = cron.arm(at, cron.period, self.rng.u64(), model);
+            (last, at, runs) = (at, cron.look, runs + 1);
         }
         if let Some(Program::Server(server)) = self.program.as_mut().filter(|_| runs > 0) {
-            self.cron.idle_runs -= runs;
+            (self.cron, self.last_poll) = (CronTimer { idle_runs: cron.idle_runs - runs, ..cron }, last_poll);
             server.rest(runs, self.clock.read(last));
         }
     }
 
-    /// Returns the earliest time at which the cron could have work to do, assuming nothing else happens first.
-    #[inline]
+    /// Returns a time before which the cron has no work to do, assuming nothing else happens first.
+    #[inline(always)] // on the hot path, with a single caller
     pub(super) fn next_duty(&mut self) -> SimTime {
         let (runs, until) = match &mut self.program {
             Some(Program::Server(server)) if !self.shows_ticks => server.next_duty(&self.rules),
@@ -316,7 +333,14 @@ impl Host {
         };
         (self.cron.idle_runs, self.cron.idle_until) = (runs, self.clock.before(until));
         let after = self.cron.at + self.cron.period * u64::from(runs);
-        self.next_run().max(after.min(self.cron.idle_until))
+        after.min(self.cron.idle_until)
+    }
+
+    /// Asks the processor to load what the host's next turn needs.
+    #[inline(never)]
+    pub(super) fn prefetch(&self) {
+        prefetch!(*self, self.cron.runs, self.inbox, self.boots);
+        self.server().into_iter().for_each(Server::prefetch);
     }
 
     /// Returns the index of a timer in `timers`, adding it if necessary.

@@ -11,11 +11,11 @@ use crate::trace::{ConnId, FactId, HostId};
 impl World {
     // ---- opening --------------------------------------------------------------------------------
 
-    #[cold]
+    #[inline(never)]
     pub(super) fn connect(&mut self, host: HostId, id: ConnId, addr: Addr, tag: u32, at: SimTime) {
         let addr = Addr { ip: self.names.located(addr.ip), ..addr };
-        if self.hosts[host].server().is_some()
-            && let Some(time) = address::name(addr.ip).and_then(|name| self.names.lost_lookup(&name))
+        if let Some(time) = address::name(addr.ip).and_then(|name| self.names.lost_lookup(&name))
+            && self.hosts[host].server().is_some()
         {
             // The name does not resolve, so a server blocks until the lookup fails. Sentinels have already done the lookup.
             self.hold(host, time);
@@ -23,10 +23,16 @@ impl World {
         // The process may be down, but its machine is still at that address.
         let found = self.listeners.get(addr).or_else(|| self.machines.get(addr));
         let (server, bus) = found.unwrap_or((host, false));
+        let is_grouped = bus && self.is_large && self.is_sure_to_refuse(server, host);
+        if is_grouped && self.join_refusals(id, server, tag) {
+            return self.net.skip(id);
+        }
         let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
-        if found.is_some() {
+        if is_grouped && self.refusing.is_none() {
+            self.begin_refusals(id);
+        } else if found.is_some() {
             self.send_syn(id, at);
         } else if address::name(addr.ip).is_some()
             || self.hosts.iter().any(|h| h.ip == addr.ip && h.power != Power::Off)
@@ -108,11 +114,16 @@ impl World {
     }
 
     pub(super) fn refused(&mut self, id: ConnId, generation: u16, error: &'static str) {
-        let Some(c) = self.net.current(id, generation) else { return };
-        let (host, tag, open) = (c.hosts[CLIENT], c.tags[CLIENT], c.open(CLIENT));
-        self.release(id);
-        if open {
-            self.input(host, Input::ConnectFailed { conn: id, tag, error }, FactId::NONE);
+        let mut attempt = None;
+        if let Some(c) = self.net.current(id, generation) {
+            attempt = Some((c.hosts[CLIENT], Input::ConnectFailed { conn: id, tag: c.tags[CLIENT], error }))
+                .filter(|_| c.open(CLIENT));
+            self.release(id);
+        }
+        if let Some(group) = self.refusals.remove(&(id, generation)) {
+            self.refuse_group(group, attempt.map(|(_, input)| input), error);
+        } else if let Some((host, input)) = attempt {
+            self.input(host, input, FactId::NONE);
         }
     }
 
@@ -127,7 +138,7 @@ impl World {
     // ---- sending --------------------------------------------------------------------------------
 
     /// Sends a message, unless the host has closed its end.
-    #[inline]
+    #[inline(always)] // saves copying the message twice
     pub(super) fn send(&mut self, host: HostId, id: ConnId, message: Message, cause: FactId, at: SimTime) {
         let c = self.net.conn(id);
         let side = c.side_of(host);
@@ -138,7 +149,7 @@ impl World {
             return self.tell_operator(host, id, message, cause);
         }
         let (bus, flows) = (c.is_bus(), c.flows(side, at));
-        let bytes = message.wire_len();
+        let bytes = if let Message::Bus(packet) = &message { packet.wire_len() } else { message.wire_len() };
         let flight = self.net.put(message, cause);
         if bus {
             self.net.bus_bytes[host.0 as usize] += u64::from(bytes);
@@ -219,7 +230,25 @@ impl World {
         if bus && side == SERVER {
             self.flush_when_acked(id);
         }
+        if self.is_large {
+            self.prefetch_receiver(id, side, flight);
+        }
         self.queue.push(arrival, Ev::Deliver { conn: id, generation, side: side as u8, flight });
+    }
+
+    /// Asks the processor to load what the receiver of a packet will need.
+    #[inline(never)]
+    fn prefetch_receiver(&self, id: ConnId, side: usize, flight: Flight) {
+        let (c, Message::Bus(packet)) = (self.net.conn(id), &self.net.flight(flight).message) else { return };
+        let to = c.hosts[1 - side];
+        // The receiver of a reply has only just sent its request.
+        if side == CLIENT {
+            self.hosts[to].prefetch();
+        }
+        if let Some(bus) = self.hosts[to].server().and_then(|s| s.bus.as_ref()) {
+            bus.prefetch_link(c.tags[1 - side]);
+            bus.prefetch_for(packet);
+        }
     }
 
     /// Appends a message to the previous segment, so that both arrive together.
@@ -252,11 +281,11 @@ impl World {
     }
 
     /// If data is waiting for an ACK whose arrival time is known, schedules a flush for that time.
+    #[inline(always)] // nearly always returns immediately
     fn flush_when_acked(&mut self, id: ConnId) {
         let c = self.net.conn(id);
-        let (when, generation) = (c.acked_at(), c.generation);
-        if c.waiting(CLIENT) && when != SimTime::MAX && !c.stuck(CLIENT) {
-            self.queue.push(when.max(self.now), Ev::Flush { conn: id, generation });
+        if c.waiting(CLIENT) && c.acked_at() != SimTime::MAX && !c.stuck(CLIENT) {
+            self.queue.push(c.acked_at().max(self.now), Ev::Flush { conn: id, generation: c.generation });
         }
     }
 
@@ -291,12 +320,12 @@ impl World {
         if bus {
             self.net.received(id, side, self.now);
         }
-        let reading = self.hosts[to].is_reading(self.now);
+        let is_unread = side == CLIENT && !self.hosts[to].is_reading(self.now);
         self.receive(to, id, tag, flight);
         if !bus || self.net.current(id, generation).is_none() {
             return;
         }
-        if !reading && side == CLIENT {
+        if is_unread {
             self.net.not_read(id);
         }
         self.flush_when_acked(id);

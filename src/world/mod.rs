@@ -38,6 +38,7 @@ pub mod plan;
 pub mod probe;
 mod process;
 pub mod queue;
+mod refusals;
 mod resend;
 pub mod timeline;
 pub(crate) mod trigger;
@@ -49,16 +50,17 @@ use std::{collections::BTreeMap, sync::Arc};
 use crate::base::{Dur, IdVec, Quantiles, Rng, SimTime};
 #[doc(hidden)]
 pub use crate::deprecated::world::packed;
-use crate::redis::registry::Registry;
 use crate::redis::tools::cli::Admin;
 use crate::redis::tools::clients::{Client, ClientSpec, sentinel::SentinelClient, session::Outside};
-use crate::redis::{Addr, ConnIds, Disk, DiskWrite, Effect, File, Input, Timer};
+use crate::redis::{Addr, ConnIds, Disk, DiskWrite, Effect, File, Input, SparePackets, Timer};
+use crate::redis::{bus::LARGE_CLUSTER, registry::Registry};
 use crate::trace::{ConnId, Event, Fact, FactId, HostId, Level, Trace};
 use addresses::Addresses;
 use host::{Clock, Host, Power, Program};
 use net::Network;
 use plan::{Formation, Plan, Start};
 use queue::Queue;
+use refusals::Refusals;
 
 /// An event in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,6 +123,8 @@ pub struct World {
     former: BTreeMap<Addr, HostId>,
     /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
     unsettled: Option<HostId>,
+    /// When the nodes came to agree, if the run then had to diverge from others. See [`DIVERGENCE`].
+    pub(crate) agreed_at: Option<SimTime>,
     /// When the deployment was formed. The plan's step times are relative to this.
     pub formed_at: Option<SimTime>,
     pub(crate) waiting: Vec<trigger::Waiting>,
@@ -129,6 +133,13 @@ pub struct World {
     /// Operator commands still awaiting a reply, as (node, connection, trace event).
     asked: Vec<(HostId, ConnId, FactId)>,
     outbox: Vec<Effect>,
+    spare_packets: SparePackets,
+    /// Whether the deployment has at least [`LARGE_CLUSTER`] nodes.
+    is_large: bool,
+    /// The bus links of the current turn that will be refused together.
+    refusing: Option<Refusals>,
+    /// The groups of refusals that are on their way, keyed by the one that has an event.
+    refusals: BTreeMap<(ConnId, u16), Refusals>,
     /// Sequence number of the current write. On an outgoing bus link, all messages of a write share a TCP segment.
     write: u32,
     /// Allocates ids for new connections.
@@ -149,6 +160,11 @@ pub const DUMP: &str = "dump.rdb";
 pub const NODES_CONF: &str = "nodes.conf";
 /// How often to check whether the deployment is formed.
 const WATCH: Dur = Dur::ms(10);
+/// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random part of a second.
+///
+/// The time to detect a failure depends on when the other nodes last heard of the victim, which gossip gives in whole seconds.
+/// That must not be the same in all copies. Some node pings the victim about once a second, and gossip takes two to spread that.
+const DIVERGENCE: Dur = Dur::secs(3);
 /// Timeout for forming a deployment, in simulated time.
 pub const FORMATION_LIMIT: Dur = Dur::secs(600);
 
@@ -170,12 +186,17 @@ impl World {
             machines: Arc::new(machines(&plan)),
             former: BTreeMap::new(),
             unsettled: None,
+            agreed_at: None,
             formed_at: None,
             waiting: Vec::new(),
             admin: None,
             operator_conns: BTreeMap::new(),
             asked: Vec::new(),
             outbox: Vec::new(),
+            spare_packets: SparePackets::new(),
+            is_large: plan.nodes.len() >= LARGE_CLUSTER,
+            refusing: None,
+            refusals: BTreeMap::new(),
             write: 0,
             conns: ConnIds::default(),
             replies: Vec::new(),
@@ -335,18 +356,13 @@ impl World {
 
     /// Dispatches the next event. Returns false if there is none.
     pub fn step(&mut self) -> bool {
-        let Some((at, ev)) = self.queue.pop() else { return false };
-        self.dispatch(at, ev);
-        true
+        self.dispatch_next(SimTime::MAX, SimTime::ZERO)
     }
 
     /// Dispatches the next event if it is due by `t`. Returns false if it is not.
+    #[inline]
     pub fn step_until(&mut self, t: SimTime) -> bool {
-        let Some((at, ev)) = self.queue.pop_until(t) else { return false };
-        self.limit = t;
-        self.dispatch(at, ev);
-        self.limit = SimTime::ZERO;
-        true
+        self.dispatch_next(t, t)
     }
 
     /// Dispatches all events up to and including `t`, and sets the clock to `t`.
@@ -366,12 +382,18 @@ impl World {
         self.formed_at.is_some()
     }
 
-    fn dispatch(&mut self, at: SimTime, ev: Ev) {
+    /// Dispatches the next event if it is due by `t`. `limit` is for the field of that name.
+    fn dispatch_next(&mut self, t: SimTime, limit: SimTime) -> bool {
+        let Some((at, ev)) = self.queue.pop_until(t) else { return false };
+        self.limit = limit;
         debug_assert!(at >= self.now, "time never goes back");
         self.now = at;
         self.ticking = if let Ev::Cron { host, .. } = ev { host } else { HostId(u32::MAX) };
         if let Some(what) = digest_of(ev) {
             self.trace.digest.event(self.now.0, what);
+        }
+        if self.is_large {
+            self.prefetch_next();
         }
         match ev {
             Ev::Cron { host, generation } => self.tick(host, generation),
@@ -394,6 +416,17 @@ impl World {
             Ev::Writeback { host, life: _ } => self.writeback(host),
             Ev::Step(i) => self.act(&self.plan.clone().steps[i as usize].action),
         }
+        true
+    }
+
+    /// Asks the processor to load what the next event needs. Large clusters spend much of their time waiting for memory.
+    #[inline(never)]
+    fn prefetch_next(&self) {
+        match self.queue.peek() {
+            Some(Ev::Cron { host, .. }) => self.hosts[host].prefetch(),
+            Some(Ev::Deliver { conn, .. } | Ev::SynAck { conn, .. }) => self.net.prefetch(conn),
+            _ => {}
+        }
     }
 
     /// Reseeds all randomness from here on: latencies, delays, election jitter and clients' keys. In-flight messages and armed timers are
@@ -411,7 +444,7 @@ impl World {
         }
     }
 
-    /// Turns a shared, newly formed deployment into the run for `seed`. See [`Plan::formations`].
+    /// Turns a shared deployment whose nodes have just come to agree into the run for `seed`. See [`Plan::formations`].
     pub(crate) fn continue_as(&mut self, seed: u64) {
         if seed != self.key {
             self.branch(seed);
@@ -441,10 +474,22 @@ impl World {
             _ => true,
         });
         let none = self.plan.formation == Formation::None;
-        if admin_done && !none {
+        if let Some(agreed) = self.agreed_at {
+            let end = agreed + DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(1000));
+            if self.now < end {
+                return self.queue.push(end, Ev::Watch);
+            }
+        } else if admin_done && !none {
             self.unsettled = probe::unsettled(self, self.unsettled);
         }
-        if none || (admin_done && self.unsettled.is_none() && probe::sentinels_are_ready(self)) {
+        let is_ready = none || admin_done && self.unsettled.is_none() && probe::sentinels_are_ready(self);
+        // Clusters that could be shared diverge even if they are not, so that sharing changes no distribution.
+        let diverges = self.plan.formations.max(self.plan.usual_formations()) > 0;
+        if is_ready && diverges && self.agreed_at.is_none() {
+            self.agreed_at = Some(self.now);
+            self.queue.push(self.now + DIVERGENCE, Ev::Watch);
+            self.continue_as(self.seed);
+        } else if is_ready {
             self.formed_at = Some(self.now);
             self.emit(HostId(u32::MAX), FactId::NONE, if none { Fact::Begun } else { Fact::Formed });
             self.schedule_steps();
@@ -455,7 +500,6 @@ impl World {
                     self.input(h, Input::Timer(Timer::Tick(0)), FactId::NONE);
                 }
             }
-            self.continue_as(self.seed);
         } else if self.now < SimTime::ZERO + FORMATION_LIMIT {
             self.queue.push(self.now + WATCH, Ev::Watch);
         }

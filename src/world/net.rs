@@ -11,10 +11,10 @@ mod model;
 
 use std::collections::BTreeMap;
 
-use self::conn::{FRESH, LOCAL_ACK, bit};
+use self::conn::{LOCAL_ACK, UNUSED, bit};
 use super::resend::Resend;
 use crate::base::rng::{Counter, mix};
-use crate::base::{Dur, SimTime};
+use crate::base::{Dur, SimTime, prefetch};
 use crate::redis::Message;
 use crate::trace::{ConnId, FactId, HostId};
 
@@ -65,7 +65,9 @@ const REAL_WAY: Dur = Dur::us(1);
 pub struct Network {
     pub model: NetModel,
     pub conns: Vec<Conn>,
-    flights: Vec<InFlight>,
+    /// The low bits of each connection's hosts. Searching them is twenty times as fast as searching `conns`.
+    ends: Vec<[u16; 2]>,
+    pub(crate) flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
     /// Messages waiting to be sent or retransmitted, keyed by connection and side.
     waiting: BTreeMap<(ConnId, usize), Waiting>,
@@ -97,6 +99,7 @@ impl Network {
         Network {
             model,
             conns: Vec::new(),
+            ends: Vec::new(),
             flights: Vec::new(),
             free_flights: Vec::new(),
             waiting: BTreeMap::new(),
@@ -119,27 +122,42 @@ impl Network {
         let name = u64::from(a.client.0) << 32 | u64::from(a.server.0);
         let rng = Counter::named(self.key, u64::from(a.bus), name, a.at.0);
         let bit = |on: bool, bit: u16| if on { bit } else { 0 };
-        let conn = Conn {
+        self.skip(id);
+        self.ends[i] = [a.client.0 as u16, a.server.0 as u16];
+        self.conns[i] = Conn {
             hosts: [a.client, a.server],
             tags: [a.tag, 0],
-            last_arrival: [SimTime::ZERO; 2],
-            wire_busy: [SimTime::ZERO; 2],
-            acks: FRESH,
             rng,
-            write: 0,
-            generation: self.conns.get(i).map_or(0, |c| c.generation),
+            generation: self.conns[i].generation,
             bits: bit::USED
                 | bit::OPEN << CLIENT
                 | bit(a.bus, bit::BUS)
                 | bit(a.zones_differ, bit::ZONES)
                 | bit(a.real, bit::REAL),
+            ..UNUSED
         };
-        if i < self.conns.len() {
-            self.conns[i] = conn;
-        } else {
-            debug_assert_eq!(i, self.conns.len(), "ids are handed out in order");
-            self.conns.push(conn);
+    }
+
+    /// Makes room for an id without opening its connection. Ids are handed out in order.
+    #[inline]
+    pub fn skip(&mut self, id: ConnId) {
+        if id.0 as usize == self.conns.len() {
+            self.conns.push(UNUSED);
+            self.ends.push([0; 2]);
         }
+    }
+
+    /// Returns the ends of connections that a host has, as the connection and the side.
+    pub fn ends_of(&self, host: HostId) -> Vec<(ConnId, usize)> {
+        const LANES: usize = 64;
+        let (all, low) = (self.ends.as_flattened(), host.0 as u16);
+        // `fold` does not stop early, so the compiler can use vector instructions.
+        let has_host = |chunk: &[u16]| chunk.iter().fold(false, |has, &end| has | (end == low));
+        let chunks = all.chunks(LANES).zip((0..).step_by(LANES)).filter(|(chunk, _)| has_host(chunk));
+        let places =
+            chunks.flat_map(|(chunk, first)| (first..first + chunk.len()).filter(|&i| all[i] == low));
+        let ends = places.map(|i| (ConnId(i as u32 / 2), i % 2));
+        ends.filter(|&(id, side)| self.conn(id).is(bit::USED) && self.conn(id).hosts[side] == host).collect()
     }
 
     /// Reseeds the latencies of existing and future connections.
@@ -163,7 +181,9 @@ impl Network {
     /// Frees a connection's id and drops its unsent messages.
     pub fn free(&mut self, id: ConnId) {
         for side in [CLIENT, SERVER] {
-            self.drop_waiting(id, side);
+            if self.conn(id).waiting(side) {
+                self.drop_waiting(id, side);
+            }
         }
         let c = self.conn_mut(id);
         c.bits = 0;
@@ -174,7 +194,7 @@ impl Network {
     // ---- messages -------------------------------------------------------------------------------
 
     /// Stores an outgoing message and returns its id.
-    #[inline]
+    #[inline(always)] // saves copying the message
     pub fn put(&mut self, message: Message, cause: FactId) -> Flight {
         match self.free_flights.pop() {
             Some(i) => {
@@ -194,11 +214,9 @@ impl Network {
     pub fn flight(&self, i: Flight) -> &InFlight {
         &self.flights[i as usize]
     }
-    pub fn flight_mut(&mut self, i: Flight) -> &mut InFlight {
-        &mut self.flights[i as usize]
-    }
 
     /// Removes a message that was read or discarded, and frees its id.
+    #[inline(always)] // saves copying the message
     pub fn take(&mut self, i: Flight) -> Message {
         self.free_flights.push(i);
         std::mem::replace(&mut self.flights[i as usize].message, Message::Newline)
@@ -232,6 +250,18 @@ impl Network {
 
     pub fn is_cut(&self, from: HostId, to: HostId) -> bool {
         !self.cuts.is_empty() && self.cuts.contains_key(&(from, to))
+    }
+
+    /// Returns whether the link is cut or slowed down.
+    #[inline]
+    pub fn is_disturbed(&self, from: HostId, to: HostId) -> bool {
+        self.is_cut(from, to) || !self.slow.is_empty() && self.slow.contains_key(&(from, to))
+    }
+
+    /// Asks the processor to load a connection.
+    #[inline]
+    pub fn prefetch(&self, id: ConnId) {
+        self.conns.get(id.0 as usize).into_iter().for_each(|c| prefetch!(c.hosts, c.bits, c.acks));
     }
 
     /// Returns the time at which the host finishes transmitting everything it has written to the connection so far.
@@ -319,6 +349,7 @@ impl Network {
 
     /// Records that data from `side` has reached the peer's kernel, which acknowledges it either immediately or after a delay.
     /// Anything more than one full segment is acknowledged immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
+    #[inline]
     pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
         let (latency, mss) = (self.ack_latency(), self.model.mss);
         let c = self.conn_mut(id);
@@ -355,6 +386,7 @@ impl Network {
     /// interactive mode or expects more data, in which case it waits until the server sends data or the delayed-ACK timer
     /// fires. Returns whether an immediate ACK lets the client send queued data.
     /// linux: tcp_cleanup_rbuf
+    #[inline(always)] // once for every message
     pub fn read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
         let latency = self.ack_latency();
         let c = self.conn_mut(id);

@@ -31,6 +31,20 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Returns the default for [`Plan::formations`]. Forming a large cluster takes longer than a trial, but above 1,000 nodes the
+    /// copies would take too much memory.
+    pub(crate) fn usual_formations(&self) -> u64 {
+        let is_cluster = matches!(
+            self.formation,
+            Formation::RedisCli { .. } | Formation::NodesConf { .. } | Formation::Seats(_)
+        );
+        if is_cluster && (crate::redis::bus::LARGE_CLUSTER..=1000).contains(&self.nodes.len()) {
+            2
+        } else {
+            0
+        }
+    }
+
     /// Creates a plan with a loopback network, no clients and no steps.
     pub fn new(title: impl Into<String>, nodes: Vec<NodeSpec>) -> Plan {
         Plan {

@@ -1,10 +1,10 @@
 //! Starts and terminates processes, and simulates their disks.
 
 use super::host::{Power, Program, TimerSlot};
-use super::{Ev, World, net, turn::context};
+use super::{Ev, World, turn::context};
 use crate::base::{Dur, Id, SimTime};
 use crate::redis::{Addr, Disk, DiskWrite, Input, sentinel::Sentinel, server::Server};
-use crate::trace::{ConnId, Fact, FactId, HostId};
+use crate::trace::{Fact, FactId, HostId};
 
 const DIRTY_EXPIRES: Dur = Dur::secs(30);
 const WRITEBACK_PERIOD: Dur = Dur::secs(5);
@@ -41,19 +41,20 @@ impl World {
         }
         let plan = self.plan.clone();
         let h = &mut self.hosts[host];
+        let disk = h.disk.clone();
         let mut cx = context!(self, host, h);
         match &mut h.program {
             Some(program) => program.handle(&mut cx, Input::Boot(Disk::default())),
             None => {
                 let spec = &plan.nodes[host.index()];
-                let conf = h.disk.conf.as_ref().unwrap_or(&spec.conf).clone();
+                let conf = disk.conf.as_ref().unwrap_or(&spec.conf).clone();
                 if let Some(watched) = &spec.sentinel {
-                    let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &h.disk, h.pid);
+                    let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
                     sentinel.access = spec.access.clone();
                     h.program = Some(Program::Sentinel(Box::new(sentinel)));
                     self.listeners.insert(spec.addr(), (host, false));
                 } else {
-                    let mut server = Server::boot(&mut cx, conf, &h.disk, h.pid);
+                    let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
                     server.sessions.access = spec.access.clone();
                     if self.copies.is_some() {
                         server.persist.aof.keep_commands();
@@ -82,16 +83,9 @@ impl World {
     /// Terminates the process. The kernel closes its connections.
     pub(super) fn end_process(&mut self, host: HostId, fact: FactId) {
         self.forget_process(host, fact, Power::Stopped);
-        for i in 0..self.net.conns.len() {
-            let id = ConnId(i as u32);
-            let c = self.net.conn(id);
-            if c.state() == net::ConnState::Free || !c.hosts.contains(&host) {
-                continue;
-            }
-            for side in [net::CLIENT, net::SERVER] {
-                if self.net.conn(id).hosts[side] == host && self.net.conn(id).open(side) {
-                    self.close_side(id, side, self.now);
-                }
+        for (id, side) in self.net.ends_of(host) {
+            if self.net.conn(id).open(side) {
+                self.close_side(id, side, self.now);
             }
         }
     }
@@ -101,15 +95,9 @@ impl World {
     pub(super) fn lose_power(&mut self, host: HostId, fact: FactId) {
         self.forget_process(host, fact, Power::Off);
         self.lose_page_cache(host);
-        for i in 0..self.net.conns.len() {
-            let id = ConnId(i as u32);
-            for side in [net::CLIENT, net::SERVER] {
-                let c = self.net.conn_mut(id);
-                if c.state() != net::ConnState::Free && c.hosts[side] == host {
-                    c.set_open(side, false);
-                    self.net.drop_waiting(id, side);
-                }
-            }
+        for (id, side) in self.net.ends_of(host) {
+            self.net.conn_mut(id).set_open(side, false);
+            self.net.drop_waiting(id, side);
         }
     }
 
@@ -142,7 +130,7 @@ impl World {
         self.copy(host, &write);
         let disk = &mut self.hosts[host].disk;
         match write {
-            DiskWrite::NodesConf { file, .. } => disk.nodes_conf = Some(file),
+            DiskWrite::NodesConf { .. } => {}
             DiskWrite::Rdb(rdb) => disk.rdb = rdb,
             DiskWrite::Aof(image) => {
                 disk.aof = Some(image);

@@ -45,8 +45,14 @@ impl PartialEq for Item {
 }
 impl Eq for Item {}
 
+/// Maximum number of events in [`Queue::soon`].
+const SOON: usize = 16;
+
 #[derive(Clone, Debug, Default)]
 pub struct Queue {
+    /// A few events, sorted with the earliest last. Most events are messages that arrive before nearly everything else, so they
+    /// need not pass through the heap.
+    soon: Vec<Item>,
     heap: BinaryHeap<Item>,
     /// Number of events pushed so far, excluding cron ticks.
     pushed: u64,
@@ -56,43 +62,96 @@ impl Queue {
     #[inline]
     pub fn push(&mut self, at: SimTime, ev: Ev) {
         self.pushed += 1;
-        self.heap.push(Item { at, rank: AFTER_TICKS + self.pushed, ev });
+        self.insert(Item { at, rank: AFTER_TICKS + self.pushed, ev });
     }
 
     /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order does not depend on how often
     /// a cron timer was re-armed.
+    #[inline]
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
-        self.heap.push(Item { at, rank: host.0.into(), ev });
+        let item = Item { at, rank: host.0.into(), ev };
+        // The ticks of a large cluster would push each other out of `soon`.
+        if (host.0 as usize) < SOON / 2 { self.insert(item) } else { self.heap.push(item) }
+    }
+
+    #[inline]
+    fn insert(&mut self, item: Item) {
+        if self.soon.len() == SOON {
+            return self.overflow(item);
+        }
+        let mut free = self.soon.len();
+        self.soon.push(item);
+        let soon = &mut self.soon[..=free];
+        while free > 0 && soon[free - 1].key() < item.key() {
+            soon[free] = soon[free - 1];
+            free -= 1;
+        }
+        soon[free] = item;
+    }
+
+    /// Moves the latest of `item` and the events in `soon` to the heap.
+    #[inline(never)]
+    fn overflow(&mut self, item: Item) {
+        if self.soon[0].key() < item.key() {
+            return self.heap.push(item);
+        }
+        self.heap.push(self.soon.remove(0));
+        self.insert(item);
+    }
+
+    /// Returns the next event, and whether it is in `soon`.
+    #[inline]
+    fn next(&self) -> Option<(&Item, bool)> {
+        match (self.soon.last(), self.heap.peek()) {
+            (Some(soon), later) if later.is_none_or(|later| soon.key() < later.key()) => Some((soon, true)),
+            (_, later) => Some((later?, false)),
+        }
     }
 
     /// Returns the time of the next event.
+    #[inline]
     pub fn next_time(&self) -> Option<SimTime> {
-        self.heap.peek().map(|item| item.at)
+        self.next().map(|(item, _)| item.at)
+    }
+
+    /// Returns the next event without removing it.
+    pub fn peek(&self) -> Option<Ev> {
+        self.next().map(|(item, _)| item.ev)
     }
 
     /// Calls `f` with every event, in no particular order. `f` cannot change the times of events.
     pub fn each_mut(&mut self, mut f: impl FnMut(&mut Ev)) {
         let mut items = std::mem::take(&mut self.heap).into_vec();
-        items.iter_mut().for_each(|item| f(&mut item.ev));
+        items.iter_mut().chain(&mut self.soon).for_each(|item| f(&mut item.ev));
         self.heap = items.into();
     }
 
-    #[inline]
     pub fn pop(&mut self) -> Option<(SimTime, Ev)> {
-        self.heap.pop().map(|item| (item.at, item.ev))
+        self.pop_until(SimTime::MAX)
     }
 
     /// Pops the next event if it is due at or before `limit`.
-    #[inline]
+    #[inline(always)] // returning the event through memory would cost as much as finding it
     pub fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, Ev)> {
-        if self.next_time()? <= limit { self.pop() } else { None }
+        let (&item, is_soon) = self.next().filter(|(item, _)| item.at <= limit)?;
+        if is_soon {
+            self.soon.pop();
+        } else {
+            self.pop_heap();
+        }
+        Some((item.at, item.ev))
+    }
+
+    #[inline(never)]
+    fn pop_heap(&mut self) {
+        self.heap.pop();
     }
 
     pub fn len(&self) -> usize {
-        self.heap.len()
+        self.soon.len() + self.heap.len()
     }
     pub fn is_empty(&self) -> bool {
-        self.heap.is_empty()
+        self.len() == 0
     }
 }
 

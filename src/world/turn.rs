@@ -13,6 +13,8 @@ use crate::trace::{ConnId, Fact, FactId, HostId};
 /// The input that a turn of the event loop handles first, ahead of any queued input.
 pub enum First {
     Nothing,
+    /// Nothing, and queued input is skipped too, as after an interrupted poll.
+    OnlyTimers,
     /// A message that has just arrived.
     Message {
         conn: ConnId,
@@ -20,6 +22,8 @@ pub enum First {
         flight: Flight,
     },
     Input(Input, FactId),
+    /// Inputs without a cause that arrive together.
+    Inputs(Vec<Input>),
 }
 
 /// Builds the [`Cx`] for a host's program. This is a macro because it borrows only some fields of the world.
@@ -38,7 +42,9 @@ macro_rules! context {
             machine: &$world.plan.host.machine,
             disk_full: $host.disk_full,
             refused: $host.refused,
+            nodes_conf: &mut $host.disk.nodes_conf,
             out: &mut $world.outbox,
+            spare_packets: &mut $world.spare_packets,
             conns: &mut $world.conns,
             at: $world.now,
             rewrite: &$world.plan.host.rewrite,
@@ -99,7 +105,7 @@ impl World {
     pub(super) fn receive(&mut self, host: HostId, conn: ConnId, tag: u32, flight: Flight) {
         let h = &mut self.hosts[host];
         if h.power == Power::Up && h.takes(Some(conn), self.now) {
-            return self.turn(host, First::Message { conn, tag, flight });
+            return self.turn_of(host, First::Message { conn, tag, flight });
         }
         let (cause, message) = (self.net.flight(flight).cause, self.net.take(flight));
         if h.power == Power::Up {
@@ -123,7 +129,7 @@ impl World {
         }
         if self.hosts[host].is_reading(now) {
             if std::mem::take(&mut self.hosts[host].timers_first) {
-                self.turn_of(host, First::Nothing, false);
+                self.turn(host, First::OnlyTimers);
                 // The timer handlers take time, and the process only reads its input once they are done.
                 let takes = self.hosts[host].last_poll.since(now);
                 if takes > Dur::ZERO {
@@ -154,12 +160,15 @@ impl World {
     /// Runs one turn of a host's event loop: reads all input, runs due timers and `beforeSleep`, then applies the effects.
     ///
     /// redis: aeProcessEvents, aeMain @7.0.15
+    #[inline(never)]
     pub(super) fn turn(&mut self, host: HostId, first: First) {
-        self.turn_of(host, first, true);
+        self.turn_of(host, first);
     }
 
-    /// Like [`World::turn`], but skips queued input if `reads` is false, as happens after an interrupted poll.
-    fn turn_of(&mut self, host: HostId, first: First, reads: bool) {
+    /// The body of [`World::turn`]. Messages and cron runs have their own copies, from which the compiler removes the rest.
+    #[inline(always)]
+    fn turn_of(&mut self, host: HostId, first: First) {
+        let reads = !matches!(first, First::OnlyTimers);
         let now = self.now;
         self.rest(host);
         let h = &mut self.hosts[host];
@@ -171,7 +180,7 @@ impl World {
         }
         let mut cx = context!(self, host, h);
         match first {
-            First::Nothing => {}
+            First::Nothing | First::OnlyTimers => {}
             First::Message { conn, tag, flight } => {
                 cx.cause = self.net.flight(flight).cause;
                 self.net.read(conn, host, now);
@@ -182,6 +191,7 @@ impl World {
                 read(&mut self.net, &mut self.queue, &input, host, now);
                 program.handle(&mut cx, input);
             }
+            First::Inputs(inputs) => inputs.into_iter().for_each(|input| program.handle(&mut cx, input)),
         }
         let has_waiting = reads && !h.inbox.is_empty();
         let ended =
@@ -228,25 +238,40 @@ impl World {
         let mut rounds = rounds.iter().copied();
         let mut leave = rounds.next().unwrap_or(end);
         let mut exit = None;
-        // Popping moves each effect out, which avoids a second pass to drop them.
-        self.outbox.reverse();
-        while let Some(effect) = self.outbox.pop() {
+        if self.is_large {
+            for effect in &self.outbox {
+                if let Effect::Send(conn, ..) = effect {
+                    self.net.prefetch(*conn);
+                }
+            }
+        }
+        let mut next = 0;
+        while let Some(effect) =
+            self.outbox.get_mut(next).map(|effect| std::mem::replace(effect, Effect::NextTurn))
+        {
+            next += 1;
             match effect {
                 Effect::Send(conn, message, cause) => {
                     let is_bus = matches!(message, Message::Bus(_));
                     if is_bus && self.hosts[host].rules.cluster.one_write_per_packet {
                         self.begin_write();
                     }
-                    let waits = if is_bus { self.gives_way } else { Dur::ZERO };
-                    self.send(host, conn, message, cause, leave + waits);
+                    self.send(
+                        host,
+                        conn,
+                        message,
+                        cause,
+                        if is_bus { leave + self.gives_way } else { leave },
+                    );
                 }
-                Effect::Write(conn, message, cause) => self.send(host, conn, message, cause, self.now),
+                Effect::Write(conn, message, cause) => self.send_now(host, conn, message, cause),
                 Effect::Connect(conn, addr, tag) => self.connect(host, conn, addr, tag, leave),
                 Effect::Close(conn) => self.close(host, conn, leave),
                 Effect::Tag(conn, tag) => {
                     let c = self.net.conn_mut(conn);
                     c.tags[c.side_of(host)] = tag;
                 }
+                Effect::Arm(Timer::Cron, d) => self.hosts[host].set_cron(leave, d, &self.plan.host),
                 Effect::Arm(timer, d) => self.arm(host, timer, leave, d),
                 Effect::ArmWhenSent(timer, d, conns) => self.arm_when_sent(host, timer, leave, d, conns),
                 Effect::Fsync(timer) => {
@@ -266,12 +291,24 @@ impl World {
                 Effect::Exit(code) => exit = Some(code),
             }
         }
+        // What is left holds no memory. Unlike `clear`, this loop compiles to a single store.
+        while let Some(placeholder) = self.outbox.pop() {
+            std::mem::forget(placeholder);
+        }
+        if self.refusing.is_some() {
+            self.schedule_refusals(leave);
+        }
         if let Some(code) = exit {
             self.hosts[host].exiting = Some(code);
             if end <= self.now {
                 self.exit(host);
             }
         }
+    }
+
+    #[cold]
+    fn send_now(&mut self, host: HostId, conn: ConnId, message: Message, cause: FactId) {
+        self.send(host, conn, message, cause, self.now);
     }
 
     /// Returns how long this host takes to sync a file to its disk.
@@ -323,11 +360,6 @@ impl World {
 
     pub(super) fn arm(&mut self, host: HostId, timer: Timer, from: SimTime, d: Dur) {
         let h = &mut self.hosts[host];
-        if timer == Timer::Cron {
-            h.set_cron(from, d, &self.plan.host);
-            h.cron.event = SimTime::MAX;
-            return;
-        }
         let index = h.timer_index(timer);
         let generation = h.timers[index].arm(from + d);
         self.queue.push(from + d, Ev::Timer { host, index: index as u8, generation });
@@ -370,9 +402,13 @@ impl World {
     /// Schedules the host's next cron run that could have work to do.
     pub(super) fn await_cron(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
+        let duty = h.next_duty();
+        if duty >= h.cron.event || !h.cron.armed {
+            return;
+        }
         // If the process is in a blocking call, its cron may be overdue. Schedule it for now, not for a time in the past.
-        let at = h.next_duty().max(self.now);
-        if h.cron.armed && at < h.cron.event {
+        let at = duty.max(h.next_run()).max(self.now);
+        if at < h.cron.event {
             h.cron.event = at;
             let generation = h.cron.renew();
             self.queue.push_tick(at, host, Ev::Cron { host, generation });
@@ -399,7 +435,7 @@ impl World {
             (h.cron.event, h.cron.idle_runs) = (h.next_run(), 0);
             self.queue.push_tick(h.cron.event, host, Ev::Cron { host, generation });
         } else if h.is_reading(self.now) {
-            self.turn(host, First::Nothing);
+            self.turn_of(host, First::Nothing);
         }
     }
 

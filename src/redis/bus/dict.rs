@@ -1,7 +1,7 @@
 //! Reproduces the observable behaviour of Redis's node hash table: its iteration order and the bias of its random picks.
 
 use super::node::RowIdx;
-use crate::base::rng::{Counter, mix};
+use crate::base::{BitSet, rng::mix};
 use crate::redis::registry::NodeName;
 
 /// Orders the rows of a node table like Redis's hash table, whose hash function has a random key in each process.
@@ -95,15 +95,22 @@ impl Dict {
     pub fn rows(&self) -> &[RowIdx] {
         &self.order
     }
-    /// Sorts rows into iteration order.
+    /// Iterates over the rows of each bucket that is not empty.
+    pub fn buckets(&self) -> impl Iterator<Item = &[RowIdx]> {
+        self.order.chunk_by(|&a, &b| self.bucket(a) == self.bucket(b))
+    }
+    /// Sorts distinct rows into iteration order.
     pub fn sort(&self, rows: &mut [RowIdx]) {
-        if rows.len() < 2 {
-            return;
+        if rows.len() < 32 {
+            return rows.sort_unstable_by_key(|&r| self.positions[usize::from(r)]);
         }
-        // Sorting plain integers is several times faster than sorting by key.
-        rows.iter_mut().for_each(|r| *r = self.positions[usize::from(*r)]);
-        rows.sort_unstable();
-        rows.iter_mut().for_each(|at| *at = self.order[usize::from(*at)]);
+        // A bitmap of positions sorts in linear time. With hundreds of nodes down, every cron run sorts them twice.
+        let mut positions = BitSet::default();
+        positions.grow(self.order.len());
+        for &r in &*rows {
+            positions.set(self.positions[usize::from(r)], true);
+        }
+        rows.iter_mut().zip(positions.to_vec()).for_each(|(r, at)| *r = self.order[usize::from(at)]);
     }
     /// Returns the index of a row in [`Dict::rows`].
     pub fn position(&self, row: RowIdx) -> usize {
@@ -122,25 +129,7 @@ impl Dict {
         let r = (scaled >> 32) as usize;
         (r as RowIdx, u64::from(scaled as u32) < ACCEPTED_BELOW[usize::from(self.sharing[r])])
     }
-
-    /// Fills the first `count` elements of `picks` with random rows, which may repeat. `count` is at most [`BATCH`].
-    #[inline]
-    pub fn fill_random(&self, rng: &mut Counter, picks: &mut [RowIdx; 2 * BATCH], count: usize) {
-        let mut filled = 0;
-        while filled < count {
-            let random = rng.u64();
-            for half in [random as u32, (random >> 32) as u32] {
-                // Branchless, because the CPU cannot predict which draws are accepted.
-                let (row, is_accepted) = self.pick(half);
-                picks[filled % (2 * BATCH)] = row;
-                filled += usize::from(is_accepted);
-            }
-        }
-    }
 }
-
-/// Maximum number of rows to pick in one call of [`Dict::fill_random`].
-pub const BATCH: usize = 16;
 
 /// Acceptance thresholds for [`Dict::pick`], indexed by the number of nodes `n` in a bucket. A random 32-bit number falls below
 /// the threshold with probability `1 / n` (never for a free row). Precomputed to avoid a division.
@@ -183,7 +172,7 @@ mod tests {
         (0..8).for_each(|r| dict.add(r, NodeName::random(&mut rng)));
         dict.remove(4);
         let mut hits = [0u32; 8];
-        let used = dict.order.chunk_by(|&a, &b| dict.bucket(a) == dict.bucket(b)).count() as u32;
+        let used = dict.buckets().count() as u32;
         (0..60_000).map(|_| dict.pick(rng.u32())).for_each(|(r, hit)| hits[usize::from(r)] += u32::from(hit));
         let all: u32 = hits.iter().sum();
         for (&got, &sharing) in hits.iter().zip(&dict.sharing) {

@@ -57,6 +57,7 @@ impl Reports {
     }
 
     /// Adds or renews a report. Returns true if it is new.
+    #[inline]
     pub fn add(&mut self, about: RowIdx, by: NodeId, at: u64) -> bool {
         let place = self.place(about).unwrap_or_else(|| self.add_suspect(about, at));
         let ms = self.within_reach(at);
@@ -144,6 +145,7 @@ impl Reports {
         }
     }
 
+    #[cold]
     fn add_suspect(&mut self, row: RowIdx, at: u64) -> usize {
         let suspect = Suspect { row, reports: 0, oldest: at };
         let place = match self.free.pop().map(usize::from) {
@@ -169,6 +171,7 @@ impl Reports {
         self.reporters.binary_search_by_key(&by, |r| r.by)
     }
 
+    #[inline]
     fn reporter(&mut self, by: NodeId) -> &mut Reporter {
         if self.reporters.get(self.last).is_none_or(|r| r.by != by) {
             self.last = self.find(by).unwrap_or_else(|i| {

@@ -89,6 +89,7 @@ impl Bus {
 
     /// Returns whether this replica has a reason to replace its master: either a manual failover can start, or the master has
     /// failed and `cluster-replica-no-failover` is off. In some versions, the master must also have slots.
+    #[inline]
     fn has_reason_to_fail_over(&self, rules: &Cluster) -> bool {
         let manual = self.manual.end != 0 && self.manual.can_start;
         let me = self.me();
@@ -104,11 +105,19 @@ impl Bus {
     /// `before_sleep` after events such as a vote.
     ///
     /// redis: clusterHandleSlaveFailover @7.0.15
+    #[inline]
     pub(super) fn handle_slave_failover(&mut self, cx: &mut Cx<'_>, host: &Host) {
         self.todo &= !todo::HANDLE_FAILOVER;
+        if self.has_reason_to_fail_over(&cx.rules.cluster) {
+            self.run_election(cx, host);
+        } else {
+            self.election.cant = None;
+        }
+    }
+
+    fn run_election(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let manual = self.manual.end != 0 && self.manual.can_start;
-        let is_barred = || cx.rules.cluster.empty_replica == EmptyReplica::Never && self.offset(host) == 0;
-        if !self.has_reason_to_fail_over(&cx.rules.cluster) || !manual && is_barred() {
+        if !manual && cx.rules.cluster.empty_replica == EmptyReplica::Never && self.offset(host) == 0 {
             self.election.cant = None;
             return;
         }
@@ -475,6 +484,7 @@ impl Bus {
     }
 
     /// redis: manualFailoverCheckTimeout @7.0.15
+    #[inline]
     pub(super) fn check_manual_timeout(&mut self, cx: &mut Cx<'_>, now: u64) {
         if self.manual.end != 0 && self.manual.end < now {
             let because = self.because;

@@ -72,7 +72,7 @@ impl Bus {
     pub(super) fn add_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: NodeId) -> bool {
         let mut now = cx.now.ms();
         if cx.rules.cluster.report_rounded {
-            if self.row(r).failed() {
+            if self.nodes.is(r, flag::FAIL) {
                 return false;
             }
             now = now / 1000 * 1000 + 999;
@@ -111,8 +111,7 @@ impl Bus {
     ///
     /// redis: markNodeAsFailingIfNeeded @7.0.15
     pub(super) fn mark_as_failing_if_needed(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
-        let known = self.nodes.gossip[usize::from(r)];
-        if !known.is(flag::PFAIL) || known.is(flag::FAIL) {
+        if !self.nodes.is(r, flag::PFAIL) || self.nodes.is(r, flag::FAIL) {
             return;
         }
         let needed = self.size / 2 + 1;

@@ -1,14 +1,22 @@
 //! The gossip section of PING, PONG and MEET, which contains the sender's view of some other nodes.
 //!
-//! To add a field, declare it in [`Gossip`], fill it in [`RowMut`](super::table::RowMut) and read it in `Bus::process_gossip`.
+//! To add a field, declare it in [`Profile`], fill it in `table::profile_of` and read it in `Bus::process_news`.
 
-use super::super::{Cx, registry::EndpointId, rules::ReportEnds};
+use super::super::registry::{Profile, ProfileId, Registry};
+use super::super::{Cx, rules::ReportEnds};
 use super::node::{ME, RowIdx, flag};
-use super::{Bus, Host, dict::BATCH, table::NodeTable};
+use super::{
+    Bus, Host, LARGE_CLUSTER,
+    deck::{ALL, TURNS},
+    table::NodeTable,
+};
 use crate::base::rng::{Counter, scale};
-use crate::params::GOSSIP_SHARE;
 use crate::trace::{Fact, Level, NodeId};
 
+/// Redis gives up on a section after this many draws per entry that it wants.
+const TRIES_PER_ENTRY: usize = 3;
+/// Nodes are drawn in rounds of at most this many. A round ends with a whole random number, so this affects the results.
+const ROUND: usize = 16;
 /// A gossiped PONG time more than this far in the future is ignored.
 const FUTURE_TOLERANCE_MS: u64 = 500;
 /// In a cluster with more masters than this, only the first failure report about a node is traced at `Level::Headline`.
@@ -16,108 +24,157 @@ const MAX_HEADLINE_REPORTERS: u32 = 100;
 
 /// One entry of a packet's gossip section. redis: cluster.h clusterMsgDataGossip @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[repr(align(16))]
 pub struct Gossip {
-    pub node: NodeId,
-    pub endpoint: EndpointId,
-    /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is none.
+    pub about: ProfileId,
+    /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is none, or if the node is
+    /// failing, because receivers ignore the time in that case.
     pub pong_received: u32,
-    pub flags: u16,
-    /// Whether the sender has an unanswered ping to the node.
-    pub pinged: bool,
-}
-
-impl Gossip {
-    pub fn is(self, flags: u16) -> bool {
-        self.flags & flags != 0
-    }
 }
 
 impl NodeTable {
-    /// Adds gossip about up to `wanted` different nodes, each drawn at random. redis: clusterSetGossipEntry @7.0.15
-    fn random_gossip(
-        &mut self,
-        rng: &mut Counter,
-        wanted: usize,
-        skipped: Option<RowIdx>,
-        to: &mut Vec<Gossip>,
-    ) {
-        self.mentioned.0.copy_from_slice(&self.ineligible.0);
-        if let Some(r) = skipped {
-            self.mentioned.set(r, true);
-        }
+    /// Fills `hand` with different nodes, each drawn at random. Returns the number of entries, which have no times yet.
+    #[inline(never)] // its loop needs all the registers
+    fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, hand: &mut [Gossip]) -> usize {
+        // The nodes that the section already mentions, and the one to skip.
+        const WORDS: usize = LARGE_CLUSTER.div_ceil(64);
+        let (mut mentioned, ineligible) = ([0u64; WORDS], self.ineligible.words());
+        let bit = |r: RowIdx| (usize::from(r) / 64 % WORDS, 1 << (r % 64));
+        skipped.map(bit).into_iter().for_each(|(word, bit)| mentioned[word] |= bit);
         // Number of nodes that can still be picked: initially all but the sender and the receiver.
         let mut fresh = self.len().saturating_sub(2);
-        let mut tries = wanted * 3;
-        let mut picks = [0; 2 * BATCH];
-        let (mentioned, gossip) = (&mut self.mentioned.0[..], &self.gossip[..]);
-        loop {
-            let count = (wanted - to.len()).min(fresh).min(tries).min(BATCH);
-            if count == 0 {
-                return;
-            }
-            tries -= count;
-            self.dict.fill_random(rng, &mut picks, count);
-            for &r in &picks[..count] {
-                let (word, bit) = (&mut mentioned[usize::from(r) / 64], 1 << (r % 64));
-                if *word & bit == 0 {
-                    *word |= bit;
-                    to.push(gossip[usize::from(r)]);
-                    fresh -= 1;
-                } else if r != ME && self.ineligible.has(r) && !gossip[usize::from(r)].is(flag::PFAIL) {
-                    fresh -= 1;
+        let (mut tries, mut dealt) = (hand.len() * TRIES_PER_ENTRY, 0);
+        while let mut left @ 1.. = (hand.len() - dealt).min(fresh).min(tries).min(ROUND) {
+            tries -= left;
+            while left > 0 {
+                let random = rng.u64();
+                for half in 0..2 {
+                    let (r, true) = self.dict.pick((random >> (32 * half)) as u32) else { continue };
+                    let (word, bit) = bit(r);
+                    if ineligible[word] & bit != 0 {
+                        fresh -= usize::from(r != ME && !self.is(r, flag::PFAIL));
+                    } else if mentioned[word] & bit == 0 {
+                        mentioned[word] |= bit;
+                        hand[dealt].about = self.profiles[usize::from(r)];
+                        (dealt, fresh) = (dealt + 1, fresh - 1);
+                    }
+                    left -= 1;
+                    if left == 0 {
+                        break;
+                    }
                 }
             }
         }
+        dealt
     }
 
-    /// Adds gossip about up to `wanted` consecutive nodes of the table, starting at a random position. Valkey's table has
-    /// a different order, but it is just as random.
-    fn consecutive_gossip(
-        &self,
+    /// Like [`NodeTable::draw`], but takes consecutive nodes of the table or, with `by_bucket`, one node from each of several
+    /// consecutive buckets. Valkey's table has a different order, but it is just as random.
+    #[inline(never)]
+    fn deal(
+        &mut self,
         rng: &mut Counter,
-        wanted: usize,
         skipped: Option<RowIdx>,
-        to: &mut Vec<Gossip>,
-    ) {
-        let (before, after) = self.order().split_at(scale(rng.u32(), self.len()));
-        let others = after.iter().chain(before).filter(|&&r| !self.ineligible.has(r) && Some(r) != skipped);
-        others.take(wanted).for_each(|&r| to.push(self.gossip[usize::from(r)]));
+        by_bucket: bool,
+        hand: &mut [Gossip],
+    ) -> usize {
+        if self.deck.is_empty() {
+            self.build_deck();
+        }
+        let start = self.deck.cut(rng);
+        let (turn, span) = match by_bucket {
+            true => (scale(rng.u32(), TURNS), self.deck.span(hand.len() * TRIES_PER_ENTRY)),
+            false => (ALL, self.len()),
+        };
+        self.recent.prefetch();
+        self.deck.prefetch(*rng);
+        skipped.into_iter().for_each(|r| self.deck.update(self.dict.position(r), None));
+        let dealt = self.deck.deal(start, span, turn, hand);
+        skipped.into_iter().for_each(|r| self.update_card(r));
+        dealt
+    }
+
+    /// Returns the time to report for a node that is not in `recent`.
+    #[cold]
+    fn unlisted_time(&self, names: &Registry, about: ProfileId) -> u32 {
+        let Profile { node, flags, .. } = names.profile_of(about);
+        let row = self.find(node).filter(|_| flags & flag::FAIL == 0);
+        row.map_or(0, |r| self.heartbeat(r).second())
     }
 }
 
 impl Bus {
-    /// Returns the entries for one packet's gossip section. By default, it covers a tenth of the nodes (at least three),
-    /// followed by the PFAIL nodes.
+    /// Replaces the content of `section` with the entries for one packet. By default, they cover a tenth of the nodes (at least
+    /// three), followed by the PFAIL nodes.
     ///
-    /// redis: the gossip part of clusterSendPing @7.0.15
-    pub(super) fn gossip_section(&mut self, cx: &Cx<'_>, receiver: Option<RowIdx>) -> Vec<Gossip> {
-        let rules = &cx.rules.cluster;
-        let percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(rules.gossip_percent) as usize;
-        let wanted = (self.nodes.len() * percent / 100).max(3).min(self.nodes.len().saturating_sub(2));
-        let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
-        let mut section = Vec::with_capacity(wanted + self.nodes.pfail().len());
-        if rules.gossip_consecutive {
-            self.nodes.consecutive_gossip(&mut self.rng_gossip, wanted, skipped, &mut section);
-        } else {
-            self.nodes.random_gossip(&mut self.rng_gossip, wanted, skipped, &mut section);
+    /// redis: the gossip part of clusterSendPing, clusterSetGossipEntry @7.0.15
+    /// deviates: in a large cluster, the buckets are consecutive instead of independent.
+    #[inline(always)] // on the hot path, with a single caller
+    pub(super) fn fill_gossip(
+        &mut self,
+        cx: &mut Cx<'_>,
+        receiver: Option<RowIdx>,
+        section: &mut Vec<Gossip>,
+    ) {
+        let (rules, nodes, rng) = (&cx.rules.cluster, &mut self.nodes, &mut self.rng_gossip);
+        if !nodes.changed.is_empty() {
+            nodes.intern_profiles(cx.names);
         }
-        let suspects = self.nodes.pfail().iter().map(|&r| self.nodes.gossip[usize::from(r)]);
-        let suspects = suspects.filter(|g| !g.is(flag::HANDSHAKE | flag::NOADDR));
-        section.extend(suspects.take(self.stats_pfail_nodes as usize));
-        section
+        let percent = self.gossip_percent.unwrap_or(rules.gossip_percent) as usize;
+        let wanted = (nodes.len() * percent / 100).max(3).min(nodes.len().saturating_sub(2));
+        let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
+        if section.len() != wanted {
+            section.resize(wanted, Gossip::default());
+        }
+        let dealt = if rules.gossip_consecutive || nodes.is_large() {
+            // A section of more than half the nodes could not be filled with one node per bucket.
+            nodes.deal(rng, skipped, !rules.gossip_consecutive && percent <= 50, section)
+        } else {
+            nodes.draw(rng, skipped, section)
+        };
+        section.truncate(dealt);
+        let listed = nodes.recent.lookup();
+        for g in section.iter_mut() {
+            g.pong_received = listed(g.about).unwrap_or_else(|| nodes.unlisted_time(cx.names, g.about));
+        }
+        if self.stats_pfail_nodes > 0 {
+            section.reserve_exact(nodes.pfail().len());
+            let suspects = nodes.pfail().iter().filter(|&&r| !nodes.is(r, flag::HANDSHAKE | flag::NOADDR));
+            let entries =
+                suspects.map(|&r| Gossip { about: nodes.profiles[usize::from(r)], pong_received: 0 });
+            section.extend(entries.take(self.stats_pfail_nodes as usize));
+        }
     }
 
     /// Processes the gossip section of a received packet. `sender` is `None` for a MEET from an unknown node, whose gossip is not allowed
     /// to add nodes.
     ///
     /// redis: clusterProcessGossipSection @7.0.15
+    #[inline(always)] // on the hot path of `receive`
     pub(super) fn process_gossip(
         &mut self,
         cx: &mut Cx<'_>,
         host: &Host,
         sender: Option<RowIdx>,
         section: &[Gossip],
+    ) {
+        let latest = ((host.mstime + FUTURE_TOLERANCE_MS) / 1000) as u32;
+        let mut section = section.iter();
+        if let Some(first) = self.nodes.recent.advance(&mut section, latest) {
+            self.process_news(cx, host, sender, latest, first, section);
+        }
+    }
+
+    /// Processes the rest of a gossip section, from the first entry that does more than advance a healthy node's PONG time.
+    /// Times after `latest` are ignored.
+    #[inline(never)]
+    fn process_news(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        sender: Option<RowIdx>,
+        latest: u32,
+        first: &Gossip,
+        mut section: std::slice::Iter<'_, Gossip>,
     ) {
         let rules = &cx.rules.cluster;
         let may_report = sender.is_some_and(|s| {
@@ -126,14 +183,15 @@ impl Bus {
         });
         let may_take_back = may_report || sender.is_some() && rules.report_ends != ReportEnds::WhenTakenBack;
         let by = sender.map_or(NodeId::NONE, |s| self.row(s).id);
-        let latest = ((host.mstime + FUTURE_TOLERANCE_MS) / 1000) as u32;
         // Gossip does not update the PONG times of nodes with one of these flags.
-        let unhealthy = flag::HANDSHAKE | flag::MEET | flag::PFAIL | flag::FAIL;
-        let excluded = if rules.pong_time_if_healthy { unhealthy } else { 0 };
-        for g in section {
-            let is_failing = g.is(flag::PFAIL | flag::FAIL);
+        let excluded = if rules.pong_time_if_healthy { flag::UNHEALTHY } else { 0 };
+        let mut first = Some(first);
+        while let Some(entry) = first.take().or_else(|| self.nodes.recent.advance(&mut section, latest)) {
+            let g = cx.names.profile_of(entry.about);
+            let (is_failing, has_address) =
+                (g.flags & (flag::PFAIL | flag::FAIL) != 0, g.flags & flag::NOADDR == 0);
             let Some(r) = self.find(g.node) else {
-                if sender.is_some() && !g.is(flag::NOADDR) && !self.blacklisted(host, g.node) {
+                if sender.is_some() && has_address && !self.blacklisted(host, g.node) {
                     let name = cx.names.node_name(g.node);
                     let r = self.add_row(g.node, name, g.flags, cx.now.ms());
                     self.row_mut(r).endpoint = g.endpoint;
@@ -153,6 +211,11 @@ impl Bus {
                 }
                 continue;
             }
+            // The sender may only disagree about the node's role or address.
+            let as_known = [Gossip { about: self.nodes.profiles[usize::from(r)], ..*entry }];
+            if self.nodes.recent.advance(&mut as_known.iter(), latest).is_none() {
+                continue;
+            }
             let mut is_reported = self.nodes.reports_of(r) > 0;
             if is_reported {
                 if may_take_back && r != ME && self.remove_failure_report(cx, r, by) {
@@ -160,11 +223,13 @@ impl Bus {
                 }
                 is_reported = self.failure_reports(cx, r) > 0;
             }
-            let known = &mut self.nodes.gossip[usize::from(r)];
-            if !is_reported && !known.pinged && !known.is(excluded) && g.pong_received <= latest {
-                known.pong_received = known.pong_received.max(g.pong_received);
+            let is_pinged = || self.nodes.heartbeats[usize::from(r)].ping_sent != 0;
+            if !is_reported && !is_pinged() && !self.nodes.is(r, excluded) && entry.pong_received <= latest {
+                let heartbeat = self.nodes.heartbeat(r).with_gossip(Some(entry.pong_received));
+                self.nodes.set_heartbeat(r, 0, heartbeat.pong_received);
             }
-            if known.is(flag::FAIL | flag::PFAIL) && !g.is(flag::NOADDR) && known.endpoint != g.endpoint {
+            let is_suspect = self.nodes.is(r, flag::FAIL | flag::PFAIL);
+            if is_suspect && has_address && self.row(r).endpoint != g.endpoint {
                 self.free_link(cx, r);
                 self.row_mut(r).endpoint = g.endpoint;
                 self.set_flags(r, 0, flag::NOADDR);

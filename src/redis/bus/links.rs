@@ -60,6 +60,7 @@ impl Bus {
     /// Opens an outbound link to the node. Packets can be queued on it immediately.
     ///
     /// redis: clusterNodeCronHandleReconnect @7.0.15
+    #[inline]
     pub(super) fn open_link(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         let e = cx.names.endpoint_of(self.row(r).endpoint);
         let Some(ip) = e.ip else { return };
@@ -90,15 +91,18 @@ impl Bus {
     }
 
     /// redis: clusterLinkConnectHandler, the error branch @7.0.15: `ping_sent` is not touched.
+    #[inline]
     pub fn link_failed(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         self.set_link(r, ConnId::NONE);
-        let (node, endpoint) = (self.row(r).id, self.row(r).endpoint);
-        let e = cx.names.endpoint_of(endpoint);
-        cx.note(Level::Debug, || Fact::LinkRefused {
-            node,
-            ip: e.ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
-            cport: e.cport,
-        });
+        if cx.trace.keeps(Level::Debug) {
+            let (node, Endpoint { ip, cport, .. }) =
+                (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
+            cx.note(Level::Debug, || Fact::LinkRefused {
+                node,
+                ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
+                cport,
+            });
+        }
     }
 
     /// Handles a link that the other side closed.
@@ -143,14 +147,14 @@ impl Bus {
     // ---- sending --------------------------------------------------------------------------------
 
     /// redis: clusterSendMessage @7.0.15
-    #[inline]
-    pub(super) fn post(&mut self, cx: &mut Cx<'_>, conn: ConnId, to: NodeId, packet: Packet) {
+    #[inline(always)] // on the hot path of `send_ping_on`
+    pub(super) fn post(&mut self, cx: &mut Cx<'_>, conn: ConnId, to: NodeId, packet: Box<Packet>) {
         self.stats_sent[usize::from(packet.kind)] += 1;
         if cx.rules.texts.counts_bytes {
             self.count_bytes(SENT, &packet);
         }
         cx.note(Level::Packet, || Fact::PacketSent { to, kind: packet.kind, len: packet.wire_len() });
-        cx.send(conn, Message::Bus(Box::new(packet)));
+        cx.send(conn, Message::Bus(packet));
     }
 
     /// Adds the packet's length to the byte counters shown in CLUSTER INFO.
@@ -175,7 +179,7 @@ impl Bus {
         let row = self.row(r);
         if row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE) {
             let (link, id) = (row.link, row.id);
-            self.post(cx, link, id, packet.clone());
+            self.post(cx, link, id, Box::new(packet.clone()));
         }
     }
 
@@ -262,9 +266,9 @@ impl Bus {
     }
 
     /// The blacklisted nodes, each with the number of seconds until it can be added again.
-    pub(super) fn forgotten(&self, host: &Host) -> Vec<(NodeId, u64)> {
+    pub(super) fn forgotten(&self, host: &Host) -> impl Iterator<Item = (NodeId, u64)> {
         let left = |expire: u64| (expire / 1000).checked_sub(host.unixtime);
-        self.blacklist.iter().filter_map(|&(node, expire)| Some((node, left(expire)?))).collect()
+        self.blacklist.iter().filter_map(move |&(node, expire)| Some((node, left(expire)?)))
     }
 
     /// Applies a blacklist received from another node, forgetting every node on it except this node and its master.
@@ -307,13 +311,17 @@ impl Bus {
     /// changed.
     ///
     /// redis: nodeUpdateAddressIfNeeded @7.0.15
+    #[inline(always)] // for each ping
     pub(super) fn update_address(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId, p: &Packet) -> bool {
-        if self.row(r).link == conn {
-            return false;
+        let has_moved = self.row(r).link != conn && !self.has_known_address(cx.names, r, p);
+        if has_moved {
+            self.move_node(cx, r, p);
         }
-        if self.has_known_address(cx.names, r, p) {
-            return false;
-        }
+        has_moved
+    }
+
+    #[cold]
+    fn move_node(&mut self, cx: &mut Cx<'_>, r: RowIdx, p: &Packet) {
         let endpoint = self.announced(cx, p);
         self.row_mut(r).endpoint = endpoint;
         self.free_link(cx, r);
@@ -324,16 +332,17 @@ impl Bus {
         if self.me().is(flag::SLAVE) && self.me().slaveof == r {
             self.orders.push(Order::Follow { ip, port: e.port });
         }
-        true
     }
 
     /// Returns whether the sender's address still matches the one in the node table.
+    #[inline(always)] // for each ping
     pub(super) fn has_known_address(&self, names: &Registry, r: RowIdx, p: &Packet) -> bool {
         let known = names.endpoint_of(self.row(r).endpoint);
         known.ip == Some(announced_ip(names, p)) && (known.port, known.cport) == (p.port, p.cport)
     }
 
     /// Learns this node's own address from the local end of an incoming connection.
+    #[inline]
     pub(super) fn learn_my_ip(&mut self, cx: &mut Cx<'_>, meet: bool) {
         let mine = cx.names.endpoint_of(self.me().endpoint);
         if self.announced.ip.is_some() || !(meet || mine.ip.is_none()) || mine.ip == Some(cx.ip) {
@@ -349,6 +358,7 @@ impl Bus {
 /// Returns the packet's `myip`, falling back to the connection's peer address. redis: nodeIp2String @7.0.15
 ///
 /// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the node id.
+#[inline]
 fn announced_ip(names: &Registry, p: &Packet) -> Ipv4Addr {
     let peer = || names.owner(p.sender).map_or(Ipv4Addr::LOCALHOST, |h| names.host_ip(h));
     p.myip.unwrap_or_else(peer)

@@ -4,7 +4,7 @@
 //!
 //! | Module | Contents |
 //! | --- | --- |
-//! | [`node`], [`table`] | `clusterNode`, and the node table (its order is in `dict`, failure reports in `fail_reports`) |
+//! | [`node`], [`table`] | `clusterNode`, and the node table (its order is in `dict`, failure reports in `fail_reports`, PONG times of healthy nodes in `recent`) |
 //! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read |
 //! | [`ping`], [`receive`] | `clusterCron` and `clusterProcessPacket` |
 //! | [`failure`] | PFAIL, failure reports, FAIL, the cluster state |
@@ -17,6 +17,7 @@
 //! The bus has no access to the keyspace or to replication. The server passes the necessary values in [`Host`], and carries
 //! out the [`Order`]s that the bus returns.
 
+mod deck;
 mod dict;
 mod fail_reports;
 pub mod failover;
@@ -31,6 +32,7 @@ pub mod packet;
 pub mod ping;
 mod rank;
 pub mod receive;
+mod recent;
 mod roles;
 mod saved_table;
 pub mod slots;
@@ -42,17 +44,21 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::registry::{Endpoint, NodeName};
 use super::{Cx, rules::MeetRetry};
-use crate::base::{Rng, address, rng::Counter};
-use crate::params::Config;
+use crate::base::{Rng, address, prefetch, rng::Counter};
+use crate::params::{Config, GOSSIP_SHARE};
 use crate::redis::request::Command;
 use crate::slot::SlotSet;
 use crate::trace::{FactId, NodeId};
 use failover::{Election, ManualFailover};
+use links::LinkTag;
 use node::{ME, flag};
 use owners::SlotOwners;
-use packet::kind;
+use packet::{Packet, kind};
 use ping::Pongs;
 use table::NodeTable;
+
+/// The number of nodes from which the simulation takes shortcuts that leave its distributions unchanged.
+pub const LARGE_CLUSTER: usize = 200;
 
 /// Server state that callers pass to the bus.
 #[derive(Clone, Copy, Debug, Default)]
@@ -123,6 +129,8 @@ pub struct Bus {
     pub state_ok: bool,
     /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
     pub dropped_kind: u8,
+    /// The share of the nodes that a gossip section covers, if redis.conf sets it.
+    gossip_percent: Option<u32>,
     pub manual: ManualFailover,
     pub nodes: NodeTable,
     /// The server's redis.conf.
@@ -142,7 +150,7 @@ pub struct Bus {
     /// The shard id that each node announced, indexed by row. See [`Bus::shard`].
     shards: Vec<NodeId>,
     /// The node table as it was last saved to nodes.conf.
-    saved_rows: saved_table::SavedRows,
+    saved: Option<Arc<saved_table::SavedTable>>,
     pub last_vote_epoch: u64,
     /// The number of masters with slots at the last `clusterUpdateState`.
     pub size: u32,
@@ -177,6 +185,7 @@ impl Bus {
         let meets_again = cx.rules.cluster.meet_retry == MeetRetry::Again;
         let mut bus = Bus {
             announced: announced(&conf),
+            gossip_percent: conf.set_number(GOSSIP_SHARE),
             conf,
             nodes: NodeTable::new(cx.stream("node table").u64(), meets_again),
             current_epoch: 0,
@@ -203,7 +212,7 @@ impl Bus {
             attachments: 0,
             has_foreign_data: false,
             shards: Vec::new(),
-            saved_rows: Vec::new(),
+            saved: None,
             rng_ping: cx.stream("random ping"),
             rng_gossip: Counter::named(cx.stream("gossip").u64(), 0, 0, 0),
             rng_election: cx.stream("election"),
@@ -215,6 +224,32 @@ impl Bus {
         bus
     }
 
+    /// Asks the processor to load what most turns need.
+    #[inline]
+    pub(in crate::redis) fn prefetch(&self) {
+        prefetch!(*self, self.announced, self.stats_sent, self.stats_received, self.orders);
+        self.nodes.prefetch_header();
+        prefetch!(*self.me(), self.conf.cluster_node_timeout);
+    }
+
+    /// Asks the processor to load the row of the node at the other end of the link with this tag.
+    #[inline]
+    pub(crate) fn prefetch_link(&self, tag: u32) {
+        if let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) {
+            self.nodes.prefetch(r);
+        }
+    }
+
+    /// Asks the processor to load what is needed to process and answer a packet.
+    #[inline]
+    pub(crate) fn prefetch_for(&self, packet: &Packet) {
+        if packet.kind == kind::PING {
+            self.nodes.recent.prefetch();
+            self.nodes.deck.prefetch(self.rng_gossip);
+        }
+        self.find(packet.slaveof).into_iter().for_each(|master| self.nodes.prefetch(master));
+    }
+
     /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub(in crate::redis) fn branch(&mut self, salt: u64) {
         let all = [&mut self.rng_ping, &mut self.rng_election, &mut self.rng_name];
@@ -224,6 +259,7 @@ impl Bus {
 
     pub fn reconfigure(&mut self, cx: &mut Cx<'_>, conf: Arc<Config>) {
         self.announced = announced(&conf);
+        self.gossip_percent = conf.set_number(GOSSIP_SHARE);
         self.conf = conf;
         self.update_myself(cx);
     }

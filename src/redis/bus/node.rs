@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use super::super::registry::{ClaimId, EndpointId};
-use super::gossip::Gossip;
 use crate::trace::{ConnId, FactId, NodeId};
 
 /// Index of a node in one observer's table. Row 0 is the observer itself.
@@ -25,6 +24,9 @@ pub mod flag {
     pub const NOFAILOVER: u16 = 512;
     /// Only used in packets. The sender has marked its master as FAIL. See [`Row::master_failed`](super::Row).
     pub const MASTER_FAILED: u16 = 1 << 13;
+
+    /// The flags of nodes that are not known to work.
+    pub const UNHEALTHY: u16 = HANDSHAKE | MEET | PFAIL | FAIL;
 
     /// The flags and their names in CLUSTER NODES, in the order in which they are printed.
     pub const NAMES: [(u16, &str); 8] = {
@@ -48,11 +50,15 @@ pub struct Heartbeat {
 }
 
 impl Heartbeat {
-    /// Advances the last PONG time if the gossip entry has a more recent one.
+    /// Advances the last PONG time if gossip has a later one, in seconds.
     #[inline]
-    pub(super) fn with_gossip(self, gossip: &Gossip) -> Heartbeat {
-        let pong_received = self.pong_received.max(u64::from(gossip.pong_received) * 1000);
+    pub(super) fn with_gossip(self, second: Option<u32>) -> Heartbeat {
+        let pong_received = self.pong_received.max(u64::from(second.unwrap_or(0)) * 1000);
         Heartbeat { pong_received, ..self }
+    }
+    /// Returns the time of the last PONG in seconds, as gossip reports it.
+    pub(super) fn second(self) -> u32 {
+        (self.pong_received / 1000) as u32
     }
     /// The time of the unanswered ping or, if there is none, of the last PONG.
     pub fn last_sign(self) -> u64 {

@@ -218,7 +218,9 @@ impl Bus {
         if tells_shards {
             cx.names.set_shard(self.me().id, self.shard(ME));
         }
-        let file = NodesFile::Saved(Arc::new(self.saved(tells_shards)));
+        // Removing the old file first lets the table be updated in place.
+        *cx.nodes_conf = None;
+        let file = cx.nodes_conf.insert(NodesFile::Saved(self.save_table(tells_shards))).clone();
         cx.persist(DiskWrite::NodesConf { file, sync });
     }
 

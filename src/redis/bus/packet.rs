@@ -1,6 +1,6 @@
 //! Cluster bus packets. They all begin with the same header, which describes the sender.
 //!
-//! To add a header field, declare it in [`Packet`], fill it in `Bus::packet` and read it in `Bus::process_header`.
+//! To add a header field, declare it in [`Packet`], fill it in `Bus::fill_header` and read it in `Bus::process_header`.
 //!
 //! redis: cluster.h clusterMsg @7.0.15; sizes in bytes as measured on the wire.
 
@@ -49,7 +49,7 @@ pub mod mflag {
 }
 
 /// The data after the header.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Body {
     /// The gossip section of a PING, PONG or MEET.
     Gossip(Vec<Gossip>),
@@ -66,11 +66,12 @@ pub enum Body {
         epoch: u64,
         of_epoch: bool,
     },
+    #[default]
     Empty,
 }
 
 /// A cluster bus packet. The fields up to `myip` form the header, and `hostname` to `forgotten` are ping extensions.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Packet {
     pub kind: u16,
     pub mflags: u8,
@@ -98,12 +99,16 @@ pub struct Packet {
 }
 
 impl Packet {
+    /// Returns a packet whose header has yet to be filled.
+    pub fn new(body: Body) -> Box<Packet> {
+        Box::new(Packet { body, ..Packet::default() })
+    }
     /// The gossip section; empty if the packet has none.
     pub fn gossip(&self) -> &[Gossip] {
         if let Body::Gossip(section) = &self.body { section } else { &[] }
     }
     /// Length on the wire in bytes.
-    #[inline]
+    #[inline(always)] // on the hot path of `World::send`
     pub fn wire_len(&self) -> u32 {
         HEADER_LEN
             + match &self.body {
@@ -122,39 +127,43 @@ impl Packet {
 }
 
 impl Bus {
-    /// Builds a packet with this node's header. redis: clusterBuildMessageHdr @7.0.15
-    #[inline]
-    pub(super) fn packet(&self, cx: &Cx<'_>, host: &Host, kind: u16, body: Body) -> Packet {
-        let rules = &cx.rules.cluster;
-        let me = self.me();
+    /// Builds a packet with this node's header.
+    pub(super) fn packet(&self, cx: &Cx<'_>, host: &Host, kind: u16, body: Body) -> Box<Packet> {
+        let mut packet = Packet::new(body);
+        self.fill_header(cx, host, kind, &mut packet);
+        packet
+    }
+
+    /// Overwrites everything in a packet but its body. Packets are reused, so no field may be left as it is.
+    ///
+    /// redis: clusterBuildMessageHdr @7.0.15
+    #[inline(always)] // on the hot path of `send_ping_on`
+    pub(super) fn fill_header(&self, cx: &Cx<'_>, host: &Host, kind: u16, p: &mut Packet) {
+        let (rules, me) = (&cx.rules.cluster, self.me());
         let my_master = self.row(self.my_master_or_me());
-        let is_heartbeat = matches!(body, Body::Gossip(_));
-        let extensions = if is_heartbeat { rules.extensions } else { 0 };
-        let has_extensions = extensions > 0 || me.rare().hostname.is_some() && is_heartbeat;
-        let is_paused = me.is_master() && self.manual.end != 0;
-        Packet {
-            kind,
-            mflags: if is_paused { mflag::PAUSED } else { 0 }
-                | if has_extensions { mflag::EXT_DATA } else { 0 },
-            flags: me.flags | if me.master_failed { flag::MASTER_FAILED } else { 0 },
-            port: self.announced.port,
-            cport: self.announced.cport,
-            sender: me.id,
-            slaveof: if me.slaveof == NO_ROW { NodeId::NONE } else { self.row(me.slaveof).id },
-            slots: my_master.slots,
-            current_epoch: self.current_epoch,
-            config_epoch: my_master.config_epoch,
-            offset: self.offset(host),
-            myip: self.announced.ip,
-            hostname: me.rare().hostname.clone(),
-            extensions,
-            shard: if extensions > 0 { self.shard(ME) } else { NodeId::NONE },
-            forgotten: if rules.forget_gossiped && is_heartbeat { self.forgotten(host) } else { Vec::new() },
-            body,
+        let is_heartbeat = kind <= kind::MEET;
+        (p.kind, p.sender, p.current_epoch, p.offset) = (kind, me.id, self.current_epoch, self.offset(host));
+        p.flags = me.flags | if me.master_failed { flag::MASTER_FAILED } else { 0 };
+        (p.myip, p.port, p.cport) = (self.announced.ip, self.announced.port, self.announced.cport);
+        p.slaveof = if me.slaveof == NO_ROW { NodeId::NONE } else { self.row(me.slaveof).id };
+        (p.slots, p.config_epoch) = (my_master.slots, my_master.config_epoch);
+        if me.rare.is_some() || p.hostname.is_some() {
+            p.hostname.clone_from(&me.rare().hostname);
+        }
+        p.extensions = if is_heartbeat { rules.extensions } else { 0 };
+        p.shard = if p.extensions > 0 { self.shard(ME) } else { NodeId::NONE };
+        p.forgotten.clear();
+        if rules.forget_gossiped && is_heartbeat {
+            p.forgotten.extend(self.forgotten(host));
+        }
+        p.mflags = if me.is_master() && self.manual.end != 0 { mflag::PAUSED } else { 0 };
+        if p.extensions > 0 || p.hostname.is_some() && is_heartbeat {
+            p.mflags |= mflag::EXT_DATA;
         }
     }
 
     /// Updates the sender's row from the packet header. redis: clusterProcessPacket @7.0.15
+    #[inline]
     pub(super) fn process_header(&mut self, cx: &mut Cx<'_>, sender: RowIdx, p: &Packet) {
         let row = self.nodes.plain_row_mut(sender);
         row.data_received = cx.now.ms();
@@ -194,38 +203,12 @@ impl Bus {
 }
 
 #[cfg(test)]
-impl Packet {
-    /// Returns a heartbeat packet in which all fields except `kind` and `sender` are empty.
-    pub fn heartbeat(kind: u16, sender: NodeId) -> Packet {
-        Packet {
-            kind,
-            mflags: 0,
-            flags: 0,
-            port: 0,
-            cport: 0,
-            sender,
-            slaveof: NodeId::NONE,
-            slots: ClaimId::EMPTY,
-            current_epoch: 0,
-            config_epoch: 0,
-            offset: 0,
-            myip: None,
-            hostname: None,
-            extensions: 0,
-            shard: NodeId::NONE,
-            forgotten: Vec::new(),
-            body: Body::Gossip(Vec::new()),
-        }
-    }
-}
-
-#[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn has_the_length_of_real_packets() {
-        let mut p = Packet::heartbeat(kind::PING, NodeId(0));
+        let mut p = Packet::new(Body::Gossip(Vec::new()));
         assert_eq!(p.wire_len(), 2256);
         let entry = Gossip::default();
         for (entries, expected) in [(1, 2360), (2, 2464), (3, 2568)] {

@@ -1,16 +1,16 @@
 //! Heartbeats: sending PING, PONG and MEET, and the cron that decides which nodes to ping and when.
 
 use super::super::{Cx, rules::MeetRetry};
-use super::node::{Heartbeat, ME, NO_ROW, RowIdx, flag};
-use super::packet::{Body, kind};
+use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
+use super::packet::{Body, Packet, kind};
 use super::{Bus, Host, Order, todo};
 use crate::trace::{ConnId, Fact, Level, NodeId};
 
 /// Maximum number of connection attempts to a node within half the node timeout, if the version limits them.
 const TRIES_PER_TIMEOUT: u64 = 10;
 
-/// How far ahead the cron looks for nodes that it will have to ping.
-const LOOK_AHEAD_MS: u64 = 1000;
+/// Up to this number of nodes, checking all of them is cheaper than waking the server.
+const SMALL_CLUSTER: usize = 12;
 
 /// The receivers of a broadcast PONG.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +27,7 @@ impl Bus {
     ///
     /// Redis loops over all nodes twice per run. For speed, the first loop here skips nodes that have a link and are not in a
     /// handshake, and the second skips nodes whose last PONG or unanswered PING is less than half the node timeout old.
+    #[inline]
     pub fn cron(&mut self, cx: &mut Cx<'_>, host: &Host) {
         self.iteration += 1;
         let now = cx.now.ms();
@@ -41,10 +42,13 @@ impl Bus {
         if self.iteration.is_multiple_of(10) {
             self.ping_random_node(cx, host);
         }
-        let mut update_state = false;
-        for r in self.nodes.silent(silent_since, half.min(LOOK_AHEAD_MS)) {
-            update_state |= self.check_node(cx, host, r, now);
+        // In a small cluster, random pings leave no node silent. An outdated bound would wake the server for nothing.
+        if self.nodes.len() <= SMALL_CLUSTER && self.nodes.earliest_sign() < silent_since.saturating_add(1000)
+        {
+            self.nodes.renew_earliest_sign();
         }
+        let update_state =
+            self.nodes.earliest_sign() < silent_since && self.check_silent(cx, host, silent_since, now);
         let me = self.me();
         let replica = me.is(flag::SLAVE);
         if replica && !host.has_masterhost && me.slaveof != NO_ROW {
@@ -55,7 +59,9 @@ impl Bus {
         }
         self.check_manual_timeout(cx, now);
         if replica {
-            self.handle_manual_failover(cx, host);
+            if self.manual.end != 0 {
+                self.handle_manual_failover(cx, host);
+            }
             self.handle_slave_failover(cx, host);
             self.consider_migration(cx, now);
         }
@@ -97,6 +103,7 @@ impl Bus {
     /// Expires handshakes and opens missing links. This is the first loop of `clusterCron`.
     ///
     /// redis: clusterNodeCronHandleReconnect @7.0.15
+    #[inline(never)]
     fn reconnect(&mut self, cx: &mut Cx<'_>, host: &Host, now: u64) {
         let handshake_timeout = self.handshake_timeout();
         let mut attempts = self.connection_attempts();
@@ -136,7 +143,7 @@ impl Bus {
     fn meet_again(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, now: u64) {
         let row = self.row(r);
         let since = row.inbound_ctime.max(row.ctime).max(row.rare().meet_sent);
-        let is_odd = row.is(flag::HANDSHAKE | flag::MEET | flag::PFAIL | flag::FAIL);
+        let is_odd = row.is(flag::UNHEALTHY);
         if !is_odd && now.saturating_sub(since) > self.handshake_timeout() {
             self.row_mut(r).rare_mut().meet_sent = now;
             self.set_flags(r, flag::MEET, 0);
@@ -149,6 +156,7 @@ impl Bus {
     }
 
     /// Picks five random nodes, and pings the one whose last PONG is the oldest.
+    #[inline]
     fn ping_random_node(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let mut picks = [ME; 5];
         let mut count = 0;
@@ -157,12 +165,14 @@ impl Bus {
             picks[count] = r;
             count += usize::from(is_accepted);
         }
+        if self.nodes.is_large() {
+            picks.iter().for_each(|&r| self.nodes.prefetch(r));
+        }
         let (mut oldest, mut r) = (u64::MAX, NO_ROW);
         for pick in picks {
-            // Use `&` instead of `&&` so that the cache misses for all five nodes overlap.
-            let (row, Heartbeat { ping_sent, pong_received }) = (self.row(pick), self.nodes.heartbeat(pick));
-            let may_ping = row.link.is_some() & (ping_sent == 0) & !row.is(flag::MYSELF | flag::HANDSHAKE);
-            if may_ping & (pong_received < oldest) {
+            let Heartbeat { ping_sent, pong_received } = self.nodes.heartbeat(pick);
+            let may_ping = |row: &Row| row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE);
+            if pong_received < oldest && ping_sent == 0 && may_ping(self.row(pick)) {
                 (oldest, r) = (pong_received, pick);
             }
         }
@@ -171,6 +181,13 @@ impl Bus {
             cx.note(Level::Debug, || Fact::Pinged { node });
             self.send_ping(cx, host, r, kind::PING);
         }
+    }
+
+    /// Checks the nodes that have been silent since before `since`. Returns true if it marked any of them PFAIL.
+    #[inline(never)]
+    fn check_silent(&mut self, cx: &mut Cx<'_>, host: &Host, since: u64, now: u64) -> bool {
+        let silent = self.nodes.silent(cx.names, since);
+        silent.into_iter().fold(false, |marked, r| marked | self.check_node(cx, host, r, now))
     }
 
     /// Checks a node in the second loop of the cron: closes a dead link, sends a ping that is due, or marks the node PFAIL.
@@ -220,6 +237,7 @@ impl Bus {
     }
 
     /// Sends PING, MEET or PONG on the outbound link to the node.
+    #[inline]
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, kind: u16) {
         let link = self.row(r).link;
         self.send_ping_on(cx, host, link, Some(r), kind);
@@ -236,8 +254,11 @@ impl Bus {
         node: Option<RowIdx>,
         kind: u16,
     ) {
-        let section = self.gossip_section(cx, node);
-        let packet = self.packet(cx, host, kind, Body::Gossip(section));
+        let mut packet = cx.spare_packets.pop().unwrap_or_else(|| Packet::new(Body::Gossip(Vec::new())));
+        self.fill_header(cx, host, kind, &mut packet);
+        if let Body::Gossip(section) = &mut packet.body {
+            self.fill_gossip(cx, node, section);
+        }
         if let Some(r) = node.filter(|_| kind == kind::PING) {
             self.nodes.set_heartbeat(r, cx.now.ms(), self.pong_received(r));
         }

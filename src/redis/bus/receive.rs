@@ -5,13 +5,18 @@ use super::links::{LinkTag, RECEIVED};
 use super::node::{NO_ROW, RowIdx, flag};
 use super::packet::{Body, Packet, kind};
 use super::{Bus, Host, Order, todo};
+use crate::base::prefetch_all;
 use crate::trace::{ConnId, Fact, Level};
 
 impl Bus {
     /// redis: clusterProcessPacket @7.0.15; the numbers are the steps of that function.
+    #[inline]
     pub fn receive(&mut self, cx: &mut Cx<'_>, host: &Host, conn: ConnId, tag: LinkTag, p: &Packet) {
         let now = cx.now.ms();
         let is_heartbeat = p.kind <= kind::MEET;
+        if self.nodes.is_large() {
+            prefetch_all(p.gossip());
+        }
         // 1. Packets are counted even if they are ignored below.
         self.stats_received[usize::from(p.kind)] += 1;
         if cx.rules.texts.counts_bytes {
@@ -90,6 +95,7 @@ impl Bus {
     }
 
     /// Steps 9a to 9j of `clusterProcessPacket`. Updates the sender and other nodes from a PING, PONG or MEET.
+    #[inline(always)] // on the hot path, with a single caller
     fn process_heartbeat(
         &mut self,
         cx: &mut Cx<'_>,
@@ -148,13 +154,17 @@ impl Bus {
         // d. A PONG on a link that this node opened proves that the other node is alive.
         if let (LinkTag::Out(r), kind::PONG) = (tag, p.kind) {
             self.nodes.set_heartbeat(r, 0, now);
-            self.clear_failure(cx, r, now);
+            if self.row(r).is(flag::PFAIL | flag::FAIL) {
+                self.clear_failure(cx, r, now);
+            }
         }
         let Some(s) = sender else { return };
         // e. Update the sender's role.
         let was_replica = self.row(s).is(flag::SLAVE);
         if !p.slaveof.is_some() {
-            self.set_node_as_master(cx, s);
+            if !self.row(s).is_master() {
+                self.set_node_as_master(cx, s);
+            }
         } else if !self.update_replica(cx, s, p) {
             return;
         }

@@ -39,6 +39,7 @@ impl Bus {
     }
 
     /// Records the shard id that a node announces.
+    #[inline]
     pub(super) fn learn_shard(&mut self, r: RowIdx, shard: NodeId) {
         if shard.is_some() && shard != self.shard(r) {
             self.set_shard(r, shard);
@@ -178,6 +179,7 @@ impl Bus {
     // ---- the roles of other nodes ---------------------------------------------------------------
 
     /// Processes a packet from a sender that claims to be a replica. Returns false if the packet is stale and must be ignored.
+    #[inline]
     pub(super) fn update_replica(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) -> bool {
         // The master rarely changes, so checking the current one first usually saves a lookup.
         let known = self.row(s).slaveof;

@@ -1,18 +1,15 @@
 //! The node table as it was last saved to nodes.conf.
 //!
-//! A node that joins a thousand-node cluster saves its table once for every node it learns about. To keep this cheap, a saved
-//! table shares unchanged rows with its predecessor and is rendered as text only when the file is read.
+//! A node that joins a thousand-node cluster saves its table once for every node it learns about. To keep this cheap, a save
+//! only overwrites the rows that have changed, and the table is rendered as text only when the file is read.
 
 use std::sync::Arc;
 
-use super::super::registry::{ClaimId, EndpointId};
-use super::Bus;
+use super::super::registry::{ClaimId, EndpointId, ProfileId};
 use super::node::{Heartbeat, ME, NO_ROW, RowIdx, flag};
 use super::nodes_conf::{NodeLine, NodesImage, OpenList};
+use super::{Bus, recent::RecentPongs};
 use crate::trace::NodeId;
-
-/// Number of rows per chunk. A saved table shares its unchanged chunks with the previous one.
-pub const CHUNK: usize = 32;
 
 /// The fields of a row that are stored in nodes.conf.
 #[derive(Clone, Debug)]
@@ -26,17 +23,17 @@ pub(super) struct SavedRow {
     slots: ClaimId,
     shard: NodeId,
     config_epoch: u64,
+    /// Gossip may have advanced the last PONG of the node with this profile. See [`RecentPongs`].
+    heartbeat: Heartbeat,
+    profile: ProfileId,
 }
 
-/// Chunks of rows, some of them shared with earlier tables.
-pub(super) type SavedRows = Vec<Arc<[SavedRow]>>;
-
 /// A snapshot of the node table, taken when nodes.conf is saved.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct SavedTable {
-    rows: SavedRows,
+    rows: Vec<SavedRow>,
     order: Vec<RowIdx>,
-    heartbeats: Vec<Heartbeat>,
+    recent: RecentPongs,
     migrating: OpenList,
     importing: OpenList,
     current_epoch: u64,
@@ -46,7 +43,7 @@ pub struct SavedTable {
 
 impl SavedTable {
     fn row(&self, r: RowIdx) -> &SavedRow {
-        &self.rows[usize::from(r) / CHUNK][usize::from(r) % CHUNK]
+        &self.rows[usize::from(r)]
     }
 
     /// The node that saved this table, and its flags.
@@ -60,7 +57,7 @@ impl SavedTable {
         let line = |&r: &RowIdx| {
             let row = self.row(r);
             let master = (row.slaveof != NO_ROW).then(|| self.row(row.slaveof));
-            row.line(master, self.heartbeats[usize::from(r)])
+            row.line(master, &self.recent)
         };
         NodesImage {
             nodes: known.map(line).collect(),
@@ -74,7 +71,8 @@ impl SavedTable {
 }
 
 impl SavedRow {
-    fn line(&self, master: Option<&SavedRow>, heartbeat: Heartbeat) -> NodeLine {
+    fn line(&self, master: Option<&SavedRow>, recent: &RecentPongs) -> NodeLine {
+        let heartbeat = self.heartbeat.with_gossip(recent.get(self.profile));
         let master = master.filter(|_| self.flags & flag::SLAVE != 0);
         NodeLine {
             id: self.id,
@@ -106,6 +104,8 @@ impl Bus {
             slots: row.slots,
             shard: self.announced_shard(r).unwrap_or(NodeId::NONE),
             config_epoch: row.config_epoch,
+            heartbeat: self.nodes.heartbeats[usize::from(r)],
+            profile: self.nodes.profiles[usize::from(r)],
         }
     }
 
@@ -113,34 +113,29 @@ impl Bus {
     pub fn line(&self, r: RowIdx) -> NodeLine {
         let row = self.saved_row(r);
         let master = (row.slaveof != NO_ROW).then(|| self.saved_row(row.slaveof));
-        row.line(master.as_ref(), self.nodes.heartbeat(r))
+        row.line(master.as_ref(), &self.nodes.recent)
     }
 
-    /// Returns a copy of the current table. `tells_shards` says whether the file will contain shard ids.
-    pub(super) fn saved(&mut self, tells_shards: bool) -> SavedTable {
-        let count = self.rows().len();
-        let mut rows = std::mem::take(&mut self.saved_rows);
-        rows.truncate(count.div_ceil(CHUNK));
-        for (i, first) in (0..count).step_by(CHUNK).enumerate() {
-            let is_unsaved = self.nodes.unsaved.has(i as RowIdx);
-            if rows.len() > i && rows[i].len() == CHUNK.min(count - first) && !is_unsaved {
-                continue;
+    /// Brings the saved table up to date and returns it. It is copied first if anybody else still holds it. `tells_shards` says
+    /// whether the file will contain shard ids.
+    pub(super) fn save_table(&mut self, tells_shards: bool) -> Arc<SavedTable> {
+        let mut shared = self.saved.take().unwrap_or_default();
+        let table = Arc::make_mut(&mut shared);
+        // New rows are unsaved, too, and come in ascending order.
+        for r in self.nodes.unsaved.to_vec() {
+            match table.rows.get_mut(usize::from(r)) {
+                Some(row) => *row = self.saved_row(r),
+                None => table.rows.push(self.saved_row(r)),
             }
-            let chunk = (first..count.min(first + CHUNK)).map(|r| self.saved_row(r as RowIdx)).collect();
-            if i < rows.len() { rows[i] = chunk } else { rows.push(chunk) }
         }
-        self.nodes.unsaved.0.fill(0);
-        self.saved_rows = rows.clone();
-        let (migrating, importing) = self.open_slots();
-        SavedTable {
-            rows,
-            order: self.nodes.order().to_vec(),
-            heartbeats: (0..count as RowIdx).map(|r| self.nodes.heartbeat(r)).collect(),
-            migrating,
-            importing,
-            current_epoch: self.current_epoch,
-            last_vote_epoch: self.last_vote_epoch,
-            tells_shards,
+        self.nodes.unsaved.clear();
+        if std::mem::take(&mut self.nodes.is_order_unsaved) {
+            self.nodes.order().clone_into(&mut table.order);
         }
+        table.recent.clone_from(&self.nodes.recent);
+        (table.migrating, table.importing) = self.open_slots();
+        (table.current_epoch, table.last_vote_epoch) = (self.current_epoch, self.last_vote_epoch);
+        table.tells_shards = tells_shards;
+        self.saved.insert(shared).clone()
     }
 }

@@ -136,11 +136,6 @@ impl Bus {
         }
     }
 
-    /// redis: clusterMastersHaveSlaves @7.0.15
-    fn masters_have_replicas(&self) -> bool {
-        self.rows().iter().any(|n| n.id.is_some() && n.is(flag::SLAVE) && n.slaveof != NO_ROW)
-    }
-
     /// Returns whether the slot's owner has stopped claiming it. redis: isSlotUnclaimed @7.0.15
     pub(super) fn is_unclaimed(&self, slot: u16) -> bool {
         self.owner_not_claiming.as_ref().is_some_and(|s| s.contains(slot))
@@ -409,6 +404,7 @@ impl Bus {
     /// Migrates this replica to an orphaned master, if it is the one that should move.
     ///
     /// redis: clusterCron, clusterHandleSlaveMigration @7.0.15
+    #[inline]
     pub(super) fn consider_migration(&mut self, cx: &mut Cx<'_>, now: u64) {
         if self.may_migrate() {
             let max_replicas = self.count_for_migration().max_replicas;
@@ -418,6 +414,7 @@ impl Bus {
 
     /// Returns whether replica migration is allowed, some master is orphaned, and this node's master has at least two working
     /// replicas and no fewer than any other master.
+    #[inline]
     pub(super) fn may_migrate(&mut self) -> bool {
         if !self.conf.cluster_allow_replica_migration {
             return false;
@@ -429,6 +426,7 @@ impl Bus {
     }
 
     /// Counts orphaned masters and working replicas, for replica migration. The result is cached until a role changes.
+    #[cold]
     fn count_for_migration(&mut self) -> MigrationCounts {
         let my_master = self.me().slaveof;
         let mut migration_counts = MigrationCounts { orphaned: 0, max_replicas: 0, mine: 0 };
@@ -451,6 +449,7 @@ impl Bus {
         migration_counts
     }
 
+    #[cold]
     fn migrate_if_candidate(&mut self, cx: &mut Cx<'_>, now: u64, max_replicas: u32) {
         let my_master = self.me().slaveof;
         if !self.state_ok || my_master == NO_ROW {

@@ -31,6 +31,7 @@ use super::packet::{Body, Packet, kind, mflag};
 use super::{Bus, Host, Order, gossip::Gossip, links::LinkTag};
 use crate::base::Dur;
 use crate::params::{Config, Source};
+use crate::redis::registry::Profile;
 use crate::redis::registry::{Endpoint, NodeName};
 use crate::redis::rig::{Rig, address, play, sections};
 use crate::redis::{DiskWrite, Effect, Message, rules::Rules};
@@ -301,7 +302,10 @@ impl Steps {
             offset: peer.offset,
             forgotten: peer.forgotten.iter().map(|&node| (node, 60)).collect(),
             body,
-            ..Packet::heartbeat(kind, peer.id)
+            kind,
+            sender: peer.id,
+            shard: NodeId::NONE,
+            ..Packet::default()
         }
     }
 
@@ -340,12 +344,14 @@ impl Steps {
                     let (other, now) = (self.peer(node), self.rig.cx().now.unix() as u32);
                     let failing = flag::NAMES.iter().find(|(_, name)| *name == value).map_or(0, |f| f.0);
                     let endpoint = Endpoint { ip: Some(address(other)), port: PORT, cport: CPORT };
+                    let (node, endpoint) = (self.peers[other].id, self.rig.names.endpoint(endpoint));
                     gossip.push(Gossip {
-                        node: self.peers[other].id,
-                        endpoint: self.rig.names.endpoint(endpoint),
+                        about: self.rig.names.profile(Profile {
+                            node,
+                            endpoint,
+                            flags: flag::MASTER | failing,
+                        }),
                         pong_received: if value == "heard" { now } else { 0 },
-                        flags: flag::MASTER | failing,
-                        ..Gossip::default()
                     });
                 }
             }
@@ -537,7 +543,8 @@ impl Steps {
                 text += &format!(" {node} epoch={config_epoch} slots={slots}");
             }
             Body::Gossip(section) => {
-                for gossip in section.iter().filter(|g| g.is(flag::PFAIL | flag::FAIL)) {
+                let profiles = section.iter().map(|g| self.rig.names.profile_of(g.about));
+                for gossip in profiles.filter(|g| g.flags & (flag::PFAIL | flag::FAIL) != 0) {
                     let state = flags_text(gossip.flags & (flag::PFAIL | flag::FAIL));
                     text += &format!(" {}={state}", self.rig.names.nick(gossip.node));
                 }
@@ -552,7 +559,9 @@ impl Steps {
             text += if packet.mflags & bit != 0 { word } else { "" };
         }
         if self.shows_gossip {
-            packet.gossip().iter().for_each(|g| text += &format!(" {}", self.rig.names.nick(g.node)));
+            packet.gossip().iter().for_each(|g| {
+                text += &format!(" {}", self.rig.names.nick(self.rig.names.profile_of(g.about).node))
+            });
         }
         if self.shows_lengths {
             text += &format!(" of {} bytes", packet.wire_len());

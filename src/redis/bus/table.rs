@@ -3,10 +3,11 @@
 //!
 //! Rows are modified through [`RowMut`], which keeps derived data such as replica counts up to date.
 
-use super::gossip::Gossip;
 use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
-use super::{Bus, dict::Dict, fail_reports::Reports, saved_table::CHUNK, slots::MigrationCounts};
-use crate::redis::registry::NodeName;
+use super::{Bus, LARGE_CLUSTER, dict::Dict, fail_reports::Reports, slots::MigrationCounts};
+use super::{deck::Deck, recent::RecentPongs};
+use crate::base::{BitSet, prefetch};
+use crate::redis::registry::{NodeName, Profile, ProfileId, Registry};
 use crate::trace::{ConnId, NodeId};
 
 /// All nodes that one node knows, itself included.
@@ -14,11 +15,22 @@ use crate::trace::{ConnId, NodeId};
 pub struct NodeTable {
     /// Row 0 is the node itself.
     rows: Vec<Row>,
-    /// The gossip entry for each node. Gossip picks nodes at random, so each access is a cache miss. Everything needed to send
-    /// or receive an entry is therefore packed into these 16 bytes.
-    pub(super) gossip: Vec<Gossip>,
-    heartbeats: Vec<Heartbeat>,
-    quiet: Quiet,
+    /// A copy of each row's flags, so that gossip about failing nodes does not have to load whole rows.
+    flags: Vec<u16>,
+    /// The profile of each row, or `NONE` if the row is free, in a handshake or in `changed`.
+    pub(super) profiles: Vec<ProfileId>,
+    /// The rows whose profiles have changed since they were interned.
+    pub(super) changed: BitSet,
+    pub(super) deck: Deck,
+    /// The heartbeat of each row. If the node is in `recent`, gossip may have advanced its last PONG there.
+    pub(super) heartbeats: Vec<Heartbeat>,
+    /// The nodes that are healthy, have no failure reports, and were heard of recently or never.
+    pub(super) recent: RecentPongs,
+    /// The other nodes whose times have to be checked one by one. They have an unanswered ping, are not in `recent`, or
+    /// their time there is too early to rule out that they are silent.
+    irregular: BitSet,
+    /// A lower bound on every other node's [`Heartbeat::last_sign`], in ms.
+    earliest_sign: u64,
     /// The number of replicas of each row.
     replicas: Vec<u16>,
     by_id: Vec<RowIdx>,
@@ -30,48 +42,17 @@ pub struct NodeTable {
     voters: Voters,
     /// Whether any stored failure reports might come from nodes that cannot vote.
     voter_lost: bool,
-    /// The chunks of [`CHUNK`] rows that have changed since the table was last saved.
-    pub(super) unsaved: RowSet,
+    /// The rows that have changed since the table was last saved, and whether their order has.
+    pub(super) unsaved: BitSet,
+    pub(super) is_order_unsaved: bool,
     /// Nodes that cannot be picked at random for a gossip section: this node, PFAIL nodes, nodes in a handshake or without an
     /// address, and nodes with neither slots nor an outbound link.
-    pub(super) ineligible: RowSet,
-    /// The nodes that the current gossip section already mentions, or must not mention.
-    pub(super) mentioned: RowSet,
+    pub(super) ineligible: BitSet,
     /// Nodes that are in a handshake or lack an outbound link. With `wants_inbound`, also nodes that lack an inbound link.
-    unlinked: RowSet,
+    unlinked: BitSet,
     wants_inbound: bool,
     /// Counts of replicas for replica migration, cached until a role changes.
     pub(super) migration_counts: Option<MigrationCounts>,
-}
-
-/// A set of rows, with one bit per row.
-#[derive(Clone, Debug, Default)]
-pub(super) struct RowSet(pub(super) Vec<u64>);
-
-impl RowSet {
-    pub fn has(&self, r: RowIdx) -> bool {
-        self.0[usize::from(r) / 64] >> (r % 64) & 1 != 0
-    }
-    /// Adds or removes a row. Returns true if the set has changed.
-    pub fn set(&mut self, r: RowIdx, is_in: bool) -> bool {
-        let changes = self.has(r) != is_in;
-        self.0[usize::from(r) / 64] ^= u64::from(changes) << (r % 64);
-        changes
-    }
-}
-
-/// A cached list of the nodes that may soon need a ping, so that the cron rarely has to scan all nodes. A node's `last_sign` is
-/// the time of its unanswered ping or, failing that, of its last PONG. All times are in ms.
-#[derive(Clone, Debug, Default)]
-struct Quiet {
-    /// The nodes whose [`Heartbeat::last_sign`] was before `until` when the list was built, each with a lower bound on that
-    /// time.
-    rows: Vec<(RowIdx, u64)>,
-    until: u64,
-    /// The earliest [`Heartbeat::last_sign`] among the nodes not in `rows`, as of when the list was built.
-    others: u64,
-    /// A lower bound on every node's [`Heartbeat::last_sign`].
-    earliest: u64,
 }
 
 /// Counts of the masters with slots. Only these nodes may vote.
@@ -97,6 +78,10 @@ impl NodeTable {
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
+    /// Returns whether the table has ever held as many nodes as a [`LARGE_CLUSTER`].
+    pub(super) fn is_large(&self) -> bool {
+        self.rows.len() >= LARGE_CLUSTER
+    }
     /// The rows in Redis's iteration order.
     pub fn order(&self) -> &[RowIdx] {
         self.dict.rows()
@@ -113,79 +98,162 @@ impl NodeTable {
     pub fn find(&self, id: NodeId) -> Option<RowIdx> {
         self.by_id.get(id.0 as usize).copied().filter(|&r| r != NO_ROW)
     }
+    /// Returns whether the row has any of these flags.
+    #[inline]
+    pub(super) fn is(&self, r: RowIdx, flags: u16) -> bool {
+        self.flags[usize::from(r)] & flags != 0
+    }
     #[inline]
     pub(super) fn heartbeat(&self, r: RowIdx) -> Heartbeat {
-        self.heartbeats[usize::from(r)].with_gossip(&self.gossip[usize::from(r)])
+        self.heartbeats[usize::from(r)].with_gossip(self.recent.get(self.profiles[usize::from(r)]))
     }
     /// Sets the times of a node's unanswered ping and of its last PONG, in ms.
-    #[inline]
+    #[inline(always)] // twice for each ping, where it is known whether `ping_sent` is 0
     pub(super) fn set_heartbeat(&mut self, r: RowIdx, ping_sent: u64, pong_received: u64) {
-        let (heartbeat, gossip) = (Heartbeat { ping_sent, pong_received }, &mut self.gossip[usize::from(r)]);
-        self.heartbeats[usize::from(r)] = heartbeat;
-        (gossip.pong_received, gossip.pinged) = ((pong_received / 1000) as u32, ping_sent != 0);
-        let sign = heartbeat.last_sign();
-        if sign < self.quiet.until {
-            self.quiet = Quiet::default();
+        let heartbeat = Heartbeat { ping_sent, pong_received };
+        if heartbeat.second() > self.recent.end() {
+            self.move_window(heartbeat.second());
         }
-        self.quiet.earliest = self.quiet.earliest.min(sign);
+        self.store_heartbeat(r, heartbeat);
+        if r != ME {
+            self.earliest_sign = self.earliest_sign.min(heartbeat.last_sign());
+        }
     }
-    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order. A full scan is usually
-    /// needed only once every `ahead` ms.
-    pub(super) fn silent(&mut self, since: u64, ahead: u64) -> Vec<RowIdx> {
-        let NodeTable { quiet, heartbeats, gossip, .. } = self;
-        let until = since.saturating_add(ahead);
-        if since > quiet.until || until < quiet.until {
-            quiet.rows.clear();
-            let mut others = u64::MAX;
-            // Row 0 is the node itself.
-            for r in 1..gossip.len() {
-                // The gossip entry usually shows that the last PONG is recent, which avoids a cache miss on `heartbeats`.
-                let mut sign = u64::from(gossip[r].pong_received) * 1000;
-                if sign < until || gossip[r].pinged {
-                    sign = heartbeats[r].with_gossip(&gossip[r]).last_sign();
-                }
-                if sign < until { quiet.rows.push((r as RowIdx, sign)) } else { others = others.min(sign) }
-            }
-            (quiet.until, quiet.others) = (until, others);
+    /// Stores a node's heartbeat, and decides whether the node belongs in `recent`.
+    #[inline(always)] // as part of `set_heartbeat`
+    fn store_heartbeat(&mut self, r: RowIdx, heartbeat: Heartbeat) {
+        self.heartbeats[usize::from(r)] = heartbeat;
+        self.mark_unsaved(r);
+        let (row, profile) = (self.row(r), self.profiles[usize::from(r)]);
+        let is_other = row.id.is_some() && r != ME;
+        let is_pinged = heartbeat.ping_sent != 0;
+        let is_healthy = !row.is(flag::UNHEALTHY) && self.reports_of(r) == 0 && profile != ProfileId::NONE;
+        let is_listed = is_healthy && self.recent.insert(profile, heartbeat.second(), is_pinged);
+        if !is_listed {
+            self.recent.remove(profile);
         }
-        quiet.earliest = quiet.others;
-        let mut silent = Vec::new();
-        for (r, sign) in &mut quiet.rows {
-            if *sign < since {
-                *sign = heartbeats[usize::from(*r)].with_gossip(&gossip[usize::from(*r)]).last_sign();
-            }
-            if *sign < since {
-                silent.push(*r);
-            }
-            quiet.earliest = quiet.earliest.min(*sign);
+        self.irregular.set(r, is_other && (is_pinged || !is_listed));
+    }
+    #[cold]
+    fn move_window(&mut self, second: u32) {
+        let old = std::mem::replace(&mut self.recent, RecentPongs::around(second));
+        for r in 0..self.rows.len() {
+            self.store_heartbeat(r as RowIdx, self.heartbeats[r].with_gossip(old.get(self.profiles[r])));
         }
-        self.dict.sort(&mut silent);
-        silent
+    }
+    fn set_profile(&mut self, r: RowIdx, profile: ProfileId) {
+        let heartbeat = self.heartbeat(r);
+        self.recent.remove(std::mem::replace(&mut self.profiles[usize::from(r)], profile));
+        self.store_heartbeat(r, heartbeat);
+        self.update_card(r);
+    }
+    /// Interns the profiles that have changed.
+    #[cold]
+    pub(super) fn intern_profiles(&mut self, names: &mut Registry) {
+        for r in self.changed.to_vec() {
+            self.set_profile(r, names.profile(profile_of(self.row(r))));
+        }
+        self.changed.clear();
+    }
+    /// Returns a row's profile if gossip may pick the node.
+    #[inline]
+    fn eligible_profile(&self, r: RowIdx) -> Option<ProfileId> {
+        Some(self.profiles[usize::from(r)]).filter(|&p| p != ProfileId::NONE && !self.ineligible.has(r))
+    }
+    #[cold]
+    pub(super) fn build_deck(&mut self) {
+        self.deck = Deck::new(&self.dict, |r| self.eligible_profile(r));
+    }
+    pub(super) fn update_card(&mut self, r: RowIdx) {
+        if !self.deck.is_empty() {
+            self.deck.update(self.dict.position(r), self.eligible_profile(r));
+        }
+    }
+    /// Updates everything that depends on the order of `dict`.
+    fn reordered(&mut self) {
+        self.dict.sort(&mut self.pfail);
+        self.deck.clear();
+        self.is_order_unsaved = true;
+    }
+    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order.
+    pub(super) fn silent(&mut self, names: &Registry, since: u64) -> Vec<RowIdx> {
+        let (early, others) = self.recent.take_early(since.div_ceil(1000));
+        for profile in early {
+            let r = self.by_id[names.profile_of(profile).node.0 as usize];
+            self.irregular.set(r, r != ME);
+        }
+        self.earliest_sign = others.map_or(u64::MAX, |second| u64::from(second) * 1000);
+        let mut rows = self.irregular.to_vec();
+        rows.iter().filter(|&&r| !self.unlinked.has(r)).for_each(|&r| self.prefetch(r));
+        rows.retain(|&r| {
+            let heartbeat = self.heartbeat(r);
+            if heartbeat.ping_sent == 0 && u64::from(heartbeat.second()) * 1000 >= since {
+                self.store_heartbeat(r, heartbeat);
+            }
+            self.earliest_sign = self.earliest_sign.min(heartbeat.last_sign());
+            heartbeat.last_sign() < since
+        });
+        self.dict.sort(&mut rows);
+        rows
+    }
+    /// Asks the processor to load the fields that every packet needs.
+    #[inline]
+    pub(super) fn prefetch_header(&self) {
+        prefetch!(self.rows, self.profiles, self.changed, self.deck);
+        prefetch!(self.heartbeats, self.recent, self.irregular, self.by_id);
+        prefetch!(self.dict, self.pfail, self.reports, self.unlinked, self.unsaved);
+    }
+    /// Asks the processor to load a row and its heartbeat. In a large cluster they are never in its cache.
+    #[inline]
+    pub(super) fn prefetch(&self, r: RowIdx) {
+        let i = usize::from(r);
+        if let Some(row) = self.rows.get(i) {
+            prefetch!(*row, row.attached, self.heartbeats[i], self.profiles[i]);
+        }
     }
     /// Returns whether any node is in a handshake or lacks an outbound link. With `wants_inbound`, missing inbound links also
     /// count.
     pub(super) fn has_unlinked(&self) -> bool {
-        self.unlinked.0.iter().any(|word| *word != 0)
+        !self.unlinked.is_empty()
     }
     /// Returns the nodes that lack a link or are in a handshake, in table order.
     pub(super) fn unlinked(&self) -> Vec<RowIdx> {
-        let mut rows = Vec::new();
-        for (first, mut word) in (0..).step_by(64).zip(self.unlinked.0.iter().copied()) {
-            while word != 0 {
-                rows.push(first + word.trailing_zeros() as RowIdx);
-                word &= word - 1;
-            }
-        }
+        let mut rows = self.unlinked.to_vec();
+        rows.iter().for_each(|&r| self.prefetch(r));
         self.dict.sort(&mut rows);
         rows
     }
-    /// Returns a lower bound on every node's [`Heartbeat::last_sign`], in ms.
+    /// Returns a lower bound on every other node's [`Heartbeat::last_sign`], in ms.
     pub(super) fn earliest_sign(&self) -> u64 {
-        self.quiet.earliest
+        self.earliest_sign
     }
 
+    /// Makes [`NodeTable::earliest_sign`] exact.
+    pub(super) fn renew_earliest_sign(&mut self) {
+        let others = self.order().iter().filter(|&&r| r != ME);
+        self.earliest_sign =
+            others.fold(u64::MAX, |earliest, &r| earliest.min(self.heartbeat(r).last_sign()));
+    }
+
+    /// Updates the sets that depend on a row's links.
+    #[inline(always)] // on the hot path of `Bus::set_link`
+    fn update_sets(&mut self, r: RowIdx) {
+        self.mark_unsaved(r);
+        let row = &self.rows[usize::from(r)];
+        let is_odd = row.is(flag::MYSELF | flag::PFAIL | flag::HANDSHAKE | flag::NOADDR);
+        let is_ineligible = is_odd || !row.link.is_some() && row.numslots == 0;
+        let is_linked = row.link.is_some() && (!self.wants_inbound || row.inbound.is_some());
+        let is_unlinked =
+            row.id.is_some() && !row.is(flag::MYSELF | flag::NOADDR) && (row.in_handshake() || !is_linked);
+        self.unlinked.set(r, is_unlinked);
+        if self.ineligible.set(r, is_ineligible) {
+            self.update_card(r);
+        }
+    }
+
+    #[inline]
     pub(super) fn mark_unsaved(&mut self, r: RowIdx) {
-        self.unsaved.set(r / CHUNK as RowIdx, true);
+        self.unsaved.set(r, true);
     }
 
     /// Returns the nodes flagged PFAIL, in table order.
@@ -202,12 +270,19 @@ impl NodeTable {
         self.reports.about(r)
     }
     /// Adds or renews a failure report. Returns true if it is new.
+    #[inline]
     pub(super) fn add_report(&mut self, r: RowIdx, by: NodeId, at: u64) -> bool {
         let is_new = self.reports.add(r, by, at);
         if is_new {
-            self.voter_lost |= !self.find(by).is_some_and(|by| self.row(by).may_vote());
+            self.reported(r, by);
         }
         is_new
+    }
+    fn reported(&mut self, r: RowIdx, by: NodeId) {
+        self.voter_lost |= !self.find(by).is_some_and(|by| self.row(by).may_vote());
+        if self.reports_of(r) == 1 {
+            self.store_heartbeat(r, self.heartbeat(r));
+        }
     }
     /// Drops failure reports from nodes that are no longer voters.
     pub(super) fn drop_reports_without_vote(&mut self) {
@@ -248,43 +323,52 @@ impl NodeTable {
             }
             None => {
                 self.rows.push(row);
-                self.gossip.push(Gossip::default());
+                self.flags.push(0);
+                self.profiles.push(ProfileId::NONE);
                 self.heartbeats.push(Heartbeat::default());
                 self.replicas.push(0);
-                let sets = [&mut self.unsaved, &mut self.ineligible, &mut self.mentioned, &mut self.unlinked];
-                for set in sets {
-                    set.0.resize(self.rows.len().div_ceil(64), 0);
-                }
+                let sets = [
+                    &mut self.unsaved,
+                    &mut self.ineligible,
+                    &mut self.irregular,
+                    &mut self.unlinked,
+                    &mut self.changed,
+                ];
+                sets.into_iter().for_each(|set| set.grow(self.rows.len()));
                 self.rows.len() as RowIdx - 1
             }
         };
         self.set_heartbeat(r, 0, 0);
         self.index(id, r);
         self.dict.add(r, name);
-        self.dict.sort(&mut self.pfail);
+        self.reordered();
         self.get_mut(r).id = id;
         r
     }
 }
 
-/// The part of a row from which the table derives its counts.
+/// Returns what gossip says about a row. MYSELF is left out, so that a node recognises its own profile.
+fn profile_of(row: &Row) -> Profile {
+    Profile { node: row.id, endpoint: row.endpoint, flags: row.flags & !flag::MYSELF }
+}
+
+/// The part of a row from which the table derives its counts and profiles.
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Role {
-    id: NodeId,
-    flags: u16,
+    profile: Profile,
     slaveof: RowIdx,
     has_slots: bool,
 }
 
 impl Role {
     fn of(row: &Row) -> Role {
-        Role { id: row.id, flags: row.flags, slaveof: row.slaveof, has_slots: row.numslots > 0 }
+        Role { profile: profile_of(row), slaveof: row.slaveof, has_slots: row.numslots > 0 }
     }
     fn is(self, flags: u16) -> bool {
-        self.flags & flags != 0
+        self.profile.flags & flags != 0
     }
     fn master(self) -> Option<usize> {
-        let follows = self.id.is_some() && self.is(flag::SLAVE) && self.slaveof != NO_ROW;
+        let follows = self.profile.node.is_some() && self.is(flag::SLAVE) && self.slaveof != NO_ROW;
         follows.then_some(usize::from(self.slaveof))
     }
     fn voters(self) -> Voters {
@@ -318,18 +402,15 @@ impl std::ops::DerefMut for RowMut<'_> {
 impl Drop for RowMut<'_> {
     fn drop(&mut self) {
         let RowMut { table, r, before } = self;
-        table.mark_unsaved(*r);
-        let (row, gossip) = (&table.rows[usize::from(*r)], &mut table.gossip[usize::from(*r)]);
-        (gossip.node, gossip.endpoint, gossip.flags) = (row.id, row.endpoint, row.flags);
-        let is_odd = row.is(flag::MYSELF | flag::PFAIL | flag::HANDSHAKE | flag::NOADDR);
-        table.ineligible.set(*r, is_odd || !row.link.is_some() && row.numslots == 0);
-        let is_linked = row.link.is_some() && (row.inbound.is_some() || !table.wants_inbound);
-        let is_unlinked =
-            row.id.is_some() && !row.is(flag::MYSELF | flag::NOADDR) && (row.in_handshake() || !is_linked);
-        table.unlinked.set(*r, is_unlinked);
+        table.update_sets(*r);
         let after = Role::of(table.row(*r));
         if after == *before {
             return;
+        }
+        if after.profile != before.profile {
+            table.flags[usize::from(*r)] = after.profile.flags;
+            table.changed.set(*r, after.profile.node.is_some() && !after.is(flag::HANDSHAKE));
+            table.set_profile(*r, ProfileId::NONE);
         }
         table.migration_counts = None;
         if let Some(master) = after.master() {
@@ -373,9 +454,11 @@ impl Bus {
     }
 
     /// Replaces the outbound link to the node, and marks it as not yet connected.
+    #[inline]
     pub(super) fn set_link(&mut self, r: RowIdx, conn: ConnId) {
-        let mut row = self.row_mut(r);
+        let row = self.nodes.plain_row_mut(r);
         (row.link, row.link_up) = (conn, false);
+        self.nodes.update_sets(r);
     }
 
     /// Returns the node's row, or `None` if the node is unknown.
@@ -385,8 +468,10 @@ impl Bus {
 
     /// Heap memory of the table in bytes, not counting `Rare` fields.
     pub fn table_bytes(&self) -> usize {
-        let per_row = size_of::<Row>() + size_of::<Gossip>() + size_of::<Heartbeat>() + 2;
-        self.nodes.rows.capacity() * per_row + self.nodes.by_id.capacity() * 2 + self.nodes.dict.bytes()
+        let NodeTable { rows, by_id, dict, .. } = &self.nodes;
+        // Each row also has its flags, its number of replicas, its profile, its card and its recent PONG.
+        let per_row = size_of::<Row>() + size_of::<Heartbeat>() + 2 + 2 + 4 + 6 + 1;
+        rows.capacity() * per_row + by_id.capacity() * 2 + dict.bytes()
     }
 
     /// All nodes in table order.
@@ -423,6 +508,11 @@ impl Bus {
         all
     }
 
+    /// redis: clusterMastersHaveSlaves @7.0.15
+    pub(super) fn masters_have_replicas(&self) -> bool {
+        self.nodes.replicas.iter().fold(0, |any, count| any | count) != 0
+    }
+
     pub(super) fn count_replicas(&self, master: RowIdx) -> u16 {
         self.nodes.replicas[usize::from(master)]
     }
@@ -448,8 +538,7 @@ impl Bus {
         let id = self.row(r).id;
         self.nodes.by_id[id.0 as usize] = NO_ROW;
         self.nodes.dict.remove(r);
-        // Prevent `silent` from returning the freed row.
-        self.nodes.set_heartbeat(r, 0, u64::MAX);
+        self.nodes.reordered();
         let mut row = self.row_mut(r);
         row.id = NodeId::NONE;
         row.flags = 0;
@@ -457,7 +546,6 @@ impl Bus {
         drop(row);
         self.nodes.reports.clear(r);
         self.nodes.free.push(r);
-        self.nodes.dict.sort(&mut self.nodes.pfail);
     }
 
     /// redis: clusterRenameNode @7.0.15
@@ -467,11 +555,12 @@ impl Bus {
         self.nodes.index(id, r);
         self.nodes.dict.remove(r);
         self.nodes.dict.add(r, name);
-        self.nodes.dict.sort(&mut self.nodes.pfail);
+        self.nodes.reordered();
         self.row_mut(r).id = id;
     }
 
     /// Sets and clears flags on a row.
+    #[inline]
     pub(super) fn set_flags(&mut self, r: RowIdx, set: u16, clear: u16) {
         let old = self.row(r).flags;
         let new = (old & !clear) | set;
@@ -492,9 +581,11 @@ mod tests {
         for i in 0..5 {
             table.add(NodeId(i), NodeName::random(&mut names), Row::new(0));
         }
+        let mut registry = Registry::default();
+        table.intern_profiles(&mut registry);
         let mut silent = |heard: &[(RowIdx, u64)], since: u64| {
             heard.iter().for_each(|&(r, at)| table.set_heartbeat(r, 0, at));
-            let mut all = table.silent(since, 1000);
+            let mut all = table.silent(&registry, since);
             all.sort_unstable();
             all
         };
@@ -502,5 +593,7 @@ mod tests {
         assert_eq!(silent(&[(1, 10_100), (2, 10_200), (3, 10_300), (4, 12_000)], 10_250), [1, 2]);
         assert_eq!(silent(&[(1, 13_000)], 10_400), [2, 3]);
         assert_eq!(silent(&[(4, 10_350)], 10_400), [2, 3, 4], "the clock was set back");
+        assert_eq!(silent(&[(2, 900_000)], 10_400), [3, 4], "the other times no longer fit in a byte");
+        assert_eq!(silent(&[], u64::MAX), [1, 2, 3, 4]);
     }
 }

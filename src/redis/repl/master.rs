@@ -356,7 +356,8 @@ impl Repl {
             ReplicaState::WaitBgsaveEnd => sockets && stalled,
             _ => false,
         };
-        for r in self.replicas.extract_if(.., |r| late(r)).collect::<Vec<_>>() {
+        while let Some(i) = self.replicas.iter().position(late) {
+            let r = self.replicas.remove(i);
             let full = !r.state.is_online();
             cx.emit(Fact::ReplicaTimedOut { addr: r.name().into(), full });
             self.free_replica(cx, &r);
@@ -374,23 +375,22 @@ impl Repl {
             cx.emit(Fact::BacklogFreed { secs: ttl });
         }
         self.cron_loops += 1;
-        child.is_none() && self.has_waited_enough(conf, now)
+        child.is_none() && !self.replicas.is_empty() && self.has_waited_enough(conf, now)
     }
 
     /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives, and the earliest time (in Unix
     /// seconds) at which a replica could be considered lagging or timed out.
+    #[inline]
     pub fn idle_runs(&self, rules: &Rules, conf: &Config) -> (u64, u64) {
         let is_steady = |r: &ReplicaLink| r.state == ReplicaState::Online { streaming: true };
         let has_duties = self.is_replica() || rules.replication.ping_only_when_idle;
-        let Some(heard) = self.replicas.iter().map(|r| r.ack_time).min().filter(|_| !has_duties) else {
-            return (0, 0);
-        };
-        if !self.replicas.iter().all(is_steady) {
+        if has_duties || self.replicas.is_empty() || !self.replicas.iter().all(is_steady) {
             return (0, 0);
         }
+        let heard = self.replicas.iter().fold(u64::MAX, |heard, r| heard.min(r.ack_time));
         let period = u64::from(conf.repl_ping_replica_period.max(1));
         let patience = u64::from(conf.repl_timeout.min(conf.min_replicas_max_lag));
-        ((period - self.cron_loops % period) % period, heard + patience + 1)
+        (self.cron_loops.next_multiple_of(period) - self.cron_loops, heard + patience + 1)
     }
 
     /// redis: shouldStartChildReplication, replicationStartPendingFork @7.0.15

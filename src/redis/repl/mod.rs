@@ -304,6 +304,7 @@ impl Repl {
     }
 
     /// The offset that the cluster bus announces. redis: replicationGetSlaveOffset, master_repl_offset @7.0.15
+    #[inline]
     pub fn announced_offset(&self) -> i64 {
         if !self.is_replica() {
             return self.offset;

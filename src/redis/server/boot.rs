@@ -57,6 +57,7 @@ impl Server {
             dirty: 0,
             last_save: unix,
             ask_for_acks: false,
+            duty: None,
             also_propagate: Vec::new(),
             rewritten: None,
             force_propagation: false,

@@ -176,12 +176,9 @@ impl Found {
     }
     pub fn is_in(&self, version: Version) -> bool {
         match Version::ALL.iter().position(|known| *known == version) {
-            Some(known) => !missing_in(known).contains(&self.names()),
+            Some(known) => !missing_in(known).contains(&std::ptr::from_ref(self.spec).addr()),
             None => version.release().has(self.spec.metadata().since),
         }
-    }
-    fn names(&self) -> Names {
-        (self.container.map_or("", |c| c.name), self.spec.name)
     }
     /// Returns whether `words` (the argument count, including the name) satisfies the command's arity in this release.
     pub(crate) fn takes(&self, words: usize, release: Release) -> bool {
@@ -190,20 +187,15 @@ impl Found {
     }
 }
 
-/// Name of the parent command (empty unless this is a subcommand), and the command's own name.
-type Names = (&'static str, &'static str);
-
-/// Returns the command table entries that do not exist in a version. `version` is an index into `Version::ALL`.
-fn missing_in(version: usize) -> &'static [Names] {
-    static OF: [OnceLock<Vec<Names>>; Version::ALL.len()] = [const { OnceLock::new() }; Version::ALL.len()];
+/// Returns the addresses of the command table entries that do not exist in a version. `version` is an index into `Version::ALL`.
+fn missing_in(version: usize) -> &'static [usize] {
+    static OF: [OnceLock<Vec<usize>>; Version::ALL.len()] = [const { OnceLock::new() }; Version::ALL.len()];
     OF[version].get_or_init(|| {
         let release = Version::ALL[version].release();
-        let with_subs = |spec: &'static Spec| {
-            let subs = spec.subs.iter().map(move |sub| Found { container: Some(spec), spec: sub });
-            std::iter::once(Found { container: None, spec }).chain(subs)
-        };
-        let all = COMMANDS.iter().flat_map(with_subs);
-        all.filter(|f| !release.has(f.spec.metadata().since)).map(|f| f.names()).collect()
+        let all = COMMANDS.iter().flat_map(|spec| std::iter::once(spec).chain(spec.subs));
+        all.filter(|spec| !release.has(spec.metadata().since))
+            .map(|spec| std::ptr::from_ref(spec).addr())
+            .collect()
     })
 }
 

@@ -26,11 +26,15 @@ use self::migrate::{MIGRATE_TAG, Migration, Sockets};
 pub use self::sessions::{Client, Sessions};
 use self::slot_migration::{SLOTS_TAG, SlotMigrations};
 use self::{commands::client::control::Pause, persist::Persist, shutdown::Shutdown, stats::Stats};
-use super::bus::{Bus, Host, Order, links::LinkTag};
+use super::bus::{
+    Bus, Host, Order,
+    links::LinkTag,
+    packet::{Body, Packet},
+};
 use super::repl::replica::{Apply, MASTER_TAG};
 use super::repl::{LinkState, Repl};
 use super::{Addr, Cx, Effect, Input, Message, Timer, pubsub::Table, rules::Rules};
-use crate::base::{Bytes, Dur, NodeTime, address};
+use crate::base::{Bytes, Dur, NodeTime, address, prefetch};
 use crate::params::Config;
 use crate::redis::data::{keyspace::Databases, script::Scripts};
 use crate::redis::request::Command;
@@ -42,6 +46,8 @@ use crate::trace::{ConnId, Fact, HostId, Level};
 const CLIENT_TAG: u32 = 0x0800_0000;
 /// Time from the start of the event loop to the first serverCron. redis: initServer @7.0.15
 const FIRST_CRON: Dur = Dur::ms(1);
+/// Maximum number of packets that are kept for reuse.
+const SPARE_PACKETS: usize = 4096;
 const GETACK: &[u8] = b"GETACK";
 const LAZY_DELETION: &str = "lazyfree-lazy-server-del";
 
@@ -59,6 +65,9 @@ pub struct Server {
     pub loading: bool,
     /// Whether to send REPLCONF GETACK to replicas at the end of the turn.
     ask_for_acks: bool,
+    /// The result of [`Server::own_duty`]. `None` once anything but the cluster bus may have changed.
+    duty: Option<Duty>,
+    pub(crate) migration: Option<Box<Migration>>,
     pub conf: Arc<Config>,
     pub dirty: u64,
     pub sessions: Sessions,
@@ -85,7 +94,6 @@ pub struct Server {
     pub(crate) expire_cursors: BTreeMap<u32, u64>,
     /// The random number generator for RANDOMKEY, SPOP and similar commands.
     pub(crate) random: crate::base::Rng,
-    pub(crate) migration: Option<Box<Migration>>,
     migrate_sockets: Sockets,
     shutdown: Option<Shutdown>,
     pub stats: Stats,
@@ -97,6 +105,14 @@ pub struct Server {
     pub good_replicas: usize,
     slot_migrations: SlotMigrations,
     pub(crate) scripts: Scripts,
+}
+
+/// When the server's cron next has work to do apart from the cluster bus: in the run with this number, or at this time in ms,
+/// whichever comes first.
+#[derive(Clone, Copy, Debug)]
+struct Duty {
+    run: u64,
+    at: u64,
 }
 
 impl Server {
@@ -118,6 +134,7 @@ impl Server {
     }
 
     /// The parts of the server's state that the cluster bus needs.
+    #[inline]
     fn host(&self) -> Host {
         Host {
             repl_offset: self.repl.announced_offset(),
@@ -132,6 +149,7 @@ impl Server {
 
     /// Calls `f` with the cluster bus, then performs any actions that the bus requested, such as following a new master.
     /// Returns `None` if there is no cluster bus.
+    #[inline(always)] // lets the compiler skip the parts of `Host` that are not needed
     pub fn with_bus<T>(
         &mut self,
         cx: &mut Cx<'_>,
@@ -142,9 +160,15 @@ impl Server {
         let out = f(bus, cx, &host);
         if !bus.orders.is_empty() {
             let orders = std::mem::take(&mut bus.orders);
-            orders.into_iter().for_each(|o| self.obey(cx, o));
+            self.obey_all(cx, orders);
         }
         Some(out)
+    }
+
+    #[cold]
+    fn obey_all(&mut self, cx: &mut Cx<'_>, orders: Vec<Order>) {
+        self.duty = None;
+        orders.into_iter().for_each(|order| self.obey(cx, order));
     }
 
     fn obey(&mut self, cx: &mut Cx<'_>, order: Order) {
@@ -224,16 +248,30 @@ impl Server {
 
     // ---- inputs ---------------------------------------------------------------------------------
 
+    #[inline(always)] // the caller usually knows the kind of input
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.migration.is_some() {
             return self.hear_target(cx, input);
         }
-        if self.slot_migrations.under_way {
+        if !self.is_idle() && self.slot_migrations.under_way {
             self.announce_taken_slots();
         }
         match input {
-            Input::Message { conn, tag, message } => self.message(cx, conn, tag, message),
+            Input::Message { conn, tag, message: Message::Bus(packet) } => self.packet(cx, conn, tag, packet),
             Input::Timer(Timer::Cron) => self.cron(cx),
+            Input::ConnectFailed { conn, tag, .. } if let Some(LinkTag::Out(r)) = LinkTag::unpack(tag) => {
+                // The server may have abandoned the connection in the meantime.
+                self.bus.iter_mut().filter(|b| b.row(r).link == conn).for_each(|b| b.link_failed(cx, r));
+            }
+            input => self.handle_other(cx, input),
+        }
+    }
+
+    /// Handles the inputs that can change more than the cluster bus.
+    fn handle_other(&mut self, cx: &mut Cx<'_>, input: Input) {
+        self.duty = None;
+        match input {
+            Input::Message { conn, tag, message } => self.message(cx, conn, tag, message),
             Input::Timer(Timer::Child) => self.child_step(cx),
             Input::Timer(Timer::Bulk) => {
                 self.repl.send_file(cx);
@@ -241,7 +279,7 @@ impl Server {
             }
             Input::Timer(Timer::Load) => self.load_step(cx),
             Input::Timer(Timer::FsyncDone) => self.fsync_done(cx),
-            Input::Timer(Timer::Tick(_) | Timer::SyncIo) | Input::Boot(_) => {}
+            Input::Timer(Timer::Cron | Timer::Tick(_) | Timer::SyncIo) | Input::Boot(_) => {}
             Input::Accepted { conn, bus, peer, trusted } => match bus {
                 true => {
                     cx.tag(conn, LinkTag::Stranger.pack());
@@ -265,20 +303,22 @@ impl Server {
                 _ if conn == self.repl.conn => self.repl.connected(cx, &self.conf),
                 _ => {}
             },
-            Input::ConnectFailed { conn, tag, error } => match LinkTag::unpack(tag) {
-                Some(LinkTag::Out(r)) => {
-                    self.with_bus(cx, |b, cx, _| {
-                        if b.row(r).link == conn {
-                            b.link_failed(cx, r);
-                        }
-                    });
-                }
-                _ if conn == self.repl.conn => self.repl.connect_failed(cx, error),
-                _ => {}
-            },
+            Input::ConnectFailed { conn, error, .. } if conn == self.repl.conn => {
+                self.repl.connect_failed(cx, error)
+            }
+            Input::ConnectFailed { .. } => {}
             Input::Closed { conn, tag } => self.closed(cx, conn, tag),
             Input::Terminate => self.terminate(cx),
         }
+    }
+
+    /// Asks the processor to load what a turn of an idle server needs.
+    #[inline]
+    pub fn prefetch(&self) {
+        prefetch!(*self, self.conf, self.repl, self.repl.offset);
+        self.db.prefetch();
+        self.bus.iter().for_each(Bus::prefetch);
+        prefetch!(self.conf.hz);
     }
 
     /// Iterates over all clients and their connection ids.
@@ -291,12 +331,16 @@ impl Server {
         self.each_client().find(|(_, c)| c.id == id).map(|(&conn, _)| conn)
     }
 
+    fn packet(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, packet: Box<Packet>) {
+        let Some(link) = LinkTag::unpack(tag) else { return };
+        self.with_bus(cx, |b, cx, h| b.receive(cx, h, conn, link, &packet));
+        if matches!(packet.body, Body::Gossip(_)) && cx.spare_packets.len() < SPARE_PACKETS {
+            cx.spare_packets.push(packet);
+        }
+    }
+
     fn message(&mut self, cx: &mut Cx<'_>, conn: ConnId, tag: u32, message: Message) {
         match message {
-            Message::Bus(packet) => {
-                let Some(link) = LinkTag::unpack(tag) else { return };
-                self.with_bus(cx, |b, cx, h| b.receive(cx, h, conn, link, &packet));
-            }
             message if tag == SLOTS_TAG => self.migration_received(cx, conn, message),
             Message::Request(args) => self.request(cx, conn, &args),
             other if tag == MASTER_TAG && self.repl.uses(conn) => self.hear_master(cx, other),
@@ -362,7 +406,24 @@ impl Server {
         if self.loading {
             return;
         }
-        cx.arm(Timer::Cron, Dur::us(1_000_000 / u64::from(self.conf.hz.clamp(1, 500))));
+        cx.arm(Timer::Cron, Dur::us((1_000_000 / self.conf.hz.clamp(1, 500)).into()));
+        if self.duty.is_some_and(|duty| self.cron_loops < duty.run && now < duty.at) {
+            self.repl.cron_loops += u64::from(self.cron_runs(1));
+        } else {
+            self.duty = None;
+            self.cron_before_bus(cx, now);
+        }
+        if self.cron_runs(10) {
+            self.with_bus(cx, |b, cx, h| b.cron(cx, h));
+        }
+        if self.duty.is_none() {
+            self.cron_after_bus(cx);
+        }
+        self.cron_loops += 1;
+    }
+
+    #[inline(never)]
+    fn cron_before_bus(&mut self, cx: &mut Cx<'_>, now: u64) {
         if self.shutdown.is_some() {
             self.check_shutdown(cx);
         }
@@ -379,8 +440,10 @@ impl Server {
         if self.cron_runs(if self.repl.failover.is_some() { 10 } else { 1 }) {
             let conf = self.conf.clone();
             self.update_failover(cx);
-            let apply = self.repl.replica_cron(cx, &conf);
-            self.obey_master(cx, apply);
+            match self.repl.replica_cron(cx, &conf) {
+                Apply::Nothing => {}
+                apply => self.obey_master(cx, apply),
+            }
             let manual = self.bus.as_ref().is_some_and(|b| b.manual.end != 0)
                 || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms != 0);
             let paused = manual && self.is_paused(now);
@@ -389,17 +452,19 @@ impl Server {
                 self.fork_for_replicas(cx);
             }
             self.child_without_replicas();
-            self.repl.drop_overfull(cx, &conf);
+            if !self.repl.replicas.is_empty() {
+                self.repl.drop_overfull(cx, &conf);
+            }
             self.count_good_replicas(self.unixtime);
         }
-        if self.cron_runs(10) {
-            self.with_bus(cx, |b, cx, h| b.cron(cx, h));
-            if !self.slot_migrations.is_idle() {
-                self.jobs_cron(cx);
-                self.task_cron(cx);
-            }
+    }
+
+    fn cron_after_bus(&mut self, cx: &mut Cx<'_>) {
+        if !self.slot_migrations.is_idle() && self.cron_runs(10) {
+            self.jobs_cron(cx);
+            self.task_cron(cx);
         }
-        if self.cron_runs(1) {
+        if !self.migrate_sockets.0.is_empty() && self.cron_runs(1) {
             self.close_unused_targets(cx);
         }
         // Redis checks at least five clients in each cron run. With more clients, it takes about a second to check them all.
@@ -408,31 +473,49 @@ impl Server {
         {
             self.redirect_key_waits(cx);
         }
-        self.cron_loops += 1;
     }
 
     /// Returns how many cron runs can be skipped if no input arrives, and the time at which skipping must stop.
+    #[inline(always)] // on the hot path, with a single caller
+    pub fn next_duty(&mut self, rules: &Rules) -> (u32, NodeTime) {
+        let Duty { run, mut at } = self.duty.unwrap_or_else(|| self.own_duty(rules));
+        self.duty = Some(Duty { run, at });
+        let mut runs = run.saturating_sub(self.cron_loops);
+        if let Some(bus) = &mut self.bus {
+            runs = runs.min(bus.runs_to_ping());
+            if runs > 0 && at > 0 {
+                at = at.min(bus.next_duty(self.repl.is_replica()));
+            }
+        }
+        if at == 0 { (0, NodeTime(0)) } else { (runs as u32, NodeTime(at.saturating_mul(1000))) }
+    }
+
+    /// Returns the next duty apart from the cluster bus.
     ///
     /// Each task reports when it is next due, in ms. `u64::MAX` means only after new input, and 0 means on every run.
-    pub fn next_duty(&mut self, rules: &Rules) -> (u32, NodeTime) {
-        let (mut to_second, mut repl_due) = ((10 - self.cron_loops % 10) % 10, u64::MAX);
+    fn own_duty(&self, rules: &Rules) -> Duty {
+        // Check persistence first. On a server that receives writes it is nearly always due, so the other checks can be
+        // skipped.
+        let persist_due = self.persist_due();
+        if persist_due == 0 || self.conf.hz != 10 || self.is_engaged() {
+            return Duty { run: 0, at: 0 };
+        }
+        let mut duty = Duty {
+            run: self.cron_loops.next_multiple_of(10),
+            at: self.sessions.due().min(self.expire_due()).min(persist_due),
+        };
         if self.good_replicas == self.repl.replicas.len() && self.migrate_sockets.0.is_empty() {
             let (seconds, until) = self.repl.idle_runs(rules, &self.conf);
             if seconds > 0 {
-                (to_second, repl_due) = (to_second + 10 * seconds, until * 1000);
+                duty = Duty { run: duty.run + 10 * seconds, at: duty.at.min(until * 1000) };
             }
         }
-        let runs = self.bus.as_ref().map_or(to_second, |bus| to_second.min(bus.runs_to_ping()));
-        // Check persistence first. On a server that receives writes it is nearly always due, so the other checks can be
-        // skipped.
-        let persist_due = if runs > 0 && self.conf.hz == 10 { self.persist_due() } else { 0 };
-        if persist_due == 0 || self.is_engaged() {
-            return (0, NodeTime(0));
-        }
-        let has_masterhost = self.repl.is_replica();
-        let bus_due = self.bus.as_mut().map_or(u64::MAX, |bus| bus.next_duty(has_masterhost));
-        let due = bus_due.min(self.sessions.due()).min(self.expire_due()).min(persist_due).min(repl_due);
-        (runs as u32, NodeTime(due.saturating_mul(1000)))
+        duty
+    }
+
+    /// Returns whether only the cluster bus has had anything to do since the end of the last turn.
+    fn is_idle(&self) -> bool {
+        self.duty.is_some_and(|duty| duty.at > 0)
     }
 
     /// Returns whether an operation in progress requires the event loop to run on every turn.
@@ -449,14 +532,15 @@ impl Server {
     /// Fast-forwards over `runs` idle cron runs, the last of them at `now`.
     #[inline]
     pub fn rest(&mut self, runs: u32, now: NodeTime) {
-        let seconds = self.cron_loops.div_ceil(10);
+        // Every tenth run is also a run of the replication cron.
+        self.repl.cron_loops += ((self.cron_loops + 9) % 10 + u64::from(runs)) / 10;
         self.cron_loops += u64::from(runs);
-        self.repl.cron_loops += self.cron_loops.div_ceil(10) - seconds;
         (self.mstime, self.unixtime) = (now.ms(), now.unix());
         self.bus.iter_mut().for_each(|bus| bus.rest(runs));
     }
 
     /// Returns whether a task that runs `per_second` times a second is due in this cron run.
+    #[inline(always)] // `per_second` is usually a constant
     fn cron_runs(&self, per_second: u64) -> bool {
         match (self.conf.hz, per_second) {
             (10, 1) => self.cron_loops.is_multiple_of(10),
@@ -466,7 +550,14 @@ impl Server {
     }
 
     /// Ends a turn of the event loop, before the turn's messages are sent. redis: beforeSleep @7.0.15
+    #[inline(always)] // usually three comparisons
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>) {
+        if !self.is_idle() || self.bus.as_ref().is_some_and(|b| b.todo != 0) {
+            self.end_turn(cx);
+        }
+    }
+
+    fn end_turn(&mut self, cx: &mut Cx<'_>) {
         if self.slot_migrations.under_way {
             self.end_task_turn(cx);
         }
@@ -501,7 +592,9 @@ impl Server {
         if self.persist.aof.on {
             self.flush_aof(cx, false);
         }
-        self.repl.flush(|replica, missed| cx.send(replica, missed));
+        if self.repl.replicas.iter().any(|replica| replica.next_offset <= self.repl.offset) {
+            self.repl.flush(|replica, missed| cx.send(replica, missed));
+        }
         if self.slot_migrations.under_way {
             self.flush_slot_migrations(cx);
         }

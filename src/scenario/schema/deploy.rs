@@ -25,6 +25,8 @@ table! {
         "Zones, assigned in the same way. In some presets, the network is slower between zones.";
     form: Option<Form> = "word", "redis-cli",
         "How the nodes form a cluster: `redis-cli` (with `--cluster create`), `nodes.conf` (they start with the files of an existing cluster), or `none` (steps send the commands).";
+    formations: Option<Spanned<i64>> = "0 to 64", "2 with 200 to 1,000 nodes, otherwise 0",
+        "Number of clusters that `lab` forms. Each trial starts from a copy of one. With 0, each trial forms its own.";
     start: Option<StartWord> = "word", "random",
         "`random`: each node starts at a random time in the first second. `together`: all start at the same time.";
     version: Option<Spanned<String>> = "version", "redis-7.0",

@@ -104,6 +104,7 @@ impl Head<'_> {
         put(out, "masters", masters);
         put(out, "replicas-per-master", replicas);
         put(out, "form", quoted(form));
+        put_if(out, self.plan.formations != self.plan.usual_formations(), "formations", self.plan.formations);
         self.nodes(out);
         Ok(())
     }

@@ -27,7 +27,7 @@ pub(super) struct Acks {
     pub(super) short: u16,
 }
 
-pub(super) const FRESH: Acks =
+const FRESH: Acks =
     Acks { acked_at: SimTime::ZERO, last_received: SimTime::ZERO, delay: 0, on_way: 0, full: 0, short: 0 };
 
 /// linux: TCP_MAX_QUICKACKS
@@ -87,6 +87,19 @@ pub struct Conn {
     pub generation: u16,
     pub(super) bits: u16,
 }
+
+/// A connection whose id is free.
+pub(super) const UNUSED: Conn = Conn {
+    hosts: [HostId(0); 2],
+    tags: [0; 2],
+    last_arrival: [SimTime::ZERO; 2],
+    wire_busy: [SimTime::ZERO; 2],
+    acks: FRESH,
+    rng: Counter::UNSEEDED,
+    write: 0,
+    generation: 0,
+    bits: 0,
+};
 
 /// Flags in `Conn::bits`.
 pub(super) mod bit {
@@ -213,7 +226,7 @@ impl Conn {
         }
     }
     /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind earlier data.
-    #[inline]
+    #[inline(always)] // on the hot path of `Network::carry`
     pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
         let size = u64::from(bytes) * 1_000_000;
         // Anything under 1 us rounds down to zero, so skip the division.

@@ -2,7 +2,7 @@
 
 use super::view::{Opinion, Role, opinion, role};
 use crate::base::{Dur, Id};
-use crate::redis::{bus::node::flag, data::keyspace::Object};
+use crate::redis::bus::node::flag;
 use crate::trace::HostId;
 use crate::world::World;
 
@@ -121,14 +121,5 @@ impl World {
             }
         }
         out
-    }
-
-    /// Describes the value of a key on a node, such as `string of 12 bytes`.
-    pub fn key_text(&self, host: HostId, key: &str) -> Option<String> {
-        let object = self.server(host)?.db.get(key.as_bytes())?;
-        Some(match object {
-            Object::String(v) => format!("string of {} bytes", v.len()),
-            other => other.kind().name().to_string(),
-        })
     }
 }

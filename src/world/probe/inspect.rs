@@ -112,11 +112,6 @@ impl World {
     }
 
     /// Returns a detailed description of a node, as name-value entries.
-    pub fn inspect_node(&self, host: HostId) -> Vec<Entry> {
-        self.inspect_node_in(host, Lang::En)
-    }
-
-    /// Like [`World::inspect_node`], in the given language.
     pub(crate) fn inspect_node_in(&self, host: HostId, lang: Lang) -> Vec<Entry> {
         let (spec, h) = (&self.plan.nodes[host.index()], &self.hosts[host]);
         let mut out = Entries { lang, all: Vec::new() };
@@ -262,38 +257,5 @@ impl World {
                 out.field(name, format!("{sent}, {received}"));
             }
         }
-    }
-
-    /// Returns a detailed description of the link between two nodes, including what each believes about the other.
-    pub fn inspect_link(&self, a: HostId, b: HostId) -> Vec<Entry> {
-        let name = |h: HostId| self.names.host_name(h).to_string();
-        let mut out = vec![entry(&format!("{} and {}", name(a), name(b)), "")];
-        let link = self.link_views().into_iter().find(|l| (l.a, l.b) == (a.min(b), a.max(b)));
-        match link {
-            None => out.push(entry("connections", "none")),
-            Some(l) => {
-                out.push(entry("bus connections", format!("{} of 2", l.bus)));
-                for (i, (from, to)) in [(l.a, l.b), (l.b, l.a)].into_iter().enumerate() {
-                    let what = match (l.cut[i], l.moving[i]) {
-                        (true, true) => "cut, data is waiting",
-                        (true, false) => "cut",
-                        (false, true) => "data on the way",
-                        (false, false) => "quiet",
-                    };
-                    out.push(entry(&format!("{} to {}", name(from), name(to)), what));
-                }
-                if l.slow > Dur::ZERO {
-                    out.push(entry("slower by", l.slow));
-                }
-            }
-        }
-        let beliefs = self.beliefs();
-        for (from, to) in [(a, b), (b, a)] {
-            let Some(x) = beliefs.get(from.index(), to.index()) else { continue };
-            let pong = x.pong_age.map_or("never".into(), |d| format!("{} ms ago", d.0 / 1000));
-            let what = format!("{}, last PONG {pong}, {} failure reports", x.opinion.word(), x.reports);
-            out.push(entry(&format!("{} sees {} as", name(from), name(to)), what));
-        }
-        out
     }
 }

@@ -21,6 +21,15 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         return refuse(SYNTAX);
     }
     for pair in args[1..].chunks(2) {
+        if pair[0].eq_ignore_ascii_case(b"ack") {
+            if s.persist.job() == Some(Job::Sockets) {
+                // The first acknowledgement after a diskless transfer may arrive before the cron notices that the child has
+                // exited.
+                s.reap_child(cx);
+            }
+            s.repl.ack(cx, caller.conn, crate::resp::integer(&pair[1]).unwrap_or(0));
+            return None;
+        }
         match pair[0].to_ascii_lowercase().as_slice() {
             b"listening-port" => {
                 let Some(port) = number(&pair[1]) else { return refuse(NOT_AN_INTEGER) };
@@ -44,15 +53,6 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
             }
             b"rdb-channel" if cx.rules.replication.rdb_channel => {}
             b"capa" => s.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof"),
-            b"ack" => {
-                if s.persist.job() == Some(Job::Sockets) {
-                    // The first acknowledgement after a diskless transfer may arrive before the cron notices that the child has
-                    // exited.
-                    s.reap_child(cx);
-                }
-                s.repl.ack(cx, caller.conn, number(&pair[1]).unwrap_or(0));
-                return None;
-            }
             b"ip-address" => s.client_mut(caller.conn)?.announced_ip = address::told(&shown(&pair[1])),
             NODE_ID if cx.rules.replication.hands_over => {
                 let node = NodeName::from_hex(&shown(&pair[1])).map(|name| cx.names.node(name));

@@ -206,7 +206,9 @@ impl Server {
                 self.bgsave(cx);
             }
         }
-        self.flush_aof(cx, false);
+        if self.persist.aof.on {
+            self.flush_aof(cx, false);
+        }
     }
 
     /// Returns the time in ms at which [`Server::persist_cron`] is next due. 0 means on every run, and `u64::MAX` means never.
@@ -217,11 +219,10 @@ impl Server {
         if child.is_some() || is_scheduled || flushes || self.rewrite_due(u64::MAX).is_some() {
             return 0;
         }
+        let mut points = self.conf.save.iter();
         let mut due = u64::MAX;
-        for point in &self.conf.save {
-            if self.dirty >= u64::from(point.changes) {
-                due = due.min((self.last_save + point.seconds + 1) * 1000);
-            }
+        while let Some(point) = points.find(|point| self.dirty >= u64::from(point.changes)) {
+            due = due.min((self.last_save + point.seconds + 1) * 1000);
         }
         due
     }
@@ -247,7 +248,7 @@ impl Server {
     ///
     /// redis: freeClient, rdbPipeWriteHandlerConnRemoved @7.0.15
     pub(super) fn child_without_replicas(&mut self) {
-        if !self.repl.served().is_empty() {
+        if self.persist.child.is_none() || !self.repl.served().is_empty() {
             return;
         }
         match self.persist.job() {

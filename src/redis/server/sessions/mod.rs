@@ -73,8 +73,8 @@ impl Sessions {
     /// blocked or using CLIENT TRACKING.
     #[inline]
     pub(super) fn due(&self) -> u64 {
-        let pauses = [self.paused_until, self.client_pause.until_ms].into_iter().filter(|&end| end != 0);
-        if self.is_quiet() { pauses.min().unwrap_or(u64::MAX) } else { 0 }
+        let end = |until: u64| if until == 0 { u64::MAX } else { until };
+        if self.is_quiet() { end(self.paused_until).min(end(self.client_pause.until_ms)) } else { 0 }
     }
 }
 
@@ -90,8 +90,8 @@ impl Server {
 
     /// Runs after each client command, once its reply has been queued. redis: processCommand, resetClient @7.0.15
     pub(super) fn after_command(&mut self, cx: &mut Cx<'_>, conn: ConnId, name: &[u8]) {
-        for line in self.sessions.after_reply.drain(..) {
-            cx.send(conn, Message::Reply(line));
+        if !self.sessions.after_reply.is_empty() {
+            self.sessions.after_reply.drain(..).for_each(|line| cx.send(conn, Message::Reply(line)));
         }
         if self.sessions.key_waits.has_ready() {
             self.serve_key_waits(cx);
