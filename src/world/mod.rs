@@ -160,10 +160,10 @@ pub const DUMP: &str = "dump.rdb";
 pub const NODES_CONF: &str = "nodes.conf";
 /// How often to check whether the deployment is formed.
 const WATCH: Dur = Dur::ms(10);
-/// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random part of a second.
+/// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random part of a ping cycle.
 ///
-/// The time to detect a failure depends on when the other nodes last heard of the victim, which gossip gives in whole seconds.
-/// That must not be the same in all copies. Some node pings the victim about once a second, and gossip takes two to spread that.
+/// The time to detect a failure depends on when the other nodes last heard of the victim, which must not be the same in all
+/// copies. Gossip renews that within three seconds, but the nodes also tend to ping the victim together, every half node timeout.
 const DIVERGENCE: Dur = Dur::secs(3);
 /// Timeout for forming a deployment, in simulated time.
 pub const FORMATION_LIMIT: Dur = Dur::secs(600);
@@ -475,7 +475,8 @@ impl World {
         });
         let none = self.plan.formation == Formation::None;
         if let Some(agreed) = self.agreed_at {
-            let end = agreed + DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(1000));
+            let cycle = self.plan.nodes[0].conf.cluster_node_timeout.div_ceil(2000).min(30) * 1000;
+            let end = agreed + DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(cycle));
             if self.now < end {
                 return self.queue.push(end, Ev::Watch);
             }

@@ -181,9 +181,7 @@ impl Network {
     /// Frees a connection's id and drops its unsent messages.
     pub fn free(&mut self, id: ConnId) {
         for side in [CLIENT, SERVER] {
-            if self.conn(id).waiting(side) {
-                self.drop_waiting(id, side);
-            }
+            self.drop_waiting(id, side);
         }
         let c = self.conn_mut(id);
         c.bits = 0;
@@ -244,7 +242,7 @@ impl Network {
 
     /// Drops `side`'s unsent messages.
     pub fn drop_waiting(&mut self, id: ConnId, side: usize) {
-        let waiting = self.take_waiting(id, side).unwrap_or_default();
+        let Some(waiting) = self.take_waiting(id, side) else { return };
         waiting.messages.into_iter().for_each(|flight| drop(self.take(flight)));
     }
 

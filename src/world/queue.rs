@@ -3,7 +3,9 @@
 //! Events are popped in time order. At equal times, cron ticks come first, ordered by host, followed by the other events in the
 //! order they were pushed.
 
-use std::{cmp::Ordering, collections::BinaryHeap};
+use std::cmp::Ordering;
+
+use dary_heap::QuaternaryHeap;
 
 use super::Ev;
 use crate::base::SimTime;
@@ -27,7 +29,7 @@ impl Item {
     }
 }
 
-/// The order is reversed, because [`BinaryHeap`] is a max-heap.
+/// The order is reversed, because the heap returns its greatest item first.
 impl Ord for Item {
     fn cmp(&self, other: &Item) -> Ordering {
         other.key().cmp(&self.key())
@@ -53,7 +55,7 @@ pub struct Queue {
     /// A few events, sorted with the earliest last. Most events are messages that arrive before nearly everything else, so they
     /// need not pass through the heap.
     soon: Vec<Item>,
-    heap: BinaryHeap<Item>,
+    heap: QuaternaryHeap<Item>,
     /// Number of events pushed so far, excluding cron ticks.
     pushed: u64,
 }

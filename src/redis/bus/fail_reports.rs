@@ -1,7 +1,7 @@
 //! Failure reports: which nodes say that a node is failing, and when they last said so.
 
 use super::node::RowIdx;
-use crate::trace::NodeId;
+use crate::{base::prefetch_all, trace::NodeId};
 
 /// All failure reports known to one node.
 ///
@@ -67,11 +67,13 @@ impl Reports {
             reporter.at.reserve_exact(padded_len(place) - reporter.at.len());
             reporter.at.resize(padded_len(place), NEVER);
         }
-        let is_new = std::mem::replace(&mut reporter.at[place], ms) == NEVER;
-        let suspect = &mut self.suspects[place];
-        suspect.reports += u32::from(is_new);
-        suspect.oldest = suspect.oldest.min(at);
-        is_new
+        let before = std::mem::replace(&mut reporter.at[place], ms);
+        if before == NEVER || before > ms {
+            let suspect = &mut self.suspects[place];
+            (suspect.reports, suspect.oldest) =
+                (suspect.reports + u32::from(before == NEVER), suspect.oldest.min(at));
+        }
+        before == NEVER
     }
 
     /// Removes a report. Returns true if there was one.
@@ -178,6 +180,7 @@ impl Reports {
                 self.reporters.insert(i, Reporter { by, at: Vec::new() });
                 i
             });
+            prefetch_all(&self.reporters[self.last].at);
         }
         &mut self.reporters[self.last]
     }

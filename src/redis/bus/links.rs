@@ -94,15 +94,8 @@ impl Bus {
     #[inline]
     pub fn link_failed(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         self.set_link(r, ConnId::NONE);
-        if cx.trace.keeps(Level::Debug) {
-            let (node, Endpoint { ip, cport, .. }) =
-                (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
-            cx.note(Level::Debug, || Fact::LinkRefused {
-                node,
-                ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
-                cport,
-            });
-        }
+        let (node, Endpoint { ip, cport, .. }) = (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
+        cx.note(Level::Debug, || Fact::LinkRefused { node, ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED), cport });
     }
 
     /// Handles a link that the other side closed.
