@@ -79,11 +79,11 @@ impl std::fmt::Debug for Rng {
 pub struct Counter(u64);
 
 /// The increment of SplitMix64: the fractional part of the golden ratio.
-const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
+pub(crate) const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
 
 impl Counter {
     /// A placeholder for a stream that is not used.
-    pub const UNSEEDED: Counter = Counter(0);
+    pub(crate) const UNSEEDED: Counter = Counter(0);
 
     /// Opens the stream that `kind`, `a` and `b` identify. `key` should come from a named [`Rng`].
     pub fn named(key: u64, kind: u64, a: u64, b: u64) -> Counter {

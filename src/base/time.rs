@@ -37,7 +37,7 @@ impl Dur {
     }
     /// Rounds up to whole milliseconds, the unit of `epoll_wait` timeouts.
     pub const fn ceil_ms(self) -> Dur {
-        Dur(self.0.wrapping_add(999) / 1000 * 1000)
+        Dur(self.0.div_ceil(1000) * 1000)
     }
     pub const fn saturating_sub(self, o: Dur) -> Dur {
         Dur(self.0.saturating_sub(o.0))

@@ -311,10 +311,10 @@ impl Monitor {
             }
             Fact::Command { .. } | Fact::Started { .. } => self.last_fault = e.at,
             Fact::Pfail { node } | Fact::FailMessage { node, .. } => {
-                self.suspicions.entry(node).or_default().insert(e.host, SimTime::MAX);
+                self.suspect(e.host, node, SimTime::MAX);
             }
             Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
-                self.suspicions.entry(node).or_default().insert(e.host, e.at);
+                self.suspect(e.host, node, e.at);
             }
             Fact::FailQuorum { node, needed, .. } => self.fail(w, e, node, needed),
             Fact::VoteGranted { to, epoch } => self.vote(w, e, to, epoch),
@@ -576,6 +576,11 @@ impl Monitor {
         }
     }
 
+    /// Records the time until which `host` suspects `node`.
+    fn suspect(&mut self, host: HostId, node: NodeId, until: SimTime) {
+        self.suspicions.entry(node).or_default().insert(host, until);
+    }
+
     /// Clears the suspicions held by a process that has stopped.
     fn silence(&mut self, host: HostId, at: SimTime) {
         let own = self.suspicions.values_mut().filter_map(|by| by.get_mut(&host));
@@ -586,12 +591,12 @@ impl Monitor {
     fn suspicions_of(&mut self, w: &World, host: HostId) {
         let Some(bus) = w.bus(host) else { return };
         for row in bus.in_order().filter(|r| r.is(flag::PFAIL | flag::FAIL)) {
-            self.suspicions.entry(row.id).or_default().insert(host, SimTime::MAX);
+            self.suspect(host, row.id, SimTime::MAX);
         }
     }
 
     fn fail(&mut self, w: &World, e: &Event, node: NodeId, needed: u32) {
-        self.suspicions.entry(node).or_default().insert(e.host, SimTime::MAX);
+        self.suspect(e.host, node, SimTime::MAX);
         let Some(bus) = w.bus(e.host) else { return };
         if bus.me().is(flag::SLAVE) {
             self.met.insert(What::FailByReplica);

@@ -7,7 +7,7 @@ use crate::trace::HostId;
 use crate::world::host::Host;
 use crate::world::net::{Flight, InFlight, Network};
 use crate::world::plan::Action;
-use crate::world::probe::inspect::Entry;
+use crate::world::probe::inspect::{Entry, entry};
 use crate::world::queue::Queue;
 use crate::world::timeline::Timeline;
 use crate::world::{Ev, World};
@@ -40,10 +40,6 @@ impl Network {
     pub fn flight_mut(&mut self, i: Flight) -> &mut InFlight {
         &mut self.flights[i as usize]
     }
-}
-
-fn entry(name: &str, value: impl std::fmt::Display) -> Entry {
-    Entry { name: name.to_string(), value: value.to_string(), level: None }
 }
 
 /// Queries that the program no longer uses.

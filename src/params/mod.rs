@@ -193,7 +193,6 @@ impl Config {
 
     /// Returns the configured value of a numeric directive that Redis 7.0.15 does not have. `None` if it has its default
     /// value, or if the server's release does not have the directive.
-    #[inline]
     pub fn set_number(&self, name: &str) -> Option<u32> {
         self.others.get(&(self.lookup(name)?.0 as u16))?.parse().ok()
     }

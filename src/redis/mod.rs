@@ -122,6 +122,7 @@ pub enum Message {
 
 impl Message {
     /// Length on the wire in bytes.
+    #[inline(always)] // on the hot path of `World::send`
     pub fn wire_len(&self) -> u32 {
         match self {
             Message::Bus(p) => p.wire_len(),

@@ -1,5 +1,6 @@
 //! A hash map from addresses to hosts.
 
+use crate::base::rng;
 use crate::redis::Addr;
 use crate::trace::HostId;
 
@@ -19,8 +20,7 @@ impl Addresses {
     fn place(&self, addr: Addr) -> usize {
         let last = self.places.len() - 1;
         // Fibonacci hashing spreads consecutive addresses evenly, so that they rarely collide.
-        let mut place =
-            (addr.number().wrapping_mul(0x9E37_79B9_7F4A_7C15) >> (last as u64).leading_zeros()) as usize;
+        let mut place = (addr.number().wrapping_mul(rng::STEP) >> (last as u64).leading_zeros()) as usize;
         while self.places[place].is_some_and(|(other, _)| other != addr) {
             place = (place + 1) & last;
         }

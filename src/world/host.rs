@@ -313,7 +313,7 @@ impl Host {
         }
         // Working on a copy lets the compiler keep the timer in registers.
         let (mut cron, mut last_poll) = (self.cron, self.last_poll);
-        let end = cron.idle_until.min(SimTime(now.0 + 1));
+        let end = cron.idle_until.min(SimTime(now.0.saturating_add(1)));
         while at < end && runs < cron.idle_runs {
             last_poll = cron.arm(at, cron.period, self.rng.u64(), model);
             (last, at, runs) = (at, cron.look, runs + 1);

@@ -114,15 +114,15 @@ impl World {
     }
 
     pub(super) fn refused(&mut self, id: ConnId, generation: u16, error: &'static str) {
-        let mut attempt = None;
-        if let Some(c) = self.net.current(id, generation) {
-            attempt = Some((c.hosts[CLIENT], Input::ConnectFailed { conn: id, tag: c.tags[CLIENT], error }))
-                .filter(|_| c.open(CLIENT));
+        let current = self.net.current(id, generation);
+        let failure = |tag| Input::ConnectFailed { conn: id, tag, error };
+        let awaited = current.filter(|c| c.open(CLIENT)).map(|c| (c.hosts[CLIENT], failure(c.tags[CLIENT])));
+        if current.is_some() {
             self.release(id);
         }
         if let Some(group) = self.refusals.remove(&(id, generation)) {
-            self.refuse_group(group, attempt.map(|(_, input)| input), error);
-        } else if let Some((host, input)) = attempt {
+            self.refuse_group(group, awaited.map(|(_, input)| input), error);
+        } else if let Some((host, input)) = awaited {
             self.input(host, input, FactId::NONE);
         }
     }
@@ -149,7 +149,7 @@ impl World {
             return self.tell_operator(host, id, message, cause);
         }
         let (bus, flows) = (c.is_bus(), c.flows(side, at));
-        let bytes = if let Message::Bus(packet) = &message { packet.wire_len() } else { message.wire_len() };
+        let bytes = message.wire_len();
         let flight = self.net.put(message, cause);
         if bus {
             self.net.bus_bytes[host.0 as usize] += u64::from(bytes);

@@ -382,7 +382,7 @@ impl World {
         self.formed_at.is_some()
     }
 
-    /// Dispatches the next event if it is due by `t`. `limit` is for the field of that name.
+    /// Dispatches the next event if it is due by `t`. Sets `self.limit` to `limit` first.
     fn dispatch_next(&mut self, t: SimTime, limit: SimTime) -> bool {
         let Some((at, ev)) = self.queue.pop_until(t) else { return false };
         self.limit = limit;

@@ -65,7 +65,7 @@ const REAL_WAY: Dur = Dur::us(1);
 pub struct Network {
     pub model: NetModel,
     pub conns: Vec<Conn>,
-    /// The low bits of each connection's hosts. Searching them is twenty times as fast as searching `conns`.
+    /// The low bits of each connection's hosts. They are compact, so `ends_of` need not read all of `conns`.
     ends: Vec<[u16; 2]>,
     pub(crate) flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
@@ -140,7 +140,7 @@ impl Network {
 
     /// Makes room for an id without opening its connection. Ids are handed out in order.
     #[inline]
-    pub fn skip(&mut self, id: ConnId) {
+    pub(super) fn skip(&mut self, id: ConnId) {
         if id.0 as usize == self.conns.len() {
             self.conns.push(UNUSED);
             self.ends.push([0; 2]);
@@ -148,7 +148,7 @@ impl Network {
     }
 
     /// Returns the ends of connections that a host has, as the connection and the side.
-    pub fn ends_of(&self, host: HostId) -> Vec<(ConnId, usize)> {
+    pub(super) fn ends_of(&self, host: HostId) -> Vec<(ConnId, usize)> {
         const LANES: usize = 64;
         let (all, low) = (self.ends.as_flattened(), host.0 as u16);
         // `fold` does not stop early, so the compiler can use vector instructions.
@@ -252,13 +252,13 @@ impl Network {
 
     /// Returns whether the link is cut or slowed down.
     #[inline]
-    pub fn is_disturbed(&self, from: HostId, to: HostId) -> bool {
+    pub(super) fn is_disturbed(&self, from: HostId, to: HostId) -> bool {
         self.is_cut(from, to) || !self.slow.is_empty() && self.slow.contains_key(&(from, to))
     }
 
     /// Asks the processor to load a connection.
     #[inline]
-    pub fn prefetch(&self, id: ConnId) {
+    pub(super) fn prefetch(&self, id: ConnId) {
         self.conns.get(id.0 as usize).into_iter().for_each(|c| prefetch!(c.hosts, c.bits, c.acks));
     }
 

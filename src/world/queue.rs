@@ -117,7 +117,7 @@ impl Queue {
     }
 
     /// Returns the next event without removing it.
-    pub fn peek(&self) -> Option<Ev> {
+    pub(super) fn peek(&self) -> Option<Ev> {
         self.next().map(|(item, _)| item.ev)
     }
 

@@ -63,6 +63,9 @@ impl World {
     }
 
     /// Passes a group's refusals to its client. `first` is `None` if the client has given up on the first attempt.
+    ///
+    /// redis: clusterLinkConnectHandler, the error branch @7.0.15
+    /// deviates: in a large cluster, the links that one turn opens to stopped nodes are refused after a common round trip.
     pub(super) fn refuse_group(&mut self, group: Refusals, first: Option<Input>, error: &'static str) {
         let Refusals { client, others, .. } = group;
         self.conns.free.extend(others.iter().map(|&(id, _)| id));

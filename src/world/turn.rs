@@ -291,7 +291,7 @@ impl World {
                 Effect::Exit(code) => exit = Some(code),
             }
         }
-        // What is left holds no memory. Unlike `clear`, this loop compiles to a single store.
+        // The placeholders own no memory. Forgetting them takes a single store, while `clear` would visit each one.
         while let Some(placeholder) = self.outbox.pop() {
             std::mem::forget(placeholder);
         }
@@ -318,6 +318,9 @@ impl World {
 
     /// Marks the process as busy for the duration of its turn. Returns the end time of each round of reads except the last, and
     /// the end time of the turn. Also triggers any steps waiting for an event from this turn.
+    ///
+    /// redis: clusterSaveConfig @7.0.15
+    /// deviates: overwriting and syncing nodes.conf does not take longer on a machine with a slower fsync.
     #[cold]
     fn spend(&mut self, host: HostId) -> (Vec<SimTime>, SimTime) {
         let mut rounds = Vec::new();

@@ -470,6 +470,7 @@ impl Bus {
     }
 
     /// redis: clusterHandleManualFailover @7.0.15
+    #[inline]
     pub(super) fn handle_manual_failover(&mut self, cx: &mut Cx<'_>, host: &Host) {
         if self.manual.end == 0 || self.manual.can_start || self.manual.master_offset == -1 {
             return;

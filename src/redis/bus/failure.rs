@@ -43,6 +43,7 @@ impl Bus {
     /// was not replaced in time.
     ///
     /// redis: the PONG part of clusterProcessPacket, clearNodeFailureIfNeeded @7.0.15
+    #[inline]
     pub(super) fn clear_failure(&mut self, cx: &mut Cx<'_>, r: RowIdx, now: u64) {
         let row = self.row(r);
         let node = row.id;

@@ -35,8 +35,8 @@ impl NodeTable {
     /// Fills `hand` with different nodes, each drawn at random. Returns the number of entries, which have no times yet.
     #[inline(never)] // its loop needs all the registers
     fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, hand: &mut [Gossip]) -> usize {
-        // The nodes that the section already mentions, and the one to skip.
         const WORDS: usize = LARGE_CLUSTER.div_ceil(64);
+        // `mentioned` has the nodes that are already in the section, and the one to skip.
         let (mut mentioned, ineligible) = ([0u64; WORDS], self.ineligible.words());
         let bit = |r: RowIdx| (usize::from(r) / 64 % WORDS, 1 << (r % 64));
         skipped.map(bit).into_iter().for_each(|(word, bit)| mentioned[word] |= bit);
@@ -122,9 +122,7 @@ impl Bus {
         let percent = self.gossip_percent.unwrap_or(rules.gossip_percent) as usize;
         let wanted = (nodes.len() * percent / 100).max(3).min(nodes.len().saturating_sub(2));
         let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
-        if section.len() != wanted {
-            section.resize(wanted, Gossip::default());
-        }
+        section.resize(wanted, Gossip::default());
         let dealt = if rules.gossip_consecutive || nodes.is_large() {
             // A section of more than half the nodes could not be filled with one node per bucket.
             nodes.deal(rng, skipped, !rules.gossip_consecutive && percent <= 50, section)
@@ -158,9 +156,9 @@ impl Bus {
         section: &[Gossip],
     ) {
         let latest = ((host.mstime + FUTURE_TOLERANCE_MS) / 1000) as u32;
-        let mut section = section.iter();
-        if let Some(first) = self.nodes.recent.advance(&mut section, latest) {
-            self.process_news(cx, host, sender, latest, first, section);
+        let rest = self.nodes.recent.advance(section, latest);
+        if !rest.is_empty() {
+            self.process_news(cx, host, sender, latest, rest);
         }
     }
 
@@ -173,8 +171,7 @@ impl Bus {
         host: &Host,
         sender: Option<RowIdx>,
         latest: u32,
-        first: &Gossip,
-        mut section: std::slice::Iter<'_, Gossip>,
+        mut section: &[Gossip],
     ) {
         let rules = &cx.rules.cluster;
         let may_report = sender.is_some_and(|s| {
@@ -185,8 +182,8 @@ impl Bus {
         let by = sender.map_or(NodeId::NONE, |s| self.row(s).id);
         // Gossip does not update the PONG times of nodes with one of these flags.
         let excluded = if rules.pong_time_if_healthy { flag::UNHEALTHY } else { 0 };
-        let mut first = Some(first);
-        while let Some(entry) = first.take().or_else(|| self.nodes.recent.advance(&mut section, latest)) {
+        while let [entry, rest @ ..] = self.nodes.recent.advance(section, latest) {
+            section = rest;
             let g = cx.names.profile_of(entry.about);
             let (is_failing, has_address) =
                 (g.flags & (flag::PFAIL | flag::FAIL) != 0, g.flags & flag::NOADDR == 0);
@@ -211,9 +208,9 @@ impl Bus {
                 }
                 continue;
             }
-            // The sender may only disagree about the node's role or address.
+            // If the sender merely sees another role or address, a healthy node's time advances as usual.
             let as_known = [Gossip { about: self.nodes.profiles[usize::from(r)], ..*entry }];
-            if self.nodes.recent.advance(&mut as_known.iter(), latest).is_none() {
+            if self.nodes.recent.advance(&as_known, latest).is_empty() {
                 continue;
             }
             let mut is_reported = self.nodes.reports_of(r) > 0;

@@ -5,7 +5,7 @@
 //! | Module | Contents |
 //! | --- | --- |
 //! | [`node`], [`table`] | `clusterNode`, and the node table (its order is in `dict`, failure reports in `fail_reports`, PONG times of healthy nodes in `recent`) |
-//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read |
+//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read (`deck` picks the nodes in large clusters) |
 //! | [`ping`], [`receive`] | `clusterCron` and `clusterProcessPacket` |
 //! | [`failure`] | PFAIL, failure reports, FAIL, the cluster state |
 //! | [`failover`], `rank` | elections, votes, promotion, manual failover; which replica starts first |

@@ -35,6 +35,11 @@ pub mod kind {
     pub const NONE: u8 = u8::MAX;
     pub const COUNT: usize = 12;
 
+    /// Returns whether packets of this type have a gossip section: PING, PONG and MEET.
+    pub(crate) fn is_heartbeat(kind: u16) -> bool {
+        kind <= MEET
+    }
+
     /// Returns the names of the packet types in CLUSTER INFO, for example in `cluster_stats_messages_ping_sent`.
     pub fn names() -> impl Iterator<Item = &'static str> {
         (0..COUNT as u16).map(crate::trace::text::packet_kind)
@@ -141,7 +146,7 @@ impl Bus {
     pub(super) fn fill_header(&self, cx: &Cx<'_>, host: &Host, kind: u16, p: &mut Packet) {
         let (rules, me) = (&cx.rules.cluster, self.me());
         let my_master = self.row(self.my_master_or_me());
-        let is_heartbeat = kind <= kind::MEET;
+        let is_heartbeat = kind::is_heartbeat(kind);
         (p.kind, p.sender, p.current_epoch, p.offset) = (kind, me.id, self.current_epoch, self.offset(host));
         p.flags = me.flags | if me.master_failed { flag::MASTER_FAILED } else { 0 };
         (p.myip, p.port, p.cport) = (self.announced.ip, self.announced.port, self.announced.cport);

@@ -59,9 +59,7 @@ impl Bus {
         }
         self.check_manual_timeout(cx, now);
         if replica {
-            if self.manual.end != 0 {
-                self.handle_manual_failover(cx, host);
-            }
+            self.handle_manual_failover(cx, host);
             self.handle_slave_failover(cx, host);
             self.consider_migration(cx, now);
         }

@@ -13,7 +13,7 @@ impl Bus {
     #[inline]
     pub fn receive(&mut self, cx: &mut Cx<'_>, host: &Host, conn: ConnId, tag: LinkTag, p: &Packet) {
         let now = cx.now.ms();
-        let is_heartbeat = p.kind <= kind::MEET;
+        let is_heartbeat = kind::is_heartbeat(p.kind);
         if self.nodes.is_large() {
             prefetch_all(p.gossip());
         }
@@ -154,17 +154,13 @@ impl Bus {
         // d. A PONG on a link that this node opened proves that the other node is alive.
         if let (LinkTag::Out(r), kind::PONG) = (tag, p.kind) {
             self.nodes.set_heartbeat(r, 0, now);
-            if self.row(r).is(flag::PFAIL | flag::FAIL) {
-                self.clear_failure(cx, r, now);
-            }
+            self.clear_failure(cx, r, now);
         }
         let Some(s) = sender else { return };
         // e. Update the sender's role.
         let was_replica = self.row(s).is(flag::SLAVE);
         if !p.slaveof.is_some() {
-            if !self.row(s).is_master() {
-                self.set_node_as_master(cx, s);
-            }
+            self.set_node_as_master(cx, s);
         } else if !self.update_replica(cx, s, p) {
             return;
         }

@@ -82,17 +82,13 @@ impl RecentPongs {
         self.codes.get_mut(node.0 as usize).into_iter().for_each(|code| *code = UNLISTED);
     }
 
-    /// Advances the times of listed nodes from gossip, up to the first entry that needs more than that, and returns that entry.
-    /// Its profile is not listed, or its time is outside the window or after `latest`.
+    /// Advances the times of listed nodes from gossip, up to the first entry that needs more than that: its profile is not
+    /// listed, or its time is outside the window or after `latest`. Returns the rest of the section, beginning with that entry.
     #[inline]
-    pub fn advance<'a>(
-        &mut self,
-        section: &mut std::slice::Iter<'a, Gossip>,
-        latest: u32,
-    ) -> Option<&'a Gossip> {
+    pub fn advance<'a>(&mut self, section: &'a [Gossip], latest: u32) -> &'a [Gossip] {
         let first = self.base + u32::from(FIRST);
         let (seconds, codes) = (latest.min(self.end()).saturating_sub(first - 1), &mut self.codes[..]);
-        section.find(|g| {
+        let news = section.iter().position(|g| {
             let Some(code) = codes.get_mut(g.about.0 as usize).filter(|code| **code != UNLISTED) else {
                 return true;
             };
@@ -102,7 +98,8 @@ impl RecentPongs {
             }
             *code = u32::from(*code).max(second + u32::from(FIRST)) as u8;
             false
-        })
+        });
+        news.map_or(&[], |first| &section[first..])
     }
 
     /// Returns the nodes whose times may be before `second`, and a lower bound on the times of the others.

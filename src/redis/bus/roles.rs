@@ -49,6 +49,7 @@ impl Bus {
     // ---- masters and replicas -------------------------------------------------------------------
 
     /// redis: clusterSetNodeAsMaster @7.0.15
+    #[inline(always)] // nearly always returns immediately
     pub(super) fn set_node_as_master(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         if self.row(r).is_master() {
             return;

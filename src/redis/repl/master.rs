@@ -375,7 +375,7 @@ impl Repl {
             cx.emit(Fact::BacklogFreed { secs: ttl });
         }
         self.cron_loops += 1;
-        child.is_none() && !self.replicas.is_empty() && self.has_waited_enough(conf, now)
+        child.is_none() && self.has_waited_enough(conf, now)
     }
 
     /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives, and the earliest time (in Unix
@@ -427,6 +427,7 @@ impl Repl {
     }
 
     /// Sends each replica the part of the stream that it does not have yet. redis: handleClientsWithPendingWrites @7.0.15
+    #[inline]
     pub fn flush(&mut self, mut send: impl FnMut(ConnId, Message)) {
         let offset = self.offset;
         for r in &mut self.replicas {

@@ -314,7 +314,7 @@ impl Server {
 
     /// Asks the processor to load what a turn of an idle server needs.
     #[inline]
-    pub fn prefetch(&self) {
+    pub(crate) fn prefetch(&self) {
         prefetch!(*self, self.conf, self.repl, self.repl.offset);
         self.db.prefetch();
         self.bus.iter().for_each(Bus::prefetch);
@@ -440,10 +440,8 @@ impl Server {
         if self.cron_runs(if self.repl.failover.is_some() { 10 } else { 1 }) {
             let conf = self.conf.clone();
             self.update_failover(cx);
-            match self.repl.replica_cron(cx, &conf) {
-                Apply::Nothing => {}
-                apply => self.obey_master(cx, apply),
-            }
+            let apply = self.repl.replica_cron(cx, &conf);
+            self.obey_master(cx, apply);
             let manual = self.bus.as_ref().is_some_and(|b| b.manual.end != 0)
                 || self.repl.failover.as_ref().is_some_and(|f| f.deadline_ms != 0);
             let paused = manual && self.is_paused(now);
@@ -452,9 +450,7 @@ impl Server {
                 self.fork_for_replicas(cx);
             }
             self.child_without_replicas();
-            if !self.repl.replicas.is_empty() {
-                self.repl.drop_overfull(cx, &conf);
-            }
+            self.repl.drop_overfull(cx, &conf);
             self.count_good_replicas(self.unixtime);
         }
     }
@@ -464,7 +460,7 @@ impl Server {
             self.jobs_cron(cx);
             self.task_cron(cx);
         }
-        if !self.migrate_sockets.0.is_empty() && self.cron_runs(1) {
+        if self.cron_runs(1) {
             self.close_unused_targets(cx);
         }
         // Redis checks at least five clients in each cron run. With more clients, it takes about a second to check them all.
@@ -592,9 +588,7 @@ impl Server {
         if self.persist.aof.on {
             self.flush_aof(cx, false);
         }
-        if self.repl.replicas.iter().any(|replica| replica.next_offset <= self.repl.offset) {
-            self.repl.flush(|replica, missed| cx.send(replica, missed));
-        }
+        self.repl.flush(|replica, missed| cx.send(replica, missed));
         if self.slot_migrations.under_way {
             self.flush_slot_migrations(cx);
         }

@@ -33,7 +33,7 @@ pub struct LinkView {
     pub slow: Dur,
 }
 
-fn entry(name: &str, value: impl Display) -> Entry {
+pub(crate) fn entry(name: &str, value: impl Display) -> Entry {
     Entry { name: name.to_string(), value: value.to_string(), level: None }
 }
 

@@ -206,9 +206,7 @@ impl Server {
                 self.bgsave(cx);
             }
         }
-        if self.persist.aof.on {
-            self.flush_aof(cx, false);
-        }
+        self.flush_aof(cx, false);
     }
 
     /// Returns the time in ms at which [`Server::persist_cron`] is next due. 0 means on every run, and `u64::MAX` means never.
@@ -219,10 +217,11 @@ impl Server {
         if child.is_some() || is_scheduled || flushes || self.rewrite_due(u64::MAX).is_some() {
             return 0;
         }
-        let mut points = self.conf.save.iter();
         let mut due = u64::MAX;
-        while let Some(point) = points.find(|point| self.dirty >= u64::from(point.changes)) {
-            due = due.min((self.last_save + point.seconds + 1) * 1000);
+        for point in &self.conf.save {
+            if self.dirty >= u64::from(point.changes) {
+                due = due.min((self.last_save + point.seconds + 1) * 1000);
+            }
         }
         due
     }
