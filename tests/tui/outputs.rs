@@ -60,6 +60,10 @@ fn chromium() -> Option<PathBuf> {
     std::env::split_paths(&path).flat_map(|dir| names.map(|n| dir.join(n))).find(|p| p.is_file())
 }
 
+/// Keeps Chromium busy until the page is ready. Its virtual time would otherwise run out while the recording is decompressed.
+const WAIT: &str =
+    "<script>(async () => { while (!document.body.dataset.ready) await fetch('data:,'); })()</script>";
+
 /// Returns the page's DOM after its scripts have run.
 fn dom(browser: &Path, dir: &Path, url: &str, more: &[&str]) -> String {
     let profile = dir.join("profile");
@@ -93,10 +97,10 @@ fn the_exported_page_plays_offline() {
     };
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("run.html");
-    std::fs::write(&file, &page).expect("written");
+    std::fs::write(&file, page + WAIT).expect("written");
     let url = format!("file://{}", file.display());
     let in_chinese = dir.path().join("zh.html");
-    std::fs::write(&in_chinese, html::page(&mut chinese)).expect("written");
+    std::fs::write(&in_chinese, html::page(&mut chinese) + WAIT).expect("written");
     let in_chinese = dom(&browser, dir.path(), &format!("file://{}", in_chinese.display()), &["--dump-dom"]);
     assert!(in_chinese.contains("被杀死"), "{}", tail(&in_chinese));
     let before = dom(&browser, dir.path(), &format!("{url}#t=2"), &["--dump-dom"]);
