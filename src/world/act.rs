@@ -108,8 +108,7 @@ impl World {
             }
             Action::ClockJump { node, by_us } => {
                 if let Some(h) = self.host(node) {
-                    let now = self.now;
-                    self.hosts[h].clock.jump(now, *by_us);
+                    self.hosts[h].clock.jump(self.now, *by_us);
                     self.await_cron(h);
                     self.emit(h, FactId::NONE, Fact::ClockJumped { by_ms: by_us / 1000 });
                 }
@@ -134,14 +133,12 @@ impl World {
             Action::Busy { node, time } => {
                 if let Some(h) = self.running(node) {
                     let fact = self.emit(h, FactId::NONE, Fact::Busy { what: "slow command", time: *time });
-                    let until = self.now + *time;
                     let host = &mut self.hosts[h];
-                    host.busy_until = host.busy_until.max(until);
+                    host.busy_until = host.busy_until.max(self.now + *time);
                     // A command is a file event, so time events run after it and before the next poll.
                     host.timers_first = true;
                     host.fault = fact;
-                    let (life, at) = (host.life, host.busy_until);
-                    self.queue.push(at, Ev::Free { host: h, life });
+                    self.queue.push(host.busy_until, Ev::Free { host: h, life: host.life });
                 }
             }
             Action::DiskFull { node, full } => {
@@ -177,35 +174,32 @@ impl World {
                 }
                 self.emit(world, FactId::NONE, Fact::FileCopied { from: from.into(), to: to.into(), found });
             }
-            Action::Restart { node, wipe } => {
-                self.act(&Action::Kill { node: node.clone() });
-                self.act(&Action::Start { node: node.clone(), wipe: *wipe });
-            }
-            Action::Move { node, ip, wipe } => {
-                self.act(&Action::Kill { node: node.clone() });
-                if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
-                    self.former.insert(self.plan.nodes[h.index()].addr(), h);
-                    Arc::make_mut(&mut self.plan).nodes[h.index()].ip = *ip;
-                    self.machines = Arc::new(super::machines(&self.plan));
-                    self.hosts[h].ip = *ip;
-                    self.names.move_host(h, *ip);
-                    self.emit(h, FactId::NONE, Fact::Moved { ip: *ip });
-                }
-                self.act(&Action::Start { node: node.clone(), wipe: *wipe });
-            }
-            Action::Upgrade { node, version, wipe } => {
-                self.act(&Action::Kill { node: node.clone() });
-                if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
-                    let host = &mut self.hosts[h];
-                    host.rules = Arc::new(host.rules.in_version(*version));
-                    self.emit(h, FactId::NONE, Fact::Upgraded { release: version.name().into() });
-                }
-                self.act(&Action::Start { node: node.clone(), wipe: *wipe });
-            }
+            Action::Restart { node, wipe } => self.restart(node, *wipe, |_, _| {}),
+            Action::Move { node, ip, wipe } => self.restart(node, *wipe, |w, h| {
+                w.former.insert(w.plan.nodes[h.index()].addr(), h);
+                Arc::make_mut(&mut w.plan).nodes[h.index()].ip = *ip;
+                w.machines = Arc::new(super::machines(&w.plan));
+                w.hosts[h].ip = *ip;
+                w.names.move_host(h, *ip);
+                w.emit(h, FactId::NONE, Fact::Moved { ip: *ip });
+            }),
+            Action::Upgrade { node, version, wipe } => self.restart(node, *wipe, |w, h| {
+                w.hosts[h].rules = Arc::new(w.hosts[h].rules.in_version(*version));
+                w.emit(h, FactId::NONE, Fact::Upgraded { release: version.name().into() });
+            }),
             Action::Say { text } => {
                 self.emit(world, FactId::NONE, Fact::Say { text: text.as_str().into() });
             }
         }
+    }
+
+    /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's nodes.
+    fn restart(&mut self, node: &str, wipe: bool, change: impl FnOnce(&mut World, HostId)) {
+        self.act(&Action::Kill { node: node.into() });
+        if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
+            change(self, h);
+        }
+        self.act(&Action::Start { node: node.into(), wipe });
     }
 
     /// Looks up a node's file, such as `n1:dump.rdb` or `n1:nodes.conf`, or an operator's file. Returns `None` if there is no such file,
@@ -302,32 +296,17 @@ impl World {
 
     /// Sends a command to a node, as an operator on its machine would.
     pub(super) fn operate(&mut self, host: HostId, words: &[&str]) {
-        let conn = match self.operator_conns.get(&host) {
-            Some(&c) => c,
-            None => {
-                let id = self.conns.take();
-                let (client, at) = (HostId(u32::MAX), self.now);
-                let attempt = net::Attempt {
-                    client,
-                    server: host,
-                    bus: false,
-                    zones_differ: false,
-                    real: false,
-                    tag: 0,
-                    at,
-                };
-                self.net.open(id, attempt);
-                let c = self.net.conn_mut(id);
-                c.establish();
-                c.set_open(net::SERVER, true);
-                self.operator_conns.insert(host, id);
-                let ip = self.hosts[host].ip;
-                let peer = Addr { ip, port: 40000 };
-                let accepted = Input::Accepted { conn: id, bus: false, peer, trusted: true };
-                self.input(host, accepted, FactId::NONE);
-                id
-            }
-        };
+        let known = self.operator_conns.get(&host).copied();
+        let conn = known.unwrap_or_else(|| {
+            let (conn, client) = (self.conns.take(), HostId(u32::MAX));
+            self.net.open(conn, net::Attempt { client, server: host, at: self.now, ..Default::default() });
+            self.net.conn_mut(conn).establish();
+            self.net.conn_mut(conn).set_open(net::SERVER, true);
+            self.operator_conns.insert(host, conn);
+            let peer = Addr { ip: self.hosts[host].ip, port: 40000 };
+            self.input(host, Input::Accepted { conn, bus: false, peer, trusted: true }, FactId::NONE);
+            conn
+        });
         let text: Arc<str> = words.join(" ").into();
         let fact = self.emit(host, FactId::NONE, Fact::Command { text, reply: "".into() });
         let message = Message::Request(request(words));

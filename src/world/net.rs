@@ -81,7 +81,7 @@ pub struct Network {
 }
 
 /// A connection attempt.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Attempt {
     pub client: HostId,
     pub server: HostId,

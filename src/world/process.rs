@@ -59,13 +59,11 @@ impl World {
                     if self.copies.is_some() {
                         server.persist.aof.keep_commands();
                     }
-                    let bus = server.cluster_enabled;
-                    h.program = Some(Program::Server(Box::new(server)));
-                    let (addr, cport) = (spec.addr(), spec.cport());
-                    self.listeners.insert(addr, (host, false));
-                    if bus {
-                        self.listeners.insert(Addr { port: cport, ..addr }, (host, true));
+                    self.listeners.insert(spec.addr(), (host, false));
+                    if server.cluster_enabled {
+                        self.listeners.insert(Addr { ip: spec.ip, port: spec.cport() }, (host, true));
                     }
+                    h.program = Some(Program::Server(Box::new(server)));
                 }
             }
         }
@@ -130,13 +128,12 @@ impl World {
         self.copy(host, &write);
         let disk = &mut self.hosts[host].disk;
         match write {
-            DiskWrite::NodesConf { .. } => {}
+            DiskWrite::NodesConf { .. } | DiskWrite::AofCommands(_) => {}
             DiskWrite::Rdb(rdb) => disk.rdb = rdb,
             DiskWrite::Aof(image) => {
                 disk.aof = Some(image);
                 self.schedule_writeback(host);
             }
-            DiskWrite::AofCommands(_) => {}
             DiskWrite::AofWritten(held, bytes) => {
                 if let Some(aof) = &mut disk.aof {
                     (aof.written, aof.bytes) = (held, bytes);
@@ -164,10 +161,9 @@ impl World {
         let dirty = h.disk.aof.as_ref().is_some_and(|a| a.synced_bytes < a.bytes);
         if dirty && !h.writeback_due {
             h.writeback_due = true;
-            let life = h.life;
             let old = self.now + DIRTY_EXPIRES;
             let at = SimTime(old.0.div_ceil(WRITEBACK_PERIOD.0) * WRITEBACK_PERIOD.0);
-            self.queue.push(at, Ev::Writeback { host, life });
+            self.queue.push(at, Ev::Writeback { host, life: h.life });
         }
     }
 

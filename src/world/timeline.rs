@@ -68,10 +68,7 @@ impl Replay {
     pub fn go_on(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
         let mut left = events;
         if !self.has_begun {
-            let quiet = |w: &mut World| {
-                w.step();
-            };
-            if !self.run(self.from, &mut left, quiet) {
+            if !self.run(self.from, &mut left, |w| _ = w.step()) {
                 return false;
             }
             self.world.trace.events.clear();
@@ -196,16 +193,12 @@ impl Timeline {
                 self.checkpoint_if_due();
             }
             self.now.run_until(stop);
-            match action {
-                Some((at, action)) => {
-                    self.now.add_step(at, action);
-                    self.actions_done += 1;
-                }
-                None => {
-                    self.record_new_facts();
-                    return true;
-                }
-            }
+            let Some((at, action)) = action else {
+                self.record_new_facts();
+                return true;
+            };
+            self.now.add_step(at, action);
+            self.actions_done += 1;
         }
     }
 
@@ -282,13 +275,10 @@ impl Timeline {
                 return None;
             }
             // Advance in small steps, so as not to overshoot the time at which the deployment forms.
-            let next = self.now.now() + Dur::ms(10);
-            self.seek(next);
+            self.seek(self.now.now() + Dur::ms(10));
         }
-        self.now.formed_at.map(|formed| {
-            self.seek(formed);
-            true
-        })
+        self.seek(self.now.formed_at?);
+        Some(true)
     }
 
     /// Restores the last checkpoint at or before `t`, unless the current world is between that checkpoint and `t`.
@@ -331,11 +321,7 @@ impl Timeline {
         let actions_done = self.actions_done;
         self.checkpoints.push(Arc::new(Checkpoint { world, facts, actions_done, unanswered, weight }));
         while self.checkpoints.len() > 1 && self.weight() > BUDGET {
-            let mut i = 0;
-            self.checkpoints.retain(|_| {
-                i += 1;
-                i % 2 == 1
-            });
+            self.checkpoints = self.checkpoints.drain(..).step_by(2).collect();
             self.spacing *= 2;
         }
     }
