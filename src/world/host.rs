@@ -4,10 +4,10 @@ use std::{net::Ipv4Addr, sync::Arc};
 
 use super::inbox::Inbox;
 use super::plan::{ClockSpec, HostModel, Place};
-use crate::base::{Dur, NodeTime, Rng, SimTime, prefetch};
+use crate::base::{Dur, NodeTime, Rng, SimTime};
 use crate::redis::tools::clients::{Client, sentinel::SentinelClient, session::Outside, setter::Setter};
 use crate::redis::{
-    Cx, Disk, Effect, Input, Refused, Timer, machine::Machine, rules::Rules, sentinel::Sentinel,
+    Cx, Disk, Effect, Input, Refused, Timer, bus::Bus, machine::Machine, rules::Rules, sentinel::Sentinel,
     server::Server, tools::cli::Admin,
 };
 use crate::trace::{ConnId, FactId};
@@ -253,6 +253,9 @@ impl Host {
             _ => None,
         }
     }
+    pub(crate) fn bus(&self) -> Option<&Bus> {
+        self.server()?.bus.as_ref()
+    }
     pub fn sentinel(&self) -> Option<&Sentinel> {
         match &self.program {
             Some(Program::Sentinel(s)) => Some(s),
@@ -334,13 +337,6 @@ impl Host {
         (self.cron.idle_runs, self.cron.idle_until) = (runs, self.clock.before(until));
         let after = self.cron.at + self.cron.period * u64::from(runs);
         after.min(self.cron.idle_until)
-    }
-
-    /// Asks the processor to load what the host's next turn needs.
-    #[inline(never)]
-    pub(super) fn prefetch(&self) {
-        prefetch!(*self, self.cron.runs, self.inbox, self.boots);
-        self.server().into_iter().for_each(Server::prefetch);
     }
 
     /// Returns the index of a timer in `timers`, adding it if necessary.

@@ -230,34 +230,15 @@ impl World {
         if bus && side == SERVER {
             self.flush_when_acked(id);
         }
-        if self.is_large {
-            self.prefetch_receiver(id, side, flight);
-        }
         self.queue.push(arrival, Ev::Deliver { conn: id, generation, side: side as u8, flight });
-    }
-
-    /// Asks the processor to load what the receiver of a packet will need.
-    #[inline(never)]
-    fn prefetch_receiver(&self, id: ConnId, side: usize, flight: Flight) {
-        let (c, Message::Bus(packet)) = (self.net.conn(id), &self.net.flight(flight).message) else { return };
-        let to = c.hosts[1 - side];
-        // The receiver of a reply has only just sent its request.
-        if side == CLIENT {
-            self.hosts[to].prefetch();
-        }
-        if let Some(bus) = self.hosts[to].server().and_then(|s| s.bus.as_ref()) {
-            bus.prefetch_link(c.tags[1 - side]);
-            bus.prefetch_for(packet);
-        }
     }
 
     /// Appends a message to the previous segment, so that both arrive together.
     fn add_to_segment(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, arrival: SimTime) {
         let c = self.net.conn_mut(id);
         c.sent(side, bytes, self.write, arrival);
-        let generation = c.generation;
-        let ev = Ev::Deliver { conn: id, generation, side: side as u8, flight };
-        self.queue.push(arrival, ev);
+        self.queue
+            .push(arrival, Ev::Deliver { conn: id, generation: c.generation, side: side as u8, flight });
     }
 
     /// Sends the messages queued at `side`. Data held back by Nagle's algorithm goes out as one segment.
@@ -301,10 +282,7 @@ impl World {
 
     pub(super) fn deliver(&mut self, id: ConnId, generation: u16, side: u8, flight: Flight) {
         let side = usize::from(side);
-        let Some(c) = self.net.current(id, generation) else {
-            self.net.take(flight);
-            return;
-        };
+        let Some(c) = self.net.current(id, generation) else { return drop(self.net.take(flight)) };
         let (from, to, tag, open) = (c.hosts[side], c.hosts[1 - side], c.tags[1 - side], c.open(1 - side));
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
             // The message is lost, and the sender's kernel retransmits it.
@@ -312,8 +290,7 @@ impl World {
             return;
         }
         if !open {
-            self.net.take(flight);
-            return;
+            return drop(self.net.take(flight));
         }
         // Acknowledgements are only tracked on bus links.
         let bus = c.is_bus();
@@ -337,10 +314,9 @@ impl World {
     pub(super) fn close(&mut self, host: HostId, id: ConnId, at: SimTime) {
         let c = self.net.conn(id);
         let side = c.side_of(host);
-        if c.state() == ConnState::Free || !c.open(side) {
-            return;
+        if c.state() != ConnState::Free && c.open(side) {
+            self.close_side(id, side, at);
         }
-        self.close_side(id, side, at);
     }
 
     pub(super) fn close_side(&mut self, id: ConnId, side: usize, at: SimTime) {
@@ -366,9 +342,7 @@ impl World {
         }
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
             self.queue_lost(id, side, None, at);
-            if let Some(w) = self.net.find_waiting(id, side) {
-                w.fin = true;
-            }
+            self.net.find_waiting(id, side).into_iter().for_each(|w| w.fin = true);
             return;
         }
         let d = self.net.latency(id, side, 60, at);
@@ -440,8 +414,7 @@ impl World {
         let before = resend.due;
         resend.sent(at);
         if resend.due < before {
-            let due = resend.due;
-            self.queue.push(due, Ev::Retry { conn: id, generation, side: side as u8 });
+            self.queue.push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
         }
     }
 
@@ -459,14 +432,10 @@ impl World {
             return;
         }
         let cut = self.net.is_cut(from, to) || self.hosts[to].power == Power::Off;
-        let now = self.now;
         let Some(resend) = self.net.find_waiting(id, side).and_then(|w| w.resend.as_mut()) else { return };
         // The timer may have been re-armed since this event was scheduled.
-        let early = now < resend.due;
-        if early || !resend.fire(now) || cut {
-            let due = resend.due;
-            self.queue.push(due, Ev::Retry { conn: id, generation, side: side as u8 });
-            return;
+        if self.now < resend.due || !resend.fire(self.now) || cut {
+            return self.queue.push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
         }
         self.resume(id, side);
     }

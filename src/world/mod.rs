@@ -35,6 +35,7 @@ mod inbox;
 mod io;
 pub mod net;
 pub mod plan;
+mod prefetch;
 pub mod probe;
 mod process;
 pub mod queue;
@@ -209,10 +210,8 @@ impl World {
         w.names.lost_lookup = w.plan.network.lost_names;
         w.add_nodes();
         w.add_clients();
-        match w.plan.formation {
-            Formation::None => w.queue.push(SimTime::ZERO, Ev::Watch),
-            _ => w.queue.push(SimTime::ZERO + WATCH, Ev::Watch),
-        }
+        let first = if w.plan.formation == Formation::None { Dur::ZERO } else { WATCH };
+        w.queue.push(SimTime::ZERO + first, Ev::Watch);
         w
     }
 
@@ -340,8 +339,7 @@ impl World {
         let host = &mut self.hosts[id];
         host.program = Some(program);
         host.power = Power::Up;
-        let life = host.life;
-        self.queue.push(self.now, Ev::Boot { host: id, life });
+        self.queue.push(self.now, Ev::Boot { host: id, life: host.life });
         id
     }
 
@@ -393,7 +391,7 @@ impl World {
             self.trace.digest.event(self.now.0, what);
         }
         if self.is_large {
-            self.prefetch_next();
+            self.prefetch_events();
         }
         match ev {
             Ev::Cron { host, generation } => self.tick(host, generation),
@@ -417,16 +415,6 @@ impl World {
             Ev::Step(i) => self.act(&self.plan.clone().steps[i as usize].action),
         }
         true
-    }
-
-    /// Asks the processor to load what the next event needs. Large clusters spend much of their time waiting for memory.
-    #[inline(never)]
-    fn prefetch_next(&self) {
-        match self.queue.peek() {
-            Some(Ev::Cron { host, .. }) => self.hosts[host].prefetch(),
-            Some(Ev::Deliver { conn, .. } | Ev::SynAck { conn, .. }) => self.net.prefetch(conn),
-            _ => {}
-        }
     }
 
     /// Reseeds all randomness from here on: latencies, delays, election jitter and clients' keys. In-flight messages and armed timers are

@@ -259,7 +259,7 @@ impl Network {
     /// Asks the processor to load a connection.
     #[inline]
     pub(super) fn prefetch(&self, id: ConnId) {
-        self.conns.get(id.0 as usize).into_iter().for_each(|c| prefetch!(c.hosts, c.bits, c.acks));
+        self.conns.get(id.0 as usize).into_iter().for_each(|c| prefetch!(*c, c.hosts, c.bits));
     }
 
     /// Returns the time at which the host finishes transmitting everything it has written to the connection so far.

@@ -1,12 +1,15 @@
 //! The input to a simulation: deployment, network, clients and steps. Scenario files are compiled into a plan.
 
-use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
+use std::sync::{Arc, LazyLock};
+use std::{collections::BTreeSet, net::Ipv4Addr};
 
 use super::net::NetModel;
 use crate::base::{Dur, Lang, Quantiles, address};
 use crate::params::{Config, SentinelConf};
 use crate::redis::rules::{Rules, Version};
-use crate::redis::{Addr, Disk, access::Access, machine::Machine, tools::clients::ClientSpec};
+use crate::redis::{
+    Addr, Disk, access::Access, bus::LARGE_CLUSTER, machine::Machine, tools::clients::ClientSpec,
+};
 
 #[doc(hidden)]
 pub use crate::deprecated::world::plan::*;
@@ -38,11 +41,7 @@ impl Plan {
             self.formation,
             Formation::RedisCli { .. } | Formation::NodesConf { .. } | Formation::Seats(_)
         );
-        if is_cluster && (crate::redis::bus::LARGE_CLUSTER..=1000).contains(&self.nodes.len()) {
-            2
-        } else {
-            0
-        }
+        if is_cluster && (LARGE_CLUSTER..=1000).contains(&self.nodes.len()) { 2 } else { 0 }
     }
 
     /// Creates a plan with a loopback network, no clients and no steps.
@@ -144,6 +143,8 @@ pub struct NodeSpec {
 impl NodeSpec {
     /// Creates a node at 127.0.0.1 with an empty disk and a correct clock. It does not run until a step starts it.
     pub fn new(name: impl Into<String>, conf: Config) -> NodeSpec {
+        // Every turn reads the rules. A thousand copies would not fit in the processor's cache.
+        static RULES: LazyLock<Arc<Rules>> = LazyLock::new(Arc::default);
         NodeSpec {
             name: name.into(),
             ip: Ipv4Addr::LOCALHOST,
@@ -155,7 +156,7 @@ impl NodeSpec {
             clock: ClockSpec::default(),
             access: Access::default(),
             names: Vec::new(),
-            rules: Arc::default(),
+            rules: RULES.clone(),
         }
     }
     pub fn addr(&self) -> Addr {

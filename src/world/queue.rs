@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 use dary_heap::QuaternaryHeap;
 
 use super::Ev;
-use crate::base::SimTime;
+use crate::base::{Dur, SimTime};
 use crate::trace::HostId;
 
 /// Cron ticks have ranks below this number. All other events have higher ranks.
@@ -47,12 +47,15 @@ impl PartialEq for Item {
 }
 impl Eq for Item {}
 
-/// Maximum number of events in [`Queue::soon`].
+/// [`Queue::soon`] takes this many events, whenever they are due.
 const SOON: usize = 16;
+/// It takes up to this many if they are due within [`HORIZON`] of the first. A thousand nodes have a hundred packets in flight.
+const MAX_SOON: usize = 256;
+const HORIZON: Dur = Dur::ms(10);
 
 #[derive(Clone, Debug, Default)]
 pub struct Queue {
-    /// A few events, sorted with the earliest last. Most events are messages that arrive before nearly everything else, so they
+    /// Some events, sorted with the earliest last. Most events are messages that arrive before nearly everything else, so they
     /// need not pass through the heap.
     soon: Vec<Item>,
     heap: QuaternaryHeap<Item>,
@@ -64,23 +67,26 @@ impl Queue {
     #[inline]
     pub fn push(&mut self, at: SimTime, ev: Ev) {
         self.pushed += 1;
-        self.insert(Item { at, rank: AFTER_TICKS + self.pushed, ev });
+        let item = Item { at, rank: AFTER_TICKS + self.pushed, ev };
+        if self.soon.len() < SOON { self.insert(item) } else { self.insert_among_many(item) }
     }
 
     /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order does not depend on how often
     /// a cron timer was re-armed.
-    #[inline]
+    #[inline(always)] // once for every cron run
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
         let item = Item { at, rank: host.0.into(), ev };
         // The ticks of a large cluster would push each other out of `soon`.
-        if (host.0 as usize) < SOON / 2 { self.insert(item) } else { self.heap.push(item) }
+        if (host.0 as usize) < SOON / 2 && self.soon.len() < SOON {
+            self.insert(item)
+        } else {
+            self.heap.push(item)
+        }
     }
 
+    /// Inserts an item into `soon`, searching from the earliest.
     #[inline]
     fn insert(&mut self, item: Item) {
-        if self.soon.len() == SOON {
-            return self.overflow(item);
-        }
         let mut free = self.soon.len();
         self.soon.push(item);
         let soon = &mut self.soon[..=free];
@@ -91,14 +97,17 @@ impl Queue {
         soon[free] = item;
     }
 
-    /// Moves the latest of `item` and the events in `soon` to the heap.
+    /// Inserts an item that has the highest rank so far.
     #[inline(never)]
-    fn overflow(&mut self, item: Item) {
-        if self.soon[0].key() < item.key() {
+    fn insert_among_many(&mut self, item: Item) {
+        let first = item.at.min(self.soon[self.soon.len() - 1].at);
+        if item.at.since(first) > HORIZON || self.soon.len() >= MAX_SOON {
             return self.heap.push(item);
         }
-        self.heap.push(self.soon.remove(0));
-        self.insert(item);
+        if self.soon[0].at.since(first) > HORIZON {
+            self.heap.push(self.soon.remove(0));
+        }
+        self.soon.insert(self.soon.partition_point(|later| later.at > item.at), item);
     }
 
     /// Returns the next event, and whether it is in `soon`.
@@ -116,9 +125,15 @@ impl Queue {
         self.next().map(|(item, _)| item.at)
     }
 
-    /// Returns the next event without removing it.
-    pub(super) fn peek(&self) -> Option<Ev> {
-        self.next().map(|(item, _)| item.ev)
+    /// Returns the next `N` events without removing them, the earliest last. `None` if there are fewer.
+    pub(super) fn upcoming<const N: usize>(&mut self) -> Option<[Ev; N]> {
+        while let Some(&item) = self.heap.peek()
+            && self.soon.last_chunk::<N>().is_none_or(|next| item.key() < next[0].key())
+        {
+            self.pop_heap();
+            self.insert(item);
+        }
+        Some(self.soon.last_chunk()?.map(|item| item.ev))
     }
 
     /// Calls `f` with every event, in no particular order. `f` cannot change the times of events.
@@ -221,6 +236,11 @@ mod tests {
                 now = at;
             }
             assert_eq!(q.len(), model.len());
+            if round % 1000 < 300 {
+                let next = model.values().take(3).copied().collect::<Vec<_>>();
+                let upcoming = q.upcoming().map(|[third, second, first]| [first, second, third].map(number));
+                assert_eq!(upcoming, next.try_into().ok());
+            }
             if round % 50_000 == 0 {
                 q = q.clone();
             }

@@ -69,7 +69,7 @@ impl World {
     pub(super) fn refuse_group(&mut self, group: Refusals, first: Option<Input>, error: &'static str) {
         let Refusals { client, others, .. } = group;
         self.conns.free.extend(others.iter().map(|&(id, _)| id));
-        let Some(bus) = self.hosts[client].server().and_then(|s| s.bus.as_ref()) else { return };
+        let Some(bus) = self.hosts[client].bus() else { return };
         others.iter().for_each(|&(_, tag)| bus.prefetch_link(tag));
         let others = others.iter().map(|&(conn, tag)| Input::ConnectFailed { conn, tag, error });
         let inputs = first.into_iter().chain(others);

@@ -64,8 +64,7 @@ impl World {
         let h = &mut self.hosts[host];
         if h.power == Power::Up && until > h.busy_until {
             h.busy_until = until;
-            let life = h.life;
-            self.queue.push(until, Ev::Free { host, life });
+            self.queue.push(until, Ev::Free { host, life: h.life });
         }
     }
 
@@ -256,13 +255,8 @@ impl World {
                     if is_bus && self.hosts[host].rules.cluster.one_write_per_packet {
                         self.begin_write();
                     }
-                    self.send(
-                        host,
-                        conn,
-                        message,
-                        cause,
-                        if is_bus { leave + self.gives_way } else { leave },
-                    );
+                    let at = if is_bus { leave + self.gives_way } else { leave };
+                    self.send(host, conn, message, cause, at);
                 }
                 Effect::Write(conn, message, cause) => self.send_now(host, conn, message, cause),
                 Effect::Connect(conn, addr, tag) => self.connect(host, conn, addr, tag, leave),
@@ -274,20 +268,15 @@ impl World {
                 Effect::Arm(Timer::Cron, d) => self.hosts[host].set_cron(leave, d, &self.plan.host),
                 Effect::Arm(timer, d) => self.arm(host, timer, leave, d),
                 Effect::ArmWhenSent(timer, d, conns) => self.arm_when_sent(host, timer, leave, d, conns),
-                Effect::Fsync(timer) => {
-                    self.arm(host, timer, leave, self.fsync(host));
-                }
-                Effect::FsyncNow => {}
+                Effect::Fsync(timer) => self.arm(host, timer, leave, self.fsync(host)),
                 Effect::NextTurn => self.begin_write(),
                 Effect::NextRound(_) => {
                     self.begin_write();
                     leave = rounds.next().unwrap_or(end);
                 }
-                Effect::Disarm(timer) => {
-                    self.hosts[host].timer_mut(timer).disarm();
-                }
+                Effect::Disarm(timer) => self.hosts[host].timer_mut(timer).disarm(),
                 Effect::Persist(write) => self.persist(host, write),
-                Effect::Busy(_) | Effect::Recorded(_) => {}
+                Effect::Busy(_) | Effect::Recorded(_) | Effect::FsyncNow => {}
                 Effect::Exit(code) => exit = Some(code),
             }
         }
@@ -355,8 +344,7 @@ impl World {
             let h = &mut self.hosts[host];
             h.busy_until = leave;
             h.last_poll = leave;
-            let life = h.life;
-            self.queue.push(leave, Ev::Free { host, life });
+            self.queue.push(leave, Ev::Free { host, life: h.life });
         }
         (rounds, leave)
     }

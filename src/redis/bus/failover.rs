@@ -84,7 +84,7 @@ pub fn is_too_old(conf: &Config, seconds: u64) -> bool {
 
 impl Bus {
     fn auth_timeout(&self) -> u64 {
-        (self.conf.cluster_node_timeout * 2).max(2000)
+        (self.node_timeout * 2).max(2000)
     }
 
     /// Returns whether this replica has a reason to replace its master: either a manual failover can start, or the master has
@@ -181,7 +181,7 @@ impl Bus {
         let me_master = Some(self.me().slaveof).filter(|&m| m != NO_ROW);
         let (rank, shard_rank) = (self.replica_rank(cx, host), self.shard_rank(cx));
         let rules = &cx.rules.cluster;
-        let delay = rules.election_delay_ms(self.conf.cluster_node_timeout);
+        let delay = rules.election_delay_ms(self.node_timeout);
         let never_synced = if self.offset(host) == 0 { u64::from(rules.delay_never_synced) } else { 0 };
         self.election.time = now
             + delay.fixed
@@ -259,7 +259,7 @@ impl Bus {
         let fail_time = if master == NO_ROW { 0 } else { self.row(master).rare().fail_time };
         if master != NO_ROW
             && self.row(master).failed()
-            && cx.now.ms().saturating_sub(fail_time) < self.conf.cluster_node_timeout + NO_LOG_GRACE_MS
+            && cx.now.ms().saturating_sub(fail_time) < self.node_timeout + NO_LOG_GRACE_MS
         {
             return;
         }
@@ -319,7 +319,7 @@ impl Bus {
     /// Returns the reason to deny the candidate in row `s` a vote, if any. The checks run in the same order as in Redis.
     fn reason_to_deny(&self, cx: &Cx<'_>, s: RowIdx, p: &Packet) -> Option<DenyReason> {
         let (now, master) = (cx.now.ms(), self.row(s).slaveof);
-        let guard = self.conf.cluster_node_timeout * 2;
+        let guard = self.node_timeout * 2;
         let since_vote = || now.saturating_sub(self.row(master).rare().voted_time);
         Some(if cx.rules.cluster.no_vote_after_restart && self.has_just_started(now) {
             DenyReason::JustStarted

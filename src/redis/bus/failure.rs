@@ -56,9 +56,7 @@ impl Bus {
                 FailClearReason::ReplicaReachable
             } else if row.numslots == 0 {
                 FailClearReason::MasterWithoutSlots
-            } else if now.saturating_sub(row.rare().fail_time)
-                > self.conf.cluster_node_timeout * FAIL_UNDO_TIME_MULT
-            {
+            } else if now.saturating_sub(row.rare().fail_time) > self.node_timeout * FAIL_UNDO_TIME_MULT {
                 FailClearReason::NobodyServesItsSlots
             } else {
                 return;
@@ -100,7 +98,7 @@ impl Bus {
         if self.nodes.reports_of(r) == 0 {
             return;
         }
-        let oldest = cx.now.ms().saturating_sub(self.conf.cluster_node_timeout * REPORT_VALIDITY_MULT);
+        let oldest = cx.now.ms().saturating_sub(self.node_timeout * REPORT_VALIDITY_MULT);
         self.nodes.reports.drop_before(r, oldest);
         if cx.rules.cluster.report_ends == ReportEnds::WithVote {
             self.nodes.drop_reports_without_vote();
@@ -204,7 +202,7 @@ impl Bus {
         if ok == self.state_ok {
             return;
         }
-        let rejoin = self.conf.cluster_node_timeout.clamp(*REJOIN_DELAY_MS.start(), *REJOIN_DELAY_MS.end());
+        let rejoin = self.node_timeout.clamp(*REJOIN_DELAY_MS.start(), *REJOIN_DELAY_MS.end());
         if ok && self.me().is_master() && now.saturating_sub(self.among_minority_time) < rejoin {
             return;
         }

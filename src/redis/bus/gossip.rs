@@ -5,12 +5,8 @@
 use super::super::registry::{Profile, ProfileId, Registry};
 use super::super::{Cx, rules::ReportEnds};
 use super::node::{ME, RowIdx, flag};
-use super::{
-    Bus, Host, LARGE_CLUSTER,
-    deck::{ALL, TURNS},
-    table::NodeTable,
-};
-use crate::base::rng::{Counter, scale};
+use super::{Bus, Host, LARGE_CLUSTER, table::NodeTable};
+use crate::base::rng::Counter;
 use crate::trace::{Fact, Level, NodeId};
 
 /// Redis gives up on a section after this many draws per entry that it wants.
@@ -32,9 +28,9 @@ pub struct Gossip {
 }
 
 impl NodeTable {
-    /// Fills `hand` with different nodes, each drawn at random. Returns the number of entries, which have no times yet.
+    /// Fills `section` with different nodes, each drawn at random. Returns the number of entries, which have no times yet.
     #[inline(never)] // its loop needs all the registers
-    fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, hand: &mut [Gossip]) -> usize {
+    fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
         const WORDS: usize = LARGE_CLUSTER.div_ceil(64);
         // `mentioned` has the nodes that are already in the section, and the one to skip.
         let (mut mentioned, ineligible) = ([0u64; WORDS], self.ineligible.words());
@@ -42,8 +38,8 @@ impl NodeTable {
         skipped.map(bit).into_iter().for_each(|(word, bit)| mentioned[word] |= bit);
         // Number of nodes that can still be picked: initially all but the sender and the receiver.
         let mut fresh = self.len().saturating_sub(2);
-        let (mut tries, mut dealt) = (hand.len() * TRIES_PER_ENTRY, 0);
-        while let mut left @ 1.. = (hand.len() - dealt).min(fresh).min(tries).min(ROUND) {
+        let (mut tries, mut filled) = (section.len() * TRIES_PER_ENTRY, 0);
+        while let mut left @ 1.. = (section.len() - filled).min(fresh).min(tries).min(ROUND) {
             tries -= left;
             while left > 0 {
                 let random = rng.u64();
@@ -54,8 +50,8 @@ impl NodeTable {
                         fresh -= usize::from(r != ME && !self.is(r, flag::PFAIL));
                     } else if mentioned[word] & bit == 0 {
                         mentioned[word] |= bit;
-                        hand[dealt].about = self.profiles[usize::from(r)];
-                        (dealt, fresh) = (dealt + 1, fresh - 1);
+                        section[filled].about = self.profiles[usize::from(r)];
+                        (filled, fresh) = (filled + 1, fresh - 1);
                     }
                     left -= 1;
                     if left == 0 {
@@ -64,33 +60,17 @@ impl NodeTable {
                 }
             }
         }
-        dealt
+        filled
     }
 
-    /// Like [`NodeTable::draw`], but takes consecutive nodes of the table or, with `by_bucket`, one node from each of several
-    /// consecutive buckets. Valkey's table has a different order, but it is just as random.
-    #[inline(never)]
-    fn deal(
-        &mut self,
-        rng: &mut Counter,
-        skipped: Option<RowIdx>,
-        by_bucket: bool,
-        hand: &mut [Gossip],
-    ) -> usize {
-        if self.deck.is_empty() {
-            self.build_deck();
+    /// Returns a function that makes the entry about a node.
+    #[inline]
+    fn entries(&self, names: &Registry) -> impl Fn(ProfileId) -> Gossip {
+        let listed = self.recent.lookup();
+        move |about| Gossip {
+            about,
+            pong_received: listed(about).unwrap_or_else(|| self.unlisted_time(names, about)),
         }
-        let start = self.deck.cut(rng);
-        let (turn, span) = match by_bucket {
-            true => (scale(rng.u32(), TURNS), self.deck.span(hand.len() * TRIES_PER_ENTRY)),
-            false => (ALL, self.len()),
-        };
-        self.recent.prefetch();
-        self.deck.prefetch(*rng);
-        skipped.into_iter().for_each(|r| self.deck.update(self.dict.position(r), None));
-        let dealt = self.deck.deal(start, span, turn, hand);
-        skipped.into_iter().for_each(|r| self.update_card(r));
-        dealt
     }
 
     /// Returns the time to report for a node that is not in `recent`.
@@ -122,17 +102,24 @@ impl Bus {
         let percent = self.gossip_percent.unwrap_or(rules.gossip_percent) as usize;
         let wanted = (nodes.len() * percent / 100).max(3).min(nodes.len().saturating_sub(2));
         let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
-        section.resize(wanted, Gossip::default());
-        let dealt = if rules.gossip_consecutive || nodes.is_large() {
-            // A section of more than half the nodes could not be filled with one node per bucket.
-            nodes.deal(rng, skipped, !rules.gossip_consecutive && percent <= 50, section)
+        // A reused packet usually has the right length already.
+        if section.len() != wanted {
+            section.resize(wanted, Gossip::default());
+        }
+        if rules.gossip_consecutive || nodes.is_large() {
+            if nodes.candidates.is_empty() {
+                nodes.list_candidates();
+            }
+            // Valkey ignores buckets. A section of more than half the nodes could not be filled with one node per bucket.
+            let buckets = (!rules.gossip_consecutive && percent <= 50).then_some(wanted * TRIES_PER_ENTRY);
+            skipped.into_iter().for_each(|r| nodes.candidates.update(nodes.dict.position(r), None));
+            let filled = nodes.candidates.fill(rng, buckets, section, nodes.entries(cx.names));
+            skipped.into_iter().for_each(|r| nodes.update_candidate(r));
+            section.truncate(filled);
         } else {
-            nodes.draw(rng, skipped, section)
-        };
-        section.truncate(dealt);
-        let listed = nodes.recent.lookup();
-        for g in section.iter_mut() {
-            g.pong_received = listed(g.about).unwrap_or_else(|| nodes.unlisted_time(cx.names, g.about));
+            let (filled, entry) = (nodes.draw(rng, skipped, section), nodes.entries(cx.names));
+            section.truncate(filled);
+            section.iter_mut().for_each(|g| *g = entry(g.about));
         }
         if self.stats_pfail_nodes > 0 {
             section.reserve_exact(nodes.pfail().len());

@@ -5,7 +5,7 @@
 //! | Module | Contents |
 //! | --- | --- |
 //! | [`node`], [`table`] | `clusterNode`, and the node table (its order is in `dict`, failure reports in `fail_reports`, PONG times of healthy nodes in `recent`) |
-//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read (`deck` picks the nodes in large clusters) |
+//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read (`candidates` picks the nodes in large clusters) |
 //! | [`ping`], [`receive`] | `clusterCron` and `clusterProcessPacket` |
 //! | [`failure`] | PFAIL, failure reports, FAIL, the cluster state |
 //! | [`failover`], `rank` | elections, votes, promotion, manual failover; which replica starts first |
@@ -17,7 +17,7 @@
 //! The bus has no access to the keyspace or to replication. The server passes the necessary values in [`Host`], and carries
 //! out the [`Order`]s that the bus returns.
 
-mod deck;
+mod candidates;
 mod dict;
 mod fail_reports;
 pub mod failover;
@@ -53,7 +53,7 @@ use failover::{Election, ManualFailover};
 use links::LinkTag;
 use node::{ME, flag};
 use owners::SlotOwners;
-use packet::{Packet, kind};
+use packet::kind;
 use ping::Pongs;
 use table::NodeTable;
 
@@ -127,16 +127,21 @@ pub struct Bus {
     pub stats_pfail_nodes: u32,
     pub todo: u8,
     pub state_ok: bool,
+    /// Whether this node has moved to another shard and does not have that shard's data yet.
+    has_foreign_data: bool,
     /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
     pub dropped_kind: u8,
     /// The share of the nodes that a gossip section covers, if redis.conf sets it.
     gossip_percent: Option<u32>,
+    /// A copy of `cluster-node-timeout` in ms, so that a heartbeat does not have to load `conf`.
+    node_timeout: u64,
     pub manual: ManualFailover,
     pub nodes: NodeTable,
     /// The server's redis.conf.
     pub conf: Arc<Config>,
     /// The announced address and ports from redis.conf. If no address is configured, the node discovers its own.
     announced: Endpoint,
+    pub orders: Vec<Order>,
     pub stats_sent: [u64; kind::COUNT],
     pub stats_received: [u64; kind::COUNT],
     /// Bytes sent and received, each as a pair of total and Pub/Sub bytes. Counted only in versions that report them.
@@ -145,8 +150,6 @@ pub struct Bus {
     pub election: Election,
     /// The number of times a replica has been attached to a master.
     attachments: u32,
-    /// Whether this node has moved to another shard and does not have that shard's data yet.
-    has_foreign_data: bool,
     /// The shard id that each node announced, indexed by row. See [`Bus::shard`].
     shards: Vec<NodeId>,
     /// The node table as it was last saved to nodes.conf.
@@ -160,7 +163,6 @@ pub struct Bus {
     pub owner_not_claiming: Option<Box<SlotSet>>,
     /// Nodes removed by CLUSTER FORGET, each with the time in ms at which its ban expires.
     pub blacklist: Vec<(NodeId, u64)>,
-    pub orders: Vec<Order>,
     among_minority_time: u64,
     first_call_time: u64,
     rng_election: Rng,
@@ -170,6 +172,9 @@ pub struct Bus {
 }
 
 impl Bus {
+    /// The size in bytes of the fields that every heartbeat uses.
+    pub(in crate::redis) const HOT_BYTES: usize = std::mem::offset_of!(Bus, bytes);
+
     /// Creates the state of a new node, which has a random id and knows no other nodes.
     ///
     /// redis: clusterInit @7.0.15
@@ -186,6 +191,7 @@ impl Bus {
         let mut bus = Bus {
             announced: announced(&conf),
             gossip_percent: conf.set_number(GOSSIP_SHARE),
+            node_timeout: conf.cluster_node_timeout,
             conf,
             nodes: NodeTable::new(cx.stream("node table").u64(), meets_again),
             current_epoch: 0,
@@ -224,30 +230,38 @@ impl Bus {
         bus
     }
 
-    /// Asks the processor to load what most turns need.
+    /// Asks the processor to load what is needed for a packet on the link with this tag or, for any other tag, for the cron.
     #[inline]
-    pub(in crate::redis) fn prefetch(&self) {
-        prefetch!(*self, self.announced, self.stats_sent, self.stats_received, self.orders);
-        self.nodes.prefetch_header();
-        prefetch!(*self.me(), self.conf.cluster_node_timeout);
+    pub(crate) fn prefetch_tables(&self, tag: u32) {
+        let link = LinkTag::unpack(tag);
+        self.nodes.prefetch_row(ME);
+        match link {
+            Some(LinkTag::Out(r)) => self.nodes.prefetch(r),
+            Some(LinkTag::In(r)) => self.nodes.prefetch_row(r),
+            _ => prefetch!(self.conf.hz, self.rng_ping),
+        }
+        // Only PONGs arrive on outbound links, and they are not answered.
+        if !matches!(link, Some(LinkTag::Out(_))) {
+            self.nodes.candidates.prefetch(self.rng_gossip, 0);
+        }
+        self.nodes.recent.prefetch();
     }
 
     /// Asks the processor to load the row of the node at the other end of the link with this tag.
     #[inline]
     pub(crate) fn prefetch_link(&self, tag: u32) {
         if let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) {
-            self.nodes.prefetch(r);
+            self.nodes.prefetch_row(r);
         }
     }
 
-    /// Asks the processor to load what is needed to process and answer a packet.
+    /// Asks the processor to load the rows of the masters of both ends of a link.
     #[inline]
-    pub(crate) fn prefetch_for(&self, packet: &Packet) {
-        if packet.kind == kind::PING {
-            self.nodes.recent.prefetch();
-            self.nodes.deck.prefetch(self.rng_gossip);
+    pub(crate) fn prefetch_masters(&self, tag: u32) {
+        if let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) {
+            let ends = [ME, r].into_iter().filter_map(|r| self.rows().get(usize::from(r)));
+            ends.for_each(|row| self.nodes.prefetch_row(row.slaveof));
         }
-        self.find(packet.slaveof).into_iter().for_each(|master| self.nodes.prefetch(master));
     }
 
     /// Reseeds the random generators so that a cloned run can diverge from the original.
@@ -260,6 +274,7 @@ impl Bus {
     pub fn reconfigure(&mut self, cx: &mut Cx<'_>, conf: Arc<Config>) {
         self.announced = announced(&conf);
         self.gossip_percent = conf.set_number(GOSSIP_SHARE);
+        self.node_timeout = conf.cluster_node_timeout;
         self.conf = conf;
         self.update_myself(cx);
     }

@@ -52,8 +52,10 @@ pub struct NodesImage {
 /// A nodes.conf on disk.
 #[derive(Clone, Debug)]
 pub enum NodesFile {
-    /// Read from a real file or written by a scenario.
+    /// Read from a real file.
     Image(Arc<NodesImage>),
+    /// The table that all nodes of a formed cluster begin with, and which of its lines is this node's.
+    Shared(Arc<NodesImage>, usize),
     /// Saved by a simulated node.
     Saved(Arc<SavedTable>),
 }
@@ -62,18 +64,22 @@ impl NodesFile {
     pub fn image(&self) -> Cow<'_, NodesImage> {
         match self {
             NodesFile::Image(image) => Cow::Borrowed(image),
+            NodesFile::Shared(image, me) => {
+                let mut image = NodesImage::clone(image);
+                image.nodes[*me].flags |= flag::MYSELF;
+                Cow::Owned(image)
+            }
             NodesFile::Saved(table) => Cow::Owned(table.image()),
         }
     }
     /// Returns the id and flags of the file's `myself` node.
     pub fn myself(&self) -> Option<(NodeId, u16)> {
-        match self {
-            NodesFile::Image(image) => {
-                let me = image.nodes.iter().find(|n| n.flags & flag::MYSELF != 0);
-                me.map(|n| (n.id, n.flags))
-            }
-            NodesFile::Saved(table) => Some(table.myself()),
-        }
+        let me = match self {
+            NodesFile::Image(image) => image.nodes.iter().find(|n| n.flags & flag::MYSELF != 0)?,
+            NodesFile::Shared(image, me) => &image.nodes[*me],
+            NodesFile::Saved(table) => return Some(table.myself()),
+        };
+        Some((me.id, me.flags | flag::MYSELF))
     }
 }
 

@@ -32,7 +32,7 @@ impl Bus {
         self.iteration += 1;
         let now = cx.now.ms();
         self.stats_pfail_nodes = self.nodes.pfail().len() as u32;
-        let half = self.conf.cluster_node_timeout / 2;
+        let half = self.node_timeout / 2;
         // During a manual failover, check all nodes, because the master pings the replica in every cron run.
         let silent_since = if self.manual.end == 0 { now.saturating_sub(half) } else { u64::MAX };
         if self.nodes.has_unlinked() {
@@ -87,7 +87,7 @@ impl Bus {
             && !self.has_foreign_data
             && self.stats_pfail_nodes as usize == self.nodes.pfail().len();
         if is_calm && is_content {
-            self.nodes.earliest_sign().saturating_add(self.conf.cluster_node_timeout / 2 + 1)
+            self.nodes.earliest_sign().saturating_add(self.node_timeout / 2 + 1)
         } else {
             0
         }
@@ -119,8 +119,7 @@ impl Bus {
                 }
                 continue;
             }
-            let waits =
-                now.saturating_sub(row.link_ctime) < self.conf.cluster_node_timeout / 2 / TRIES_PER_TIMEOUT;
+            let waits = now.saturating_sub(row.link_ctime) < self.node_timeout / 2 / TRIES_PER_TIMEOUT;
             if cx.rules.cluster.reconnect_limited && waits && attempts == 0 && !row.inbound.is_some() {
                 continue;
             }
@@ -133,7 +132,7 @@ impl Bus {
     /// this budget. As in Valkey, nodes are skipped only while it is exactly 0, not once it goes negative. In a small cluster
     /// it starts at 0.
     fn connection_attempts(&self) -> i64 {
-        let nodes = self.nodes.len() as u64 * 100 / (self.conf.cluster_node_timeout / 2).max(1);
+        let nodes = self.nodes.len() as u64 * 100 / (self.node_timeout / 2).max(1);
         (nodes * TRIES_PER_TIMEOUT) as i64
     }
 
@@ -150,7 +149,7 @@ impl Bus {
     }
 
     pub(super) fn handshake_timeout(&self) -> u64 {
-        self.conf.cluster_node_timeout.max(1000)
+        self.node_timeout.max(1000)
     }
 
     /// Picks five random nodes, and pings the one whose last PONG is the oldest.
@@ -191,7 +190,7 @@ impl Bus {
     /// Checks a node in the second loop of the cron: closes a dead link, sends a ping that is due, or marks the node PFAIL.
     /// Returns true if it marked the node.
     fn check_node(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, now: u64) -> bool {
-        let nt = self.conf.cluster_node_timeout;
+        let nt = self.node_timeout;
         let half = nt / 2;
         let since = |t: u64| now.saturating_sub(t);
         let row = self.row(r);
@@ -215,6 +214,8 @@ impl Bus {
         let linked = row.link.is_some();
         let asks_for_more = self.manual.end != 0 && self.manual.replica == r && self.me().is_master();
         if linked && (!pinged && since(pong_received) > half || asks_for_more) {
+            // In a large cluster, several nodes become silent at once, so another ping usually follows.
+            self.nodes.candidates.prefetch(self.rng_gossip, 1);
             self.send_ping(cx, host, r, kind::PING);
             return false;
         }
@@ -231,7 +232,7 @@ impl Bus {
         let row = self.row(r);
         let ping_sent = self.nodes.heartbeat(r).ping_sent;
         let waits = ping_sent != 0 && !row.is(flag::PFAIL | flag::FAIL);
-        waits.then(|| ping_sent.max(row.data_received) + self.conf.cluster_node_timeout)
+        waits.then(|| ping_sent.max(row.data_received) + self.node_timeout)
     }
 
     /// Sends PING, MEET or PONG on the outbound link to the node.
@@ -270,19 +271,12 @@ impl Bus {
             self.todo &= !todo::BROADCAST;
         }
         let mine = self.my_master_or_me();
-        let order: Vec<RowIdx> = self.nodes.order().to_vec();
-        for r in order {
+        for r in self.nodes.order().to_vec() {
             let row = self.row(r);
-            if !row.link.is_some() || r == ME || row.in_handshake() {
-                continue;
+            let is_wanted = to == Pongs::All || row.is(flag::SLAVE) && row.slaveof == mine;
+            if is_wanted && row.link.is_some() && r != ME && !row.in_handshake() {
+                self.send_ping(cx, host, r, kind::PONG);
             }
-            if to == Pongs::LocalReplicas {
-                let local = row.is(flag::SLAVE) && row.slaveof != NO_ROW && row.slaveof == mine;
-                if !local {
-                    continue;
-                }
-            }
-            self.send_ping(cx, host, r, kind::PONG);
         }
     }
 }

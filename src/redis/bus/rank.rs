@@ -30,10 +30,8 @@ impl Bus {
         if !cx.rules.cluster.ranks_failed_masters {
             return 0;
         }
-        let (now, valid) = (
-            cx.now.ms(),
-            self.conf.cluster_node_timeout * u64::from(self.conf.cluster_replica_validity_factor),
-        );
+        let (now, valid) =
+            (cx.now.ms(), self.node_timeout * u64::from(self.conf.cluster_replica_validity_factor));
         let mine = cx.names.node_name(self.shard(ME));
         let goes_first = |r: &RowIdx| {
             let row = self.row(*r);
@@ -60,7 +58,7 @@ impl Bus {
     /// Updates the ranks of a scheduled election, and adjusts its time accordingly.
     pub(super) fn update_ranks(&mut self, cx: &mut Cx<'_>, host: &Host, now: u64) {
         let rules = &cx.rules.cluster;
-        let delay = rules.election_delay_ms(self.conf.cluster_node_timeout);
+        let delay = rules.election_delay_ms(self.node_timeout);
         let added = |new: u32, old: u32, each: u64| (i64::from(new) - i64::from(old)) * each as i64;
 
         let (old, rank) = (self.election.rank, self.replica_rank(cx, host));

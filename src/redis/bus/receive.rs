@@ -5,7 +5,6 @@ use super::links::{LinkTag, RECEIVED};
 use super::node::{NO_ROW, RowIdx, flag};
 use super::packet::{Body, Packet, kind};
 use super::{Bus, Host, Order, todo};
-use crate::base::prefetch_all;
 use crate::trace::{ConnId, Fact, Level};
 
 impl Bus {
@@ -14,9 +13,6 @@ impl Bus {
     pub fn receive(&mut self, cx: &mut Cx<'_>, host: &Host, conn: ConnId, tag: LinkTag, p: &Packet) {
         let now = cx.now.ms();
         let is_heartbeat = kind::is_heartbeat(p.kind);
-        if self.nodes.is_large() {
-            prefetch_all(p.gossip());
-        }
         // 1. Packets are counted even if they are ignored below.
         self.stats_received[usize::from(p.kind)] += 1;
         if cx.rules.texts.counts_bytes {

@@ -3,6 +3,8 @@
 //! In a large cluster nearly all gossip is about healthy nodes, and does nothing but advance these times. It picks nodes at
 //! random, so its speed depends on how much of the table fits in the processor's caches.
 
+use std::hint::cold_path;
+
 use super::gossip::Gossip;
 use crate::base::prefetch_all;
 use crate::redis::registry::ProfileId;
@@ -48,9 +50,13 @@ impl RecentPongs {
     #[inline]
     pub fn lookup(&self) -> impl Fn(ProfileId) -> Option<u32> {
         let (base, codes) = (self.base, &self.codes[..]);
-        move |node| match *codes.get(node.0 as usize)? % FROZEN {
-            code @ FIRST.. => Some(base + u32::from(code)),
-            code => (code == NEVER).then_some(0),
+        move |node| {
+            let code = *codes.get(node.0 as usize)? % FROZEN;
+            if code < FIRST {
+                cold_path();
+                return (code == NEVER).then_some(0);
+            }
+            Some(base + u32::from(code))
         }
     }
 
@@ -83,23 +89,28 @@ impl RecentPongs {
     }
 
     /// Advances the times of listed nodes from gossip, up to the first entry that needs more than that: its profile is not
-    /// listed, or its time is outside the window or after `latest`. Returns the rest of the section, beginning with that entry.
+    /// listed or has no time yet, or its time is outside the window or after `latest`. Returns the rest of the section, beginning with that entry.
     #[inline]
-    pub fn advance<'a>(&mut self, section: &'a [Gossip], latest: u32) -> &'a [Gossip] {
-        let first = self.base + u32::from(FIRST);
-        let (seconds, codes) = (latest.min(self.end()).saturating_sub(first - 1), &mut self.codes[..]);
-        let news = section.iter().position(|g| {
-            let Some(code) = codes.get_mut(g.about.0 as usize).filter(|code| **code != UNLISTED) else {
-                return true;
-            };
-            let second = g.pong_received.wrapping_sub(first);
-            if second >= seconds {
-                return g.pong_received != 0;
+    pub fn advance<'a>(&mut self, mut section: &'a [Gossip], latest: u32) -> &'a [Gossip] {
+        let (base, last, codes) =
+            (self.base, latest.min(self.end()).saturating_sub(self.base), &mut self.codes[..]);
+        while let [g, rest @ ..] = section
+            && let Some(code) = codes.get_mut(g.about.0 as usize)
+        {
+            let new = g.pong_received.wrapping_sub(base);
+            if *code < FIRST {
+                cold_path();
+                if *code == UNLISTED || g.pong_received != 0 {
+                    break;
+                }
+            } else if new <= last {
+                *code = u32::from(*code).max(new) as u8;
+            } else if g.pong_received != 0 {
+                break;
             }
-            *code = u32::from(*code).max(second + u32::from(FIRST)) as u8;
-            false
-        });
-        news.map_or(&[], |first| &section[first..])
+            section = rest;
+        }
+        section
     }
 
     /// Returns the nodes whose times may be before `second`, and a lower bound on the times of the others.

@@ -5,7 +5,7 @@
 
 use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
 use super::{Bus, LARGE_CLUSTER, dict::Dict, fail_reports::Reports, slots::MigrationCounts};
-use super::{deck::Deck, recent::RecentPongs};
+use super::{candidates::Candidates, recent::RecentPongs};
 use crate::base::{BitSet, prefetch};
 use crate::redis::registry::{NodeName, Profile, ProfileId, Registry};
 use crate::trace::{ConnId, NodeId};
@@ -21,7 +21,7 @@ pub struct NodeTable {
     pub(super) profiles: Vec<ProfileId>,
     /// The rows whose profiles have changed since they were interned.
     pub(super) changed: BitSet,
-    pub(super) deck: Deck,
+    pub(super) candidates: Candidates,
     /// The heartbeat of each row. If the node is in `recent`, gossip may have advanced its last PONG there.
     pub(super) heartbeats: Vec<Heartbeat>,
     /// The nodes that are healthy, have no failure reports, and were heard of recently or never.
@@ -145,7 +145,7 @@ impl NodeTable {
         let heartbeat = self.heartbeat(r);
         self.recent.remove(std::mem::replace(&mut self.profiles[usize::from(r)], profile));
         self.store_heartbeat(r, heartbeat);
-        self.update_card(r);
+        self.update_candidate(r);
     }
     /// Interns the profiles that have changed.
     #[cold]
@@ -160,19 +160,18 @@ impl NodeTable {
     fn eligible_profile(&self, r: RowIdx) -> Option<ProfileId> {
         Some(self.profiles[usize::from(r)]).filter(|&p| p != ProfileId::NONE && !self.ineligible.has(r))
     }
-    #[cold]
-    pub(super) fn build_deck(&mut self) {
-        self.deck = Deck::new(&self.dict, |r| self.eligible_profile(r));
+    pub(super) fn list_candidates(&mut self) {
+        self.candidates = Candidates::new(&self.dict, |r| self.eligible_profile(r));
     }
-    pub(super) fn update_card(&mut self, r: RowIdx) {
-        if !self.deck.is_empty() {
-            self.deck.update(self.dict.position(r), self.eligible_profile(r));
+    pub(super) fn update_candidate(&mut self, r: RowIdx) {
+        if !self.candidates.is_empty() {
+            self.candidates.update(self.dict.position(r), self.eligible_profile(r));
         }
     }
     /// Updates everything that depends on the order of `dict`.
     fn reordered(&mut self) {
         self.dict.sort(&mut self.pfail);
-        self.deck.clear();
+        self.candidates.clear();
         self.is_order_unsaved = true;
     }
     /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order.
@@ -184,7 +183,10 @@ impl NodeTable {
         }
         self.earliest_sign = others.map_or(u64::MAX, |second| u64::from(second) * 1000);
         let mut rows = self.irregular.to_vec();
-        rows.iter().filter(|&&r| !self.unlinked.has(r)).for_each(|&r| self.prefetch(r));
+        rows.iter()
+            .filter(|&&r| !self.has_unlinked() || !self.unlinked.has(r))
+            .for_each(|&r| self.prefetch(r));
+        self.dict.sort(&mut rows);
         rows.retain(|&r| {
             let heartbeat = self.heartbeat(r);
             if heartbeat.ping_sent == 0 && u64::from(heartbeat.second()) * 1000 >= since {
@@ -193,23 +195,20 @@ impl NodeTable {
             self.earliest_sign = self.earliest_sign.min(heartbeat.last_sign());
             heartbeat.last_sign() < since
         });
-        self.dict.sort(&mut rows);
         rows
     }
-    /// Asks the processor to load the fields that every packet needs.
+    /// Asks the processor to load a row, or row 0 if there is no such row. In a large cluster, rows are never in its cache.
     #[inline]
-    pub(super) fn prefetch_header(&self) {
-        prefetch!(self.rows, self.profiles, self.changed, self.deck);
-        prefetch!(self.heartbeats, self.recent, self.irregular, self.by_id);
-        prefetch!(self.dict, self.pfail, self.reports, self.unlinked, self.unsaved);
+    pub(super) fn prefetch_row(&self, r: RowIdx) {
+        let row = self.rows.get(usize::from(r)).unwrap_or(&self.rows[0]);
+        prefetch!(*row, row.attached);
     }
-    /// Asks the processor to load a row and its heartbeat. In a large cluster they are never in its cache.
+    /// Asks the processor to load a row and its heartbeat.
     #[inline]
     pub(super) fn prefetch(&self, r: RowIdx) {
-        let i = usize::from(r);
-        if let Some(row) = self.rows.get(i) {
-            prefetch!(*row, row.attached, self.heartbeats[i], self.profiles[i]);
-        }
+        self.prefetch_row(r);
+        let r = usize::from(r).min(self.rows.len() - 1);
+        prefetch!(self.heartbeats[r], self.profiles[r]);
     }
     /// Returns whether any node is in a handshake or lacks an outbound link. With `wants_inbound`, missing inbound links also
     /// count.
@@ -247,7 +246,7 @@ impl NodeTable {
             row.id.is_some() && !row.is(flag::MYSELF | flag::NOADDR) && (row.in_handshake() || !is_linked);
         self.unlinked.set(r, is_unlinked);
         if self.ineligible.set(r, is_ineligible) {
-            self.update_card(r);
+            self.update_candidate(r);
         }
     }
 
@@ -469,7 +468,7 @@ impl Bus {
     /// Heap memory of the table in bytes, not counting `Rare` fields.
     pub fn table_bytes(&self) -> usize {
         let NodeTable { rows, by_id, dict, .. } = &self.nodes;
-        // Each row also has its flags, its number of replicas, its profile, its card and its recent PONG.
+        // Each row also has its flags, its number of replicas, its profile, its place among the candidates and its recent PONG.
         let per_row = size_of::<Row>() + size_of::<Heartbeat>() + 2 + 2 + 4 + 6 + 1;
         rows.capacity() * per_row + by_id.capacity() * 2 + dict.bytes()
     }
@@ -486,25 +485,22 @@ impl Bus {
 
     /// Returns the id of a node's master, or `NONE` if it has no master or its master is unknown.
     pub fn master_of(&self, row: &Row) -> NodeId {
-        if row.is(flag::SLAVE) && row.slaveof != NO_ROW { self.row(row.slaveof).id } else { NodeId::NONE }
+        self.master_row(row).map_or(NodeId::NONE, |master| master.id)
+    }
+    pub(crate) fn master_row(&self, row: &Row) -> Option<&Row> {
+        (row.is(flag::SLAVE) && row.slaveof != NO_ROW).then(|| self.row(row.slaveof))
     }
 
     /// Returns the config epoch to display for a node. Replicas show their master's epoch.
     pub fn shown_epoch(&self, row: &Row) -> u64 {
-        if row.is(flag::SLAVE) && row.slaveof != NO_ROW {
-            self.row(row.slaveof).config_epoch
-        } else {
-            row.config_epoch
-        }
+        self.master_row(row).unwrap_or(row).config_epoch
     }
 
     /// The replicas of a master, in the order in which they were attached to it.
     /// redis: cluster.h clusterNode slaves @7.0.15
     pub fn replicas_as_attached(&self, master: RowIdx) -> Vec<RowIdx> {
         let mut all: Vec<RowIdx> = self.replicas_of(master).collect();
-        if all.len() > 1 {
-            all.sort_by_key(|&r| self.row(r).attached);
-        }
+        all.sort_by_key(|&r| self.row(r).attached);
         all
     }
 
@@ -540,9 +536,7 @@ impl Bus {
         self.nodes.dict.remove(r);
         self.nodes.reordered();
         let mut row = self.row_mut(r);
-        row.id = NodeId::NONE;
-        row.flags = 0;
-        row.slaveof = NO_ROW;
+        (row.id, row.flags, row.slaveof) = (NodeId::NONE, 0, NO_ROW);
         drop(row);
         self.nodes.reports.clear(r);
         self.nodes.free.push(r);

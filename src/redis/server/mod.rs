@@ -20,6 +20,7 @@ pub mod stats;
 #[cfg(test)]
 mod steps;
 
+use std::mem::offset_of;
 use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
 use self::migrate::{MIGRATE_TAG, Migration, Sockets};
@@ -34,7 +35,7 @@ use super::bus::{
 use super::repl::replica::{Apply, MASTER_TAG};
 use super::repl::{LinkState, Repl};
 use super::{Addr, Cx, Effect, Input, Message, Timer, pubsub::Table, rules::Rules};
-use crate::base::{Bytes, Dur, NodeTime, address, prefetch};
+use crate::base::{Bytes, Dur, NodeTime, address, prefetch, prefetch_after};
 use crate::params::Config;
 use crate::redis::data::{keyspace::Databases, script::Scripts};
 use crate::redis::request::Command;
@@ -312,13 +313,14 @@ impl Server {
         }
     }
 
-    /// Asks the processor to load what a turn of an idle server needs.
+    /// Asks the processor to load the fields that a turn of an idle server needs.
     #[inline]
     pub(crate) fn prefetch(&self) {
         prefetch!(*self, self.conf, self.repl, self.repl.offset);
         self.db.prefetch();
-        self.bus.iter().for_each(Bus::prefetch);
-        prefetch!(self.conf.hz);
+        // Asking whether there is a bus would wait for memory.
+        let bus = offset_of!(Server, bus) - offset_of!(Server, loading);
+        prefetch_after(&self.loading, bus..bus + Bus::HOT_BYTES);
     }
 
     /// Iterates over all clients and their connection ids.

@@ -65,10 +65,7 @@ impl World {
     }
 
     pub fn client(&self, host: HostId) -> Option<&Client> {
-        match &self.hosts.get(host)?.program {
-            Some(Program::Client(c)) => Some(c),
-            _ => None,
-        }
+        self.hosts.get(host)?.client()
     }
     /// Returns the redis-cli invocations, in the order they were started.
     pub fn tools(&self) -> impl Iterator<Item = &Admin> {
@@ -151,40 +148,29 @@ pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
 /// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config epochs begin at 1.
 pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
     let plan = w.plan.clone();
-    let forming = plan.nodes.iter().enumerate().filter(|(_, node)| node.start.is_by_itself());
-    let mut lines = Vec::new();
-    let mut hosts = Vec::new();
-    for (node_layout, (at, node)) in layout.iter().zip(forming) {
-        let host = HostId(at as u32);
-        hosts.push(host);
-        let mut rng = Rng::named(w.key, &format!("{} node id", node.name));
-        let id = w.names.node(NodeName::random(&mut rng));
+    let forming = w.node_hosts().zip(&plan.nodes).filter(|(_, node)| node.start.is_by_itself());
+    let mut nodes = Vec::new();
+    for (node_layout, (host, node)) in layout.iter().zip(forming) {
+        let id = w.names.node(NodeName::random(&mut Rng::named(w.key, &format!("{} node id", node.name))));
         w.names.set_owner(id, host);
-        let endpoint =
-            w.names.endpoint(Endpoint { ip: Some(node.ip), port: node.conf.port, cport: node.cport() });
-        let master = node_layout.master.unwrap_or(hosts.len() as u32 - 1);
-        lines.push(NodeLine {
+        let endpoint = Endpoint { ip: Some(node.ip), port: node.conf.port, cport: node.cport() };
+        nodes.push(NodeLine {
             id,
-            endpoint,
-            hostname: None,
+            endpoint: w.names.endpoint(endpoint),
             flags: if node_layout.master.is_none() { flag::MASTER } else { flag::SLAVE },
-            master: NodeId::NONE,
-            ping_sent: 0,
-            pong_received: 0,
-            config_epoch: u64::from(master + 1),
+            config_epoch: u64::from(node_layout.master.unwrap_or(nodes.len() as u32) + 1),
             connected: true,
             slots: w.names.claim(&node_layout.slots),
             shard: NodeId::NONE,
+            ..NodeLine::default()
         });
     }
-    let n = lines.len();
-    for (i, node_layout) in layout.iter().enumerate().take(n) {
-        lines[i].master = node_layout.master.map_or(NodeId::NONE, |m| lines[m as usize].id);
+    for i in 0..nodes.len() {
+        nodes[i].master = layout[i].master.map_or(NodeId::NONE, |m| nodes[m as usize].id);
     }
-    for i in 0..n {
-        let mut nodes = lines.clone();
-        nodes[i].flags |= flag::MYSELF;
-        let image = NodesImage { nodes, current_epoch: n as u64, ..NodesImage::default() };
-        w.hosts[hosts[i]].disk.nodes_conf = Some(NodesFile::Image(Arc::new(image)));
+    let image = Arc::new(NodesImage { current_epoch: nodes.len() as u64, nodes, ..NodesImage::default() });
+    for (i, node) in image.nodes.iter().enumerate() {
+        let host = w.names.owner(node.id).expect("set above");
+        w.hosts[host].disk.nodes_conf = Some(NodesFile::Shared(image.clone(), i));
     }
 }

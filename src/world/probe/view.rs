@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
-use crate::redis::bus::node::{NO_ROW, Row, RowIdx, flag};
+use crate::redis::bus::node::{Row, RowIdx, flag};
 use crate::redis::bus::{Bus, nodes_conf::flags_text};
 use crate::slot::SLOTS;
 use crate::trace::{HostId, NodeId};
@@ -324,7 +324,7 @@ impl World {
     fn seen(&self, bus: &Bus, r: RowIdx, now_ms: u64) -> NodeView {
         let (row, pong_received) = (bus.row(r), bus.pong_received(r));
         let myself = row.is(flag::MYSELF);
-        let master = (row.is(flag::SLAVE) && row.slaveof != NO_ROW).then(|| bus.row(row.slaveof));
+        let master = bus.master_row(row);
         let offset = if myself {
             self.names.owner(row.id).and_then(|h| self.server(h)).map_or(0, |s| s.repl.announced_offset())
         } else {
@@ -363,14 +363,10 @@ impl World {
             };
             (owner, state)
         });
-        let (mut up, mut failing, mut epoch) = (0, 0, 0);
-        for h in self.node_hosts() {
-            if let Some(bus) = self.bus(h).filter(|_| self.process(h) == Process::Up) {
-                up += 1;
-                failing += u32::from(!bus.state_ok);
-                epoch = epoch.max(bus.current_epoch);
-            }
-        }
+        let buses =
+            || self.node_hosts().filter(|&h| self.process(h) == Process::Up).filter_map(|h| self.bus(h));
+        let (up, failing) = (buses().count(), buses().filter(|bus| !bus.state_ok).count());
+        let epoch = buses().map(|bus| bus.current_epoch).max().unwrap_or(0);
         let ok = failing == 0 && up > 0;
         let not_ok = match up {
             0 => localized("no node is running", "没有节点在运行").get(lang).to_string(),
@@ -400,9 +396,7 @@ impl World {
         node.flags = flags_text(me.flags);
         node.epoch = bus.shown_epoch(me);
         node.slots = me.numslots;
-        if me.is(flag::SLAVE) && me.slaveof != NO_ROW {
-            node.master = Some(self.names.nick(bus.row(me.slaveof).id));
-        }
+        node.master = bus.master_row(me).map(|master| self.names.nick(master.id));
         node
     }
 
