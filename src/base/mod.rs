@@ -25,7 +25,7 @@ pub use hex::Hex;
 pub use id::{Id, IdVec};
 pub(crate) use lang::listed;
 pub use lang::{Lang, Localized, localized};
-pub(crate) use prefetch::{prefetch, prefetch_after, prefetch_all, prefetch_line};
+pub(crate) use prefetch::{prefetch, prefetch_after, prefetch_all, prefetch_index, prefetch_line};
 pub use release::Release;
 pub use rng::Rng;
 pub use time::{Dur, NodeTime, SimTime};

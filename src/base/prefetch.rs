@@ -1,6 +1,6 @@
 //! Hints that make the processor start loading memory into its cache. They have no other effect.
 
-use prefetch_index::prefetch_index;
+pub(crate) use prefetch_index::prefetch_index;
 
 /// The size of a cache line in bytes.
 const LINE: usize = 64;

@@ -237,8 +237,8 @@ impl World {
     fn add_to_segment(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, arrival: SimTime) {
         let c = self.net.conn_mut(id);
         c.sent(side, bytes, self.write, arrival);
-        self.queue
-            .push(arrival, Ev::Deliver { conn: id, generation: c.generation, side: side as u8, flight });
+        let ev = Ev::Deliver { conn: id, generation: c.generation, side: side as u8, flight };
+        self.queue.push(arrival, ev);
     }
 
     /// Sends the messages queued at `side`. Data held back by Nagle's algorithm goes out as one segment.
@@ -282,7 +282,10 @@ impl World {
 
     pub(super) fn deliver(&mut self, id: ConnId, generation: u16, side: u8, flight: Flight) {
         let side = usize::from(side);
-        let Some(c) = self.net.current(id, generation) else { return drop(self.net.take(flight)) };
+        let Some(c) = self.net.current(id, generation) else {
+            self.net.take(flight);
+            return;
+        };
         let (from, to, tag, open) = (c.hosts[side], c.hosts[1 - side], c.tags[1 - side], c.open(1 - side));
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
             // The message is lost, and the sender's kernel retransmits it.
@@ -290,7 +293,8 @@ impl World {
             return;
         }
         if !open {
-            return drop(self.net.take(flight));
+            self.net.take(flight);
+            return;
         }
         // Acknowledgements are only tracked on bus links.
         let bus = c.is_bus();
@@ -342,7 +346,9 @@ impl World {
         }
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
             self.queue_lost(id, side, None, at);
-            self.net.find_waiting(id, side).into_iter().for_each(|w| w.fin = true);
+            if let Some(w) = self.net.find_waiting(id, side) {
+                w.fin = true;
+            }
             return;
         }
         let d = self.net.latency(id, side, 60, at);

@@ -49,7 +49,7 @@ impl Eq for Item {}
 
 /// [`Queue::soon`] takes this many events, whenever they are due.
 const SOON: usize = 16;
-/// It takes up to this many if they are due within [`HORIZON`] of the first. A thousand nodes have a hundred packets in flight.
+/// It takes up to this many if they are due within [`HORIZON`] of the first. A large cluster has many packets in flight.
 const MAX_SOON: usize = 256;
 const HORIZON: Dur = Dur::ms(10);
 
@@ -76,7 +76,7 @@ impl Queue {
     #[inline(always)] // once for every cron run
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
         let item = Item { at, rank: host.0.into(), ev };
-        // The ticks of a large cluster would push each other out of `soon`.
+        // The ticks of a large cluster would fill `soon`.
         if (host.0 as usize) < SOON / 2 && self.soon.len() < SOON {
             self.insert(item)
         } else {

@@ -4,10 +4,10 @@
 //! [large cluster](super::LARGE_CLUSTER) these draws take longer than everything else, so a section instead takes one node from
 //! each of several consecutive buckets. A node is still mentioned less often the more nodes share its bucket. Which nodes are
 //! mentioned together does not matter, because receivers process each entry separately, and every sender has its own order.
-
-use prefetch_index::prefetch_index;
+//! Valkey's table has a different order than Redis's, but it is just as random.
 
 use super::{dict::Dict, gossip::Gossip, node::RowIdx};
+use crate::base::prefetch_index;
 use crate::base::rng::{Counter, scale};
 use crate::redis::registry::ProfileId;
 
@@ -19,6 +19,7 @@ pub(super) struct Candidates {
     /// The number of nodes.
     len: usize,
     /// For each turn, one bit per position: whether the node is taken. In [`ALL`], whether it may be mentioned at all.
+    /// Separate `BitSet`s would each cost a pointer to follow.
     turns: Vec<u64>,
     buckets: usize,
 }

@@ -240,7 +240,7 @@ impl Bus {
             Some(LinkTag::In(r)) => self.nodes.prefetch_row(r),
             _ => prefetch!(self.conf.hz, self.rng_ping),
         }
-        // Only PONGs arrive on outbound links, and they are not answered.
+        // Nearly all packets on outbound links are PONGs, which are not answered.
         if !matches!(link, Some(LinkTag::Out(_))) {
             self.nodes.candidates.prefetch(self.rng_gossip, 0);
         }

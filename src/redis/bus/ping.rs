@@ -214,8 +214,10 @@ impl Bus {
         let linked = row.link.is_some();
         let asks_for_more = self.manual.end != 0 && self.manual.replica == r && self.me().is_master();
         if linked && (!pinged && since(pong_received) > half || asks_for_more) {
-            // In a large cluster, several nodes become silent at once, so another ping usually follows.
-            self.nodes.candidates.prefetch(self.rng_gossip, 1);
+            if self.nodes.is_large() {
+                // Several nodes become silent at once, so another ping usually follows.
+                self.nodes.candidates.prefetch(self.rng_gossip, 1);
+            }
             self.send_ping(cx, host, r, kind::PING);
             return false;
         }

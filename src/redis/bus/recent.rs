@@ -89,7 +89,8 @@ impl RecentPongs {
     }
 
     /// Advances the times of listed nodes from gossip, up to the first entry that needs more than that: its profile is not
-    /// listed or has no time yet, or its time is outside the window or after `latest`. Returns the rest of the section, beginning with that entry.
+    /// listed or has no time yet, or its time is outside the window or after `latest`. Returns the rest of the section,
+    /// beginning with that entry.
     #[inline]
     pub fn advance<'a>(&mut self, mut section: &'a [Gossip], latest: u32) -> &'a [Gossip] {
         let (base, last, codes) =

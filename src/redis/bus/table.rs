@@ -183,9 +183,9 @@ impl NodeTable {
         }
         self.earliest_sign = others.map_or(u64::MAX, |second| u64::from(second) * 1000);
         let mut rows = self.irregular.to_vec();
-        rows.iter()
-            .filter(|&&r| !self.has_unlinked() || !self.unlinked.has(r))
-            .for_each(|&r| self.prefetch(r));
+        // The first test saves loading an empty set. The rows load while they are sorted.
+        let is_linked = |r: &&RowIdx| !self.has_unlinked() || !self.unlinked.has(**r);
+        rows.iter().filter(is_linked).for_each(|&r| self.prefetch(r));
         self.dict.sort(&mut rows);
         rows.retain(|&r| {
             let heartbeat = self.heartbeat(r);
@@ -487,6 +487,7 @@ impl Bus {
     pub fn master_of(&self, row: &Row) -> NodeId {
         self.master_row(row).map_or(NodeId::NONE, |master| master.id)
     }
+    /// Returns the row of a replica's master, if it is known.
     pub(crate) fn master_row(&self, row: &Row) -> Option<&Row> {
         (row.is(flag::SLAVE) && row.slaveof != NO_ROW).then(|| self.row(row.slaveof))
     }

@@ -148,9 +148,10 @@ pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
 /// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config epochs begin at 1.
 pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
     let plan = w.plan.clone();
-    let forming = w.node_hosts().zip(&plan.nodes).filter(|(_, node)| node.start.is_by_itself());
+    let hosts: Vec<HostId> = w.node_hosts().filter(|h| plan.nodes[h.index()].start.is_by_itself()).collect();
     let mut nodes = Vec::new();
-    for (node_layout, (host, node)) in layout.iter().zip(forming) {
+    for (node_layout, &host) in layout.iter().zip(&hosts) {
+        let node = &plan.nodes[host.index()];
         let id = w.names.node(NodeName::random(&mut Rng::named(w.key, &format!("{} node id", node.name))));
         w.names.set_owner(id, host);
         let endpoint = Endpoint { ip: Some(node.ip), port: node.conf.port, cport: node.cport() };
@@ -169,8 +170,7 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
         nodes[i].master = layout[i].master.map_or(NodeId::NONE, |m| nodes[m as usize].id);
     }
     let image = Arc::new(NodesImage { current_epoch: nodes.len() as u64, nodes, ..NodesImage::default() });
-    for (i, node) in image.nodes.iter().enumerate() {
-        let host = w.names.owner(node.id).expect("set above");
+    for (i, &host) in hosts.iter().enumerate().take(layout.len()) {
         w.hosts[host].disk.nodes_conf = Some(NodesFile::Shared(image.clone(), i));
     }
 }

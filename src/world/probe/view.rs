@@ -363,10 +363,14 @@ impl World {
             };
             (owner, state)
         });
-        let buses =
-            || self.node_hosts().filter(|&h| self.process(h) == Process::Up).filter_map(|h| self.bus(h));
-        let (up, failing) = (buses().count(), buses().filter(|bus| !bus.state_ok).count());
-        let epoch = buses().map(|bus| bus.current_epoch).max().unwrap_or(0);
+        let (mut up, mut failing, mut epoch) = (0, 0, 0);
+        for h in self.node_hosts() {
+            if let Some(bus) = self.bus(h).filter(|_| self.process(h) == Process::Up) {
+                up += 1;
+                failing += u32::from(!bus.state_ok);
+                epoch = epoch.max(bus.current_epoch);
+            }
+        }
         let ok = failing == 0 && up > 0;
         let not_ok = match up {
             0 => localized("no node is running", "没有节点在运行").get(lang).to_string(),
