@@ -79,7 +79,7 @@ impl std::fmt::Debug for Rng {
 pub struct Counter(u64);
 
 /// The increment of SplitMix64: the fractional part of the golden ratio.
-pub(crate) const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
+const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
 
 impl Counter {
     /// A placeholder for a stream that is not used.

@@ -5,7 +5,7 @@ use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waitin
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
 use crate::base::{Dur, SimTime, address};
-use crate::redis::{Addr, Input, Message, access::is_loopback_only, pubsub::published};
+use crate::redis::{Addr, Input, Message, access::is_loopback_only, bus::links::LinkTag, pubsub::published};
 use crate::trace::{ConnId, FactId, HostId};
 
 impl World {
@@ -21,18 +21,18 @@ impl World {
             self.hold(host, time);
         }
         // The process may be down, but its machine is still at that address.
-        let found = self.listeners.get(addr).or_else(|| self.machines.get(addr));
+        let found = self.listeners.get(&addr.number()).or_else(|| self.machines.get(&addr.number())).copied();
         let (server, bus) = found.unwrap_or((host, false));
-        let is_grouped = bus && self.is_large && self.is_sure_to_refuse(server, host);
-        if is_grouped && self.join_refusals(id, server, tag) {
+        let is_link =
+            || self.hosts[host].bus().is_some() && matches!(LinkTag::unpack(tag), Some(LinkTag::Out(_)));
+        if bus && self.is_large && self.is_sure_to_refuse(server, host) && is_link() {
+            self.refusals.push((id, tag));
             return self.net.skip(id);
         }
         let zones_differ = self.hosts[host].place.zone != self.hosts[server].place.zone;
         let real = matches!(self.hosts[host].program, Some(Program::Outside(_)));
         self.net.open(id, Attempt { client: host, server, bus, zones_differ, real, tag, at });
-        if is_grouped && self.refusing.is_none() {
-            self.begin_refusals(id);
-        } else if found.is_some() {
+        if found.is_some() {
             self.send_syn(id, at);
         } else if address::name(addr.ip).is_some()
             || self.hosts.iter().any(|h| h.ip == addr.ip && h.power != Power::Off)
@@ -114,16 +114,11 @@ impl World {
     }
 
     pub(super) fn refused(&mut self, id: ConnId, generation: u16, error: &'static str) {
-        let current = self.net.current(id, generation);
-        let failure = |tag| Input::ConnectFailed { conn: id, tag, error };
-        let awaited = current.filter(|c| c.open(CLIENT)).map(|c| (c.hosts[CLIENT], failure(c.tags[CLIENT])));
-        if current.is_some() {
-            self.release(id);
-        }
-        if let Some(group) = self.refusals.remove(&(id, generation)) {
-            self.refuse_group(group, awaited.map(|(_, input)| input), error);
-        } else if let Some((host, input)) = awaited {
-            self.input(host, input, FactId::NONE);
+        let Some(c) = self.net.current(id, generation) else { return };
+        let (host, tag, is_awaited) = (c.hosts[CLIENT], c.tags[CLIENT], c.open(CLIENT));
+        self.release(id);
+        if is_awaited {
+            self.input(host, Input::ConnectFailed { conn: id, tag, error }, FactId::NONE);
         }
     }
 

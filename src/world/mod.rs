@@ -28,7 +28,6 @@
 //! ```
 
 mod act;
-mod addresses;
 mod external;
 pub mod host;
 mod inbox;
@@ -56,12 +55,14 @@ use crate::redis::tools::clients::{Client, ClientSpec, sentinel::SentinelClient,
 use crate::redis::{Addr, ConnIds, Disk, DiskWrite, Effect, File, Input, SparePackets, Timer};
 use crate::redis::{bus::LARGE_CLUSTER, registry::Registry};
 use crate::trace::{ConnId, Event, Fact, FactId, HostId, Level, Trace};
-use addresses::Addresses;
 use host::{Clock, Host, Power, Program};
 use net::Network;
 use plan::{Formation, Plan, Start};
 use queue::Queue;
-use refusals::Refusals;
+
+/// The host at each [address](Addr::number), and whether the address is its cluster bus port. Every node tries to reconnect to each stopped node
+/// ten times a second, so lookups must be fast. The order of the map is never used.
+type Addresses = rustc_hash::FxHashMap<u64, (HostId, bool)>;
 
 /// An event in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,7 +117,7 @@ pub struct World {
     /// The host whose cron event is being handled, or `u32::MAX` during other events.
     ticking: HostId,
     queue: Queue,
-    /// The host listening on each address, and whether it is that host's cluster bus port.
+    /// The addresses on which a process is listening.
     listeners: Addresses,
     /// Like `listeners`, but covers every address in the plan, whether or not its process is running.
     machines: Arc<Addresses>,
@@ -137,10 +138,8 @@ pub struct World {
     spare_packets: SparePackets,
     /// Whether the deployment has at least [`LARGE_CLUSTER`] nodes.
     is_large: bool,
-    /// The bus links of the current turn that will be refused together.
-    refusing: Option<Refusals>,
-    /// The groups of refusals that are on their way, keyed by the one that has an event.
-    refusals: BTreeMap<(ConnId, u16), Refusals>,
+    /// The bus links of the current turn that will be refused, with their tags.
+    refusals: Vec<(ConnId, u32)>,
     /// Sequence number of the current write. On an outgoing bus link, all messages of a write share a TCP segment.
     write: u32,
     /// Allocates ids for new connections.
@@ -196,8 +195,7 @@ impl World {
             outbox: Vec::new(),
             spare_packets: SparePackets::new(),
             is_large: plan.nodes.len() >= LARGE_CLUSTER,
-            refusing: None,
-            refusals: BTreeMap::new(),
+            refusals: Vec::new(),
             write: 0,
             conns: ConnIds::default(),
             replies: Vec::new(),
@@ -500,10 +498,7 @@ fn machines(plan: &Plan) -> Addresses {
     let mut out = Addresses::default();
     let mut add = |i: usize, port| {
         let node = &plan.nodes[i];
-        let addr = Addr { ip: node.ip, port };
-        if out.get(addr).is_none() {
-            out.insert(addr, (HostId(i as u32), port != node.conf.port));
-        }
+        out.entry(Addr { ip: node.ip, port }.number()).or_insert((HostId(i as u32), port != node.conf.port));
     };
     (0..plan.nodes.len()).for_each(|i| add(i, plan.nodes[i].conf.port));
     // On the same machine, one node's bus port can clash with another's client port. The client port takes precedence.
@@ -584,7 +579,7 @@ mod tests {
             NodeSpec::new(format!("n{port}"), conf)
         };
         let all = machines(&Plan::new("t", vec![node(20000, true), node(30000, true), node(21000, false)]));
-        let at = |port| all.get(Addr { ip: Ipv4Addr::LOCALHOST, port });
+        let at = |port| all.get(&Addr { ip: Ipv4Addr::LOCALHOST, port }.number()).copied();
         assert_eq!(at(30000), Some((HostId(1), false)));
         assert_eq!(at(40000), Some((HostId(1), true)));
         assert_eq!(at(31000), None, "only cluster nodes have a bus port");

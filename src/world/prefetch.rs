@@ -4,44 +4,71 @@
 //! An event's data is found by following pointers: from its connection to a host, its server, and that server's tables. To
 //! avoid waiting for any of them, one more pointer is followed each time the event moves up in the queue.
 
-use super::{Ev, World, host::Host};
+use super::{Ev, World, host::Host, inbox::Inbox, net::CLIENT, net::Network};
 use crate::base::{prefetch, prefetch_all};
-use crate::redis::{Message, bus::packet::Packet, server::Server};
+use crate::redis::{Input, Message, bus::packet::Packet, server::Server};
 
 impl World {
     #[inline(never)]
     pub(super) fn prefetch_events(&mut self) {
         let Some([fifth, fourth, third, second, first]) = self.queue.upcoming() else { return };
-        if let Ev::Deliver { conn, .. } | Ev::SynAck { conn, .. } = fifth {
+        if let Ev::Deliver { conn, .. } | Ev::Syn { conn, .. } | Ev::SynAck { conn, .. } = fifth {
             self.net.prefetch(conn);
         }
         if let Some((host, packet, _)) = self.receiver(fourth) {
             prefetch!(*host, host.cron.runs, host.inbox, host.boots);
-            packet.into_iter().for_each(|packet| prefetch!(*packet, packet.kind));
+            packet.into_iter().for_each(prefetch_packet);
         }
-        if let Some((host, ..)) = self.receiver(third) {
+        if let Some((host, packet, _)) = self.receiver(third) {
+            packet.into_iter().for_each(prefetch_section);
             host.server().into_iter().for_each(Server::prefetch);
         }
-        if let Some((host, _, tag)) = self.receiver(second) {
-            host.bus().into_iter().for_each(|bus| bus.prefetch_tables(tag));
+        if let Some((host, packet, tag)) = self.receiver(second) {
+            host.bus().into_iter().for_each(|bus| bus.prefetch_tables(tag, packet));
         }
         if let Some((host, Some(packet), tag)) = self.receiver(first) {
-            host.bus().into_iter().for_each(|bus| bus.prefetch_masters(tag));
-            prefetch_all(packet.gossip());
+            host.bus().into_iter().for_each(|bus| bus.prefetch_rest(tag, packet));
         }
     }
 
-    /// Returns the host that runs its cron or receives a packet, the packet, and the tag of its link or else 0.
+    /// Returns the host that runs its cron, is connected or receives a packet, the packet, and the tag of its link or else 0.
     #[inline(always)]
     fn receiver(&self, ev: Ev) -> Option<(&Host, Option<&Packet>, u32)> {
-        match ev {
-            Ev::Cron { host, .. } => Some((&self.hosts[host], None, 0)),
+        let (conn, to, packet) = match ev {
+            Ev::Cron { host, .. } => return Some((&self.hosts[host], None, 0)),
+            Ev::SynAck { conn, .. } => (conn, CLIENT, None),
             Ev::Deliver { conn, side, flight, .. } => {
-                let (conn, to) = (self.net.conn(conn), usize::from(side == 0));
                 let Message::Bus(packet) = &self.net.flight(flight).message else { return None };
-                Some((self.hosts.get(conn.hosts[to])?, Some(packet), conn.tags[to]))
+                (conn, usize::from(side == 0), Some(&**packet))
             }
-            _ => None,
-        }
+            _ => return None,
+        };
+        let conn = self.net.conn(conn);
+        Some((self.hosts.get(conn.hosts[to])?, packet, conn.tags[to]))
+    }
+}
+
+/// Does the same for the next two packets that a process reads from its inbox.
+#[inline]
+pub(super) fn prefetch_inbox(inbox: &Inbox, net: &Network) {
+    if let Some((Input::Message { conn, message: Message::Bus(packet), .. }, _)) = inbox.get(1) {
+        net.prefetch(*conn);
+        prefetch_packet(packet);
+    }
+    if let Some((Input::Message { message: Message::Bus(packet), .. }, _)) = inbox.front() {
+        prefetch_section(packet);
+    }
+}
+
+#[inline(always)]
+fn prefetch_packet(packet: &Packet) {
+    prefetch!(*packet, packet.body, packet.kind);
+}
+
+#[inline(always)]
+fn prefetch_section(packet: &Packet) {
+    if let Some(section) = packet.gossip() {
+        prefetch_all(&section.blocks);
+        prefetch_all(&section.entries);
     }
 }

@@ -52,16 +52,17 @@ impl World {
                     let mut sentinel = Sentinel::boot(&mut cx, conf, watched, &disk, h.pid);
                     sentinel.access = spec.access.clone();
                     h.program = Some(Program::Sentinel(Box::new(sentinel)));
-                    self.listeners.insert(spec.addr(), (host, false));
+                    self.listeners.insert(spec.addr().number(), (host, false));
                 } else {
                     let mut server = Server::boot(&mut cx, conf, &disk, h.pid);
                     server.sessions.access = spec.access.clone();
                     if self.copies.is_some() {
                         server.persist.aof.keep_commands();
                     }
-                    self.listeners.insert(spec.addr(), (host, false));
+                    self.listeners.insert(spec.addr().number(), (host, false));
                     if server.cluster_enabled {
-                        self.listeners.insert(Addr { ip: spec.ip, port: spec.cport() }, (host, true));
+                        self.listeners
+                            .insert(Addr { ip: spec.ip, port: spec.cport() }.number(), (host, true));
                     }
                     h.program = Some(Program::Server(Box::new(server)));
                 }
@@ -120,7 +121,7 @@ impl World {
         self.names.set_lost(host, true);
         self.operator_conns.remove(&host);
         self.asked.retain(|(of, ..)| *of != host);
-        self.listeners.remove(host);
+        self.listeners.retain(|_, &mut (at, _)| at != host);
     }
 
     #[cold]

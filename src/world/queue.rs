@@ -126,6 +126,7 @@ impl Queue {
     }
 
     /// Returns the next `N` events without removing them, the earliest last. `None` if there are fewer.
+    #[inline(always)]
     pub(super) fn upcoming<const N: usize>(&mut self) -> Option<[Ev; N]> {
         while let Some(&item) = self.heap.peek()
             && self.soon.last_chunk::<N>().is_none_or(|next| item.key() < next[0].key())
@@ -133,7 +134,10 @@ impl Queue {
             self.pop_heap();
             self.insert(item);
         }
-        Some(self.soon.last_chunk()?.map(|item| item.ev))
+        // `map` would not be inlined.
+        let (items, mut events) = (self.soon.last_chunk::<N>()?, [Ev::Watch; N]);
+        (0..N).for_each(|i| events[i] = items[i].ev);
+        Some(events)
     }
 
     /// Calls `f` with every event, in no particular order. `f` cannot change the times of events.

@@ -1,25 +1,13 @@
-//! Refuses the bus links that a node of a [large cluster](crate::redis::bus::LARGE_CLUSTER) opens in one turn with one event.
+//! Refuses the bus links that a node of a [large cluster](crate::redis::bus::LARGE_CLUSTER) opens to stopped nodes, without events.
 //!
-//! Every node tries to reconnect to each stopped node ten times a second. A real server reads these refusals in one turn, too,
-//! because opening hundreds of connections takes longer than a round trip.
+//! Every node tries to reconnect to each stopped node ten times a second. Such a link lasts for one round trip, and all that
+//! remains of it is a ping that the cron sent on it, and a wake-up that delays the next cron run.
 
-use super::host::Power;
-use super::net::{CLIENT, SERVER};
-use super::turn::First;
-use super::{Ev, World};
-use crate::base::SimTime;
-use crate::redis::Input;
-use crate::trace::{ConnId, FactId, HostId};
-
-/// Connection attempts of one client that are refused together.
-#[derive(Clone, Debug)]
-pub struct Refusals {
-    client: HostId,
-    /// The first attempt and its generation. Only this one exists in the network, where it determines the round trip.
-    first: (ConnId, u16),
-    /// The other attempts and their tags. Anything sent on them is dropped at once.
-    others: Vec<(ConnId, u32)>,
-}
+use super::host::{Power, Program};
+use super::{World, turn::context};
+use crate::base::{Dur, SimTime};
+use crate::redis::bus::links::LinkTag;
+use crate::trace::HostId;
 
 impl World {
     /// Returns whether `server` has no process, and nothing delays a SYN from `client` or the answer to it.
@@ -30,53 +18,24 @@ impl World {
             && !self.net.is_disturbed(server, client)
     }
 
-    /// Begins the current turn's group with an attempt that has been opened.
-    pub(super) fn begin_refusals(&mut self, id: ConnId) {
-        let c = self.net.conn(id);
-        self.refusing =
-            Some(Refusals { client: c.hosts[CLIENT], first: (id, c.generation), others: Vec::new() });
-    }
-
-    /// Adds an attempt to the current turn's group, if there is one with the same round trip. Returns true if it did.
-    #[inline]
-    pub(super) fn join_refusals(&mut self, id: ConnId, server: HostId, tag: u32) -> bool {
-        let Some(group) = &mut self.refusing else { return false };
-        let (model, zone) = (&self.net.model, |host: HostId| &self.hosts[host].place.zone);
-        let joins = model.latency.p50() == model.latency_zones.p50()
-            || zone(server) == zone(self.net.conn(group.first.0).hosts[SERVER]);
-        if joins {
-            group.others.push((id, tag));
-        }
-        joins
-    }
-
-    /// Schedules the current turn's group a round trip after `at`.
-    #[cold]
-    pub(super) fn schedule_refusals(&mut self, at: SimTime) {
-        let Some(group) = self.refusing.take() else { return };
-        let (conn, generation) = group.first;
-        let rtt = self.net.latency(conn, CLIENT, 60, at) + self.net.latency(conn, SERVER, 60, at);
-        self.queue.push(at + rtt, Ev::Refused { conn, generation });
-        if !group.others.is_empty() {
-            self.refusals.insert(group.first, group);
-        }
-    }
-
-    /// Passes a group's refusals to its client. `first` is `None` if the client has given up on the first attempt.
+    /// Refuses the links in `refusals`, which the host opened in a turn that ended at `end`.
     ///
     /// redis: clusterLinkConnectHandler, the error branch @7.0.15
-    /// deviates: in a large cluster, the links that one turn opens to stopped nodes are refused after a common round trip.
-    pub(super) fn refuse_group(&mut self, group: Refusals, first: Option<Input>, error: &'static str) {
-        let Refusals { client, others, .. } = group;
-        self.conns.free.extend(others.iter().map(|&(id, _)| id));
-        let Some(bus) = self.hosts[client].bus() else { return };
-        others.iter().for_each(|&(_, tag)| bus.prefetch_link(tag));
-        let others = others.iter().map(|&(conn, tag)| Input::ConnectFailed { conn, tag, error });
-        let inputs = first.into_iter().chain(others);
-        if self.hosts[client].takes(None, self.now) {
-            self.turn(client, First::Inputs(inputs.collect()));
-        } else {
-            inputs.for_each(|input| self.input(client, input, FactId::NONE));
+    /// deviates: in a large cluster, links to stopped nodes are refused at the end of the turn, not after a round trip.
+    #[inline(never)]
+    pub(super) fn refuse_links(&mut self, host: HostId, end: SimTime) {
+        let (h, latency) = (&mut self.hosts[host], &self.net.model.latency);
+        // The event loop sleeps for whole milliseconds, so only the rest of the round trip delays the cron.
+        let round_trip = latency.draw(&mut h.rng) + latency.draw(&mut h.rng);
+        h.last_poll = h.last_poll.max(end + Dur(round_trip.0 % 1000));
+        let mut cx = context!(self, host, h);
+        for (conn, tag) in self.refusals.drain(..) {
+            cx.conns.free.push(conn);
+            if let (Some(Program::Server(server)), Some(LinkTag::Out(r))) =
+                (&mut h.program, LinkTag::unpack(tag))
+            {
+                server.bus.iter_mut().for_each(|bus| bus.link_failed(&mut cx, r, conn));
+            }
         }
     }
 }
@@ -86,7 +45,6 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::base::Dur;
     use crate::params::Config;
     use crate::trace::{Fact, Level};
     use crate::world::plan::{Action, Formation, NodeSpec, Plan, Start};
@@ -110,8 +68,8 @@ mod tests {
     }
 
     #[test]
-    fn grouped_refusals_take_fewer_events_and_lead_to_the_same_recovery() {
-        let [(few, grouped), (many, single)] = [true, false].map(|is_large| {
+    fn immediate_refusals_take_fewer_events_and_lead_to_the_same_recovery() {
+        let [(few, immediate), (many, single)] = [true, false].map(|is_large| {
             let mut w = after_kills(is_large);
             let (events, ids) = (w.dispatched(), w.conns.next);
             w.run_for(Dur::secs(15));
@@ -128,7 +86,7 @@ mod tests {
             assert_eq!(buses.flat_map(|bus| bus.in_order()).filter(|row| row.link_up).count(), 12 * 11);
             figures
         });
-        assert!(grouped.abs_diff(single) < single / 50, "{grouped} refusals instead of {single}");
+        assert!(immediate.abs_diff(single) < single / 50, "{immediate} refusals instead of {single}");
         assert!(few + single as u64 * 3 / 2 < many, "{few} events instead of {many}");
     }
 }

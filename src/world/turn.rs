@@ -5,7 +5,7 @@
 use super::host::{Power, Program};
 use super::inbox::{Inbox, conn_of, next_input, sort_by_read};
 use super::net::{self, Flight, Network};
-use super::{Ev, World, queue::Queue};
+use super::{Ev, World, prefetch::prefetch_inbox, queue::Queue};
 use crate::base::{Dur, SimTime};
 use crate::redis::{Cx, DiskWrite, Effect, Input, Message, Timer};
 use crate::trace::{ConnId, Fact, FactId, HostId};
@@ -22,8 +22,6 @@ pub enum First {
         flight: Flight,
     },
     Input(Input, FactId),
-    /// Inputs without a cause that arrive together.
-    Inputs(Vec<Input>),
 }
 
 /// Builds the [`Cx`] for a host's program. This is a macro because it borrows only some fields of the world.
@@ -190,7 +188,6 @@ impl World {
                 read(&mut self.net, &mut self.queue, &input, host, now);
                 program.handle(&mut cx, input);
             }
-            First::Inputs(inputs) => inputs.into_iter().for_each(|input| program.handle(&mut cx, input)),
         }
         let has_waiting = reads && !h.inbox.is_empty();
         let ended =
@@ -284,8 +281,8 @@ impl World {
         while let Some(placeholder) = self.outbox.pop() {
             std::mem::forget(placeholder);
         }
-        if self.refusing.is_some() {
-            self.schedule_refusals(leave);
+        if !self.refusals.is_empty() {
+            self.refuse_links(host, leave);
         }
         if let Some(code) = exit {
             self.hosts[host].exiting = Some(code);
@@ -481,6 +478,7 @@ fn read_all(
     let mut rounds = sort_by_read(inbox, cx.rules.replication.reuses_buffer);
     let mut ended = Vec::new();
     while let Some((mut input, cause)) = next_input(inbox, program.waits_for()) {
+        prefetch_inbox(inbox, net);
         cx.cause = cause;
         if let Input::Closed { conn, .. } = input {
             ended.push(conn);

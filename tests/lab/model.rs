@@ -8,7 +8,7 @@ use slotscope::lab::experiment::{Experiment, FORMAT, Identity};
 use slotscope::lab::provenance::MODEL;
 use slotscope::scenario;
 
-/// Scenarios that together cover most of the model, some of them with another version.
+/// Scenarios that together cover most of the model, some of them with other settings. The last is a large cluster.
 const SCENARIOS: &[&str] = &[
     "cluster/chapter-cluster",
     "cluster/majority-lost",
@@ -22,6 +22,7 @@ const SCENARIOS: &[&str] = &[
     "sentinel/chapter-sentinel",
     "sentinel/client-libraries",
     "regressions/needless-takeover",
+    "benches/two-hundred-nodes.toml cluster.form=nodes.conf",
 ];
 
 /// Returns a checksum of the scenario's first trial.

@@ -95,16 +95,16 @@ impl Dict {
     pub fn rows(&self) -> &[RowIdx] {
         &self.order
     }
-    /// Iterates over the rows of each bucket that is not empty.
-    pub fn buckets(&self) -> impl Iterator<Item = &[RowIdx]> {
-        self.order.chunk_by(|&a, &b| self.bucket(a) == self.bucket(b))
+    /// Returns the number of nodes in a row's bucket.
+    pub fn sharing(&self, row: RowIdx) -> u8 {
+        self.sharing[usize::from(row)]
     }
     /// Sorts distinct rows into iteration order.
     pub fn sort(&self, rows: &mut [RowIdx]) {
         if rows.len() < 32 {
             return rows.sort_unstable_by_key(|&r| self.positions[usize::from(r)]);
         }
-        // A bitmap of positions sorts in linear time. With hundreds of nodes down, every cron run sorts them twice.
+        // A bitmap of positions sorts in linear time. With hundreds of nodes down, every cron run may sort them.
         let mut positions = BitSet::default();
         positions.grow(self.order.len());
         for &r in &*rows {
@@ -172,7 +172,7 @@ mod tests {
         (0..8).for_each(|r| dict.add(r, NodeName::random(&mut rng)));
         dict.remove(4);
         let mut hits = [0u32; 8];
-        let used = dict.buckets().count() as u32;
+        let used = dict.order.chunk_by(|&a, &b| dict.bucket(a) == dict.bucket(b)).count() as u32;
         (0..60_000).map(|_| dict.pick(rng.u32())).for_each(|(r, hit)| hits[usize::from(r)] += u32::from(hit));
         let all: u32 = hits.iter().sum();
         for (&got, &sharing) in hits.iter().zip(&dict.sharing) {

@@ -1,7 +1,6 @@
 //! Failure reports: which nodes say that a node is failing, and when they last said so.
 
 use super::node::RowIdx;
-use crate::{base::prefetch_all, trace::NodeId};
 
 /// All failure reports known to one node.
 ///
@@ -13,11 +12,8 @@ pub struct Reports {
     places: Vec<u16>,
     suspects: Vec<Suspect>,
     free: Vec<u16>,
-    /// Sorted by id.
-    reporters: Vec<Reporter>,
-    /// Index of the last reporter that was looked up. The next look-up usually needs the same one, because all reports in a
-    /// packet come from one node.
-    last: usize,
+    /// For each row, when that node last reported each suspect, in ms after `since`, or `NEVER`.
+    pub(super) reporters: Vec<Vec<u32>>,
     /// The base time, in ms, that the timestamps in `reporters` are relative to.
     since: u64,
 }
@@ -29,13 +25,6 @@ struct Suspect {
     reports: u32,
     /// A lower bound on the timestamps of all reports about this node, in ms.
     oldest: u64,
-}
-
-#[derive(Clone, Debug)]
-struct Reporter {
-    by: NodeId,
-    /// When this reporter last reported each suspect, in ms after `since`, or `NEVER`.
-    at: Vec<u32>,
 }
 
 const NEVER: u32 = 0;
@@ -58,16 +47,19 @@ impl Reports {
 
     /// Adds or renews a report. Returns true if it is new.
     #[inline]
-    pub fn add(&mut self, about: RowIdx, by: NodeId, at: u64) -> bool {
+    pub fn add(&mut self, about: RowIdx, by: RowIdx, at: u64) -> bool {
         let place = self.place(about).unwrap_or_else(|| self.add_suspect(about, at));
         let ms = self.within_reach(at);
-        let reporter = self.reporter(by);
-        if reporter.at.len() <= place {
-            // A node that reports one suspect usually reports most of the others, too.
-            reporter.at.reserve_exact(padded_len(place) - reporter.at.len());
-            reporter.at.resize(padded_len(place), NEVER);
+        if self.reporters.len() <= usize::from(by) {
+            self.reporters.resize(usize::from(by) + 1, Vec::new());
         }
-        let before = std::mem::replace(&mut reporter.at[place], ms);
+        let times = &mut self.reporters[usize::from(by)];
+        if times.len() <= place {
+            // A node that reports one suspect usually reports most of the others, too.
+            times.reserve_exact(padded_len(place) - times.len());
+            times.resize(padded_len(place), NEVER);
+        }
+        let before = std::mem::replace(&mut times[place], ms);
         if before == NEVER || before > ms {
             let suspect = &mut self.suspects[place];
             (suspect.reports, suspect.oldest) =
@@ -77,9 +69,9 @@ impl Reports {
     }
 
     /// Removes a report. Returns true if there was one.
-    pub fn remove(&mut self, about: RowIdx, by: NodeId) -> bool {
+    pub fn remove(&mut self, about: RowIdx, by: RowIdx) -> bool {
         let Some(place) = self.place(about) else { return false };
-        let found = self.find(by).ok().and_then(|i| self.reporters[i].at.get_mut(place));
+        let found = self.reporters.get_mut(usize::from(by)).and_then(|times| times.get_mut(place));
         let had = found.is_some_and(|at| std::mem::replace(at, NEVER) != NEVER);
         if had {
             self.subtract(place, 1);
@@ -110,15 +102,10 @@ impl Reports {
         }
     }
 
-    /// Returns all known reporters, including those whose reports have all been removed.
-    pub fn reporters(&self) -> impl Iterator<Item = NodeId> {
-        self.reporters.iter().map(|r| r.by)
-    }
-
     fn retain_at(&mut self, place: usize, mut keep: impl FnMut(u32) -> bool) {
         let mut lost = 0;
-        for reporter in &mut self.reporters {
-            if let Some(at) = reporter.at.get_mut(place).filter(|at| **at != NEVER)
+        for times in &mut self.reporters {
+            if let Some(at) = times.get_mut(place).filter(|at| **at != NEVER)
                 && !keep(*at)
             {
                 *at = NEVER;
@@ -139,10 +126,9 @@ impl Reports {
     }
 
     /// Drops all reports that the node `by` sent.
-    pub fn forget_reporter(&mut self, by: NodeId) {
-        let Ok(i) = self.find(by) else { return };
-        let gone = self.reporters.remove(i);
-        for (place, _) in gone.at.iter().enumerate().filter(|&(_, &at)| at != NEVER) {
+    pub fn forget_reporter(&mut self, by: RowIdx) {
+        let gone = self.reporters.get_mut(usize::from(by)).map(std::mem::take).unwrap_or_default();
+        for (place, _) in gone.iter().enumerate().filter(|&(_, &at)| at != NEVER) {
             self.subtract(place, 1);
         }
     }
@@ -168,29 +154,12 @@ impl Reports {
         place
     }
 
-    /// Binary-searches for a reporter. Returns `Ok` with its index, or `Err` with the insertion point.
-    fn find(&self, by: NodeId) -> Result<usize, usize> {
-        self.reporters.binary_search_by_key(&by, |r| r.by)
-    }
-
-    #[inline]
-    fn reporter(&mut self, by: NodeId) -> &mut Reporter {
-        if self.reporters.get(self.last).is_none_or(|r| r.by != by) {
-            self.last = self.find(by).unwrap_or_else(|i| {
-                self.reporters.insert(i, Reporter { by, at: Vec::new() });
-                i
-            });
-            prefetch_all(&self.reporters[self.last].at);
-        }
-        &mut self.reporters[self.last]
-    }
-
     /// Converts a time in ms to a 32-bit offset from `since`. If it does not fit, rebases `since` and all stored offsets,
     /// clamping them as needed.
     fn within_reach(&mut self, at: u64) -> u32 {
         if at <= self.since || at - self.since > u64::from(u32::MAX) {
             let since = at.saturating_sub(Reports::REACH_MS);
-            for at in self.reporters.iter_mut().flat_map(|r| &mut r.at).filter(|at| **at != NEVER) {
+            for at in self.reporters.iter_mut().flatten().filter(|at| **at != NEVER) {
                 let ms = (self.since + u64::from(*at)).saturating_sub(since);
                 *at = ms.clamp(1, u32::MAX.into()) as u32;
             }
@@ -212,7 +181,7 @@ mod tests {
     #[test]
     fn counts_reports_until_they_expire_or_are_removed() {
         let mut all = Reports::default();
-        let (a, b, c) = (NodeId(7), NodeId(9), NodeId(8));
+        let (a, b, c) = (7, 9, 8);
         assert!(all.add(3, a, 10_000) && all.add(3, b, 12_000) && all.add(4, b, 12_000));
         assert!(!all.add(3, a, 15_000), "a repeats its report");
         assert_eq!((all.about(3), all.about(4), all.about(5)), (2, 1, 0));
@@ -231,11 +200,11 @@ mod tests {
     #[test]
     fn survives_a_clock_that_is_set_by_months() {
         let (day, mut all) = (24 * 3_600_000, Reports::default());
-        all.add(1, NodeId(0), 150 * day);
-        all.add(1, NodeId(1), 30 * day);
+        all.add(1, 0, 150 * day);
+        all.add(1, 1, 30 * day);
         all.drop_before(1, 30 * day);
         assert_eq!(all.about(1), 2, "neither report has expired");
-        all.add(1, NodeId(2), 300 * day);
+        all.add(1, 2, 300 * day);
         all.drop_before(1, 299 * day);
         assert_eq!(all.about(1), 1, "only the new report is left");
     }

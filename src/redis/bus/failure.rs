@@ -68,7 +68,7 @@ impl Bus {
     }
 
     /// Adds or renews a failure report. Returns true if the reporter is new. redis: clusterNodeAddFailureReport @7.0.15
-    pub(super) fn add_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: NodeId) -> bool {
+    pub(super) fn add_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: RowIdx) -> bool {
         let mut now = cx.now.ms();
         if cx.rules.cluster.report_rounded {
             if self.nodes.is(r, flag::FAIL) {
@@ -80,7 +80,7 @@ impl Bus {
     }
 
     /// Removes a failure report. Returns true if there was one. redis: clusterNodeDelFailureReport @7.0.15
-    pub(super) fn remove_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: NodeId) -> bool {
+    pub(super) fn remove_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: RowIdx) -> bool {
         let had = self.nodes.reports.remove(r, by);
         if had {
             self.drop_old_reports(cx, r);

@@ -4,13 +4,16 @@
 
 use super::super::registry::{Profile, ProfileId, Registry};
 use super::super::{Cx, rules::ReportEnds};
-use super::node::{ME, RowIdx, flag};
-use super::{Bus, Host, LARGE_CLUSTER, table::NodeTable};
-use crate::base::rng::Counter;
+use super::node::{ME, Row, RowIdx, flag};
+use super::packet::{Body, Packet};
+use super::{Bus, Host, LARGE_CLUSTER, recent::Block, table::NodeTable};
+use crate::base::rng::{Counter, scale};
 use crate::trace::{Fact, Level, NodeId};
 
 /// Redis gives up on a section after this many draws per entry that it wants.
 const TRIES_PER_ENTRY: usize = 3;
+/// In 256ths, how likely these draws are to hit a bucket, for each percent of the nodes wanted. There are about 0.6 buckets per node.
+const ODDS_PER_PERCENT: u32 = 13;
 /// Nodes are drawn in rounds of at most this many. A round ends with a whole random number, so this affects the results.
 const ROUND: usize = 16;
 /// A gossiped PONG time more than this far in the future is ignored.
@@ -27,7 +30,24 @@ pub struct Gossip {
     pub pong_received: u32,
 }
 
+/// The gossip section of a packet.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Section {
+    pub entries: Vec<Gossip>,
+    /// In a large cluster, the entries about healthy nodes, with times that count from `base`.
+    pub(crate) blocks: Vec<Block>,
+    pub(super) base: u32,
+    /// The number of entries on the wire.
+    pub len: u32,
+}
+
 impl NodeTable {
+    /// Returns the number of entries that a section should have.
+    #[inline]
+    pub(super) fn wanted(&self) -> usize {
+        (self.len() * self.percent as usize / 100).max(3).min(self.len().saturating_sub(2))
+    }
+
     /// Fills `section` with different nodes, each drawn at random. Returns the number of entries, which have no times yet.
     #[inline(never)] // its loop needs all the registers
     fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
@@ -63,13 +83,39 @@ impl NodeTable {
         filled
     }
 
-    /// Returns a function that makes the entry about a node.
+    /// Like [`NodeTable::draw`], but takes consecutive nodes from a random position on.
+    fn take_consecutive(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
+        let (before, after) = self.order().split_at(scale(rng.u32(), self.len()));
+        let rows = after.iter().chain(before).filter(|&&r| Some(r) != skipped && !self.ineligible.has(r));
+        section.iter_mut().zip(rows).map(|(g, &r)| g.about = self.profiles[usize::from(r)]).count()
+    }
+
+    /// Fills a section in a large cluster.
+    #[inline(never)]
+    fn sample(&mut self, names: &Registry, rng: &mut Counter, skipped: Option<RowIdx>, s: &mut Section) {
+        if !std::mem::replace(&mut self.has_odds, true) {
+            (0..self.profiles.len()).for_each(|r| self.update_odds(r as RowIdx));
+        }
+        skipped.into_iter().for_each(|r| self.sampler.set(self.profiles[usize::from(r)], 0));
+        s.entries.clear();
+        s.base = self.recent.base;
+        s.len = self.sampler.pick(rng, self.wanted(), |block, picked| {
+            let entry = |about| Gossip { about, pong_received: self.unlisted_time(names, about) };
+            s.blocks.push(self.recent.tell(block, picked, |node| s.entries.push(entry(node))));
+        });
+        skipped.into_iter().for_each(|r| self.update_odds(r));
+    }
+
+    /// Gives a node its [odds](super::sampler). All blocks together then yield about as many nodes as all of Redis's draws.
     #[inline]
-    fn entries(&self, names: &Registry) -> impl Fn(ProfileId) -> Gossip {
-        let listed = self.recent.lookup();
-        move |about| Gossip {
-            about,
-            pong_received: listed(about).unwrap_or_else(|| self.unlisted_time(names, about)),
+    pub(super) fn update_odds(&mut self, r: RowIdx) {
+        let profile = self.profiles[usize::from(r)];
+        if self.has_odds && profile != ProfileId::NONE {
+            // A section of more than half the nodes takes nearly all that it finds, whatever their buckets.
+            let sharing =
+                if self.is_consecutive || self.percent > 50 { 1 } else { self.dict.sharing(r).max(1) };
+            let odds = (self.percent * ODDS_PER_PERCENT).min(255) as u8 / sharing;
+            self.sampler.set(profile, if self.ineligible.has(r) { 0 } else { odds });
         }
     }
 
@@ -87,46 +133,40 @@ impl Bus {
     /// three), followed by the PFAIL nodes.
     ///
     /// redis: the gossip part of clusterSendPing, clusterSetGossipEntry @7.0.15
-    /// deviates: in a large cluster, the buckets are consecutive instead of independent.
+    /// deviates: in a large cluster, the entries are about a random third of the nodes, and their number is right on average.
     #[inline(always)] // on the hot path, with a single caller
-    pub(super) fn fill_gossip(
-        &mut self,
-        cx: &mut Cx<'_>,
-        receiver: Option<RowIdx>,
-        section: &mut Vec<Gossip>,
-    ) {
+    pub(super) fn fill_gossip(&mut self, cx: &mut Cx<'_>, receiver: Option<RowIdx>, section: &mut Section) {
         let (rules, nodes, rng) = (&cx.rules.cluster, &mut self.nodes, &mut self.rng_gossip);
         if !nodes.changed.is_empty() {
             nodes.intern_profiles(cx.names);
         }
-        let percent = self.gossip_percent.unwrap_or(rules.gossip_percent) as usize;
-        let wanted = (nodes.len() * percent / 100).max(3).min(nodes.len().saturating_sub(2));
         let skipped = receiver.filter(|_| !rules.gossips_about_receiver);
-        // A reused packet usually has the right length already.
-        if section.len() != wanted {
-            section.resize(wanted, Gossip::default());
-        }
-        if rules.gossip_consecutive || nodes.is_large() {
-            if nodes.candidates.is_empty() {
-                nodes.list_candidates();
-            }
-            // Valkey ignores buckets. A section of more than half the nodes could not be filled with one node per bucket.
-            let buckets = (!rules.gossip_consecutive && percent <= 50).then_some(wanted * TRIES_PER_ENTRY);
-            skipped.into_iter().for_each(|r| nodes.candidates.update(nodes.dict.position(r), None));
-            let filled = nodes.candidates.fill(rng, buckets, section, nodes.entries(cx.names));
-            skipped.into_iter().for_each(|r| nodes.update_candidate(r));
-            section.truncate(filled);
+        section.blocks.clear();
+        if nodes.is_large() {
+            nodes.sample(cx.names, rng, skipped, section);
         } else {
-            let (filled, entry) = (nodes.draw(rng, skipped, section), nodes.entries(cx.names));
-            section.truncate(filled);
-            section.iter_mut().for_each(|g| *g = entry(g.about));
+            let (entries, wanted) = (&mut section.entries, nodes.wanted());
+            // A reused packet usually has the right length already.
+            if entries.len() != wanted {
+                entries.resize(wanted, Gossip::default());
+            }
+            let pick = if nodes.is_consecutive { NodeTable::take_consecutive } else { NodeTable::draw };
+            let filled = pick(nodes, rng, skipped, entries);
+            entries.truncate(filled);
+            for g in entries {
+                g.pong_received =
+                    nodes.recent.get(g.about).unwrap_or_else(|| nodes.unlisted_time(cx.names, g.about));
+            }
+            section.len = filled as u32;
         }
         if self.stats_pfail_nodes > 0 {
-            section.reserve_exact(nodes.pfail().len());
+            let before = section.entries.len();
+            section.entries.reserve_exact(nodes.pfail().len());
             let suspects = nodes.pfail().iter().filter(|&&r| !nodes.is(r, flag::HANDSHAKE | flag::NOADDR));
             let entries =
                 suspects.map(|&r| Gossip { about: nodes.profiles[usize::from(r)], pong_received: 0 });
-            section.extend(entries.take(self.stats_pfail_nodes as usize));
+            section.entries.extend(entries.take(self.stats_pfail_nodes as usize));
+            section.len += (section.entries.len() - before) as u32;
         }
     }
 
@@ -140,12 +180,25 @@ impl Bus {
         cx: &mut Cx<'_>,
         host: &Host,
         sender: Option<RowIdx>,
-        section: &[Gossip],
+        p: &Packet,
     ) {
+        let Body::Gossip(section) = &p.body else { return };
         let latest = ((host.mstime + FUTURE_TOLERANCE_MS) / 1000) as u32;
-        let rest = self.nodes.recent.advance(section, latest);
+        if !section.blocks.is_empty() {
+            self.process_blocks(cx, host, sender, latest, section);
+        }
+        let rest = self.nodes.recent.advance(&section.entries, latest);
         if !rest.is_empty() {
             self.process_news(cx, host, sender, latest, rest);
+        }
+    }
+
+    #[inline(never)]
+    fn process_blocks(&mut self, cx: &mut Cx<'_>, host: &Host, by: Option<RowIdx>, latest: u32, s: &Section) {
+        let mut news = Vec::new();
+        s.blocks.iter().for_each(|block| self.nodes.recent.hear(block, s.base, latest, &mut news));
+        if !news.is_empty() {
+            self.process_news(cx, host, by, latest, &news);
         }
     }
 
@@ -161,11 +214,10 @@ impl Bus {
         mut section: &[Gossip],
     ) {
         let rules = &cx.rules.cluster;
-        let may_report = sender.is_some_and(|s| {
-            let row = self.row(s);
-            row.is_master() && (row.numslots > 0 || !rules.only_voters_count)
-        });
-        let may_take_back = may_report || sender.is_some() && rules.report_ends != ReportEnds::WhenTakenBack;
+        let has_say = |row: &Row| row.is_master() && (row.numslots > 0 || !rules.only_voters_count);
+        let may_report = sender.is_some_and(|s| has_say(self.row(s)));
+        // The sender, if it may at least take its reports back.
+        let reporter = sender.filter(|_| may_report || rules.report_ends != ReportEnds::WhenTakenBack);
         let by = sender.map_or(NodeId::NONE, |s| self.row(s).id);
         // Gossip does not update the PONG times of nodes with one of these flags.
         let excluded = if rules.pong_time_if_healthy { flag::UNHEALTHY } else { 0 };
@@ -184,8 +236,8 @@ impl Bus {
                 continue;
             };
             if is_failing {
-                if may_take_back && r != ME {
-                    if may_report && self.add_failure_report(cx, r, by) {
+                if let Some(s) = reporter.filter(|_| r != ME) {
+                    if may_report && self.add_failure_report(cx, r, s) {
                         let is_headline =
                             self.size <= MAX_HEADLINE_REPORTERS || self.nodes.reports_of(r) == 1;
                         let level = if is_headline { Level::Headline } else { Level::Debug };
@@ -202,7 +254,7 @@ impl Bus {
             }
             let mut is_reported = self.nodes.reports_of(r) > 0;
             if is_reported {
-                if may_take_back && r != ME && self.remove_failure_report(cx, r, by) {
+                if r != ME && reporter.is_some_and(|s| self.remove_failure_report(cx, r, s)) {
                     cx.note(Level::Debug, || Fact::ReportedBack { by, node: g.node });
                 }
                 is_reported = self.failure_reports(cx, r) > 0;
@@ -218,6 +270,56 @@ impl Bus {
                 self.row_mut(r).endpoint = g.endpoint;
                 self.set_flags(r, 0, flag::NOADDR);
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+    use crate::redis::{registry::NodeName, rig::Rig};
+
+    #[test]
+    fn a_large_cluster_mentions_each_node_about_as_often_as_redis_draws_it() {
+        const NODES: usize = 250;
+        const SECTIONS: usize = 6000;
+        let (mut rig, mut rng) = (Rig::new(&["n1"]), Rng::named(1, "names"));
+        let mut bus = Bus::new(&mut rig.cx(), Default::default());
+        for i in 1..NODES {
+            let name = NodeName::random(&mut rng);
+            let r = bus.add_row(rig.names.node(name), name, flag::MASTER, 0);
+            // Nodes without slots or a link may not be mentioned. These fill the first block and a part of the second.
+            bus.row_mut(r).numslots = u16::from(i >= 50);
+            bus.nodes.set_heartbeat(r, 0, 1_000_000);
+        }
+        let (nodes, mut rng) = (&mut bus.nodes, Counter::named(1, 0, 0, 0));
+        nodes.intern_profiles(&mut rig.names);
+        let (mut sampled, mut drawn) = ([0u32; NODES], [0u32; NODES]);
+        for _ in 0..SECTIONS {
+            let (mut section, mut entries) = (Section::default(), [Gossip::default(); NODES / 10]);
+            nodes.sample(&rig.names, &mut rng, Some(60), &mut section);
+            assert_eq!(section.len as usize, entries.len());
+            // Everything is news to an empty list.
+            let mut empty = crate::redis::bus::recent::RecentPongs::default();
+            section.blocks.iter().for_each(|b| empty.hear(b, section.base, u32::MAX, &mut section.entries));
+            section.entries.iter().for_each(|g| sampled[g.about.0 as usize] += 1);
+            let filled = nodes.draw(&mut rng, Some(60), &mut entries);
+            entries[..filled].iter().for_each(|g| drawn[g.about.0 as usize] += 1);
+        }
+        assert_eq!(sampled.map(|times| times > 0), std::array::from_fn(|r| r >= 50 && r != 60));
+        let is_close = |(a, b): (u32, u32), percent: u32| a.abs_diff(b) * 100 <= b * percent;
+        let sums = |has: &dyn Fn(usize) -> bool| {
+            (0..NODES).filter(|&r| has(r)).fold((0, 0), |(a, b), r| (a + sampled[r], b + drawn[r]))
+        };
+        assert!(is_close(sums(&|_| true), 1), "{:?}", sums(&|_| true));
+        for sharing in 1..=3 {
+            let times = sums(&|r| nodes.dict.sharing(r as RowIdx) == sharing);
+            assert!(is_close(times, 7), "buckets of {sharing}: {times:?}");
+        }
+        for block in 1..NODES / 32 {
+            let times = sums(&|r| r / 32 == block);
+            assert!(is_close(times, 5), "block {block}: {times:?}");
         }
     }
 }

@@ -92,7 +92,11 @@ impl Bus {
 
     /// redis: clusterLinkConnectHandler, the error branch @7.0.15: `ping_sent` is not touched.
     #[inline]
-    pub fn link_failed(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
+    pub fn link_failed(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId) {
+        // The node may have abandoned the connection in the meantime.
+        if self.row(r).link != conn {
+            return;
+        }
         self.set_link(r, ConnId::NONE);
         let (node, Endpoint { ip, cport, .. }) = (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
         cx.note(Level::Debug, || Fact::LinkRefused { node, ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED), cport });
@@ -237,7 +241,7 @@ impl Bus {
         self.importing_from.retain(|_, node| *node != id);
         self.migrating_to.retain(|_, node| *node != id);
         self.delete_slots_of(cx, r);
-        self.nodes.reports.forget_reporter(id);
+        self.nodes.reports.forget_reporter(r);
         let replicas: Vec<RowIdx> = self.replicas_of(r).collect();
         for s in replicas {
             self.row_mut(s).slaveof = NO_ROW;

@@ -5,19 +5,18 @@
 //! | Module | Contents |
 //! | --- | --- |
 //! | [`node`], [`table`] | `clusterNode`, and the node table (its order is in `dict`, failure reports in `fail_reports`, PONG times of healthy nodes in `recent`) |
-//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read (`candidates` picks the nodes in large clusters) |
+//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read (`sampler` picks the nodes in large clusters) |
 //! | [`ping`], [`receive`] | `clusterCron` and `clusterProcessPacket` |
 //! | [`failure`] | PFAIL, failure reports, FAIL, the cluster state |
 //! | [`failover`], `rank` | elections, votes, promotion, manual failover; which replica starts first |
 //!
 //! The other modules are [`links`] (connections, MEET, FORGET), `roles` (masters, replicas, shards), [`slots`] (claims,
 //! epochs, replica migration), [`owners`] (the owner of each slot), `open_slots` (slots being moved) and [`nodes_conf`]
-//! (`saved_table` is the table as it was last saved).
+//! (`saved_table` is the table as it was last saved). `prefetch` only makes large clusters faster.
 //!
 //! The bus has no access to the keyspace or to replication. The server passes the necessary values in [`Host`], and carries
 //! out the [`Order`]s that the bus returns.
 
-mod candidates;
 mod dict;
 mod fail_reports;
 pub mod failover;
@@ -30,10 +29,12 @@ mod open_slots;
 pub mod owners;
 pub mod packet;
 pub mod ping;
+mod prefetch;
 mod rank;
 pub mod receive;
 mod recent;
 mod roles;
+mod sampler;
 mod saved_table;
 pub mod slots;
 #[cfg(test)]
@@ -44,13 +45,12 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::registry::{Endpoint, NodeName};
 use super::{Cx, rules::MeetRetry};
-use crate::base::{Rng, address, prefetch, rng::Counter};
+use crate::base::{Rng, address, rng::Counter};
 use crate::params::{Config, GOSSIP_SHARE};
 use crate::redis::request::Command;
 use crate::slot::SlotSet;
 use crate::trace::{FactId, NodeId};
 use failover::{Election, ManualFailover};
-use links::LinkTag;
 use node::{ME, flag};
 use owners::SlotOwners;
 use packet::kind;
@@ -131,8 +131,6 @@ pub struct Bus {
     has_foreign_data: bool,
     /// The type of incoming packets to drop. Set by DEBUG DROP-CLUSTER-PACKET-FILTER.
     pub dropped_kind: u8,
-    /// The share of the nodes that a gossip section covers, if redis.conf sets it.
-    gossip_percent: Option<u32>,
     /// A copy of `cluster-node-timeout` in ms, so that a heartbeat does not have to load `conf`.
     node_timeout: u64,
     pub manual: ManualFailover,
@@ -190,7 +188,6 @@ impl Bus {
         let meets_again = cx.rules.cluster.meet_retry == MeetRetry::Again;
         let mut bus = Bus {
             announced: announced(&conf),
-            gossip_percent: conf.set_number(GOSSIP_SHARE),
             node_timeout: conf.cluster_node_timeout,
             conf,
             nodes: NodeTable::new(cx.stream("node table").u64(), meets_again),
@@ -230,40 +227,6 @@ impl Bus {
         bus
     }
 
-    /// Asks the processor to load what is needed for a packet on the link with this tag or, for any other tag, for the cron.
-    #[inline]
-    pub(crate) fn prefetch_tables(&self, tag: u32) {
-        let link = LinkTag::unpack(tag);
-        self.nodes.prefetch_row(ME);
-        match link {
-            Some(LinkTag::Out(r)) => self.nodes.prefetch(r),
-            Some(LinkTag::In(r)) => self.nodes.prefetch_row(r),
-            _ => prefetch!(self.conf.hz, self.rng_ping),
-        }
-        // Nearly all packets on outbound links are PONGs, which are not answered.
-        if !matches!(link, Some(LinkTag::Out(_))) {
-            self.nodes.candidates.prefetch(self.rng_gossip, 0);
-        }
-        self.nodes.recent.prefetch();
-    }
-
-    /// Asks the processor to load the row of the node at the other end of the link with this tag.
-    #[inline]
-    pub(crate) fn prefetch_link(&self, tag: u32) {
-        if let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) {
-            self.nodes.prefetch_row(r);
-        }
-    }
-
-    /// Asks the processor to load the rows of the masters of both ends of a link.
-    #[inline]
-    pub(crate) fn prefetch_masters(&self, tag: u32) {
-        if let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) {
-            let ends = [ME, r].into_iter().filter_map(|r| self.rows().get(usize::from(r)));
-            ends.for_each(|row| self.nodes.prefetch_row(row.slaveof));
-        }
-    }
-
     /// Reseeds the random generators so that a cloned run can diverge from the original.
     pub(in crate::redis) fn branch(&mut self, salt: u64) {
         let all = [&mut self.rng_ping, &mut self.rng_election, &mut self.rng_name];
@@ -273,17 +236,19 @@ impl Bus {
 
     pub fn reconfigure(&mut self, cx: &mut Cx<'_>, conf: Arc<Config>) {
         self.announced = announced(&conf);
-        self.gossip_percent = conf.set_number(GOSSIP_SHARE);
         self.node_timeout = conf.cluster_node_timeout;
         self.conf = conf;
         self.update_myself(cx);
     }
 
-    /// Updates this node's own entry in the node table from the configuration.
+    /// Updates the node table's settings and this node's own entry from the configuration.
     ///
     /// redis: deriveAnnouncedPorts, clusterUpdateMyselfIp, clusterUpdateMyselfFlags,
     /// clusterUpdateMyselfHostname @7.0.15
     fn update_myself(&mut self, cx: &mut Cx<'_>) {
+        let (rules, nodes) = (&cx.rules.cluster, &mut self.nodes);
+        nodes.percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(rules.gossip_percent);
+        (nodes.is_consecutive, nodes.has_odds) = (rules.gossip_consecutive, false);
         self.derive_my_endpoint(cx);
         let (set, clear) =
             if self.conf.cluster_replica_no_failover { (flag::NOFAILOVER, 0) } else { (0, flag::NOFAILOVER) };

@@ -7,7 +7,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::node::{ME, NO_ROW, RowIdx, flag};
-use super::{Bus, Host, gossip::Gossip, todo};
+use super::{Bus, Host, gossip::Section, todo};
 use crate::redis::{Cx, registry::ClaimId, request::Command, rules::Demotion};
 use crate::trace::{Fact, NodeId};
 
@@ -57,7 +57,7 @@ pub mod mflag {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Body {
     /// The gossip section of a PING, PONG or MEET.
-    Gossip(Vec<Gossip>),
+    Gossip(Section),
     Fail(NodeId),
     Update {
         node: NodeId,
@@ -108,9 +108,8 @@ impl Packet {
     pub fn new(body: Body) -> Box<Packet> {
         Box::new(Packet { body, ..Packet::default() })
     }
-    /// The gossip section; empty if the packet has none.
-    pub fn gossip(&self) -> &[Gossip] {
-        if let Body::Gossip(section) = &self.body { section } else { &[] }
+    pub fn gossip(&self) -> Option<&Section> {
+        if let Body::Gossip(section) = &self.body { Some(section) } else { None }
     }
     /// Length on the wire in bytes.
     #[inline(always)] // on the hot path of `World::send`
@@ -120,7 +119,7 @@ impl Packet {
                 Body::Gossip(section) => {
                     let name = self.hostname.as_ref().map_or(0, |h| 8 + 8 * (h.len() as u32 + 1).div_ceil(8));
                     let forgotten = FORGOTTEN_LEN * self.forgotten.len() as u32;
-                    GOSSIP_LEN * section.len() as u32 + name + self.extensions + forgotten
+                    GOSSIP_LEN * section.len + name + self.extensions + forgotten
                 }
                 Body::Fail(_) => 40,
                 Body::Update { .. } => 8 + 40 + 2048,
@@ -213,11 +212,10 @@ mod tests {
 
     #[test]
     fn has_the_length_of_real_packets() {
-        let mut p = Packet::new(Body::Gossip(Vec::new()));
+        let mut p = Packet::new(Body::Gossip(Section::default()));
         assert_eq!(p.wire_len(), 2256);
-        let entry = Gossip::default();
         for (entries, expected) in [(1, 2360), (2, 2464), (3, 2568)] {
-            p.body = Body::Gossip(vec![entry; entries]);
+            p.body = Body::Gossip(Section { len: entries, ..Section::default() });
             assert_eq!(p.wire_len(), expected);
         }
         p.hostname = Some("redis-1.example".into());

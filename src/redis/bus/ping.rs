@@ -3,7 +3,7 @@
 use super::super::{Cx, rules::MeetRetry};
 use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
 use super::packet::{Body, Packet, kind};
-use super::{Bus, Host, Order, todo};
+use super::{Bus, Host, Order, gossip::Section, todo};
 use crate::trace::{ConnId, Fact, Level, NodeId};
 
 /// Maximum number of connection attempts to a node within half the node timeout, if the version limits them.
@@ -27,6 +27,7 @@ impl Bus {
     ///
     /// Redis loops over all nodes twice per run. For speed, the first loop here skips nodes that have a link and are not in a
     /// handshake, and the second skips nodes whose last PONG or unanswered PING is less than half the node timeout old.
+    /// deviates: in a large cluster, only a loop that limits connection attempts is in table order.
     #[inline]
     pub fn cron(&mut self, cx: &mut Cx<'_>, host: &Host) {
         self.iteration += 1;
@@ -105,7 +106,7 @@ impl Bus {
     fn reconnect(&mut self, cx: &mut Cx<'_>, host: &Host, now: u64) {
         let handshake_timeout = self.handshake_timeout();
         let mut attempts = self.connection_attempts();
-        for r in self.nodes.unlinked() {
+        for r in self.nodes.unlinked(cx.rules.cluster.reconnect_limited) {
             let row = self.row(r);
             if row.in_handshake() && now.saturating_sub(row.ctime) > handshake_timeout {
                 let node = row.id;
@@ -164,6 +165,7 @@ impl Bus {
         }
         if self.nodes.is_large() {
             picks.iter().for_each(|&r| self.nodes.prefetch(r));
+            self.prefetch_gossip();
         }
         let (mut oldest, mut r) = (u64::MAX, NO_ROW);
         for pick in picks {
@@ -214,10 +216,6 @@ impl Bus {
         let linked = row.link.is_some();
         let asks_for_more = self.manual.end != 0 && self.manual.replica == r && self.me().is_master();
         if linked && (!pinged && since(pong_received) > half || asks_for_more) {
-            if self.nodes.is_large() {
-                // Several nodes become silent at once, so another ping usually follows.
-                self.nodes.candidates.prefetch(self.rng_gossip, 1);
-            }
             self.send_ping(cx, host, r, kind::PING);
             return false;
         }
@@ -255,7 +253,8 @@ impl Bus {
         node: Option<RowIdx>,
         kind: u16,
     ) {
-        let mut packet = cx.spare_packets.pop().unwrap_or_else(|| Packet::new(Body::Gossip(Vec::new())));
+        let mut packet =
+            cx.spare_packets.pop().unwrap_or_else(|| Packet::new(Body::Gossip(Section::default())));
         self.fill_header(cx, host, kind, &mut packet);
         if let Body::Gossip(section) = &mut packet.body {
             self.fill_gossip(cx, node, section);

@@ -45,7 +45,7 @@ impl Bus {
                 let endpoint = self.announced(cx, p);
                 self.add_handshake_node(cx, endpoint, flag::HANDSHAKE);
                 self.todo |= todo::SAVE_CONFIG;
-                self.process_gossip(cx, host, None, p.gossip());
+                self.process_gossip(cx, host, None, p);
             }
             if let Some(r) = sender.filter(|_| p.kind == kind::MEET) {
                 self.reconnect_after_meet(cx, r, now);
@@ -178,7 +178,7 @@ impl Bus {
             self.resolve_collision(cx, s);
         }
         // j. Process the gossip section and the extensions.
-        self.process_gossip(cx, host, Some(s), p.gossip());
+        self.process_gossip(cx, host, Some(s), p);
         if self.row(s).rare().hostname != p.hostname {
             self.row_mut(s).rare_mut().hostname = p.hostname.clone();
             let node = self.row(s).id;

@@ -416,7 +416,8 @@ impl Bus {
     /// replicas and no fewer than any other master.
     #[inline]
     pub(super) fn may_migrate(&mut self) -> bool {
-        if !self.conf.cluster_allow_replica_migration {
+        let master = self.me().slaveof;
+        if master == NO_ROW || self.count_replicas(master) < 2 || !self.conf.cluster_allow_replica_migration {
             return false;
         }
         let migration_counts = self.nodes.migration_counts.unwrap_or_else(|| self.count_for_migration());

@@ -28,7 +28,11 @@ use std::net::Ipv4Addr;
 use super::node::{ME, RowIdx, flag};
 use super::nodes_conf::{NodeLine, NodesImage, flags_text};
 use super::packet::{Body, Packet, kind, mflag};
-use super::{Bus, Host, Order, gossip::Gossip, links::LinkTag};
+use super::{
+    Bus, Host, Order,
+    gossip::{Gossip, Section},
+    links::LinkTag,
+};
 use crate::base::Dur;
 use crate::params::{Config, Source};
 use crate::redis::registry::{Endpoint, NodeName, Profile};
@@ -362,7 +366,9 @@ impl Steps {
                 Body::Update { node, config_epoch: body_epoch, slots }
             }
             (kind::AUTH_NACK, _) => Body::Refusal { epoch: body_epoch, of_epoch },
-            (kind::PING | kind::PONG | kind::MEET, _) => Body::Gossip(gossip),
+            (kind::PING | kind::PONG | kind::MEET, _) => {
+                Body::Gossip(Section { len: gossip.len() as u32, entries: gossip, ..Section::default() })
+            }
             _ => Body::Empty,
         };
         let p = self.packet_of(from, number, mflags, body);
@@ -506,13 +512,13 @@ impl Steps {
             [who, "is", "replaced", "by", other] => {
                 let row = self.row(self.peer(who));
                 let link = self.bus.as_ref().map_or(ConnId::NONE, |b| b.row(row).link);
-                let p = self.packet_of(self.peer(other), kind::PONG, 0, Body::Gossip(Vec::new()));
+                let p = self.packet_of(self.peer(other), kind::PONG, 0, Body::Gossip(Section::default()));
                 self.turn(|bus, cx, host| bus.receive(cx, host, link, LinkTag::Out(row), &p))
             }
             [who, "accepts"] => self.accepts(self.peer(who)),
             [who, "refuses"] => {
                 let row = self.row(self.peer(who));
-                self.turn(|bus, cx, _| bus.link_failed(cx, row))
+                self.turn(|bus, cx, _| bus.link_failed(cx, row, bus.row(row).link))
             }
             [who, "hangs", "up"] => {
                 let row = self.row(self.peer(who));
@@ -542,7 +548,7 @@ impl Steps {
                 text += &format!(" {node} epoch={config_epoch} slots={slots}");
             }
             Body::Gossip(section) => {
-                let profiles = section.iter().map(|g| self.rig.names.profile_of(g.about));
+                let profiles = section.entries.iter().map(|g| self.rig.names.profile_of(g.about));
                 for gossip in profiles.filter(|g| g.flags & (flag::PFAIL | flag::FAIL) != 0) {
                     let state = flags_text(gossip.flags & (flag::PFAIL | flag::FAIL));
                     text += &format!(" {}={state}", self.rig.names.nick(gossip.node));
@@ -558,7 +564,7 @@ impl Steps {
             text += if packet.mflags & bit != 0 { word } else { "" };
         }
         if self.shows_gossip {
-            packet.gossip().iter().for_each(|g| {
+            packet.gossip().into_iter().flat_map(|section| &section.entries).for_each(|g| {
                 text += &format!(" {}", self.rig.names.nick(self.rig.names.profile_of(g.about).node))
             });
         }

@@ -5,8 +5,8 @@
 
 use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
 use super::{Bus, LARGE_CLUSTER, dict::Dict, fail_reports::Reports, slots::MigrationCounts};
-use super::{candidates::Candidates, recent::RecentPongs};
-use crate::base::{BitSet, prefetch};
+use super::{recent::RecentPongs, sampler::Sampler};
+use crate::base::{BitSet, prefetch, prefetch_all};
 use crate::redis::registry::{NodeName, Profile, ProfileId, Registry};
 use crate::trace::{ConnId, NodeId};
 
@@ -21,7 +21,12 @@ pub struct NodeTable {
     pub(super) profiles: Vec<ProfileId>,
     /// The rows whose profiles have changed since they were interned.
     pub(super) changed: BitSet,
-    pub(super) candidates: Candidates,
+    pub(super) sampler: Sampler,
+    /// Whether `sampler` is up to date. It is only filled when needed, and again after nodes were added or removed.
+    pub(super) has_odds: bool,
+    /// The share of the nodes that a gossip section covers, and whether it takes consecutive nodes instead of drawing buckets.
+    pub(super) percent: u32,
+    pub(super) is_consecutive: bool,
     /// The heartbeat of each row. If the node is in `recent`, gossip may have advanced its last PONG there.
     pub(super) heartbeats: Vec<Heartbeat>,
     /// The nodes that are healthy, have no failure reports, and were heard of recently or never.
@@ -143,9 +148,11 @@ impl NodeTable {
     }
     fn set_profile(&mut self, r: RowIdx, profile: ProfileId) {
         let heartbeat = self.heartbeat(r);
-        self.recent.remove(std::mem::replace(&mut self.profiles[usize::from(r)], profile));
+        let old = std::mem::replace(&mut self.profiles[usize::from(r)], profile);
+        self.recent.remove(old);
+        self.sampler.set(old, 0);
         self.store_heartbeat(r, heartbeat);
-        self.update_candidate(r);
+        self.update_odds(r);
     }
     /// Interns the profiles that have changed.
     #[cold]
@@ -155,38 +162,27 @@ impl NodeTable {
         }
         self.changed.clear();
     }
-    /// Returns a row's profile if gossip may pick the node.
-    #[inline]
-    fn eligible_profile(&self, r: RowIdx) -> Option<ProfileId> {
-        Some(self.profiles[usize::from(r)]).filter(|&p| p != ProfileId::NONE && !self.ineligible.has(r))
-    }
-    pub(super) fn list_candidates(&mut self) {
-        self.candidates = Candidates::new(&self.dict, |r| self.eligible_profile(r));
-    }
-    pub(super) fn update_candidate(&mut self, r: RowIdx) {
-        if !self.candidates.is_empty() {
-            self.candidates.update(self.dict.position(r), self.eligible_profile(r));
-        }
-    }
     /// Updates everything that depends on the order of `dict`.
     fn reordered(&mut self) {
         self.dict.sort(&mut self.pfail);
-        self.candidates.clear();
+        self.has_odds = false;
         self.is_order_unsaved = true;
     }
-    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order.
+    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order if the cluster is small.
     pub(super) fn silent(&mut self, names: &Registry, since: u64) -> Vec<RowIdx> {
         let (early, others) = self.recent.take_early(since.div_ceil(1000));
+        if !early.is_empty() {
+            prefetch_all(&self.sampler.odds);
+        }
         for profile in early {
             let r = self.by_id[names.profile_of(profile).node.0 as usize];
             self.irregular.set(r, r != ME);
         }
         self.earliest_sign = others.map_or(u64::MAX, |second| u64::from(second) * 1000);
         let mut rows = self.irregular.to_vec();
-        // The first test saves loading an empty set. The rows load while they are sorted.
+        // The first test saves loading an empty set.
         let is_linked = |r: &&RowIdx| !self.has_unlinked() || !self.unlinked.has(**r);
         rows.iter().filter(is_linked).for_each(|&r| self.prefetch(r));
-        self.dict.sort(&mut rows);
         rows.retain(|&r| {
             let heartbeat = self.heartbeat(r);
             if heartbeat.ping_sent == 0 && u64::from(heartbeat.second()) * 1000 >= since {
@@ -195,6 +191,9 @@ impl NodeTable {
             self.earliest_sign = self.earliest_sign.min(heartbeat.last_sign());
             heartbeat.last_sign() < since
         });
+        if !self.is_large() {
+            self.dict.sort(&mut rows);
+        }
         rows
     }
     /// Asks the processor to load a row, or row 0 if there is no such row. In a large cluster, rows are never in its cache.
@@ -210,16 +209,25 @@ impl NodeTable {
         let r = usize::from(r).min(self.rows.len() - 1);
         prefetch!(self.heartbeats[r], self.profiles[r]);
     }
+    /// Asks the processor to load the sets that the cron reads.
+    #[inline]
+    pub(super) fn prefetch_sets(&self) {
+        for set in [&self.irregular, &self.unsaved, &self.unlinked, &self.ineligible] {
+            prefetch_all(set.words());
+        }
+    }
     /// Returns whether any node is in a handshake or lacks an outbound link. With `wants_inbound`, missing inbound links also
     /// count.
     pub(super) fn has_unlinked(&self) -> bool {
         !self.unlinked.is_empty()
     }
-    /// Returns the nodes that lack a link or are in a handshake, in table order.
-    pub(super) fn unlinked(&self) -> Vec<RowIdx> {
+    /// Returns the nodes that lack a link or are in a handshake. They are in table order if `is_order_needed` or the cluster is
+    /// small. Otherwise they are in the order of their rows, which load faster that way.
+    pub(super) fn unlinked(&self, is_order_needed: bool) -> Vec<RowIdx> {
         let mut rows = self.unlinked.to_vec();
-        rows.iter().for_each(|&r| self.prefetch(r));
-        self.dict.sort(&mut rows);
+        if is_order_needed || !self.is_large() {
+            self.dict.sort(&mut rows);
+        }
         rows
     }
     /// Returns a lower bound on every other node's [`Heartbeat::last_sign`], in ms.
@@ -246,7 +254,7 @@ impl NodeTable {
             row.id.is_some() && !row.is(flag::MYSELF | flag::NOADDR) && (row.in_handshake() || !is_linked);
         self.unlinked.set(r, is_unlinked);
         if self.ineligible.set(r, is_ineligible) {
-            self.update_candidate(r);
+            self.update_odds(r);
         }
     }
 
@@ -270,15 +278,15 @@ impl NodeTable {
     }
     /// Adds or renews a failure report. Returns true if it is new.
     #[inline]
-    pub(super) fn add_report(&mut self, r: RowIdx, by: NodeId, at: u64) -> bool {
+    pub(super) fn add_report(&mut self, r: RowIdx, by: RowIdx, at: u64) -> bool {
         let is_new = self.reports.add(r, by, at);
         if is_new {
             self.reported(r, by);
         }
         is_new
     }
-    fn reported(&mut self, r: RowIdx, by: NodeId) {
-        self.voter_lost |= !self.find(by).is_some_and(|by| self.row(by).may_vote());
+    fn reported(&mut self, r: RowIdx, by: RowIdx) {
+        self.voter_lost |= !self.row(by).may_vote();
         if self.reports_of(r) == 1 {
             self.store_heartbeat(r, self.heartbeat(r));
         }
@@ -286,9 +294,8 @@ impl NodeTable {
     /// Drops failure reports from nodes that are no longer voters.
     pub(super) fn drop_reports_without_vote(&mut self) {
         if std::mem::take(&mut self.voter_lost) {
-            let votes = |by: NodeId| self.find(by).is_some_and(|r| self.row(r).may_vote());
-            let gone: Vec<NodeId> = self.reports.reporters().filter(|&by| !votes(by)).collect();
-            gone.into_iter().for_each(|by| self.reports.forget_reporter(by));
+            let rows = (0..).zip(&self.rows);
+            rows.filter(|(_, row)| !row.may_vote()).for_each(|(by, _)| self.reports.forget_reporter(by));
         }
     }
 
@@ -468,8 +475,8 @@ impl Bus {
     /// Heap memory of the table in bytes, not counting `Rare` fields.
     pub fn table_bytes(&self) -> usize {
         let NodeTable { rows, by_id, dict, .. } = &self.nodes;
-        // Each row also has its flags, its number of replicas, its profile, its place among the candidates and its recent PONG.
-        let per_row = size_of::<Row>() + size_of::<Heartbeat>() + 2 + 2 + 4 + 6 + 1;
+        // Each row also has its flags, its number of replicas, its profile, its odds and its recent PONG.
+        let per_row = size_of::<Row>() + size_of::<Heartbeat>() + 2 + 2 + 4 + 1 + 1;
         rows.capacity() * per_row + by_id.capacity() * 2 + dict.bytes()
     }
 

@@ -261,8 +261,7 @@ impl Server {
             Input::Message { conn, tag, message: Message::Bus(packet) } => self.packet(cx, conn, tag, packet),
             Input::Timer(Timer::Cron) => self.cron(cx),
             Input::ConnectFailed { conn, tag, .. } if let Some(LinkTag::Out(r)) = LinkTag::unpack(tag) => {
-                // The server may have abandoned the connection in the meantime.
-                self.bus.iter_mut().filter(|b| b.row(r).link == conn).for_each(|b| b.link_failed(cx, r));
+                self.bus.iter_mut().for_each(|b| b.link_failed(cx, r, conn));
             }
             input => self.handle_other(cx, input),
         }

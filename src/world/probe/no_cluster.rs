@@ -16,7 +16,8 @@ impl World {
 
     /// Returns the node in the plan that has this address.
     pub fn host_at(&self, addr: Addr) -> Option<HostId> {
-        self.plan.nodes.iter().position(|n| n.is_at(addr.ip, addr.port)).map(HostId::new)
+        let known = self.machines.get(&addr.number()).and_then(|&(host, is_bus)| (!is_bus).then_some(host));
+        known.or_else(|| self.plan.nodes.iter().position(|n| n.is_at(addr.ip, addr.port)).map(HostId::new))
     }
 
     /// Returns the node at an address, falling back to the last node that moved away from it.
