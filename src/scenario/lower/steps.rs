@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
+use super::super::Question;
 use super::super::schema::{self, Do, Words};
-use super::super::{Question, diagnostics::line_of};
 use super::{Lower, MAX_STEPS};
 use crate::base::{Dur, address};
 use crate::check::happening::happening;
@@ -22,6 +22,7 @@ impl Lower {
         }
         let mut last = Dur::ZERO;
         let (mut waiting, mut latest) = (Vec::new(), None);
+        let line_ends: Vec<usize> = memchr::memchr_iter(b'\n', self.text.as_bytes()).collect();
         for step in list.iter().take(MAX_STEPS) {
             let s = step.get_ref();
             if s.at.is_none() && s.after.is_none() {
@@ -34,7 +35,7 @@ impl Lower {
             }
             last = last.max(time);
             let first = self.steps.len();
-            self.step(s, step.span(), time);
+            self.step(s, step.span(), time, &line_ends);
             if let Some(trigger) = self.trigger(s, is_lesson) {
                 let action = trigger.to_action();
                 let this = Some((time, trigger));
@@ -69,7 +70,7 @@ impl Lower {
         Some(Trigger { event, by: after.by.map_or(Dur::ZERO, |by| by.0) })
     }
 
-    fn step(&mut self, s: &schema::Step, place: Range<usize>, at: Dur) {
+    fn step(&mut self, s: &schema::Step, place: Range<usize>, at: Dur, line_ends: &[usize]) {
         if s.say.is_none() && s.r#do.is_none() && s.expect.is_none() && s.ask.is_none() {
             self.missing(place.clone(), "the step does nothing", "give it say, do, expect or ask");
         }
@@ -82,7 +83,7 @@ impl Lower {
             self.steps.extend(actions.into_iter().map(|action| Step { at, action }));
         }
         if let Some(e) = &s.expect {
-            let line = line_of(&self.text, e.span().start);
+            let line = line_ends.partition_point(|&end| end < e.span().start) as u32 + 1;
             self.expect(e.get_ref(), e.span(), at, line);
         }
         if let Some(ask) = &s.ask {
