@@ -138,6 +138,10 @@ impl World {
         let c = self.net.conn(id);
         let side = c.side_of(host);
         if !c.open(side) {
+            // A packet counts as sent even if its link is then refused.
+            if !self.refusals.is_empty() && matches!(message, Message::Bus(_)) {
+                self.net.count_packet(host, message.wire_len());
+            }
             return;
         }
         if c.hosts[1 - side] == HostId(u32::MAX) {
@@ -147,8 +151,7 @@ impl World {
         let bytes = message.wire_len();
         let flight = self.net.put(message, cause);
         if bus {
-            self.net.bus_bytes[host.0 as usize] += u64::from(bytes);
-            self.net.bus_messages[host.0 as usize] += 1;
+            self.net.count_packet(host, bytes);
         }
         if flows {
             self.transmit(id, side, flight, bytes, at);

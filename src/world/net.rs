@@ -209,6 +209,12 @@ impl Network {
         }
     }
 
+    #[inline(always)] // once for every packet
+    pub(super) fn count_packet(&mut self, sender: HostId, bytes: u32) {
+        self.bus_bytes[sender.0 as usize] += u64::from(bytes);
+        self.bus_messages[sender.0 as usize] += 1;
+    }
+
     pub fn flight(&self, i: Flight) -> &InFlight {
         &self.flights[i as usize]
     }

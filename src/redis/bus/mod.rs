@@ -57,7 +57,7 @@ use packet::kind;
 use ping::Pongs;
 use table::NodeTable;
 
-/// The number of nodes from which the simulation takes shortcuts that leave its distributions unchanged.
+/// The number of nodes from which the simulation takes shortcuts that leave the times of failovers unchanged.
 pub const LARGE_CLUSTER: usize = 200;
 
 /// Server state that callers pass to the bus.

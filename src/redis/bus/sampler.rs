@@ -1,9 +1,9 @@
 //! Picks the nodes for the gossip sections of a [large cluster](super::LARGE_CLUSTER), a block at a time.
 //!
 //! Redis draws a bucket and then a node in it, for each entry. With hundreds of entries, these draws take longer than everything
-//! else. Here a section covers some consecutive blocks of [`recent`](super::recent), about a third of them, and mentions each
-//! node in them with its own odds. So a node is mentioned as often as in Redis, but more often together with its neighbours.
-//! That does not matter, because receivers process each entry separately.
+//! else. Here a section covers a random third of the blocks of [`recent`](super::recent), and mentions each node in them with
+//! its own odds. So a node is mentioned as often as in Redis, but more often together with the others of its block. These also
+//! fall silent together more often, which leads to 1 or 2% more pings.
 
 use super::recent::{LANES, Lanes, mask};
 use crate::base::rng::{Counter, scale};
