@@ -133,7 +133,7 @@ impl Bus {
     /// three), followed by the PFAIL nodes.
     ///
     /// redis: the gossip part of clusterSendPing, clusterSetGossipEntry @7.0.15
-    /// deviates: in a large cluster, the entries are about a random third of the nodes, and their number is right on average.
+    /// deviates: in a large cluster, all versions pick entries from random blocks of 32 nodes; their number is right on average.
     #[inline(always)] // on the hot path, with a single caller
     pub(super) fn fill_gossip(&mut self, cx: &mut Cx<'_>, receiver: Option<RowIdx>, section: &mut Section) {
         let (rules, nodes, rng) = (&cx.rules.cluster, &mut self.nodes, &mut self.rng_gossip);
