@@ -1,7 +1,8 @@
-//! Speed of the simulation: simulated seconds per second of CPU time for clusters of several sizes, checkpoints, seeks, and
-//! trials of experiments.
+//! Speed of the simulation: simulated seconds per second of CPU time for clusters of several sizes,
+//! checkpoints, seeks, and trials of experiments.
 //!
-//! `cargo bench -p slotscope-benches --bench engine` prints a table, then the figures of criterion for checkpoints and seeks.
+//! `cargo bench -p slotscope-benches --bench engine` prints a table, then the figures of criterion
+//! for checkpoints and seeks.
 
 #![allow(clippy::disallowed_types)] // uses clocks and floats
 
@@ -56,7 +57,8 @@ fn formed(nodes: u32, node_timeout: u64) -> World {
     w
 }
 
-/// Returns the CPU time of this process, or the wall time since `since` if the kernel does not provide it.
+/// Returns the CPU time of this process, or the wall time since `since` if the kernel does not
+/// provide it.
 fn cpu_time(since: Instant) -> Duration {
     let text = std::fs::read_to_string("/proc/self/schedstat").unwrap_or_default();
     let ns = text.split(' ').next().and_then(|n| n.parse().ok());
@@ -69,8 +71,8 @@ fn resident() -> u64 {
     text.split(' ').nth(1).and_then(|p| p.parse::<u64>().ok()).unwrap_or(0) * 4096
 }
 
-/// Parses an option for profiling: `--nodes 6,100` runs only the table, with these sizes. `--masters 1` selects a row of the
-/// sentinels' table. `--seconds 1000` sets the simulated time.
+/// Parses an option for profiling: `--nodes 6,100` runs only the table, with these sizes.
+/// `--masters 1` selects a row of the sentinels' table. `--seconds 1000` sets the simulated time.
 fn numbers(flag: &str) -> Option<Vec<u64>> {
     let mut args = std::env::args().skip_while(|a| a != flag).skip(1);
     Some(args.next()?.split(',').filter_map(|n| n.parse().ok()).collect())
@@ -86,8 +88,8 @@ const CLUSTERS: [(u32, Option<f64>); 6] = [
     (200, None),
     (1000, Some(35.0)),
 ];
-/// Returns how long a cluster runs before the measurement. At first all nodes ping at the same time. In a large cluster it takes
-/// minutes until pings are spread evenly.
+/// Returns how long a cluster runs before the measurement. At first all nodes ping at the same
+/// time. In a large cluster it takes minutes until pings are spread evenly.
 fn warm_up(nodes: u32) -> Dur {
     Dur::secs(60).max(Dur::ms(300) * u64::from(nodes))
 }
@@ -122,8 +124,8 @@ fn row_in_a_process_of_its_own(nodes: u32) {
     assert!(run.success(), "the benchmark with {nodes} nodes failed");
 }
 
-/// Simulates for about two seconds of real time and at least `at_least` simulated seconds, or for `--seconds`. Returns the
-/// simulated seconds and the CPU time in seconds.
+/// Simulates for about two seconds of real time and at least `at_least` simulated seconds, or for
+/// `--seconds`. Returns the simulated seconds and the CPU time in seconds.
 #[inline(never)] // a profiler can limit itself to this function
 fn simulate(w: &mut World, at_least: u64) -> (f64, f64) {
     let limit = numbers("--seconds").and_then(|n| n.first().copied());
@@ -153,7 +155,8 @@ fn row(nodes: u32, floor: Option<f64>) {
     let per_pair = memory / pairs;
     let of_floor = floor.map_or("-".into(), |f| format!("{:.2} x", done / secs / f));
     println!(
-        "{nodes:>6} {:>12.0} {:>9} {of_floor:>9} {:>10.2} {:>12.0} {:>12.2} {per_pair:>11.0} {:>8.0}",
+        "{nodes:>6} {:>12.0} {:>9} {of_floor:>9} {:>10.2} {:>12.0} {:>12.2} {per_pair:>11.0} \
+         {:>8.0}",
         done / secs,
         floor.map_or("-".into(), |f| f.to_string()),
         events / secs / 1e6,
@@ -163,7 +166,8 @@ fn row(nodes: u32, floor: Option<f64>) {
     );
 }
 
-/// Measures writes, including replication: ten clients with 1,000 writes per second each, on 3 masters and 3 replicas.
+/// Measures writes, including replication: ten clients with 1,000 writes per second each, on 3
+/// masters and 3 replicas.
 fn writes() {
     let mut plan = Arc::unwrap_or_clone(plan(6, 15000));
     plan.clients = (1..=10)
@@ -195,8 +199,8 @@ fn writes() {
     let (events, done) = ((w.dispatched() - e0) as f64, (acked(&w) - a0) as f64);
     let grown = resident().saturating_sub(before) as f64;
     println!(
-        "3+3 with 10 clients at 1,000 writes/s: {:.0} sim s per s, floor {:.1} x; {:.2} us and {:.1} events per write; \
-         memory grows by {:.1} bytes per write, {:.1} MiB resident",
+        "3+3 with 10 clients at 1,000 writes/s: {:.0} sim s per s, floor {:.1} x; {:.2} us and \
+         {:.1} events per write; memory grows by {:.1} bytes per write, {:.1} MiB resident",
         simulated / spent,
         simulated / spent / 100.0,
         spent * 1e6 / done,
@@ -235,11 +239,12 @@ fn trials() {
         "trials of 60 s with a writer", "trials", "trials per s", "sim s per s"
     );
     let dir = Path::new("scenarios/cluster");
-    let chapter =
-        std::fs::read_to_string(dir.join("chapter-cluster.toml")).expect("run it in the project's folder");
-    for (name, text, n) in
-        [("chapter-cluster, 6 nodes", &chapter[..], 2000), ("the same kill among 100 nodes", HUNDRED, 100)]
-    {
+    let chapter = std::fs::read_to_string(dir.join("chapter-cluster.toml"))
+        .expect("run it in the project's folder");
+    for (name, text, n) in [
+        ("chapter-cluster, 6 nodes", &chapter[..], 2000),
+        ("the same kill among 100 nodes", HUNDRED, 100),
+    ] {
         let identity = Identity {
             format: FORMAT,
             scenario: name.into(),
@@ -263,7 +268,9 @@ fn trials() {
 
 fn checkpoints(c: &mut Criterion) {
     let w = formed(6, 15000);
-    c.bench_function("checkpoint 3+3", |b| b.iter_batched(|| (), |()| w.clone(), BatchSize::SmallInput));
+    c.bench_function("checkpoint 3+3", |b| {
+        b.iter_batched(|| (), |()| w.clone(), BatchSize::SmallInput)
+    });
     let mut t = Timeline::new(plan(6, 15000), 1, Level::Headline);
     t.seek(SimTime::ZERO + Dur::secs(600));
     let mut rng = Rng::named(2, "seek");
@@ -274,7 +281,10 @@ fn checkpoints(c: &mut Criterion) {
 
 /// Measures idle masters and replicas with sentinels, in simulated seconds per CPU second.
 fn sentinels() {
-    println!("{:>8} {:>9} {:>10} {:>14} {:>12}", "masters", "replicas", "sentinels", "sim s per s", "floor");
+    println!(
+        "{:>8} {:>9} {:>10} {:>14} {:>12}",
+        "masters", "replicas", "sentinels", "sim s per s", "floor"
+    );
     let only = numbers("--masters");
     let wanted = |masters| only.as_ref().is_none_or(|only| only.contains(&u64::from(masters)));
     for (masters, replicas, watching, floor) in [(1u32, 2u32, 3u32, 50_000.0), (100, 0, 5, 300.0)] {
@@ -286,7 +296,10 @@ fn sentinels() {
         w.run_for(Dur::secs(5));
         let (done, secs) = simulate(&mut w, 1);
         let speed = done / secs;
-        println!("{masters:>8} {replicas:>9} {watching:>10} {speed:>14.0} {:>11.1}x", speed / floor);
+        println!(
+            "{masters:>8} {replicas:>9} {watching:>10} {speed:>14.0} {:>11.1}x",
+            speed / floor
+        );
     }
 }
 
@@ -326,7 +339,8 @@ fn watched(masters: u32, replicas: u32, sentinels: u32) -> Arc<Plan> {
 }
 
 fn main() {
-    // `cargo bench -p slotscope-benches --bench engine -- writes` prints only these rows, for profiling. Also `sentinels` and `trials`.
+    // `cargo bench -p slotscope-benches --bench engine -- writes` prints only these rows, for
+    // profiling. Also `sentinels` and `trials`.
     if std::env::args().any(|a| a == "trials") {
         return trials();
     }

@@ -1,19 +1,24 @@
 //! Slot functions side by side.
 //!
-//! `cargo bench -p slotscope-benches --bench slot` measures all of them with criterion and then, taking turns in calm moments,
-//! once more for the table of ns/key, GB/s and the ratio to the baseline. `cargo bench -p slotscope-benches --bench slot --
-//! table` prints the table alone; further words choose inputs and functions of it: `-- table "9 B" avx2 "avx2 batch"`.
+//! `cargo bench -p slotscope-benches --bench slot` measures all of them with criterion and then,
+//! taking turns in calm moments, once more for the table of ns/key, GB/s and the ratio to the
+//! baseline. `cargo bench -p slotscope-benches --bench slot -- table` prints the table alone;
+//! further words choose inputs and functions of it: `-- table "9 B" avx2 "avx2 batch"`.
 
 use std::time::Duration;
 
 use criterion::{BenchmarkId, Criterion, Throughput};
 use redis::cluster_routing::Slot;
-use slotscope::cli::slot::bench::{Contender, Effort, measure, ours, plain_tag, processor, table, workloads};
+use slotscope::cli::slot::bench::{
+    Contender, Effort, measure, ours, plain_tag, processor, table, workloads,
+};
 
 const MASK: u16 = 16383;
 
-static CRC_1: crc::Crc<u16, crc::Table<1>> = crc::Crc::<u16, crc::Table<1>>::new(&crc::CRC_16_XMODEM);
-static CRC_16: crc::Crc<u16, crc::Table<16>> = crc::Crc::<u16, crc::Table<16>>::new(&crc::CRC_16_XMODEM);
+static CRC_1: crc::Crc<u16, crc::Table<1>> =
+    crc::Crc::<u16, crc::Table<1>>::new(&crc::CRC_16_XMODEM);
+static CRC_16: crc::Crc<u16, crc::Table<16>> =
+    crc::Crc::<u16, crc::Table<16>>::new(&crc::CRC_16_XMODEM);
 
 /// redis-rs computes slots but keeps their number to itself, so this is the time alone.
 fn of_redis_rs(key: &[u8]) -> u16 {

@@ -1,11 +1,12 @@
 //! How long a picture of each panel takes, and how long going to another moment of a long run.
 //!
-//! `cargo bench -p slotscope-benches --bench tui`; it fails if a floor is missed. The floors: a picture under 4 ms for six nodes and under 16 ms for a hundred, at every
-//! size; a seek in ten minutes of six nodes with a client under 16 ms at the median and 50 ms at worst; less than
-//! 256 MiB of memory for that run.
+//! `cargo bench -p slotscope-benches --bench tui`; it fails if a floor is missed. The floors: a
+//! picture under 4 ms for six nodes and under 16 ms for a hundred, at every size; a seek in ten
+//! minutes of six nodes with a client under 16 ms at the median and 50 ms at worst; less than 256
+//! MiB of memory for that run.
 //!
-//! A picture is a fresh look at a moment that was not shown before, and the drawing of it. Each is taken seven times,
-//! and the shortest counts: neighbours on the machine only make it longer.
+//! A picture is a fresh look at a moment that was not shown before, and the drawing of it. Each is
+//! taken seven times, and the shortest counts: neighbours on the machine only make it longer.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // it measures real time
 
@@ -30,22 +31,25 @@ fn small() -> Scenario {
 
 /// The same among a hundred nodes.
 fn large() -> Scenario {
-    let text = "title = \"A hundred nodes\"\nend = \"40s\"\n[cluster]\nmasters = 50\nreplicas-per-master = 1\n\
-                config = { cluster-node-timeout = 5000 }\n[network]\npreset = \"lan\"\n[[client]]\nkind = \"cluster-writer\"\n\
-                name = \"app\"\nrate = 100\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n";
+    let text = "title = \"A hundred nodes\"\nend = \"40s\"\n[cluster]\nmasters = \
+                50\nreplicas-per-master = 1\nconfig = { cluster-node-timeout = 5000 \
+                }\n[network]\npreset = \"lan\"\n[[client]]\nkind = \"cluster-writer\"\nname = \
+                \"app\"\nrate = 100\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n";
     scenario::parse("hundred", text, Path::new("")).expect("a scenario")
 }
 
 /// Ten minutes of six nodes with a client, and a failover in them.
 fn long() -> Scenario {
-    let text = "title = \"Ten minutes\"\nend = \"10m\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n[network]\n\
-                preset = \"lan\"\n[[client]]\nkind = \"cluster-writer\"\nname = \"app\"\nrate = 100\n[[step]]\n\
-                at = \"60s\"\ndo.kill = \"n1\"\n[[step]]\nat = \"200s\"\ndo.start = \"n1\"\n";
+    let text = "title = \"Ten minutes\"\nend = \"10m\"\n[cluster]\nmasters = \
+                3\nreplicas-per-master = 1\n[network]\npreset = \"lan\"\n[[client]]\nkind = \
+                \"cluster-writer\"\nname = \"app\"\nrate = 100\n[[step]]\nat = \"60s\"\ndo.kill = \
+                \"n1\"\n[[step]]\nat = \"200s\"\ndo.start = \"n1\"\n";
     scenario::parse("long", text, Path::new("")).expect("a scenario")
 }
 
 fn model(s: &Scenario) -> Model {
-    let mut m = Model::new(s.plan.clone(), s.seed, Some(s.script.end), Theme::new(Depth::True), (120, 40));
+    let mut m =
+        Model::new(s.plan.clone(), s.seed, Some(s.script.end), Theme::new(Depth::True), (120, 40));
     settle(&mut m);
     m
 }
@@ -57,7 +61,8 @@ const ROUNDS: usize = 7;
 /// The median and the longest of the pictures of a panel at a size, each at its shortest.
 fn pictures_of(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
     m.size = size;
-    let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).expect("a terminal in memory");
+    let mut terminal =
+        Terminal::new(TestBackend::new(size.0, size.1)).expect("a terminal in memory");
     let (from, span) = (m.timeline().formed_at().expect("formed"), m.end().0);
     let mut best = vec![Duration::MAX; MOMENTS as usize];
     for _ in 0..ROUNDS {
@@ -77,8 +82,8 @@ fn pictures_of(m: &mut Model, size: (u16, u16)) -> (Duration, Duration) {
     (best[best.len() / 2], best[best.len() - 1])
 }
 
-/// How long it takes until the packets around a moment are known, after everything else is: median and longest. The
-/// screen is drawn meanwhile.
+/// How long it takes until the packets around a moment are known, after everything else is: median
+/// and longest. The screen is drawn meanwhile.
 fn searches(m: &mut Model) -> (Duration, Duration) {
     let (from, span) = (m.timeline().formed_at().expect("formed"), m.end().0);
     let mut times: Vec<Duration> = Vec::new();
@@ -108,7 +113,8 @@ fn pictures(name: &str, s: &Scenario, floor: Duration) -> bool {
     m.seek(m.end());
     settle(&mut m);
     println!("\npictures of {name}, ms: median / longest; floor {} ms", floor.as_millis());
-    let heads: Vec<String> = SIZES.iter().map(|(w, h)| format!("{:>15}", format!("{w}x{h}"))).collect();
+    let heads: Vec<String> =
+        SIZES.iter().map(|(w, h)| format!("{:>15}", format!("{w}x{h}"))).collect();
     println!("{:<10}{}", "panel", heads.concat());
     let mut worst = Duration::ZERO;
     for panel in Panel::of(&m) {
@@ -155,7 +161,8 @@ fn seeks(s: &Scenario) -> bool {
     let mut times: Vec<Duration> = Vec::new();
     let mut place = 0x9E37_79B9_u64;
     for _ in 0..400 {
-        place = place.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        place =
+            place.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         let t = SimTime(formed.0 + (place >> 20) % span);
         let begun = Instant::now();
         m.seek(t);
@@ -168,16 +175,18 @@ fn seeks(s: &Scenario) -> bool {
     times.sort_unstable();
     let (median, worst) = (times[times.len() / 2], times[times.len() - 1]);
     println!(
-        "\n10 minutes of six nodes with a client: run in {} ms; {} events, {} checkpoints; {} MiB of the process, {before} \
-         MiB before",
+        "\n10 minutes of six nodes with a client: run in {} ms; {} events, {} checkpoints; {} MiB \
+         of the process, {before} MiB before",
         ran.as_millis(),
         m.record().len(),
         m.timeline().checkpoints(),
         resident(),
     );
     assert!(m.end() >= formed + Dur::secs(600));
-    let seeks = format!("{} ms, 99 of 100 within {} ms", ms(median), ms(times[times.len() * 99 / 100]));
-    let mut good = verdict("seek, median (floor 16 ms)", &seeks, median < Duration::from_millis(16));
+    let seeks =
+        format!("{} ms, 99 of 100 within {} ms", ms(median), ms(times[times.len() * 99 / 100]));
+    let mut good =
+        verdict("seek, median (floor 16 ms)", &seeks, median < Duration::from_millis(16));
     good &= verdict(
         "seek, longest (floor 50 ms)",
         &format!("{} ms", ms(worst)),

@@ -1,14 +1,14 @@
 //! Slotscope is a deterministic simulator of Redis Cluster, Valkey Cluster and Redis Sentinel.
 //!
-//! A run is `(Plan, Seed) -> Trace`. The same plan and seed always give the same events, on any machine. Everything else
-//! writes plans or reads traces. Cargo features select the parts you need:
+//! A run is `(Plan, Seed) -> Trace`. The same plan and seed always give the same events, on any
+//! machine. Everything else writes plans or reads traces. Cargo features select the parts you need:
 //!
 //! | feature | contents | requires |
 //! | --- | --- | --- |
-//! | none | [`slot`]: hash slots of keys, computed with the fastest instructions that the processor has | no other crate |
+//! | none | [`slot`]: hash slots of keys, using the processor's fastest instructions | no crate |
 //! | `engine` | simulated deployments: [`scenario`], [`world`], [`explain`] | |
 //! | `lab` | experiments with many runs: [`lab`] | `engine` |
-//! | `terminal` | screens and real sockets: [`tui`], [`serve`]; with `lab` also the command line: [`cli`] | `engine` |
+//! | `terminal` | screens and sockets: [`tui`], [`serve`]; with `lab` also [`cli`] | `engine` |
 //!
 //! All features are enabled by default. For hash slots only, set `default-features = false`.
 //!
@@ -23,47 +23,65 @@
 //! # Ok::<(), slotscope::slot::BadOffsets>(())
 //! ```
 //!
-//! With `engine`, run a scenario in which one of six nodes is killed. This also works with the path of your own file:
+//! With `engine`, run a scenario in which one of six nodes is killed. This also works with the path
+//! of your own file:
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::{explain, scenario, trace::Level};
+//! use std::path::Path;
 //!
-//! let scenario = scenario::load(Path::new("cluster/chapter-cluster")).unwrap_or_else(|e| panic!("{e}"));
+//! let scenario = scenario::load(Path::new("cluster/chapter-cluster"))
+//!     .unwrap_or_else(|e| panic!("{e}"));
 //! let outcome = scenario.run(1, Level::Headline);
 //! assert!(outcome.ok(), "an expectation or an invariant failed");
 //!
 //! let world = &outcome.world;
 //! for failover in explain::failovers(&world.trace, &world.names, &world.plan) {
-//!     println!("{} was replaced after {:?}", world.names.host_name(failover.victim), failover.outage());
+//!     println!(
+//!         "{} was replaced after {:?}",
+//!         world.names.host_name(failover.victim),
+//!         failover.outage()
+//!     );
 //! }
 //! ```
 //!
-//! With `lab`, calculate statistics over several seeds. [`lab`] has an example with different settings:
+//! With `lab`, calculate statistics over several seeds. [`lab`] has an example with different
+//! settings:
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::lab::stats::{Bootstrap, Summary};
 //! use slotscope::{explain, scenario, trace::Level};
+//! use std::path::Path;
 //!
-//! let scenario = scenario::load(Path::new("cluster/chapter-cluster")).unwrap_or_else(|e| panic!("{e}"));
+//! let scenario = scenario::load(Path::new("cluster/chapter-cluster"))
+//!     .unwrap_or_else(|e| panic!("{e}"));
 //! let outage = |seed| {
 //!     let world = scenario.run(seed, Level::Headline).world;
-//!     explain::failovers(&world.trace, &world.names, &world.plan).first()?.outage().map(|t| t.0 as f64 / 1e6)
+//!     explain::failovers(&world.trace, &world.names, &world.plan)
+//!         .first()?
+//!         .outage()
+//!         .map(|t| t.0 as f64 / 1e6)
 //! };
 //! let seconds: Vec<f64> = (1..=5).filter_map(outage).collect();
-//! let summary = Summary::of("outage", &seconds, 5, Bootstrap { seed: 0, resamples: 100 }).expect("five outages");
+//! let summary = Summary::of("outage", &seconds, 5, Bootstrap { seed: 0, resamples: 100 })
+//!     .expect("five outages");
 //! println!("median outage: {:.1} s", summary.median);
 //! ```
 //!
 //! With `terminal`, render the player's screen as an image:
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::scenario;
-//! use slotscope::tui::{Model, cast::settle, picture::picture, theme::{Depth, Theme}};
+//! use slotscope::tui::{
+//!     Model,
+//!     cast::settle,
+//!     picture::picture,
+//!     theme::{Depth, Theme},
+//! };
+//! use std::path::Path;
 //!
-//! let scenario = scenario::load(Path::new("cluster/chapter-cluster")).unwrap_or_else(|e| panic!("{e}"));
+//! let scenario = scenario::load(Path::new("cluster/chapter-cluster"))
+//!     .unwrap_or_else(|e| panic!("{e}"));
 //! let mut screen = Model::new(scenario.plan, 1, None, Theme::new(Depth::True), (120, 36));
 //! settle(&mut screen);
 //! assert!(picture(&screen).starts_with("<svg"));
@@ -71,24 +89,25 @@
 //!
 //! # Entry points
 //!
-//! | for | start with |
-//! | --- | --- |
-//! | the slot of a key, and its owner | [`slot::key_slot`], [`slot::even_split`] |
-//! | `CLUSTER NODES`, nodes.conf, `INFO`, redis.conf | [`text::parse_nodes`], [`text::parse_info`], [`params::parse_conf`] |
-//! | the Redis protocol | [`resp::Value`], [`resp::encode_command`] |
-//! | scenarios from files or text | [`scenario::load`], [`scenario::parse`], [`scenario::write`](fn@scenario::write) |
-//! | a run with its results | [`scenario::Scenario::run`], [`check::Outcome`] |
-//! | the causes of an outage | [`explain::failovers`], [`explain::sentinel::attempts`] |
-//! | a run that you can rewind and change | [`world::timeline::Timeline`] |
-//! | many runs, with distributions and the effect of settings | [`lab::experiment::Experiment`] |
+//! - the slot of a key, and its owner: [`slot::key_slot`], [`slot::even_split`]
+//! - `CLUSTER NODES`, nodes.conf, `INFO`, redis.conf: [`text::parse_nodes`], [`text::parse_info`],
+//!   [`params::parse_conf`]
+//! - the Redis protocol: [`resp::Value`], [`resp::encode_command`]
+//! - scenarios from files or text: [`scenario::load`], [`scenario::parse`],
+//!   [`scenario::write`](fn@scenario::write)
+//! - a run with its results: [`scenario::Scenario::run`], [`check::Outcome`]
+//! - the causes of an outage: [`explain::failovers`], [`explain::sentinel::attempts`]
+//! - a run that you can rewind and change: [`world::timeline::Timeline`]
+//! - many runs, with distributions and the effect of settings: [`lab::experiment::Experiment`]
 //!
-//! Each of these modules starts with an example. Public items keep their path and meaning in later releases. If one is
-//! renamed, the old name stays as a deprecated alias. The only exception is [`redis`], the internals of the engine,
-//! which may change.
+//! Each of these modules starts with an example. Public items keep their path and meaning in later
+//! releases. If one is renamed, the old name stays as a deprecated alias. The only exception is
+//! [`redis`], the internals of the engine, which may change.
 //!
 //! # Layers
 //!
-//! The modules are layers. A module only imports from modules above it in this table, which a test checks.
+//! The modules are layers. A module only imports from modules above it in this table, which a test
+//! checks.
 //!
 //! | layer | module | contents |
 //! | --- | --- | --- |

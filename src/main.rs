@@ -5,7 +5,8 @@ use std::process::ExitCode;
 static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    // If a thread panics, exit immediately rather than wait for the other threads, which may take hours.
+    // If a thread panics, exit immediately rather than wait for the other threads, which may take
+    // hours.
     let print = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         print(panic);

@@ -1,8 +1,8 @@
 //! Host addresses: IPv4, IPv6 or a host name, each in four bytes.
 //!
-//! The engine stores every address as an [`Ipv4Addr`]. An IPv6 address or a host name gets a placeholder in 240.0.0.0/4, a
-//! range that no machine uses. A process-wide table maps placeholders back to their text. The placeholder is a hash of the
-//! text, so runs stay deterministic.
+//! The engine stores every address as an [`Ipv4Addr`]. An IPv6 address or a host name gets a
+//! placeholder in 240.0.0.0/4, a range that no machine uses. A process-wide table maps placeholders
+//! back to their text. The placeholder is a hash of the text, so runs stay deterministic.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -20,8 +20,8 @@ fn placeholder(text: &str) -> Ipv4Addr {
     let hash = text.bytes().fold(text.len() as u64, |hash, byte| mix(hash ^ u64::from(byte)));
     let mut number = FIRST | (hash >> 36) as u32;
     let mut texts = TEXTS.write().unwrap_or_else(PoisonError::into_inner);
-    // Skip 255.255.255.255, which is a real address, and placeholders that are already taken. Collisions are unlikely unless
-    // there are thousands of placeholders.
+    // Skip 255.255.255.255, which is a real address, and placeholders that are already taken.
+    // Collisions are unlikely unless there are thousands of placeholders.
     while number == u32::MAX || texts.get(&number).is_some_and(|other| **other != *text) {
         number = FIRST | number.wrapping_add(1);
     }
@@ -56,12 +56,14 @@ pub fn host(text: &str) -> Ipv4Addr {
     read(text).unwrap_or_else(|| placeholder(text))
 }
 
-/// Parses the host in a Redis reply such as MOVED. Returns `None` for an empty host or `?`, which mean "unknown".
+/// Parses the host in a Redis reply such as MOVED. Returns `None` for an empty host or `?`, which
+/// mean "unknown".
 pub fn told(text: &str) -> Option<Ipv4Addr> {
     (!matches!(text, "" | "?")).then(|| host(text))
 }
 
-/// Returns the host name behind a placeholder, or `None` if `ip` is an IPv4 address or an IPv6 placeholder.
+/// Returns the host name behind a placeholder, or `None` if `ip` is an IPv4 address or an IPv6
+/// placeholder.
 #[inline]
 pub fn name(ip: Ipv4Addr) -> Option<Arc<str>> {
     text_of(ip).filter(|text| !text.contains(':'))
@@ -131,6 +133,8 @@ mod tests {
         let of = |text| read(text).expect("an address");
         assert_eq!(shown(after(of("10.0.0.255"), 1)), "10.0.1.0");
         assert_eq!(shown(after(of("fd00::9"), 1)), "fd00::a");
-        assert!(is_loopback(of("::1")) && is_loopback(of("127.0.0.1")) && !is_loopback(of("fd00::1")));
+        assert!(
+            is_loopback(of("::1")) && is_loopback(of("127.0.0.1")) && !is_loopback(of("fd00::1"))
+        );
     }
 }

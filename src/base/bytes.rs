@@ -20,8 +20,8 @@ enum Held {
 
 /// An inline string, padded with zeros. The last byte holds its length plus one.
 ///
-/// The fields are 64-bit words, because strings are copied often: reading a word just after writing its bytes one by one
-/// stalls the processor.
+/// The fields are 64-bit words, because strings are copied often: reading a word just after writing
+/// its bytes one by one stalls the processor.
 #[derive(Clone, Copy, PartialEq, Eq, IntoBytes, Immutable)]
 #[repr(C)]
 struct Short {
@@ -87,13 +87,15 @@ impl Bytes {
         // Build the text as an integer whose least significant byte is the first character.
         let (mut text, mut digits, mut left) = (0u128, 0, n);
         while left > 0 || digits == 0 {
-            (text, digits, left) = (text << 8 | u128::from(b'0' + (left % 10) as u8), digits + 1, left / 10);
+            (text, digits, left) =
+                (text << 8 | u128::from(b'0' + (left % 10) as u8), digits + 1, left / 10);
         }
         let len = len.max(digits);
         let first = |bytes: usize| if bytes < 16 { (1u128 << (8 * bytes)) - 1 } else { u128::MAX };
         text |= u128::from_le_bytes([with; 16]) & first(len) & !first(digits);
         let rest = u64::from_le_bytes([with; 8]) & first(len.saturating_sub(16)) as u64;
-        let last = NonZeroU64::new(u64::from_le(rest | (len as u64 + 1) << 56)).expect("a length plus one");
+        let last = NonZeroU64::new(u64::from_le(rest | (len as u64 + 1) << 56))
+            .expect("a length plus one");
         let words = [text as u64, (text >> 64) as u64];
         Bytes(Held::Short(Short { text: words.map(u64::from_le), last }))
     }
@@ -243,9 +245,14 @@ mod tests {
                 assert_eq!(Bytes::numbered(text.as_bytes(), n), format!("{text}{n}").as_bytes());
             }
         }
-        for (n, len) in [0, 7, 12345, u32::MAX].into_iter().flat_map(|n| (0..30).map(move |len| (n, len))) {
+        for (n, len) in
+            [0, 7, 12345, u32::MAX].into_iter().flat_map(|n| (0..30).map(move |len| (n, len)))
+        {
             // `==` also compares the unused trailing bytes, so this checks the zero padding too.
-            assert!(Bytes::padded(n, len, b'.') == Bytes::from(format!("{n:.<len$}")), "{n} of {len}");
+            assert!(
+                Bytes::padded(n, len, b'.') == Bytes::from(format!("{n:.<len$}")),
+                "{n} of {len}"
+            );
         }
     }
 

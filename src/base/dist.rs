@@ -2,8 +2,8 @@
 
 use super::{rng::Rng, time::Dur};
 
-/// A distribution of durations, interpolated linearly between its minimum, median, 90th and 99th percentiles and maximum. Each
-/// sample consumes one 32-bit random number.
+/// A distribution of durations, interpolated linearly between its minimum, median, 90th and 99th
+/// percentiles and maximum. Each sample consumes one 32-bit random number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Quantiles {
     bounds: [Dur; 5],
@@ -12,15 +12,18 @@ pub struct Quantiles {
     mean: Dur,
 }
 
-/// The quantiles' positions in the range of a 32-bit random number. Half of all numbers are below `ENDS[1]`.
+/// The quantiles' positions in the range of a 32-bit random number. Half of all numbers are below
+/// `ENDS[1]`.
 const ENDS: [u64; 5] = [0, 1 << 31, (1u64 << 32) * 9 / 10, (1u64 << 32) * 99 / 100, 1 << 32];
-/// Marks an interval whose slope overflows 64 bits, as when the last two quantiles are more than 42 seconds apart.
+/// Marks an interval whose slope overflows 64 bits, as when the last two quantiles are more than 42
+/// seconds apart.
 const STEEP: u64 = u64::MAX;
 
-/// Returns a number just above `span / width` of an interval, with 64 fractional bits, or [`STEEP`] if it does not fit.
+/// Returns a number just above `span / width` of an interval, with 64 fractional bits, or [`STEEP`]
+/// if it does not fit.
 ///
-/// Multiplying by it is exact: the upper half of `place * slope` equals `span * place / width` rounded down
-/// (Granlund, Montgomery 1994).
+/// Multiplying by it is exact: the upper half of `place * slope` equals `span * place / width`
+/// rounded down (Granlund, Montgomery 1994).
 const fn slope(part: usize, bounds: &[Dur; 5]) -> u64 {
     let width = ENDS[part + 1] - ENDS[part];
     let span = bounds[part + 1].0.saturating_sub(bounds[part].0);
@@ -41,7 +44,8 @@ impl Quantiles {
 
     const fn of(bounds: [Dur; 5]) -> Quantiles {
         let slopes = [slope(0, &bounds), slope(1, &bounds), slope(2, &bounds), slope(3, &bounds)];
-        // The intervals contain 50%, 40%, 9% and 1% of the samples. The mean of the samples in an interval is its midpoint.
+        // The intervals contain 50%, 40%, 9% and 1% of the samples. The mean of the samples in an
+        // interval is its midpoint.
         let [a, b, c, d, e] = bounds;
         let sum = 50 * (a.0 as u128 + b.0 as u128)
             + 40 * (b.0 as u128 + c.0 as u128)
@@ -78,7 +82,8 @@ impl Quantiles {
     /// Returns the quantile `u / 2^32`.
     #[inline]
     pub fn at(&self, u: u32) -> Dur {
-        // No branch chooses between the first two intervals, because it would be mispredicted half of the time.
+        // No branch chooses between the first two intervals, because it would be mispredicted half
+        // of the time.
         let u = u64::from(u);
         if u < ENDS[2] {
             return self.within((u / ENDS[1]) as usize, u % ENDS[1]);
@@ -91,7 +96,9 @@ impl Quantiles {
     fn within(&self, part: usize, place: u64) -> Dur {
         match self.slopes[part] {
             STEEP => self.at_steep(part, place),
-            slope => Dur(self.bounds[part].0 + ((u128::from(place) * u128::from(slope)) >> 64) as u64),
+            slope => {
+                Dur(self.bounds[part].0 + ((u128::from(place) * u128::from(slope)) >> 64) as u64)
+            }
         }
     }
 
@@ -99,7 +106,8 @@ impl Quantiles {
     fn at_steep(&self, part: usize, place: u64) -> Dur {
         let [low, high] = [self.bounds[part].0, self.bounds[part + 1].0];
         let width = ENDS[part + 1] - ENDS[part];
-        Dur(low + (u128::from(high.saturating_sub(low)) * u128::from(place) / u128::from(width)) as u64)
+        Dur(low
+            + (u128::from(high.saturating_sub(low)) * u128::from(place) / u128::from(width)) as u64)
     }
 
     #[inline]
@@ -113,7 +121,8 @@ impl Quantiles {
     }
 }
 
-/// Samples an exponential distribution: `-mean * ln(u / 2^32)` for a uniform `u`. The error is below 0.01% of the mean.
+/// Samples an exponential distribution: `-mean * ln(u / 2^32)` for a uniform `u`. The error is
+/// below 0.01% of the mean.
 pub fn exponential(mean: Dur, u: u32) -> Dur {
     /// ln 2 in fixed point, with 32 fractional bits.
     const LN_2: u128 = 2_977_044_472;

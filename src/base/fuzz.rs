@@ -15,7 +15,8 @@ pub fn changes() -> impl Strategy<Value = Changes> {
     prop::collection::vec((any::<prop::sample::Index>(), 0u8..6, any::<u8>()), 0..8)
 }
 
-/// Applies random edits to an input: replaces, removes, inserts or repeats bytes, or truncates the input.
+/// Applies random edits to an input: replaces, removes, inserts or repeats bytes, or truncates the
+/// input.
 pub fn mutate(text: &[u8], changes: &Changes) -> Vec<u8> {
     let mut text = text.to_vec();
     for (at, kind, byte) in changes {

@@ -58,8 +58,8 @@ impl Localized {
         }
     }
 
-    /// Returns the string with its placeholders filled in. In Chinese, only Latin words and numbers have spaces around them,
-    /// so a space next to a Chinese value is dropped.
+    /// Returns the string with its placeholders filled in. In Chinese, only Latin words and numbers
+    /// have spaces around them, so a space next to a Chinese value is dropped.
     pub fn with(&self, lang: Lang, parts: &[&dyn Display]) -> String {
         let add = if lang == Lang::Zh { add_chinese } else { String::push_str };
         let mut out = String::new();

@@ -1,6 +1,8 @@
-//! L0: shared types. Simulated time, random streams, distributions, typed ids, and strings in English and Chinese.
+//! L0: shared types. Simulated time, random streams, distributions, typed ids, and strings in
+//! English and Chinese.
 //!
-//! Nothing here uses wall clocks, floats or hash maps, so runs are deterministic. Start with [`time`], then [`rng`].
+//! Nothing here uses wall clocks, floats or hash maps, so runs are deterministic. Start with
+//! [`time`], then [`rng`].
 
 pub mod address;
 mod bits;

@@ -25,17 +25,18 @@ impl Release {
         Some(Release { valkey: line.starts_with("Valkey"), number: number_of(number)? })
     }
 
-    /// Parses a version number such as `7.0.15`. `server` is `redis` or `valkey`; if it is `None`, versions 9 and later are
-    /// assumed to be Valkey.
+    /// Parses a version number such as `7.0.15`. `server` is `redis` or `valkey`; if it is `None`,
+    /// versions 9 and later are assumed to be Valkey.
     pub fn of(server: Option<&str>, number: &str) -> Option<Release> {
         let number = number_of(number)?;
-        let valkey = server.map_or(number[0] >= 9, |name| name.to_ascii_lowercase().starts_with("valkey"));
+        let valkey =
+            server.map_or(number[0] >= 9, |name| name.to_ascii_lowercase().starts_with("valkey"));
         Some(Release { valkey, number })
     }
 
-    /// Returns whether this version has a feature that was added in `since`, such as `Redis 7.2` or `Valkey 8.0`. If both
-    /// servers added it independently, `since` lists both releases, separated by a comma. Valkey includes everything up to
-    /// Redis 7.2.4.
+    /// Returns whether this version has a feature that was added in `since`, such as `Redis 7.2` or
+    /// `Valkey 8.0`. If both servers added it independently, `since` lists both releases, separated
+    /// by a comma. Valkey includes everything up to Redis 7.2.4.
     pub fn has(self, since: &str) -> bool {
         since.split(',').map(str::trim).any(|first| {
             let (name, number) = first.split_once([' ', '-']).unwrap_or(("Redis", first));
@@ -91,8 +92,9 @@ mod tests {
 
     #[test]
     fn valkey_has_the_features_of_redis_before_the_fork() {
-        let has =
-            |server, number: &str, since: &str| Release::of(Some(server), number).expect("one").has(since);
+        let has = |server, number: &str, since: &str| {
+            Release::of(Some(server), number).expect("one").has(since)
+        };
         for since in ["Redis 7.2", "7.2.0", "Redis 7.0.15"] {
             assert!(has("redis", "7.4.1", since) && has("valkey", "8.0.0", since), "{since}");
             assert_eq!(has("redis", "7.0.15", since), since == "Redis 7.0.15");

@@ -1,10 +1,11 @@
 //! Named random streams.
 //!
-//! Each source of randomness in a run has its own stream: ChaCha8 keyed by the run's seed, with the hash of a name as the
-//! stream number. So adding a host, a link or a draw does not change the numbers of other sources. Paired experiments and
-//! shrinking depend on that.
+//! Each source of randomness in a run has its own stream: ChaCha8 keyed by the run's seed, with the
+//! hash of a name as the stream number. So adding a host, a link or a draw does not change the
+//! numbers of other sources. Paired experiments and shrinking depend on that.
 //!
-//! [`Rng`] is for programs and hosts. [`Counter`] needs only 8 bytes. It is for links, of which there can be millions.
+//! [`Rng`] is for programs and hosts. [`Counter`] needs only 8 bytes. It is for links, of which
+//! there can be millions.
 
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng as _, SeedableRng};
@@ -25,7 +26,8 @@ impl Rng {
         Rng(source)
     }
 
-    /// Reseeds the stream from its next number and `salt`. Clones with different salts then return different numbers.
+    /// Reseeds the stream from its next number and `salt`. Clones with different salts then return
+    /// different numbers.
     pub fn branch(&mut self, salt: u64) {
         *self = Rng::on_stream(self.u64() ^ mix(salt), self.0.get_stream());
     }
@@ -40,7 +42,8 @@ impl Rng {
         self.0.next_u64()
     }
 
-    /// Returns a uniform number in `0..n`, or 0 if `n` is 0. Uses Lemire's multiply-shift with rejection.
+    /// Returns a uniform number in `0..n`, or 0 if `n` is 0. Uses Lemire's multiply-shift with
+    /// rejection.
     #[inline]
     pub fn below(&mut self, n: u32) -> u32 {
         let mut m = u64::from(self.u32()) * u64::from(n);
@@ -90,7 +93,8 @@ impl Counter {
         Counter(mix(key ^ mix(kind ^ mix(a ^ mix(b)))))
     }
 
-    /// Reseeds the stream from its next number and `salt`. Clones with different salts then return different numbers.
+    /// Reseeds the stream from its next number and `salt`. Clones with different salts then return
+    /// different numbers.
     pub fn branch(&mut self, salt: u64) {
         *self = Counter(mix(self.u64() ^ mix(salt)));
     }
@@ -105,8 +109,8 @@ impl Counter {
     }
 }
 
-/// Scales a 32-bit random number to an index below `n`. The bias is below `n / 2^32`; [`Rng::below`] has none, but may
-/// take several draws.
+/// Scales a 32-bit random number to an index below `n`. The bias is below `n / 2^32`;
+/// [`Rng::below`] has none, but may take several draws.
 #[inline]
 pub fn scale(draw: u32, n: usize) -> usize {
     ((u64::from(draw) * n as u64) >> 32) as usize
@@ -119,7 +123,8 @@ pub fn mix(mut z: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// Hashes a name with FNV-1a and [`mix`]. The result is the same on all platforms and in all versions.
+/// Hashes a name with FNV-1a and [`mix`]. The result is the same on all platforms and in all
+/// versions.
 pub fn hash_name(name: &str) -> u64 {
     let mut h: u64 = 0xCBF2_9CE4_8422_2325;
     for b in name.bytes() {

@@ -1,7 +1,8 @@
 //! Time in whole microseconds.
 //!
-//! [`SimTime`] is the true time of the simulation. [`NodeTime`] is the time on a host's clock, which may be wrong. Simulated
-//! programs see only this time. [`Dur`] is the difference between two times of the same type.
+//! [`SimTime`] is the true time of the simulation. [`NodeTime`] is the time on a host's clock,
+//! which may be wrong. Simulated programs see only this time. [`Dur`] is the difference between two
+//! times of the same type.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Mul, Sub};
@@ -43,7 +44,8 @@ impl Dur {
         Dur(self.0.saturating_sub(o.0))
     }
 
-    /// Formats the duration to about three digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`, `3 min 20 s`.
+    /// Formats the duration to about three digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`,
+    /// `3 min 20 s`.
     pub(crate) fn rounded(self) -> String {
         let us = self.0;
         match us {
@@ -162,7 +164,8 @@ impl fmt::Debug for NodeTime {
         write_secs(self.0, f)
     }
 }
-/// Uses the largest unit (s, ms or us) that represents the duration exactly. Round-trips through [`Dur::parse`].
+/// Uses the largest unit (s, ms or us) that represents the duration exactly. Round-trips through
+/// [`Dur::parse`].
 impl fmt::Display for Dur {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let us = self.0;

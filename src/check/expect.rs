@@ -25,12 +25,15 @@ impl Count {
         }
     }
 
-    /// Returns this condition if it holds for `n`. Otherwise, returns its negation, as a bound that `n` satisfies.
+    /// Returns this condition if it holds for `n`. Otherwise, returns its negation, as a bound that
+    /// `n` satisfies.
     pub fn otherwise(self, n: u64) -> Count {
         match self {
             _ if self.holds(n) => self,
             Count::Exactly(want) | Count::AtMost(want) if n > want => Count::AtLeast(want + 1),
-            Count::Exactly(want) | Count::AtLeast(want) | Count::AtMost(want) => Count::AtMost(want - 1),
+            Count::Exactly(want) | Count::AtLeast(want) | Count::AtMost(want) => {
+                Count::AtMost(want - 1)
+            }
         }
     }
 
@@ -42,8 +45,12 @@ impl Count {
         let t = text.trim();
         let split = t.find(|c: char| c.is_ascii_digit()).unwrap_or(t.len());
         let (sign, digits) = t.split_at(split);
-        let bad =
-            || format!("`{text}` is not a condition on a number: write for example 5, \">= 5\" or \"<= 5\"");
+        let bad = || {
+            format!(
+                "`{text}` is not a condition on a number: write for example 5, \">= 5\" or \"<= \
+                 5\""
+            )
+        };
         let n: u64 = digits.parse().map_err(|_| bad())?;
         match sign.trim() {
             "" | "=" | "==" => Ok(Count::Exactly(n)),
@@ -81,12 +88,15 @@ pub enum Role {
 }
 
 impl Role {
-    /// Describes the role as a phrase that completes "it is ...". The Chinese phrase includes the verb.
+    /// Describes the role as a phrase that completes "it is ...". The Chinese phrase includes the
+    /// verb.
     pub(super) fn text(&self, lang: Lang) -> String {
         match self {
             Role::Master => localized("a master", "是主节点").get(lang).into(),
             Role::Replica => localized("a replica", "是从节点").get(lang).into(),
-            Role::ReplicaOf(master) => localized("a replica of {0}", "是 {0} 的从节点").with(lang, &[master]),
+            Role::ReplicaOf(master) => {
+                localized("a replica of {0}", "是 {0} 的从节点").with(lang, &[master])
+            }
             Role::Down => localized("down", "没有运行").get(lang).into(),
         }
     }
@@ -139,7 +149,8 @@ pub(super) const WRITE_COUNTS_IN: [Localized; 7] = {
     all
 };
 
-/// A condition that a scenario can check. Where `node` or `who` is optional, `None` means every running node.
+/// A condition that a scenario can check. Where `node` or `who` is optional, `None` means every
+/// running node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Expect {
     /// `cluster_state` in the node's view.
@@ -150,14 +161,15 @@ pub enum Expect {
     Slots { node: String, want: SlotsWanted },
     /// `cluster_current_epoch` in the node's view.
     Epoch { node: Option<String>, want: Count },
-    /// A node in `by`, or any node if `by` is empty, took over the slots of node `of`. `within` limits the time from the last
-    /// fault on `of` to the takeover.
+    /// A node in `by`, or any node if `by` is empty, took over the slots of node `of`. `within`
+    /// limits the time from the last fault on `of` to the takeover.
     Failover { of: String, by: Vec<String>, within: Option<Dur> },
     /// No replica took over from the node `of`. `None` means that no failover happened at all.
     NoFailover { of: Option<String> },
     /// The replica logged `why` as the reason it cannot fail over.
     Refused { node: String, why: CantFailover },
-    /// The replica moved on its own to the master `to` or, if that is `None`, to any other master (replica migration).
+    /// The replica moved on its own to the master `to` or, if that is `None`, to any other master
+    /// (replica migration).
     Migrated { node: String, to: Option<String> },
     /// Whether `who` has `node` in its node table.
     Knows { who: Option<String>, node: String, knows: bool },
@@ -190,8 +202,8 @@ pub const REFUSALS: [(&str, CantFailover); 4] = [
 ];
 
 impl Expect {
-    /// Describes the expectation in a sentence. Experiments store the English sentence as the name of a metric, so it must
-    /// not change.
+    /// Describes the expectation in a sentence. Experiments store the English sentence as the name
+    /// of a metric, so it must not change.
     pub(crate) fn text(&self, lang: Lang) -> String {
         let every = || localized("every running node", "每个运行中的节点").get(lang).to_string();
         let who = |node: &Option<String>| node.clone().unwrap_or_else(every);
@@ -204,7 +216,8 @@ impl Expect {
                 localized("{0} is {1}", "{0} {1}").with(lang, &[node, &role.text(lang)])
             }
             Expect::Slots { node, want: SlotsWanted::Count(n) } => {
-                localized("{0} owns {1} slots", "{0} 负责 {1} 个槽").with(lang, &[node, &n.text(lang)])
+                localized("{0} owns {1} slots", "{0} 负责 {1} 个槽")
+                    .with(lang, &[node, &n.text(lang)])
             }
             Expect::Slots { node, want: SlotsWanted::These(s) } => {
                 localized("{0} owns the slots {1}", "{0} 负责槽 {1}").with(lang, &[node, s])
@@ -229,7 +242,8 @@ impl Expect {
                 }
             }
             Expect::NoFailover { of: Some(of) } => {
-                localized("nobody takes over the slots of {0}", "没有从节点接管 {0} 的槽").with(lang, &[of])
+                localized("nobody takes over the slots of {0}", "没有从节点接管 {0} 的槽")
+                    .with(lang, &[of])
             }
             Expect::NoFailover { of: None } => {
                 localized("no failover happens", "不发生故障转移").get(lang).into()
@@ -243,7 +257,8 @@ impl Expect {
                 localized("{0} migrates to {1}", "{0} 迁移到 {1}").with(lang, &[node, to])
             }
             Expect::Migrated { node, to: None } => {
-                localized("{0} migrates to another master", "{0} 迁移到另一个主节点").with(lang, &[node])
+                localized("{0} migrates to another master", "{0} 迁移到另一个主节点")
+                    .with(lang, &[node])
             }
             Expect::Knows { who: w, node, knows: true } => {
                 localized("{0} knows {1}", "{0} 认识 {1}").with(lang, &[&who(w), node])
@@ -252,14 +267,17 @@ impl Expect {
                 localized("{0} does not know {1}", "{0} 不认识 {1}").with(lang, &[w, node])
             }
             Expect::Knows { who: None, node, knows: false } => {
-                localized("no running node knows {0}", "没有运行中的节点认识 {0}").with(lang, &[node])
+                localized("no running node knows {0}", "没有运行中的节点认识 {0}")
+                    .with(lang, &[node])
             }
             Expect::Writes(w) => w.text(lang),
             Expect::Link { node, up: true } => {
-                localized("{0} is in sync with its master", "{0} 已与主节点同步").with(lang, &[node])
+                localized("{0} is in sync with its master", "{0} 已与主节点同步")
+                    .with(lang, &[node])
             }
             Expect::Link { node, up: false } => {
-                localized("{0} is not in sync with its master", "{0} 没有与主节点同步").with(lang, &[node])
+                localized("{0} is not in sync with its master", "{0} 没有与主节点同步")
+                    .with(lang, &[node])
             }
             Expect::Key { node, key, value: Some(v) } => {
                 localized("{0} on {1} is {2}", "{1} 上的 {0} 是 {2}").with(lang, &[key, node, v])
@@ -274,12 +292,14 @@ impl Expect {
             Expect::RedisCli { exit, prints } => {
                 let text = match (exit, prints) {
                     (None, None) => localized("redis-cli is done", "redis-cli 已结束"),
-                    (Some(_), None) => {
-                        localized("redis-cli is done with exit code {0}", "redis-cli 已结束，退出码 {0}")
-                    }
-                    (None, Some(_)) => {
-                        localized("redis-cli is done and printed {1}", "redis-cli 已结束，并打印 {1}")
-                    }
+                    (Some(_), None) => localized(
+                        "redis-cli is done with exit code {0}",
+                        "redis-cli 已结束，退出码 {0}",
+                    ),
+                    (None, Some(_)) => localized(
+                        "redis-cli is done and printed {1}",
+                        "redis-cli 已结束，并打印 {1}",
+                    ),
                     (Some(_), Some(_)) => localized(
                         "redis-cli is done with exit code {0} and printed {1}",
                         "redis-cli 已结束，退出码 {0}，并打印 {1}",
@@ -297,13 +317,17 @@ impl Expect {
             }
             Expect::Happened { what, times, since } => {
                 let text = match times {
-                    Count::Exactly(0) | Count::AtMost(0) => localized("never: {0}", "从未发生：{0}"),
+                    Count::Exactly(0) | Count::AtMost(0) => {
+                        localized("never: {0}", "从未发生：{0}")
+                    }
                     Count::AtLeast(1) => localized("{0}", "{0}"),
                     _ => localized("{0}, {1} times", "{0}，{1} 次"),
                 };
                 let text = text.with(lang, &[what, &times.text(lang)]);
                 match since {
-                    Some(d) => localized("{0}, since {1}", "{0}，从 {1} 起").with(lang, &[&text, d]),
+                    Some(d) => {
+                        localized("{0}, since {1}", "{0}，从 {1} 起").with(lang, &[&text, d])
+                    }
                     None => text,
                 }
             }
@@ -311,11 +335,12 @@ impl Expect {
                 let parts: Vec<String> = patterns.iter().map(|p| p.to_string()).collect();
                 parts.join(localized(", then ", "，然后 ").get(lang))
             }
-            Expect::Agreement => {
-                localized("all running nodes agree on slots and roles", "所有运行中的节点对槽和角色看法一致")
-                    .get(lang)
-                    .into()
-            }
+            Expect::Agreement => localized(
+                "all running nodes agree on slots and roles",
+                "所有运行中的节点对槽和角色看法一致",
+            )
+            .get(lang)
+            .into(),
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Finds expectations that no longer hold after the user has changed a run, and similar ones that do.
+//! Finds expectations that no longer hold after the user has changed a run, and similar ones that
+//! do.
 
 use std::sync::Arc;
 
@@ -10,9 +11,13 @@ use crate::base::Lang;
 use crate::trace::Level;
 use crate::world::{World, plan::Plan, probe::health::Overall};
 
-/// Runs the plan. For each failed expectation, returns its index and, if possible, a replacement of the same kind that holds.
-/// Also returns the results of all invariants.
-pub fn untrue(plan: &Arc<Plan>, script: &Script, seed: u64) -> (Vec<(usize, Option<Expect>)>, Vec<Finding>) {
+/// Runs the plan. For each failed expectation, returns its index and, if possible, a replacement of
+/// the same kind that holds. Also returns the results of all invariants.
+pub fn untrue(
+    plan: &Arc<Plan>,
+    script: &Script,
+    seed: u64,
+) -> (Vec<(usize, Option<Expect>)>, Vec<Finding>) {
     let mut run = Run::new(plan, seed, Level::Headline);
     let mut wrong = Vec::new();
     for (i, e) in script.expectations.iter().enumerate() {
@@ -33,11 +38,14 @@ fn instead(w: &World, book: &Book, expect: &Expect) -> Option<Expect> {
         Expect::Link { node, up } => vec![Expect::Link { node, up: !up }],
         Expect::Knows { who, node, knows } => vec![Expect::Knows { who, node, knows: !knows }],
         Expect::Role { node, .. } => match role_of(w, &node) {
-            Role::ReplicaOf(of) if w.host(&of).is_none() => vec![Expect::Role { node, role: Role::Replica }],
+            Role::ReplicaOf(of) if w.host(&of).is_none() => {
+                vec![Expect::Role { node, role: Role::Replica }]
+            }
             role => vec![Expect::Role { node, role }],
         },
         Expect::Slots { node, .. } => {
-            let len = w.host(&node).and_then(|h| w.bus(h)).map(|bus| w.names.claim_len(bus.me().slots));
+            let len =
+                w.host(&node).and_then(|h| w.bus(h)).map(|bus| w.names.claim_len(bus.me().slots));
             let want = |n: u16| SlotsWanted::Count(Count::Exactly(n.into()));
             len.into_iter().map(|n| Expect::Slots { node: node.clone(), want: want(n) }).collect()
         }

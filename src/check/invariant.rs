@@ -1,5 +1,6 @@
-//! Invariants that must hold in every run, declared in one table. A [`Monitor`] checks them after each recorded event or, if
-//! they apply only some time after the last fault, at the end of the run.
+//! Invariants that must hold in every run, declared in one table. A [`Monitor`] checks them after
+//! each recorded event or, if they apply only some time after the last fault, at the end of the
+//! run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::{fmt, sync::Arc};
@@ -8,7 +9,9 @@ use super::ledger::{Book, Cause, ledger};
 use super::{judge::running, shards::Shards};
 use crate::base::{Dur, SimTime};
 use crate::redis::bus::node::{NO_ROW, flag};
-use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId, rules::SubReplica};
+use crate::redis::{
+    Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId, rules::SubReplica,
+};
 use crate::trace::sentinel::{self, SentinelEvent};
 use crate::trace::{Event, Fact, FailoverKind, HostId, NodeId};
 use crate::world::{World, plan::Action, plan::NodeSpec};
@@ -119,8 +122,8 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Returns whether the result matches the scenario: violated if a violation is expected, and not otherwise. Rare events
-    /// always pass.
+    /// Returns whether the result matches the scenario: violated if a violation is expected, and
+    /// not otherwise. Rare events always pass.
     pub fn is_ok(&self) -> bool {
         self.invariant.kind == Kind::Sometimes || self.is_broken() == self.expected
     }
@@ -148,7 +151,8 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Failure reports are valid for this many node timeouts. redis: cluster.h CLUSTER_FAIL_REPORT_VALIDITY_MULT @7.0.15
+/// Failure reports are valid for this many node timeouts. redis: cluster.h
+/// CLUSTER_FAIL_REPORT_VALIDITY_MULT @7.0.15
 const REPORT_VALIDITY: u64 = 2;
 /// Extra report age to tolerate, to allow for network delay and full socket buffers.
 const REPORT_SLACK: Dur = Dur::secs(5);
@@ -187,22 +191,26 @@ pub struct Monitor {
     /// Replicas whose latest election was part of a manual failover.
     ordered: BTreeSet<HostId>,
     downs: BTreeMap<HostId, u32>,
-    /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspected node, then by the suspecting host.
+    /// When each suspicion ended, or `MAX` if it is ongoing. Keyed by the suspected node, then by
+    /// the suspecting host.
     suspicions: BTreeMap<NodeId, BTreeMap<HostId, SimTime>>,
     last_fault: SimTime,
     /// The time by which every clock that was set back has caught up with its earlier reading.
     clocks_right: SimTime,
-    /// The time of each host's last fault. Resuming a process or healing a link also counts as a fault.
+    /// The time of each host's last fault. Resuming a process or healing a link also counts as a
+    /// fault.
     faults: BTreeMap<HostId, SimTime>,
     shards: Shards,
-    /// The failover kind of the election that was just won. Cleared by the winner's promotion, which follows immediately.
+    /// The failover kind of the election that was just won. Cleared by the winner's promotion,
+    /// which follows immediately.
     won: Option<FailoverKind>,
     /// The last successor of each master, and when it took over.
     successors: BTreeMap<NodeId, (HostId, SimTime)>,
     /// The winner of each epoch's cluster election. `leaders` is the equivalent for sentinels.
     wins: BTreeMap<u64, HostId>,
     leaders: BTreeMap<(Arc<str>, u64), HostId>,
-    /// Processes that started after the deployment was formed and have not yet synced with a master or been promoted.
+    /// Processes that started after the deployment was formed and have not yet synced with a master
+    /// or been promoted.
     unsynced: BTreeSet<HostId>,
 }
 
@@ -296,7 +304,8 @@ impl Monitor {
             }
             Fact::ClockJumped { by_ms } => {
                 self.last_fault = e.at;
-                self.clocks_right = self.clocks_right.max(e.at + Dur::ms(by_ms.min(0).unsigned_abs()));
+                self.clocks_right =
+                    self.clocks_right.max(e.at + Dur::ms(by_ms.min(0).unsigned_abs()));
             }
             Fact::Paused | Fact::Resumed | Fact::Busy { .. } => {
                 if let Fact::Busy { time, .. } = e.fact {
@@ -349,7 +358,11 @@ impl Monitor {
                 if w.hosts[e.host].rules.cluster.sub_replica == SubReplica::MasterChanges =>
             {
                 let (who, whom) = (w.names.host_name(e.host), w.names.nick(master));
-                self.broke(What::NoLoops, e.at, format!("{who} follows {whom}, which follows {who}"));
+                self.broke(
+                    What::NoLoops,
+                    e.at,
+                    format!("{who} follows {whom}, which follows {who}"),
+                );
             }
             Fact::SlotsMoved { to, from, .. } => {
                 self.surrendered(w, e, to, from);
@@ -359,7 +372,8 @@ impl Monitor {
             Fact::Formed => {
                 self.claims.extend(w.servers().map(|(host, _)| (host, claim(w, host))));
                 let claims = self.claims.iter().filter_map(|(&host, &claim)| Some((host, claim?)));
-                self.first_slots.extend(claims.map(|(host, (epoch, slots))| ((host, epoch), slots)));
+                self.first_slots
+                    .extend(claims.map(|(host, (epoch, slots))| ((host, epoch), slots)));
             }
             _ => {}
         }
@@ -381,32 +395,43 @@ impl Monitor {
         let master = bus.find(to).map(|r| bus.row(r).slaveof).filter(|&master| master != NO_ROW);
         let is_down = master.is_some_and(|master| bus.row(master).is(flag::PFAIL | flag::FAIL));
         if let Some(before) = self.votes.insert((bus.me().id, epoch), Vote { to, is_down }) {
-            let (who, a, b) = (w.names.host_name(e.host), w.names.nick(before.to), w.names.nick(to));
-            self.broke(What::OneVote, e.at, format!("{who} voted for {a} and for {b} in epoch {epoch}"));
+            let (who, a, b) =
+                (w.names.host_name(e.host), w.names.nick(before.to), w.names.nick(to));
+            self.broke(
+                What::OneVote,
+                e.at,
+                format!("{who} voted for {a} and for {b} in epoch {epoch}"),
+            );
         }
     }
 
-    /// When a replica requests votes again, checks that there was a reason why it lost its previous election.
+    /// When a replica requests votes again, checks that there was a reason why it lost its previous
+    /// election.
     fn election(&mut self, w: &World, e: &Event) {
         let [last, earlier] = self.campaigns;
         self.campaigns = [Some((e.at, e.host)), last];
-        let (Some((lost, _)), Some(bus)) = (last.filter(|&(_, host)| host == e.host), w.bus(e.host)) else {
+        let (Some((lost, _)), Some(bus)) =
+            (last.filter(|&(_, host)| host == e.host), w.bus(e.host))
+        else {
             return;
         };
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
-        // Slow links and disks do not update `last_fault`, and delayed messages may still arrive after the slowdown ends.
-        let delays = w
-            .step_times()
-            .filter(|(_, step)| matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. }));
+        // Slow links and disks do not update `last_fault`, and delayed messages may still arrive
+        // after the slowdown ends.
+        let delays = w.step_times().filter(|(_, step)| {
+            matches!(step.action, Action::Slow { .. } | Action::SlowDisk { .. })
+        });
         let faults = delays.map(|(at, _)| at + timeout).filter(|at| *at <= e.at + timeout);
-        let fault =
-            faults.chain([self.last_fault, self.busy_until, self.clocks_right]).max().unwrap_or_default();
+        let fault = faults
+            .chain([self.last_fault, self.busy_until, self.clocks_right])
+            .max()
+            .unwrap_or_default();
         // A master that has voted refuses other replicas of the same master for two node timeouts.
         let had_rival = earlier.is_some_and(|(at, _)| lost <= at + timeout + timeout);
         let is_calm = fault + timeout <= lost && w.net.cuts.is_empty() && w.net.slow.is_empty();
         let master = served_by(bus);
-        let voters =
-            running(w).filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
+        let voters = running(w)
+            .filter(|(_, voter)| voter.me().may_vote() && voter.find(bus.me().id).is_some());
         if is_calm
             && !had_rival
             && w.hosts.iter().all(|host| host.slow_disk == Dur::ZERO)
@@ -417,7 +442,9 @@ impl Monitor {
             self.broke(
                 What::NeededElection,
                 e.at,
-                format!("{who} needed another election to replace {master}, without a rival or a fault"),
+                format!(
+                    "{who} needed another election to replace {master}, without a rival or a fault"
+                ),
             );
         }
     }
@@ -437,8 +464,8 @@ impl Monitor {
         }
     }
 
-    /// Checks that the winner of an election had enough votes and, unless an operator asked for the failover, that a voter
-    /// considered its master down.
+    /// Checks that the winner of an election had enough votes and, unless an operator asked for the
+    /// failover, that a voter considered its master down.
     fn votes_for(&mut self, w: &World, e: &Event, kind: FailoverKind) {
         let Some(bus) = w.bus(e.host) else { return };
         let (me, epoch) = (bus.me().id, bus.election.epoch);
@@ -446,20 +473,25 @@ impl Monitor {
             Fact::VoteReceived { needed, .. } => Some(needed),
             _ => None,
         };
-        let needed = w.trace.events.iter().rev().filter(|v| v.host == e.host).find_map(counted).unwrap_or(0);
+        let needed =
+            w.trace.events.iter().rev().filter(|v| v.host == e.host).find_map(counted).unwrap_or(0);
         let mine = self.votes.iter().filter(|((_, of), vote)| *of == epoch && vote.to == me);
         let (votes, doubts) =
             mine.fold((0, 0), |(n, down), (_, vote)| (n + 1, down + u32::from(vote.is_down)));
         let who = w.names.host_name(e.host);
         if votes < needed {
-            let seen = format!("{who} won epoch {epoch} with {votes} of the {needed} votes that it needed");
+            let seen = format!(
+                "{who} won epoch {epoch} with {votes} of the {needed} votes that it needed"
+            );
             self.broke(What::WinMajority, e.at, seen);
         } else if votes > 0
             && doubts == 0
             && kind == FailoverKind::Automatic
             && !self.ordered.contains(&e.host)
         {
-            let seen = format!("{who} replaced its master, which none of its {votes} voters considered down");
+            let seen = format!(
+                "{who} replaced its master, which none of its {votes} voters considered down"
+            );
             self.broke(What::NeededFailover, e.at, seen);
         }
     }
@@ -478,21 +510,27 @@ impl Monitor {
             && self.is_healthy_since(w, other, at)
             && claim(w, other).is_some()
         {
-            let seen =
-                format!("{who} took over {old}, which {} had already replaced", w.names.host_name(other));
+            let seen = format!(
+                "{who} took over {old}, which {} had already replaced",
+                w.names.host_name(other)
+            );
             self.broke(What::OneSuccessor, e.at, seen);
         }
         if let Some(bus) = w.bus(e.host) {
             self.successors.remove(&bus.me().id);
             let old_epoch = bus.find(from).map_or(0, |r| bus.row(r).config_epoch);
             let shard = self.shards.of(from);
-            let moved = |bus: &Bus| self.shards.of(bus.me().id) != shard && bus.me().config_epoch > old_epoch;
+            let moved = |bus: &Bus| {
+                self.shards.of(bus.me().id) != shard && bus.me().config_epoch > old_epoch
+            };
             let mine = claim(w, e.host).filter(|_| how != FailoverKind::Takeover);
             let rival = mine.and_then(|(epoch, slots)| {
-                rivals(w, e.host, &[slots]).find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
+                rivals(w, e.host, &[slots])
+                    .find(|(_, bus)| moved(bus) && bus.me().config_epoch <= epoch)
             });
             if let Some((other, _)) = rival {
-                let seen = format!("{who} took slots back that had moved to {}", w.names.host_name(other));
+                let seen =
+                    format!("{who} took slots back that had moved to {}", w.names.host_name(other));
                 self.broke(What::MovedSlotsStay, e.at, seen);
             }
         }
@@ -504,12 +542,14 @@ impl Monitor {
             && w.net.slow.keys().all(|&(a, b)| a != host && b != host)
     }
 
-    /// Checks that a master did not reclaim slots from its successor by raising its epoch from `before` to `now` without an
-    /// election. CLUSTER BUMPEPOCH is exempt.
+    /// Checks that a master did not reclaim slots from its successor by raising its epoch from
+    /// `before` to `now` without an election. CLUSTER BUMPEPOCH is exempt.
     fn returned(&mut self, w: &World, e: &Event, (before, slots): (u64, ClaimId), now: u64) {
-        let is_bump = |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
+        let is_bump =
+            |e: &Event| matches!(&e.fact, Fact::Command { text, .. } if text.contains("BUMPEPOCH"));
         let newer = |(_, bus): &(HostId, &Bus)| (before + 1..=now).contains(&bus.me().config_epoch);
-        // Ignore slots acquired during epoch `before`, because their previous owners may have newer epochs.
+        // Ignore slots acquired during epoch `before`, because their previous owners may have newer
+        // epochs.
         let first = self.first_slots.get(&(e.host, before)).copied().unwrap_or(slots);
         if let Some((other, _)) = rivals(w, e.host, &[first, slots]).find(newer)
             && !w.trace.get(e.cause).is_some_and(is_bump)
@@ -529,7 +569,11 @@ impl Monitor {
                 let other = self.leaders.insert((about.group.clone(), epoch), e.host);
                 if let Some(other) = other.filter(|&other| other != e.host) {
                     let (a, b) = (w.names.host_name(other), w.names.host_name(e.host));
-                    self.broke(What::OneLeader, e.at, format!("{a} and {b} both lead in epoch {epoch}"));
+                    self.broke(
+                        What::OneLeader,
+                        e.at,
+                        format!("{a} and {b} both lead in epoch {epoch}"),
+                    );
                 }
             }
             sentinel::Kind::Selected => {
@@ -537,7 +581,8 @@ impl Monitor {
                 let chosen = w.plan.nodes.iter().position(here).map(|i| HostId(i as u32));
                 if let Some(chosen) = chosen.filter(|h| self.unsynced.contains(h)) {
                     let (who, whom) = (w.names.host_name(e.host), w.names.host_name(chosen));
-                    let seen = format!("{who} chose {whom}, which has not been in sync since its start");
+                    let seen =
+                        format!("{who} chose {whom}, which has not been in sync since its start");
                     self.broke(What::ChosenHasData, e.at, seen);
                 }
             }
@@ -545,19 +590,22 @@ impl Monitor {
         }
     }
 
-    /// Checks that a node gives up slots only to a node that has a higher configEpoch in its node table.
+    /// Checks that a node gives up slots only to a node that has a higher configEpoch in its node
+    /// table.
     fn surrendered(&mut self, w: &World, e: &Event, to: NodeId, from: NodeId) {
         let Some(bus) = w.bus(e.host).filter(|bus| bus.me().id == from) else { return };
         let Some(theirs) = bus.find(to).map(|r| bus.row(r).config_epoch) else { return };
         let mine = bus.me().config_epoch;
         if theirs <= mine {
             let (me, to) = (w.names.host_name(e.host), w.names.nick(to));
-            let seen = format!("{me}, which has epoch {mine}, gave slots up to {to}, which has {theirs}");
+            let seen =
+                format!("{me}, which has epoch {mine}, gave slots up to {to}, which has {theirs}");
             self.broke(What::NewerWins, e.at, seen);
         }
     }
 
-    /// Checks that masters with the same configEpoch do not claim the same slot. Only a claim that changed can cause a new conflict.
+    /// Checks that masters with the same configEpoch do not claim the same slot. Only a claim that
+    /// changed can cause a new conflict.
     fn owners(&mut self, w: &World, e: &Event) {
         let mine = claim(w, e.host);
         let before = self.claims.insert(e.host, mine);
@@ -569,10 +617,15 @@ impl Monitor {
         if let Some(before) = before.flatten() {
             self.returned(w, e, before, epoch);
         }
-        if let Some((other, _)) = rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
+        if let Some((other, _)) =
+            rivals(w, e.host, &[slots]).find(|(_, bus)| bus.me().config_epoch == epoch)
         {
             let (a, b) = (w.names.host_name(e.host), w.names.host_name(other));
-            self.broke(What::OneOwner, e.at, format!("{a} and {b} share slots under epoch {epoch}"));
+            self.broke(
+                What::OneOwner,
+                e.at,
+                format!("{a} and {b} share slots under epoch {epoch}"),
+            );
         }
     }
 
@@ -604,18 +657,20 @@ impl Monitor {
         let window = Dur::ms(bus.conf.cluster_node_timeout * REPORT_VALIDITY) + REPORT_SLACK;
         let since = e.at.since(SimTime::ZERO + window);
         let recent = |until: SimTime| until.since(SimTime::ZERO) >= since;
-        let suspecting =
-            self.suspicions[&node].iter().filter(|&(&by, &until)| recent(until) && is_or_was_master(w, by));
+        let suspecting = self.suspicions[&node]
+            .iter()
+            .filter(|&(&by, &until)| recent(until) && is_or_was_master(w, by));
         let masters = suspecting.take(needed as usize).count() as u32;
         if masters < needed {
             let (who, about) = (w.names.host_name(e.host), w.names.nick(node));
-            let seen = format!("{who} marked {about} with {masters} of {needed} masters suspecting it");
+            let seen =
+                format!("{who} marked {about} with {masters} of {needed} masters suspecting it");
             self.broke(What::FailMajority, e.at, seen);
         }
     }
 
-    /// Checks that the deployment was formed and has had time to settle: no link is cut or slow, and the last fault or
-    /// command was long enough ago.
+    /// Checks that the deployment was formed and has had time to settle: no link is cut or slow,
+    /// and the last fault or command was long enough ago.
     fn settled(&self, w: &World) -> Result<(), &'static str> {
         if w.formed_at.is_none() {
             return Err("the deployment was never formed");
@@ -633,7 +688,8 @@ impl Monitor {
         Ok(())
     }
 
-    /// Checks that a Sentinel failover has had enough time to finish and propagate to every sentinel.
+    /// Checks that a Sentinel failover has had enough time to finish and propagate to every
+    /// sentinel.
     fn sentinels_settled(&self, w: &World) -> Result<(), &'static str> {
         let sentinels = w.node_hosts().filter_map(|h| w.sentinel(h));
         let long = sentinels.flat_map(|s| {
@@ -644,7 +700,9 @@ impl Monitor {
         });
         match long.max() {
             None => Err("there are no sentinels"),
-            Some(ms) if w.now().since(self.last_fault) < Dur::ms(ms.max(0) as u64) + Dur::secs(10) => {
+            Some(ms)
+                if w.now().since(self.last_fault) < Dur::ms(ms.max(0) as u64) + Dur::secs(10) =>
+            {
                 Err("the last fault or command is too close to the end")
             }
             Some(_) => Ok(()),
@@ -660,7 +718,8 @@ impl Monitor {
             for &g in &s.order {
                 let known = s.groups[g].replicas.iter().map(|&r| &s.instances[r]);
                 let exists = |at: Addr| {
-                    w.last_host_at(at).is_some() || w.plan.nodes.iter().any(|n| n.is_at(at.ip, at.port))
+                    w.last_host_at(at).is_some()
+                        || w.plan.nodes.iter().any(|n| n.is_at(at.ip, at.port))
                 };
                 if let Some(phantom) = { known }.find(|r| !exists(r.addr)) {
                     let seen = format!(
@@ -692,13 +751,15 @@ impl Monitor {
     /// Checks the states, roles and keys of all running nodes after everything has settled.
     fn cluster_at_rest(&mut self, w: &World) {
         let at = w.now();
-        let nodes: Vec<(HostId, &Bus)> = running(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
+        let nodes: Vec<(HostId, &Bus)> =
+            running(w).filter(|(_, bus)| bus.nodes.len() > 1).collect();
         if let Some((a, first)) = nodes.first()
             && let Some((b, other)) = nodes.iter().find(|(_, bus)| bus.state_ok != first.state_ok)
         {
             let says = |ok| if ok { "ok" } else { "fail" };
             let (a, b) = (w.names.host_name(*a), w.names.host_name(*b));
-            let seen = format!("{a} says {}, {b} says {}", says(first.state_ok), says(other.state_ok));
+            let seen =
+                format!("{a} says {}, {b} says {}", says(first.state_ok), says(other.state_ok));
             self.broke(What::StatesAgree, at, seen);
         }
         // The master that serves the slots of each shard.
@@ -715,17 +776,22 @@ impl Monitor {
                 let (who, owner) = (w.names.host_name(host), w.names.host_name(owner));
                 match bus.me().is_master() {
                     true => {
-                        let seen = format!("{who} is a master without slots, and {owner} serves its shard");
+                        let seen = format!(
+                            "{who} is a master without slots, and {owner} serves its shard"
+                        );
                         self.broke(What::NoEmptyMasters, at, seen);
                     }
                     false => {
-                        let seen =
-                            format!("{who} follows {}, but {owner} serves its shard", w.names.nick(mine));
+                        let seen = format!(
+                            "{who} follows {}, but {owner} serves its shard",
+                            w.names.nick(mine)
+                        );
                         self.broke(What::FollowOwner, at, seen);
                     }
                 }
             }
-            let master = w.names.owner(mine).filter(|&h| w.bus(h).is_some_and(|bus| !bus.me().is_master()));
+            let master =
+                w.names.owner(mine).filter(|&h| w.bus(h).is_some_and(|bus| !bus.me().is_master()));
             if let Some(master) = master.filter(|&h| h != host) {
                 let (a, b) = (w.names.host_name(host), w.names.host_name(master));
                 self.broke(What::NoSubReplicas, at, format!("{a} follows {b}, which is a replica"));
@@ -749,8 +815,8 @@ impl Monitor {
         }
     }
 
-    /// Checks that a majority of the masters is running, and that there was enough time for an election after the last
-    /// fault.
+    /// Checks that a majority of the masters is running, and that there was enough time for an
+    /// election after the last fault.
     fn elected(&self, w: &World) -> Result<(), &'static str> {
         let masters = running(w).filter(|(_, bus)| bus.me().may_vote()).count() as u32;
         if running(w).any(|(_, bus)| masters < bus.size / 2 + 1) {
@@ -763,21 +829,27 @@ impl Monitor {
         }
     }
 
-    /// Checks that a master that is down has been replaced if it has a replica with recent enough data.
+    /// Checks that a master that is down has been replaced if it has a replica with recent enough
+    /// data.
     fn served(&mut self, w: &World) {
-        let runs = |id: NodeId| w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
+        let runs = |id: NodeId| {
+            w.names.owner(id).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused)
+        };
         let waits = running(w).find(|&(host, bus)| {
             let master = bus.my_master_or_me();
             let row = bus.row(master);
-            let Some(server) = w.server(host).filter(|_| master != 0 && row.numslots > 0 && !runs(row.id))
+            let Some(server) =
+                w.server(host).filter(|_| master != 0 && row.numslots > 0 && !runs(row.id))
             else {
                 return false;
             };
             let clock = w.hosts[host].clock.read(w.now()).unix();
             let age = clock.saturating_sub(server.repl.last_io_for_failover());
-            // The age of the replica's data, in seconds, when the election following the last fault should have finished.
-            let then =
-                age.saturating_sub((w.now().since(self.last_fault) - election_time(bus)).as_ms() / 1000);
+            // The age of the replica's data, in seconds, when the election following the last fault
+            // should have finished.
+            let then = age.saturating_sub(
+                (w.now().since(self.last_fault) - election_time(bus)).as_ms() / 1000,
+            );
             !bus.conf.cluster_replica_no_failover && !is_too_old(&bus.conf, then)
         });
         if let Some((host, bus)) = waits {
@@ -793,7 +865,11 @@ impl Monitor {
         }
         let all = ledger(w, &self.book, None);
         if let Some(n) = all.lost_by_cause.get(&Cause::Unexplained) {
-            self.broke(What::LossesExplained, w.now(), format!("{n} writes are gone without a cause"));
+            self.broke(
+                What::LossesExplained,
+                w.now(),
+                format!("{n} writes are gone without a cause"),
+            );
         }
     }
 
@@ -804,7 +880,11 @@ impl Monitor {
             let [(a, x), (b, y)] = pair else { continue };
             if !x.owners.same_as(&y.owners) {
                 let (a, b) = (w.names.host_name(*a), w.names.host_name(*b));
-                self.broke(What::ViewsConverge, at, format!("{a} and {b} differ on the owner of some slot"));
+                self.broke(
+                    What::ViewsConverge,
+                    at,
+                    format!("{a} and {b} differ on the owner of some slot"),
+                );
             }
         }
         let mut epochs: BTreeMap<u64, HostId> = BTreeMap::new();
@@ -812,7 +892,11 @@ impl Monitor {
             let epoch = bus.me().config_epoch;
             if let Some(other) = epochs.insert(epoch, *h) {
                 let (a, b) = (w.names.host_name(other), w.names.host_name(*h));
-                self.broke(What::EpochsUnique, at, format!("{a} and {b} both have configEpoch {epoch}"));
+                self.broke(
+                    What::EpochsUnique,
+                    at,
+                    format!("{a} and {b} both have configEpoch {epoch}"),
+                );
             }
         }
     }
@@ -825,19 +909,26 @@ fn claim(w: &World, host: HostId) -> Option<(u64, ClaimId)> {
 }
 
 /// Returns the other running masters that claim any slot in the intersection of `sets`.
-fn rivals<'a>(w: &'a World, host: HostId, sets: &[ClaimId]) -> impl Iterator<Item = (HostId, &'a Bus)> {
+fn rivals<'a>(
+    w: &'a World,
+    host: HostId,
+    sets: &[ClaimId],
+) -> impl Iterator<Item = (HostId, &'a Bus)> {
     let mut slots = [u64::MAX; 256];
     for &set in sets {
         slots.iter_mut().zip(w.names.slots(set).words()).for_each(|(common, word)| *common &= word);
     }
     let others = w.servers().filter(move |(other, _)| *other != host);
-    others.filter_map(|(other, server)| Some((other, server.bus.as_ref()?))).filter(move |(_, bus)| {
-        let claimed = w.names.slots(bus.me().slots).words();
-        bus.me().may_vote() && slots.iter().zip(claimed).any(|(x, y)| x & y != 0)
-    })
+    others.filter_map(|(other, server)| Some((other, server.bus.as_ref()?))).filter(
+        move |(_, bus)| {
+            let claimed = w.names.slots(bus.me().slots).words();
+            bus.me().may_vote() && slots.iter().zip(claimed).any(|(x, y)| x & y != 0)
+        },
+    )
 }
 
-/// Returns the time allowed for a replica to detect that its master is down, lose an election, and win the next one.
+/// Returns the time allowed for a replica to detect that its master is down, lose an election, and
+/// win the next one.
 fn election_time(bus: &Bus) -> Dur {
     Dur::ms(8 * bus.conf.cluster_node_timeout) + SETTLE
 }
@@ -849,15 +940,18 @@ fn served_by(bus: &Bus) -> NodeId {
 
 /// Checks that all nodes that formed the cluster are running.
 fn all_run(w: &World) -> Result<(), &'static str> {
-    let formed = |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
-    let runs = |n: &NodeSpec| w.host(&n.name).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
+    let formed =
+        |n: &&NodeSpec| n.conf.cluster_enabled && n.sentinel.is_none() && n.start.is_by_itself();
+    let runs =
+        |n: &NodeSpec| w.host(&n.name).is_some_and(|h| w.bus(h).is_some() && !w.hosts[h].paused);
     match w.plan.nodes.iter().filter(formed).all(runs) {
         true => Ok(()),
         false => Err("a node does not run"),
     }
 }
 
-/// Returns whether a host considers itself a master or, if it is down, whether its saved state says it was one.
+/// Returns whether a host considers itself a master or, if it is down, whether its saved state says
+/// it was one.
 fn is_or_was_master(w: &World, host: HostId) -> bool {
     if let Some(bus) = w.bus(host) {
         return bus.me().is_master();
@@ -873,7 +967,11 @@ mod tests {
     #[test]
     fn names_are_unique() {
         for (i, a) in INVARIANTS.iter().enumerate() {
-            assert!(INVARIANTS[..i].iter().all(|b| b.name != a.name && b.what != a.what), "{}", a.name);
+            assert!(
+                INVARIANTS[..i].iter().all(|b| b.name != a.name && b.what != a.what),
+                "{}",
+                a.name
+            );
             assert!(a.doc.ends_with('.'), "{}", a.name);
         }
     }

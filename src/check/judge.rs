@@ -9,7 +9,8 @@ use crate::redis::{bus::Bus, data::keyspace::Object, repl::LinkState, server::Se
 use crate::trace::{Event, Fact, HostId, NodeId};
 use crate::world::World;
 
-/// Checks the expectation in the current state of the world, which the caller must have advanced to `e.at`.
+/// Checks the expectation in the current state of the world, which the caller must have advanced to
+/// `e.at`.
 pub fn judge(w: &World, book: &Book, e: &Expectation) -> Verdict {
     judge_in(w, book, e, Lang::En)
 }
@@ -38,9 +39,9 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             let says = if bus.state_ok { "ok" } else { "fail" };
             (bus.state_ok == *ok, says.into())
         }),
-        Expect::Epoch { node, want } => {
-            each(w, node, lang, |_, bus| (want.holds(bus.current_epoch), bus.current_epoch.to_string()))
-        }
+        Expect::Epoch { node, want } => each(w, node, lang, |_, bus| {
+            (want.holds(bus.current_epoch), bus.current_epoch.to_string())
+        }),
         Expect::Role { node, role } => {
             let is = role_of(w, node);
             let ok = *role == is || matches!((role, &is), (Role::Replica, Role::ReplicaOf(_)));
@@ -58,23 +59,30 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             (found.is_none(), seen)
         }
         Expect::Refused { node, why } => {
-            let reason = |e: &Event| if let Fact::CantFailover { why } = e.fact { Some(why) } else { None };
+            let reason =
+                |e: &Event| if let Fact::CantFailover { why } = e.fact { Some(why) } else { None };
             let ok = on(w, node).any(|e| reason(e) == Some(*why));
-            let said: Vec<String> = on(w, node).filter_map(reason).map(|why| format!("{why:?}")).collect();
+            let said: Vec<String> =
+                on(w, node).filter_map(reason).map(|why| format!("{why:?}")).collect();
             let seen = match said.is_empty() {
                 true => say(localized("it logged no reason", "它没有记录原因")),
-                false => localized("it logged {0}", "它记录了 {0}").with(lang, &[&list(&said, lang)]),
+                false => {
+                    localized("it logged {0}", "它记录了 {0}").with(lang, &[&list(&said, lang)])
+                }
             };
             (ok, seen)
         }
         Expect::Migrated { node, to } => {
-            let target =
-                |e: &Event| if let Fact::MigratingTo { master } = e.fact { Some(master) } else { None };
-            let moves: Vec<String> = on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
+            let target = |e: &Event| {
+                if let Fact::MigratingTo { master } = e.fact { Some(master) } else { None }
+            };
+            let moves: Vec<String> =
+                on(w, node).filter_map(target).map(|to| w.names.nick(to)).collect();
             let ok = to.as_ref().map_or(!moves.is_empty(), |to| moves.contains(to));
             let seen = match moves.is_empty() {
                 true => say(localized("it stayed", "它没有迁移")),
-                false => localized("it moved to {0}", "它迁移到了 {0}").with(lang, &[&list(&moves, lang)]),
+                false => localized("it moved to {0}", "它迁移到了 {0}")
+                    .with(lang, &[&list(&moves, lang)]),
             };
             (ok, seen)
         }
@@ -97,13 +105,16 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             let l = ledger(w, book, want.client.as_deref());
             let counts = l.counts();
             let by = |cause| l.lost_by_cause.get(cause).copied().unwrap_or(0);
-            let ok = want.counts.iter().zip(counts).all(|(want, n)| want.is_none_or(|c| c.holds(n)))
-                && want.lost_by.iter().all(|(cause, want)| want.holds(by(cause)));
-            // If the expectation breaks lost writes down by cause, show all counts, since the breakdown means little without
-            // them.
+            let ok =
+                want.counts.iter().zip(counts).all(|(want, n)| want.is_none_or(|c| c.holds(n)))
+                    && want.lost_by.iter().all(|(cause, want)| want.holds(by(cause)));
+            // If the expectation breaks lost writes down by cause, show all counts, since the
+            // breakdown means little without them.
             let wants_all = !want.lost_by.is_empty();
-            let wanted =
-                counts.into_iter().enumerate().filter(|(i, _)| wants_all || want.counts[*i].is_some());
+            let wanted = counts
+                .into_iter()
+                .enumerate()
+                .filter(|(i, _)| wants_all || want.counts[*i].is_some());
             let name = |i: usize| WRITE_COUNTS_IN[i].get(lang);
             let count = |(i, n)| localized("{0} {1}", "{1} {0}").with(lang, &[&n, &name(i)]);
             let mut seen: Vec<String> = wanted.map(count).collect();
@@ -123,7 +134,9 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
                 let trouble = w.host(node).and_then(|h| w.trouble_of(h));
                 let seen = match (s.repl.is_replica(), trouble) {
                     (false, _) => say(localized("it has no master", "它没有主节点")),
-                    (true, Some(trouble)) => localized("it has {0}", "它有 {0}").with(lang, &[&trouble]),
+                    (true, Some(trouble)) => {
+                        localized("it has {0}", "它有 {0}").with(lang, &[&trouble])
+                    }
                     (true, None) => localized("the state of the link is {0}", "链路的状态是 {0}")
                         .with(lang, &[&format!("{:?}", s.repl.state)]),
                 };
@@ -133,24 +146,35 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
         Expect::Key { node, key, value } => match server(w, node) {
             None => (false, say(DOWN)),
             Some(s) => match (s.db.get(key.as_bytes()), value) {
-                (None, want) => (want.is_none(), say(localized("there is no such key", "没有这个键"))),
+                (None, want) => {
+                    (want.is_none(), say(localized("there is no such key", "没有这个键")))
+                }
                 (Some(Object::String(is)), want) => {
                     let is = String::from_utf8_lossy(is);
-                    (want.as_deref() == Some(&*is), localized("it is {0}", "它是 {0}").with(lang, &[&is]))
+                    (
+                        want.as_deref() == Some(&*is),
+                        localized("it is {0}", "它是 {0}").with(lang, &[&is]),
+                    )
                 }
-                (Some(other), _) => {
-                    (false, localized("it is a {0}", "它是 {0}").with(lang, &[&other.kind().name()]))
-                }
+                (Some(other), _) => (
+                    false,
+                    localized("it is a {0}", "它是 {0}").with(lang, &[&other.kind().name()]),
+                ),
             },
         },
-        Expect::Health { node, overall } => each(w, node, lang, |host, _| match w.health_in(host, lang) {
-            None => (false, say(localized("it does not answer", "它没有回答"))),
-            Some(health) => (health.overall == *overall, health.text(lang)),
-        }),
+        Expect::Health { node, overall } => {
+            each(w, node, lang, |host, _| match w.health_in(host, lang) {
+                None => (false, say(localized("it does not answer", "它没有回答"))),
+                Some(health) => (health.overall == *overall, health.text(lang)),
+            })
+        }
         Expect::RedisCli { exit, prints } => tool(w, *exit, prints.as_deref(), lang),
         Expect::Reply { node, want } => {
             let Some(text) = last_reply(w, node) else {
-                return (false, say(localized("it has not answered any command", "它还没有回答过任何命令")));
+                return (
+                    false,
+                    say(localized("it has not answered any command", "它还没有回答过任何命令")),
+                );
             };
             let ok = match want {
                 ReplyWanted::Is(t) => t == text,
@@ -177,14 +201,21 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
 }
 
 /// Checks one node, or all running nodes. On failure, the answer names the offending nodes.
-fn each(w: &World, node: &Option<String>, lang: Lang, f: impl Fn(HostId, &Bus) -> Answer) -> Answer {
+fn each(
+    w: &World,
+    node: &Option<String>,
+    lang: Lang,
+    f: impl Fn(HostId, &Bus) -> Answer,
+) -> Answer {
     if let Some(name) = node {
         let found = w.host(name).and_then(|h| Some(f(h, w.bus(h)?)));
         return found.unwrap_or_else(|| (false, DOWN.get(lang).into()));
     }
-    let answers: Vec<(&str, Answer)> = running(w).map(|(h, bus)| (w.names.host_name(h), f(h, bus))).collect();
-    let named =
-        |(name, (_, seen)): &(&str, Answer)| localized("{0}: {1}", "{0}：{1}").with(lang, &[name, seen]);
+    let answers: Vec<(&str, Answer)> =
+        running(w).map(|(h, bus)| (w.names.host_name(h), f(h, bus))).collect();
+    let named = |(name, (_, seen)): &(&str, Answer)| {
+        localized("{0}: {1}", "{0}：{1}").with(lang, &[name, seen])
+    };
     let wrong: Vec<String> = answers.iter().filter(|(_, (ok, _))| !ok).map(named).collect();
     match (answers.is_empty(), wrong.is_empty()) {
         (true, _) => (false, NO_NODE.get(lang).into()),
@@ -229,7 +260,8 @@ fn tool(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Answer
     let nothing = || localized("nothing", "没有输出").get(lang).to_string();
     let last = tool.output().last().map_or_else(nothing, |l| l.to_string());
     let Some(code) = tool.exit_code() else {
-        let running = localized("it is still running; its last line: {0}", "还在运行；最后一行：{0}");
+        let running =
+            localized("it is still running; its last line: {0}", "还在运行；最后一行：{0}");
         return (false, running.with(lang, &[&last]));
     };
     if exit.is_some_and(|want| want != code) {
@@ -238,15 +270,18 @@ fn tool(w: &World, exit: Option<u8>, prints: Option<&str>, lang: Lang) -> Answer
         let seen = match tool.output().iter().find(wrong) {
             Some(why) => localized("its exit code is {0}, because: {1}", "退出码是 {0}，因为：{1}")
                 .with(lang, &[&code, why]),
-            None => localized("its exit code is {0}; its last line: {1}", "退出码是 {0}；最后一行：{1}")
-                .with(lang, &[&code, &last]),
+            None => {
+                localized("its exit code is {0}; its last line: {1}", "退出码是 {0}；最后一行：{1}")
+                    .with(lang, &[&code, &last])
+            }
         };
         return (false, seen);
     }
     match prints {
-        Some(text) if !tool.output().iter().any(|l| l.contains(text)) => {
-            (false, localized("it did not; its last line: {0}", "没有；最后一行：{0}").with(lang, &[&last]))
-        }
+        Some(text) if !tool.output().iter().any(|l| l.contains(text)) => (
+            false,
+            localized("it did not; its last line: {0}", "没有；最后一行：{0}").with(lang, &[&last]),
+        ),
         _ => (true, localized("its last line: {0}", "最后一行：{0}").with(lang, &[&last])),
     }
 }
@@ -256,7 +291,11 @@ pub(crate) fn role_of(w: &World, node: &str) -> Role {
     match &s.bus {
         Some(bus) if bus.me().is(flag::SLAVE) => {
             let master = bus.me().slaveof;
-            Role::ReplicaOf(if master == NO_ROW { "nobody".into() } else { w.names.nick(bus.row(master).id) })
+            Role::ReplicaOf(if master == NO_ROW {
+                "nobody".into()
+            } else {
+                w.names.nick(bus.row(master).id)
+            })
         }
         None if s.repl.is_replica() => {
             let master = s.repl.masterhost.expect("a replica has a master");
@@ -268,7 +307,9 @@ pub(crate) fn role_of(w: &World, node: &str) -> Role {
 }
 
 fn slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Answer {
-    let Some(bus) = w.host(node).and_then(|h| w.bus(h)) else { return (false, DOWN.get(lang).into()) };
+    let Some(bus) = w.host(node).and_then(|h| w.bus(h)) else {
+        return (false, DOWN.get(lang).into());
+    };
     let owns = localized("it owns {0}", "它负责 {0}");
     let claim = bus.me().slots;
     match want {
@@ -279,13 +320,16 @@ fn slots(w: &World, node: &str, want: &SlotsWanted, lang: Lang) -> Answer {
         SlotsWanted::These(set) => {
             let is = w.names.slots(claim);
             let none = localized("it owns no slots", "它不负责任何槽");
-            (**is == **set, if is.is_empty() { none.get(lang).into() } else { owns.with(lang, &[&is]) })
+            (
+                **is == **set,
+                if is.is_empty() { none.get(lang).into() } else { owns.with(lang, &[&is]) },
+            )
         }
     }
 }
 
-/// Returns the promotions since the deployment was formed, each with the node that lost its slots. If `of` is given, only includes promotions that
-/// replaced that node.
+/// Returns the promotions since the deployment was formed, each with the node that lost its slots.
+/// If `of` is given, only includes promotions that replaced that node.
 fn promotions<'a>(w: &'a World, of: Option<&str>) -> impl Iterator<Item = (&'a Event, NodeId)> {
     let of = of.map(|name| w.host(name));
     let from = w.formed_at.unwrap_or_default();
@@ -305,9 +349,10 @@ fn failover(w: &World, of: &str, by: &[String], within: Option<Dur>, lang: Lang)
             (Some(took), _) => {
                 (localized("{0} took over {1} after the fault", "{0} 在故障后 {1} 接管"), took)
             }
-            (None, Some(fault)) => {
-                (localized("{0} took over {1} before the fault", "{0} 在故障前 {1} 接管"), fault.since(e.at))
-            }
+            (None, Some(fault)) => (
+                localized("{0} took over {1} before the fault", "{0} 在故障前 {1} 接管"),
+                fault.since(e.at),
+            ),
             (None, None) => (localized("{0} took over", "{0} 已接管"), Dur::ZERO),
         };
         seen.push(text.with(lang, &[&winner, &time.rounded()]));
@@ -330,10 +375,13 @@ fn first_fault(w: &World, node: &str, from: SimTime) -> Option<SimTime> {
     w.trace.events.iter().find(|e| e.at > from && hits(e, host)).map(|e| e.at)
 }
 
-/// Returns whether an event is a fault that affects the host: its process stops or hangs, or one of its links is cut.
+/// Returns whether an event is a fault that affects the host: its process stops or hangs, or one of
+/// its links is cut.
 fn hits(e: &Event, host: HostId) -> bool {
     match e.fact {
-        Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::ShutdownRequested => e.host == host,
+        Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::ShutdownRequested => {
+            e.host == host
+        }
         Fact::Paused | Fact::Busy { .. } => e.host == host,
         Fact::LinkCut { from, to } => from == host || to == host,
         _ => false,
@@ -345,8 +393,10 @@ fn order(w: &World, patterns: &[Pattern], lang: Lang) -> Answer {
     let mut from = w.trace.events.partition_point(|e| e.at < formed);
     for p in patterns {
         let Some(i) = w.trace.events[from..].iter().position(|e| p.matches(w, e)) else {
-            let none =
-                localized("there was no \"{0}\" after the events before it", "前面的事件之后没有“{0}”");
+            let none = localized(
+                "there was no \"{0}\" after the events before it",
+                "前面的事件之后没有“{0}”",
+            );
             return (false, none.with(lang, &[p]));
         };
         from += i + 1;
@@ -380,9 +430,11 @@ fn agreement(w: &World, lang: Lang) -> Answer {
 
 /// Returns each running node and its master, as seen by `bus`.
 fn roles(w: &World, bus: &Bus) -> Vec<(NodeId, NodeId)> {
-    let up = |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
+    let up =
+        |id: NodeId| w.names.owner(id).is_some_and(|h| w.server(h).is_some() && !w.hosts[h].paused);
     let master = |row| if row == NO_ROW { NodeId::NONE } else { bus.row(row).id };
-    let mut out: Vec<_> = bus.in_order().filter(|r| up(r.id)).map(|r| (r.id, master(r.slaveof))).collect();
+    let mut out: Vec<_> =
+        bus.in_order().filter(|r| up(r.id)).map(|r| (r.id, master(r.slaveof))).collect();
     out.sort_unstable();
     out
 }

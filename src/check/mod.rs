@@ -1,15 +1,18 @@
-//! L4: checks a run against the expectations of its scenario, and against invariants that hold in every run.
+//! L4: checks a run against the expectations of its scenario, and against invariants that hold in
+//! every run.
 //!
-//! [`run`] executes a plan, checks each [`Expectation`] at its time, and watches [`invariant::INVARIANTS`]. [`judge`] checks a single
-//! expectation in the current state of a world, for screens. Checks never change a world, so a run has the same digest without them.
+//! [`run`] executes a plan, checks each [`Expectation`] at its time, and watches
+//! [`invariant::INVARIANTS`]. [`judge`] checks a single expectation in the current state of a
+//! world, for screens. Checks never change a world, so a run has the same digest without them.
 //!
 //! Start with [`Expect`], then [`run`], then `invariant`.
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::trace::Level;
+//! use std::path::Path;
 //!
-//! let scenario = slotscope::scenario::load(Path::new("cluster/chapter-cluster")).expect("a scenario");
+//! let scenario = slotscope::scenario::load(Path::new("cluster/chapter-cluster"))
+//!     .expect("a scenario");
 //! let outcome = scenario.run(7, Level::Headline);
 //! assert!(outcome.ok());
 //! for verdict in &outcome.verdicts {
@@ -49,15 +52,17 @@ pub use ledger::{Book, Cause, Ledger, ledger};
 pub struct Script {
     /// Ordered by time.
     pub expectations: Vec<Expectation>,
-    /// The run lasts at least this long after the deployment is formed. A later expectation extends it.
+    /// The run lasts at least this long after the deployment is formed. A later expectation extends
+    /// it.
     pub end: Dur,
-    /// Invariants that the run is expected to violate because the scenario demonstrates a known bug.
+    /// Invariants that the run is expected to violate because the scenario demonstrates a known
+    /// bug.
     pub breaks: Vec<&'static Invariant>,
 }
 
 impl Script {
-    /// Returns the length of the run, measured from the formation of the deployment: `end`, or the time of the last expectation
-    /// if that is later.
+    /// Returns the length of the run, measured from the formation of the deployment: `end`, or the
+    /// time of the last expectation if that is later.
     pub fn over(&self) -> Dur {
         self.expectations.last().map_or(self.end, |e| e.at.max(self.end))
     }
@@ -66,8 +71,8 @@ impl Script {
 /// An expectation and the time at which it is checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Expectation {
-    /// Time of the check, measured from the formation of the deployment. Events at exactly this time are processed before
-    /// the check.
+    /// Time of the check, measured from the formation of the deployment. Events at exactly this
+    /// time are processed before the check.
     pub at: Dur,
     /// Line number in the scenario file, starting at 1, or 0 if there is none.
     pub line: u32,
@@ -151,7 +156,8 @@ impl Run {
         form(&mut self.world, &mut self.monitor);
     }
 
-    /// Advances to `to`, measured from the formation of the deployment, and checks the expectations that fall due.
+    /// Advances to `to`, measured from the formation of the deployment, and checks the expectations
+    /// that fall due.
     pub fn advance(&mut self, script: &Script, to: Dur) {
         let Some(formed) = self.world.formed_at else { return };
         while let Some(e) = script.expectations.get(self.verdicts.len()).filter(|e| e.at <= to) {
@@ -185,16 +191,20 @@ impl Run {
     }
 }
 
-/// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered steps were executed.
+/// Returns a verdict for each event trigger. A verdict fails if the run ended before the triggered
+/// steps were executed.
 fn triggered(w: &World) -> Vec<Verdict> {
     let since = |t: SimTime| Dur::ms(w.since_formed(t) as u64 / 1000);
     let verdict = |Waiting { step, trigger, due }: &Waiting| {
         let (from, end) = (w.plan.steps[*step].at, since(w.now()));
-        let delay = if trigger.by == Dur::ZERO { String::new() } else { format!("{} ", trigger.by) };
+        let delay =
+            if trigger.by == Dur::ZERO { String::new() } else { format!("{} ", trigger.by) };
         let text = format!("the step {delay}after \"{}\" is carried out", trigger.event);
         let seen = match *due {
             None => format!("that event did not happen between {from} and the end at {end}"),
-            Some(due) if due > w.now() => format!("it is due at {}, after the end at {end}", since(due)),
+            Some(due) if due > w.now() => {
+                format!("it is due at {}, after the end at {end}", since(due))
+            }
             Some(due) => format!("at {}", since(due)),
         };
         let done = due.filter(|due| *due <= w.now());
@@ -205,7 +215,8 @@ fn triggered(w: &World) -> Vec<Verdict> {
     all
 }
 
-/// Dispatches events until the deployment is formed, `FORMATION_LIMIT` is reached, or no events are left.
+/// Dispatches events until the deployment is formed, `FORMATION_LIMIT` is reached, or no events are
+/// left.
 pub fn form(world: &mut World, monitor: &mut Monitor) {
     form_until(world, monitor, |_| false);
 }
@@ -220,7 +231,8 @@ fn form_until(world: &mut World, monitor: &mut Monitor, stops: fn(&World) -> boo
     }
 }
 
-/// Dispatches all events up to and including the given time, and checks the invariants after each of them.
+/// Dispatches all events up to and including the given time, and checks the invariants after each
+/// of them.
 pub fn advance(world: &mut World, monitor: &mut Monitor, t: SimTime) {
     while world.step_until(t) {
         monitor.watch(world);

@@ -1,4 +1,5 @@
-//! Tracks the shards of a cluster: which nodes have replaced each other, and which shard's data a process has.
+//! Tracks the shards of a cluster: which nodes have replaced each other, and which shard's data a
+//! process has.
 
 use std::collections::BTreeMap;
 
@@ -20,11 +21,14 @@ impl Shards {
         self.of.get(&node).copied().unwrap_or(node)
     }
 
-    /// Processes an event. Returns false if it promotes a replica that does not have its shard's data.
+    /// Processes an event. Returns false if it promotes a replica that does not have its shard's
+    /// data.
     pub(super) fn see(&mut self, w: &World, e: &Event) -> bool {
         match e.fact {
             Fact::SyncDone | Fact::PartialResync { .. } => {
-                let Some(bus) = w.bus(e.host).filter(|bus| bus.me().slaveof != NO_ROW) else { return true };
+                let Some(bus) = w.bus(e.host).filter(|bus| bus.me().slaveof != NO_ROW) else {
+                    return true;
+                };
                 let shard = self.of(bus.row(bus.me().slaveof).id);
                 self.of.insert(bus.me().id, shard);
                 self.data.insert(e.host, shard);

@@ -21,14 +21,15 @@ use crate::trace::MODEL;
 
 /// Search for fault sequences that violate an invariant
 ///
-/// For each seed, this injects random faults, heals them and checks the invariants. The run with the smallest seed
-/// that violates one is reduced to as few steps and nodes as possible.
+/// For each seed, this injects random faults, heals them and checks the invariants. The run with
+/// the smallest seed that violates one is reduced to as few steps and nodes as possible.
 #[derive(clap::Args, Debug)]
 pub struct HuntArgs {
     /// Scenario with the deployment, clients and steps. Its expectations are ignored
     #[arg(value_name = "FILE", required_unless_present = "checks")]
     file: Option<PathBuf>,
-    /// Range of random seeds, including both ends [default: 1..200; with --orders, 1..10; with --for, as many as time allows]
+    /// Range of random seeds, including both ends [default: 1..200; with --orders, 1..10; with
+    /// --for, as many as time allows]
     #[arg(long, value_name = "A..B")]
     seeds: Option<Seeds>,
     /// Stop after this much time, such as 8h
@@ -37,8 +38,8 @@ pub struct HuntArgs {
     /// Kinds of faults to inject [default: all that fit the deployment]
     #[arg(long, value_name = "KIND", value_delimiter = ',')]
     faults: Vec<String>,
-    /// At each promotion, new epoch and slot handover, try every order in which up to five other nodes hear of it. A scenario
-    /// with steps gets only the random faults that --faults names
+    /// At each promotion, new epoch and slot handover, try every order in which up to five other
+    /// nodes hear of it. A scenario with steps gets only the random faults that --faults names
     #[arg(long)]
     orders: bool,
     /// Only report runs that violate all of these invariants
@@ -46,8 +47,8 @@ pub struct HuntArgs {
     /// Other violations are only counted [default: any invariant]
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     check: Vec<String>,
-    /// File with known violations, one per line, such as "one-win-per-epoch: n4 and n6 both won epoch 7". Numbers may
-    /// differ. Seeds with a known violation are only counted
+    /// File with known violations, one per line, such as "one-win-per-epoch: n4 and n6 both won
+    /// epoch 7". Numbers may differ. Seeds with a known violation are only counted
     #[arg(long, value_name = "FILE")]
     known: Option<PathBuf>,
     /// Save the reduced run as a scenario that expects the violation
@@ -55,11 +56,12 @@ pub struct HuntArgs {
     save: Option<PathBuf>,
     /// Write a bug report folder for each defect
     ///
-    /// Each folder has a report page, the reduced scenario, and a script that reproduces it on real servers. Rerun the same
-    /// command to resume an interrupted search
+    /// Each folder has a report page, the reduced scenario, and a script that reproduces it on real
+    /// servers. Rerun the same command to resume an interrupted search
     #[arg(long, visible_alias = "out", value_name = "DIR")]
     report: Option<PathBuf>,
-    /// Run the scripts against this redis-server or valkey-server, and add their success rates to the pages
+    /// Run the scripts against this redis-server or valkey-server, and add their success rates to
+    /// the pages
     #[arg(long, value_name = "PATH", requires = "report")]
     verify: Vec<PathBuf>,
     /// Number of times that --verify runs each script
@@ -92,7 +94,9 @@ impl FromStr for Seeds {
         let number = |t: &str| t.trim().parse::<u64>().map_err(|_| bad());
         let (first, last) = (number(a)?, number(b.trim_start_matches('='))?);
         if first > last {
-            return Err(format!("`{text}` is an empty range: the first seed is larger than the last"));
+            return Err(format!(
+                "`{text}` is an empty range: the first seed is larger than the last"
+            ));
         }
         if last - first >= MOST_SEEDS {
             return Err(format!("`{text}` has more than {MOST_SEEDS} seeds"));
@@ -117,7 +121,8 @@ fn list(out: &mut output::Out) -> io::Result<()> {
 }
 
 fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
-    let targets = args.check.iter().map(|name| hunt::wanted(name)).collect::<Result<Vec<_>, _>>()?;
+    let targets =
+        args.check.iter().map(|name| hunt::wanted(name)).collect::<Result<Vec<_>, _>>()?;
     let file = args.file.as_deref().ok_or("no scenario given")?;
     let base = scenario::load(file).map_err(|d| d.to_string())?;
     let mut hunt = Hunt::new(&base, &args.faults)?;
@@ -125,14 +130,16 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
         set_threads(n);
     }
     let few = if args.orders { 10 } else { 200 };
-    let seeds =
-        args.seeds.unwrap_or(Seeds { first: 1, last: if args.time.is_some() { MOST_SEEDS } else { few } });
+    let seeds = args
+        .seeds
+        .unwrap_or(Seeds { first: 1, last: if args.time.is_some() { MOST_SEEDS } else { few } });
     if let Some(path) = &args.save {
         check_writable(path)?;
     }
     let mut subject = format!("model {MODEL}, faults {:?}, checks {:?}\n", args.faults, args.check);
     if args.save.is_some() || args.report.is_some() {
-        // Some deployments cannot be saved as a scenario. Fail now rather than after hours of searching.
+        // Some deployments cannot be saved as a scenario. Fail now rather than after hours of
+        // searching.
         subject += &scenario::write(&hunt.scenario(seeds.first))?;
     }
     let known = match &args.known {
@@ -152,7 +159,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     let saved = args.report.as_ref().map(|dir| dir.join("search.json"));
     let mut search = Search::open(saved.as_deref(), subject, seeds.first)?;
     let stop = stop_on_ctrl_c();
-    let report = |dir| Reports { dir, base: &base, hunt: &hunt, programs, trials: args.trials, stop: &stop };
+    let report =
+        |dir| Reports { dir, base: &base, hunt: &hunt, programs, trials: args.trials, stop: &stop };
     let reports = args.report.as_deref().map(report);
     let end = args.time.map(|time| Instant::now() + Duration::from_micros(time.0));
     let goes_on = || !stop.load(Ordering::Relaxed) && end.is_none_or(|end| Instant::now() < end);
@@ -181,7 +189,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
             }
             search.add(verdict.as_ref(), &known);
         }
-        // Don't save after Ctrl-C, because the last report may be incomplete. The next search then repeats these seeds.
+        // Don't save after Ctrl-C, because the last report may be incomplete. The next search then
+        // repeats these seeds.
         if let Some(path) = saved.as_ref().filter(|_| !stop.load(Ordering::Relaxed)) {
             search.save(path)?;
         }
@@ -191,13 +200,20 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     let printed = output::print(|out| {
         table(out, (seeds.first, planned), &base, &hunt, &search)?;
         if args.known.is_some() {
-            writeln!(out, "{} of them with a known violation, which the table leaves out", search.familiar)?;
+            writeln!(
+                out,
+                "{} of them with a known violation, which the table leaves out",
+                search.familiar
+            )?;
         }
         if !search.panicked.is_empty() {
             writeln!(out, "left out, because the simulator panicked: seeds {:?}", search.panicked)?;
         }
         for Found { name, seeds, .. } in &search.defects {
-            let page = args.report.iter().map(|dir| dir.join(name).join("report.md").display().to_string());
+            let page = args
+                .report
+                .iter()
+                .map(|dir| dir.join(name).join("report.md").display().to_string());
             writeln!(out, "{seeds:>7} seeds show {}", page.collect::<String>())?;
         }
         Ok(())
@@ -209,7 +225,10 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     });
     let stopped = stop.load(Ordering::Relaxed);
     if stopped {
-        complain!("slotscope hunt: stopped after {} seeds", part(search.next - seeds.first, planned));
+        complain!(
+            "slotscope hunt: stopped after {} seeds",
+            part(search.next - seeds.first, planned)
+        );
     }
     if !found {
         let end = if stopped { "nothing found so far" } else { "nothing found" };
@@ -218,8 +237,8 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     printed.map(|()| ExitCode::from(if stopped { 130 } else { 3 * u8::from(found) }))
 }
 
-/// Shrinks the first scenario that violated an invariant, and prints a description of the result. With `--save`, also
-/// writes the result to a file, even if printing fails.
+/// Shrinks the first scenario that violated an invariant, and prints a description of the result.
+/// With `--save`, also writes the result to a file, even if printing fails.
 fn describe_first(
     args: &HuntArgs,
     base: &Scenario,
@@ -249,16 +268,21 @@ struct Reports<'a> {
 }
 
 impl Reports<'_> {
-    /// Writes a folder for the defect that a seed exposes. If the folder exists, its script may omit steps that are hard to
-    /// reproduce on real servers. It is replaced only in that case, and only if this seed triggers the defect without those
-    /// steps.
-    fn add(&self, search: &mut Search, new: &Verdict, broken: &[&'static Invariant]) -> Result<(), String> {
+    /// Writes a folder for the defect that a seed exposes. If the folder exists, its script may
+    /// omit steps that are hard to reproduce on real servers. It is replaced only in that case, and
+    /// only if this seed triggers the defect without those steps.
+    fn add(
+        &self,
+        search: &mut Search,
+        new: &Verdict,
+        broken: &[&'static Invariant],
+    ) -> Result<(), String> {
         let s = self.hunt.scenario(new.seed);
         let Some(old) = search.defect(&new.findings).cloned() else {
             return self.reduce(search, format!("{}-{}", broken[0].name, new.seed), &s, broken);
         };
-        // The defect's script may omit steps that are hard to reproduce on real servers. Check whether this seed triggers the
-        // same defect without them.
+        // The defect's script may omit steps that are hard to reproduce on real servers. Check
+        // whether this seed triggers the same defect without them.
         let s = repeatable(&s);
         if old.is_repeatable || !old.is_shown_by(&s) {
             return Ok(());
@@ -275,8 +299,14 @@ impl Reports<'_> {
     ) -> Result<(), String> {
         let small = shrink_with_progress(s, broken, self.stop).0;
         let small = with_title(self.base, report::steady(&small, broken, report::RUNS), broken);
-        let is_repeatable =
-            folder::write(&self.dir.join(&name), &small, broken, &self.programs, self.trials, self.stop)?;
+        let is_repeatable = folder::write(
+            &self.dir.join(&name),
+            &small,
+            broken,
+            &self.programs,
+            self.trials,
+            self.stop,
+        )?;
         search.found(name, &small, broken, is_repeatable);
         Ok(())
     }
@@ -296,10 +326,17 @@ fn table(
         writeln!(out, "{WINDOW} of faults each: {}", faults.join(", "))?;
     }
     if let Some(tried) = hunt.orders_tried() {
-        writeln!(out, "{tried} orders of messages tried at promotions, new epochs and slot handovers")?;
+        writeln!(
+            out,
+            "{tried} orders of messages tried at promotions, new epochs and slot handovers"
+        )?;
     }
     writeln!(out)?;
-    writeln!(out, "{:<11} {:<22} {:>7} {:>7}  first seed", "must hold", "check", "judged", "broken")?;
+    writeln!(
+        out,
+        "{:<11} {:<22} {:>7} {:>7}  first seed",
+        "must hold", "check", "judged", "broken"
+    )?;
     for t in search.tally() {
         let word = if t.kind == Kind::Sometimes { "seen" } else { "" };
         write!(
@@ -323,7 +360,8 @@ fn table(
     }
 }
 
-/// Shrinks the run, showing progress on a terminal. Returns the reduced scenario and the number of runs needed.
+/// Shrinks the run, showing progress on a terminal. Returns the reduced scenario and the number of
+/// runs needed.
 fn shrink_with_progress(
     found: &Scenario,
     broken: &[&'static Invariant],
@@ -355,12 +393,21 @@ fn describe(
 ) -> io::Result<()> {
     let size = |s: &Scenario| {
         let p = &s.plan;
-        format!("{} steps, {} nodes, {} clients", p.scheduled().count(), p.nodes.len(), p.clients.len())
+        format!(
+            "{} steps, {} nodes, {} clients",
+            p.scheduled().count(),
+            p.nodes.len(),
+            p.clients.len()
+        )
     };
     writeln!(out)?;
     broken.iter().try_for_each(|i| writeln!(out, "{}: {}", i.name, i.doc))?;
     let (before, after) = (size(found), size(small));
-    writeln!(out, "seed {} of {}: {before}; shrunk in {runs} runs to {after}:", found.seed, base.name)?;
+    writeln!(
+        out,
+        "seed {} of {}: {before}; shrunk in {runs} runs to {after}:",
+        found.seed, base.name
+    )?;
     for (_, step, trigger) in small.plan.scheduled() {
         let text = scenario::step_text(&small.plan, &step.action, trigger.as_ref());
         writeln!(out, "  {:>8}  {text}", step.at.to_string())?;
@@ -371,15 +418,18 @@ fn describe(
     Ok(())
 }
 
-/// Adds a title, a description, the model version and the expected violations to the reduced scenario.
+/// Adds a title, a description, the model version and the expected violations to the reduced
+/// scenario.
 fn with_title(base: &Scenario, mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
     let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
     small.title = format!("{}: {}", base.title, names.join(", "));
-    let translation = [small.title.clone(), format!("{}：{}", base.title_in(Lang::Zh), names.join("、"))];
+    let translation =
+        [small.title.clone(), format!("{}：{}", base.title_in(Lang::Zh), names.join("、"))];
     Arc::make_mut(&mut small.plan).translations.push(translation);
     small.model = Some(MODEL);
     small.teaches = broken.iter().map(|i| i.doc.to_string()).collect();
-    // The run may also violate other invariants. The saved scenario expects these violations, too, so that it passes.
+    // The run may also violate other invariants. The saved scenario expects these violations, too,
+    // so that it passes.
     let all = hunt::run(&small).findings;
     small.script.breaks = all.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
     small

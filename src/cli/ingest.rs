@@ -1,4 +1,5 @@
-//! `slotscope ingest`: a timeline of real servers' logs, and the duration of each phase of a failover.
+//! `slotscope ingest`: a timeline of real servers' logs, and the duration of each phase of a
+//! failover.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -17,18 +18,19 @@ use crate::trace::{Fact, Level, log::Date};
 
 /// Explain real failovers from your servers' logs
 ///
-/// Merges the logs of redis-server and redis-sentinel processes into one timeline and shows where each failover spent its time.
-/// Reads logs of Redis 2.8 to 8 and Valkey 7.2 to 9.1 from files, containers and journals: up to 16 GiB per log and two million
-/// events in total.
+/// Merges the logs of redis-server and redis-sentinel processes into one timeline and shows where
+/// each failover spent its time. Reads logs of Redis 2.8 to 8 and Valkey 7.2 to 9.1 from files,
+/// containers and journals: up to 16 GiB per log and two million events in total.
 #[derive(clap::Args, Debug)]
 pub struct IngestArgs {
-    /// Log files, or folders with *.log files, including rotated and gzipped ones; `-` reads standard input. Nodes
-    /// are named after their log file (without extension) or, if several share a file, after the line prefix
+    /// Log files, or folders with *.log files, including rotated and gzipped ones; `-` reads
+    /// standard input. Nodes are named after their log file (without extension) or, if several
+    /// share a file, after the line prefix
     #[arg(value_name = "LOG", required = true)]
     logs: Vec<PathBuf>,
-    /// Time at which a node was lost, if the logs do not show it: n1="23 Nov 2026 09:48:33.119". The timeline then
-    /// shows the seconds since this time, or since the earliest one if there are several. A node without a log is
-    /// named by its address or id. Can be repeated
+    /// Time at which a node was lost, if the logs do not show it: n1="23 Nov 2026 09:48:33.119".
+    /// The timeline then shows the seconds since this time, or since the earliest one if there are
+    /// several. A node without a log is named by its address or id. Can be repeated
     #[arg(long, value_name = "NODE=TIME", value_parser = fault)]
     fault: Vec<Fault>,
     /// Id of the node that wrote a log, if the logs do not show it. Can be repeated
@@ -61,7 +63,9 @@ fn fault(text: &str) -> Result<Fault, String> {
 
 /// Parses a timestamp in Redis's log format. Returns microseconds since the epoch.
 fn moment(text: &str) -> Result<u64, String> {
-    clock(text).ok_or_else(|| format!("`{text}` is not a time as in Redis's logs, for example \"{EXAMPLE}\""))
+    clock(text).ok_or_else(|| {
+        format!("`{text}` is not a time as in Redis's logs, for example \"{EXAMPLE}\"")
+    })
 }
 
 pub fn run(args: &IngestArgs) -> ExitCode {
@@ -74,8 +78,8 @@ pub fn run(args: &IngestArgs) -> ExitCode {
     }
 }
 
-/// Returns the file, or the logs in the folder, sorted by name. If the folder has no logs, its subfolders are
-/// searched.
+/// Returns the file, or the logs in the folder, sorted by name. If the folder has no logs, its
+/// subfolders are searched.
 fn files(path: &Path) -> Result<Vec<PathBuf>, String> {
     if !path.is_dir() {
         return Ok(vec![path.to_path_buf()]);
@@ -129,14 +133,19 @@ fn try_run(args: &IngestArgs) -> Result<(), Vec<String>> {
     output::print(|out| text(out, args, &all, injected)).map_err(|e| vec![e])
 }
 
-fn text(out: &mut impl Write, args: &IngestArgs, all: &Ingested, injected: Option<u64>) -> io::Result<()> {
+fn text(
+    out: &mut impl Write,
+    args: &IngestArgs,
+    all: &Ingested,
+    injected: Option<u64>,
+) -> io::Result<()> {
     all.notes.iter().try_for_each(|note| writeln!(out, "note: {}", printable(note)))?;
     for fault in args.fault.iter().filter(|f| is_unused(f, all)) {
         let (node, at) = (printable(&fault.node), Date(fault.clock));
         writeln!(
             out,
-            "note: no failover starts with the loss of {node} at {at}. Give the time by the clock of the logs (usually UTC in \
-             containers)"
+            "note: no failover starts with the loss of {node} at {at}. Give the time by the clock \
+             of the logs (usually UTC in containers)"
         )?;
     }
     if !args.brief {
@@ -153,17 +162,18 @@ fn text(out: &mut impl Write, args: &IngestArgs, all: &Ingested, injected: Optio
     Ok(())
 }
 
-/// Returns whether the logs contain outages, none of which starts with this fault. Always false if the fault's timestamp has no
-/// year.
+/// Returns whether the logs contain outages, none of which starts with this fault. Always false if
+/// the fault's timestamp has no year.
 fn is_unused(fault: &Fault, all: &Ingested) -> bool {
     let is_it = |o: &Outage| o.began == Some((fault.clock, Sign::Fault));
     !all.outages.is_empty() && !is_without_year(fault.clock) && !all.outages.iter().any(is_it)
 }
 
-/// Returns whether the timeline shows an event. Besides headlines, it shows shutdown requests and role changes, which help
-/// to explain an outage if other logs are missing.
+/// Returns whether the timeline shows an event. Besides headlines, it shows shutdown requests and
+/// role changes, which help to explain an outage if other logs are missing.
 fn is_shown(fact: &Fact) -> bool {
-    fact.level() == Level::Headline || matches!(fact, Fact::ShutdownRequested | Fact::RoleSeen { .. })
+    fact.level() == Level::Headline
+        || matches!(fact, Fact::ShutdownRequested | Fact::RoleSeen { .. })
 }
 
 /// Prints each event with its logged time of day and the seconds elapsed since `zero`.
@@ -192,10 +202,16 @@ fn date(clock: u64) -> String {
 
 fn failover(out: &mut impl Write, o: &Outage) -> io::Result<()> {
     let master = printable(&o.master);
-    let by = |how: &str| o.leader.as_deref().map_or_else(String::new, |leader| format!(", {how} {leader}"));
+    let by = |how: &str| {
+        o.leader.as_deref().map_or_else(String::new, |leader| format!(", {how} {leader}"))
+    };
     match &o.winner {
-        _ if o.title.is_some() => writeln!(out, "\n{}", printable(o.title.as_deref().unwrap_or("")))?,
-        Some(winner) => writeln!(out, "\n{master} was replaced by {}{}", printable(winner), by("led by"))?,
+        _ if o.title.is_some() => {
+            writeln!(out, "\n{}", printable(o.title.as_deref().unwrap_or("")))?
+        }
+        Some(winner) => {
+            writeln!(out, "\n{master} was replaced by {}{}", printable(winner), by("led by"))?
+        }
         None => writeln!(out, "\n{master} was not replaced{}", by("tried by"))?,
     }
     let Some(last) = o.phases.last().map(|p| p.to) else { return remarks(out, o) };
@@ -209,18 +225,28 @@ fn failover(out: &mut impl Write, o: &Outage) -> io::Result<()> {
         writeln!(out, "  {:<14} {:<42} {:>9}     {}", p.name, "", "unknown", p.what)?;
     }
     let at = |clock: u64| SimTime(clock - first);
-    let known =
-        |p: &Stretch| Some(Phase { name: p.name, from: at(p.from?), to: at(p.to), what: p.what.clone() });
-    super::explain::bars(out, &o.phases.iter().filter_map(known).collect::<Vec<_>>(), SimTime::ZERO)?;
-    let name = o.master.split_once('(').map_or(o.master.as_str(), |(_, at)| at.trim_end_matches(')'));
+    let known = |p: &Stretch| {
+        Some(Phase { name: p.name, from: at(p.from?), to: at(p.to), what: p.what.clone() })
+    };
+    super::explain::bars(
+        out,
+        &o.phases.iter().filter_map(known).collect::<Vec<_>>(),
+        SimTime::ZERO,
+    )?;
+    let name =
+        o.master.split_once('(').map_or(o.master.as_str(), |(_, at)| at.trim_end_matches(')'));
     let fault = shell_quote(name);
     let add = format!("add --fault {fault}=\"TIME\"");
     let how = match o.began {
-        None if o.master == UNKNOWN => "the logs do not show which master it was or when it was lost",
+        None if o.master == UNKNOWN => {
+            "the logs do not show which master it was or when it was lost"
+        }
         None => &format!("the logs do not show when it was lost. If you know, {add}"),
         Some((at, Sign::LastLine)) => {
             let at = time_of_day(at);
-            &format!("its log ends at {at}, but it may have been lost later. If you know when, {add}")
+            &format!(
+                "its log ends at {at}, but it may have been lost later. If you know when, {add}"
+            )
         }
         Some((_, Sign::Link)) => "time counts from when a replica lost its connection to it",
         Some((_, Sign::Exit)) => "time counts from the end of its process",

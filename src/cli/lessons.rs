@@ -18,7 +18,8 @@ use crate::scenario::{self, Scenario, library};
 pub struct LessonsArgs {
     /// Lessons to print, by number, name or file
     names: Vec<PathBuf>,
-    /// Verify the lessons: each question must have an answer, and each exercise must fail unsolved and pass solved
+    /// Verify the lessons: each question must have an answer, and each exercise must fail unsolved
+    /// and pass solved
     #[arg(long)]
     check: bool,
     #[arg(from_global)]
@@ -47,7 +48,10 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
     for name in &args.names {
         let s = scenario::load(name).map_err(|e| e.to_string())?;
         if s.lesson.is_none() {
-            return Err(format!("{} is not a lesson; `slotscope lessons` lists them", name.display()));
+            return Err(format!(
+                "{} is not a lesson; `slotscope lessons` lists them",
+                name.display()
+            ));
         }
         scenarios.push((s.name.clone(), s));
     }
@@ -65,7 +69,9 @@ fn try_run(args: &LessonsArgs) -> Result<ExitCode, String> {
                 ok &= good;
                 write!(out, "{text}")
             }
-            (false, true) => writeln!(out, "{:>3}  {name:<26} {}", lesson.order, lesson.title.get(lang)),
+            (false, true) => {
+                writeln!(out, "{:>3}  {name:<26} {}", lesson.order, lesson.title.get(lang))
+            }
             (false, false) => print(out, lesson, lang),
         })?;
     }

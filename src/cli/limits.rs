@@ -25,7 +25,11 @@ fn input() -> Vec<Limit> {
         ("clients of a scenario", count(scenario::MAX_CLIENTS as u64), REJECTED),
         ("steps of a scenario", count(scenario::MAX_STEPS as u64), REJECTED),
         ("redis.conf, sentinel.conf", size(params::MAX_CONF_BYTES as u64), REJECTED),
-        ("CLUSTER NODES, INFO and other texts of Redis", size(text::MAX_TEXT_BYTES as u64), REJECTED),
+        (
+            "CLUSTER NODES, INFO and other texts of Redis",
+            size(text::MAX_TEXT_BYTES as u64),
+            REJECTED,
+        ),
         ("lines of such a text", count(text::MAX_TEXT_LINES as u64), REJECTED),
         (
             "nodes of a cluster for double losses in `what-if`",
@@ -90,9 +94,9 @@ fn count(n: u64) -> String {
 /// Renders the book's Limits page.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Limits\n\n\
-         Input beyond these limits is rejected immediately, with an error that says where and what is allowed. Below the\n\
-         limits, time and memory grow linearly: see [performance](../internals/performance.md#what-is-read).\n",
+        "# Limits\n\nInput beyond these limits is rejected immediately, with an error that says \
+         where and what is allowed. Below the\nlimits, time and memory grow linearly: see \
+         [performance](../internals/performance.md#what-is-read).\n",
     );
     for (title, limits) in [("Input", input()), ("Output", output())] {
         let _ = write!(out, "\n## {title}\n\n| what | maximum | above it |\n| --- | --- | --- |\n");

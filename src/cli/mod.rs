@@ -36,8 +36,8 @@ pub mod slot;
 pub mod verify;
 pub mod what_if;
 
-/// Returns all subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a subcommand is the first paragraph of
-/// the doc comment on its options struct.
+/// Returns all subcommands, grouped and ordered as in `--help`. The line that `--help` shows for a
+/// subcommand is the first paragraph of the doc comment on its options struct.
 fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
     let watch = vec![
         Subcommand::new("play", play::run),
@@ -68,8 +68,8 @@ fn subcommands() -> [(&'static str, Vec<Subcommand>); 5] {
     ]
 }
 
-/// The group for legacy subcommands that have since become options or nested subcommands. They still work, but are hidden from
-/// `--help`.
+/// The group for legacy subcommands that have since become options or nested subcommands. They
+/// still work, but are hidden from `--help`.
 const EARLIER_NAMES: &str = "";
 
 /// A row of [`subcommands`].
@@ -81,13 +81,15 @@ struct Subcommand {
 
 impl Subcommand {
     fn new<A: Args + 'static>(name: &'static str, run: fn(&A) -> ExitCode) -> Subcommand {
-        let run = move |found: &ArgMatches| run(&A::from_arg_matches(found).unwrap_or_else(|e| exit(&e)));
+        let run =
+            move |found: &ArgMatches| run(&A::from_arg_matches(found).unwrap_or_else(|e| exit(&e)));
         Subcommand { name, define: A::augment_args, run: Box::new(run) }
     }
 }
 
 /// The output of `--version`. Unlike `-V`, it includes the simulation model version.
-static VERSION: LazyLock<String> = LazyLock::new(|| format!("{} (model {MODEL})", env!("CARGO_PKG_VERSION")));
+static VERSION: LazyLock<String> =
+    LazyLock::new(|| format!("{} (model {MODEL})", env!("CARGO_PKG_VERSION")));
 
 /// Options that are accepted before or after any subcommand.
 #[derive(Parser)]
@@ -119,13 +121,16 @@ pub fn main() -> ExitCode {
         return play::open(global.lang, global.palette);
     };
     let mut all = subcommands().into_iter().flat_map(|(_, group)| group);
-    all.find(|subcommand| subcommand.name == name).map_or(ExitCode::FAILURE, |found| (found.run)(options))
+    all.find(|subcommand| subcommand.name == name)
+        .map_or(ExitCode::FAILURE, |found| (found.run)(options))
 }
 
-/// Returns the clap definition from which the reference page, man pages and shell completions are generated.
+/// Returns the clap definition from which the reference page, man pages and shell completions are
+/// generated.
 pub fn command() -> clap::Command {
     let mut program = GlobalOptions::command();
-    let (heading, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
+    let (heading, literal) =
+        (*program.get_styles().get_header(), *program.get_styles().get_literal());
     let mut list = String::new();
     for (group, subcommands) in subcommands() {
         let hidden = group == EARLIER_NAMES;
@@ -141,16 +146,18 @@ pub fn command() -> clap::Command {
         }
     }
     program.help_template(format!(
-        "{{about}}\n\n{{usage-heading}} {{usage}}\n{list}\n{heading}Options:{heading:#}\n{{options}}\n\n\
-         Without a command, the player opens. `slotscope COMMAND --help` describes one.\n"
+        "{{about}}\n\n{{usage-heading}} \
+         {{usage}}\n{list}\n{heading}Options:{heading:#}\n{{options}}\n\nWithout a command, the \
+         player opens. `slotscope COMMAND --help` describes one.\n"
     ))
 }
 
-/// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of that name or, if
-/// there is none, the lesson with that number.
+/// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of
+/// that name or, if there is none, the lesson with that number.
 fn arguments() -> ArgMatches {
     command().try_get_matches().unwrap_or_else(|mut error| {
-        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand).cloned() else {
+        let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand).cloned()
+        else {
             exit(&error)
         };
         if word.bytes().all(|b| b.is_ascii_digit()) {
@@ -177,7 +184,8 @@ fn arguments() -> ArgMatches {
 
 /// Prints clap's message (help, the version or an error) and exits.
 fn exit(message: &clap::Error) -> ! {
-    // Errors quote the command line, so if it contains control characters, print the error escaped and without colours.
+    // Errors quote the command line, so if it contains control characters, print the error escaped
+    // and without colours.
     let hostile = std::env::args_os().any(|word| word.to_string_lossy().contains(acts));
     let written = if hostile && message.use_stderr() {
         io::stderr().write_all(printable(&message.render().to_string()).as_bytes())
@@ -193,7 +201,8 @@ fn exit(message: &clap::Error) -> ! {
     }
 }
 
-/// Returns the exit code of a command. If the command failed, prints the error to stderr and returns 2.
+/// Returns the exit code of a command. If the command failed, prints the error to stderr and
+/// returns 2.
 fn finish(command: &str, result: Result<ExitCode, String>) -> ExitCode {
     result.unwrap_or_else(|e| {
         complain!("slotscope {command}: {}", e.trim_end());
@@ -207,7 +216,8 @@ fn progress(total: u64, unit: &str) -> ProgressBar {
         return ProgressBar::hidden();
     }
     let template = format!("{{wide_bar}} {{pos}}/{{len}} {unit}, {{per_sec}}, {{eta}} left");
-    ProgressBar::new(total).with_style(ProgressStyle::with_template(&template).expect("a valid template"))
+    ProgressBar::new(total)
+        .with_style(ProgressStyle::with_template(&template).expect("a valid template"))
 }
 
 /// A long-running task that shows a progress bar and can be interrupted with Ctrl-C.
@@ -240,7 +250,11 @@ fn part(done: u64, all: u64) -> String {
 /// Returns a flag that Ctrl-C or SIGTERM sets. Once it is set, another Ctrl-C ends the program.
 fn stop_on_ctrl_c() -> Arc<AtomicBool> {
     let stop = Arc::new(AtomicBool::new(false));
-    let _ = signal_hook::flag::register_conditional_shutdown(signal_hook::consts::SIGINT, 130, stop.clone());
+    let _ = signal_hook::flag::register_conditional_shutdown(
+        signal_hook::consts::SIGINT,
+        130,
+        stop.clone(),
+    );
     for signal in [signal_hook::consts::SIGINT, signal_hook::consts::SIGTERM] {
         let _ = signal_hook::flag::register(signal, stop.clone());
     }

@@ -1,5 +1,6 @@
-//! Standard output and standard error for all commands. A failed write to standard output is an error, unless the pipe was
-//! closed (`| head`). Control characters in user-supplied text are escaped.
+//! Standard output and standard error for all commands. A failed write to standard output is an
+//! error, unless the pipe was closed (`| head`). Control characters in user-supplied text are
+//! escaped.
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal, StdoutLock, Write};
@@ -17,7 +18,8 @@ macro_rules! complain {
     }};
 }
 
-/// Parses a version argument. If the release is too new to be modelled, warns and falls back to an older release's rules.
+/// Parses a version argument. If the release is too new to be modelled, warns and falls back to an
+/// older release's rules.
 pub(super) fn read_version(name: &str) -> Result<Version, String> {
     let version = Version::read(name)?;
     if let Some(note) = version.substitute_note() {

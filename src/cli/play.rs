@@ -14,8 +14,8 @@ use crate::serve::send_command;
 use crate::tui::session::{AnyScreen, Session};
 use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{
-    self, Model, cast::settle, layout, lesson::progress, library::Library, live::Live, picture, text,
-    words::localized,
+    self, Model, cast::settle, layout, lesson::progress, library::Library, live::Live, picture,
+    text, words::localized,
 };
 
 /// Play a run in the terminal: pause, rewind and break things
@@ -68,7 +68,8 @@ pub fn run(args: &PlayArgs) -> ExitCode {
     finish("play", played.map(|()| ExitCode::SUCCESS))
 }
 
-/// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints getting-started hints instead.
+/// Opens the home screen, which lists the lessons and scenarios. Without a terminal, prints
+/// getting-started hints instead.
 pub fn open(lang: Option<Lang>, palette: Option<Palette>) -> ExitCode {
     let lang = lessons::language(lang);
     let opened = theme(palette).and_then(|theme| {
@@ -100,11 +101,11 @@ fn show(first: AnyScreen, library: Library, lang: Lang) -> Result<(), String> {
 
 fn introduction() -> String {
     let mut out = String::from(
-        "Slotscope simulates Redis Cluster and Redis Sentinel.\n\n\
-         In a terminal, `slotscope` opens the player. This is not a terminal, but these commands work here:\n\n\
-         \x20 slotscope lessons              list the lessons; add a name to print one\n\
-         \x20 slotscope run FILE or NAME     run a scenario and print what happens\n\
-         \x20 slotscope --help               list all commands\n\nBuilt-in scenarios:\n",
+        "Slotscope simulates Redis Cluster and Redis Sentinel.\n\nIn a terminal, `slotscope` \
+             opens the player. This is not a terminal, but these commands work here:\n\n\x20 \
+             slotscope lessons              list the lessons; add a name to print one\n\x20 \
+             slotscope run FILE or NAME     run a scenario and print what happens\n\x20 slotscope \
+             --help               list all commands\n\nBuilt-in scenarios:\n",
     );
     let all = scenario::library::scenarios();
     let width = all.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
@@ -131,14 +132,14 @@ fn play(args: &PlayArgs, file: &Path, s: &Scenario) -> Result<(), String> {
             let library = library(lang, theme);
             show(library.screen(s, file, seed), library, lang)
         }
-        None => {
-            Err("`play` needs a terminal. `run` prints what happens, `export --svg OUT.svg` draws it".into())
-        }
+        None => Err("`play` needs a terminal. `run` prints what happens, `export --svg OUT.svg` \
+                     draws it"
+            .into()),
     }
 }
 
-/// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as a scenario and replaying it
-/// to the end.
+/// Shows a live view of a running `slotscope serve` deployment by repeatedly saving its session as
+/// a scenario and replaying it to the end.
 fn watch(args: &PlayArgs, port: u16) -> Result<(), String> {
     if !is_terminal() {
         return Err(format!(
@@ -218,13 +219,15 @@ pub(super) fn palette(text: &str) -> Result<Palette, String> {
     })
 }
 
-/// Returns the theme for this terminal. Without `--palette`, the palette comes from SLOTSCOPE_PALETTE.
+/// Returns the theme for this terminal. Without `--palette`, the palette comes from
+/// SLOTSCOPE_PALETTE.
 fn theme(chosen: Option<Palette>) -> Result<Theme, String> {
     let var = |name: &str| std::env::var(name).ok().filter(|v| !v.is_empty());
     let (no_color, colorterm, term) = (var("NO_COLOR"), var("COLORTERM"), var("TERM"));
     let depth = Depth::detect(no_color.as_deref(), colorterm.as_deref(), term.as_deref());
-    let named =
-        || var("SLOTSCOPE_PALETTE").map(|v| palette(&v).map_err(|e| format!("SLOTSCOPE_PALETTE: {e}")));
+    let named = || {
+        var("SLOTSCOPE_PALETTE").map(|v| palette(&v).map_err(|e| format!("SLOTSCOPE_PALETTE: {e}")))
+    };
     let palette = chosen.map(Ok).or_else(named).transpose()?;
     Ok(Theme::new(depth).with(palette.unwrap_or_default()))
 }

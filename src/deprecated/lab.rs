@@ -65,7 +65,12 @@ pub mod store {
         /// # Errors
         /// Same as [`Store::open_with`].
         #[deprecated(note = "renamed to `open_with`")]
-        pub fn open_on(dir: &Path, of: &Provenance, shard: Shard, resume: bool) -> Result<Opened, String> {
+        pub fn open_on(
+            dir: &Path,
+            of: &Provenance,
+            shard: Shard,
+            resume: bool,
+        ) -> Result<Opened, String> {
             Store::open_with(dir, of, shard, resume)
         }
     }

@@ -49,7 +49,8 @@ impl World {
         self.inspect_node_in(host, Lang::En)
     }
 
-    /// Returns a detailed description of the link between two nodes, including what each believes about the other.
+    /// Returns a detailed description of the link between two nodes, including what each believes
+    /// about the other.
     pub fn inspect_link(&self, a: HostId, b: HostId) -> Vec<Entry> {
         let name = |h: HostId| self.names.host_name(h).to_string();
         let mut out = vec![entry(&format!("{} and {}", name(a), name(b)), "")];
@@ -76,7 +77,8 @@ impl World {
         for (from, to) in [(a, b), (b, a)] {
             let Some(x) = beliefs.get(from.index(), to.index()) else { continue };
             let pong = x.pong_age.map_or("never".into(), |d| format!("{} ms ago", d.0 / 1000));
-            let what = format!("{}, last PONG {pong}, {} failure reports", x.opinion.word(), x.reports);
+            let what =
+                format!("{}, last PONG {pong}, {} failure reports", x.opinion.word(), x.reports);
             out.push(entry(&format!("{} sees {} as", name(from), name(to)), what));
         }
         out

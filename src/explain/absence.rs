@@ -1,4 +1,5 @@
-//! Finds masters that went down without triggering a failover, because they came back or the run ended first.
+//! Finds masters that went down without triggering a failover, because they came back or the run
+//! ended first.
 
 use super::Failover;
 use super::story::{Index, Story};
@@ -16,7 +17,8 @@ pub struct Absence {
     pub to: Option<SimTime>,
 }
 
-/// Returns the periods during which masters were down, in chronological order, except those covered by the failovers in `told`.
+/// Returns the periods during which masters were down, in chronological order, except those covered
+/// by the failovers in `told`.
 pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover]) -> Vec<Absence> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index);

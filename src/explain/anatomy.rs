@@ -9,13 +9,19 @@ use crate::trace::{Event, Fact, FactId, FailoverKind, HostId, NodeId, Trace};
 use crate::world::plan::Plan;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns all failovers since the deployment was formed: the successful ones in chronological order, then the failed attempts.
+/// Returns all failovers since the deployment was formed: the successful ones in chronological
+/// order, then the failed attempts.
 pub fn failovers(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Failover> {
     failovers_in(trace, names, plan, Lang::En)
 }
 
 /// Like [`failovers`], with phases described in the given language.
-pub(crate) fn failovers_in(trace: &Trace, names: &Registry, plan: &Plan, lang: Lang) -> Vec<Failover> {
+pub(crate) fn failovers_in(
+    trace: &Trace,
+    names: &Registry,
+    plan: &Plan,
+    lang: Lang,
+) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index).in_language(lang);
     let formed = trace.time_zero();
@@ -23,20 +29,26 @@ pub(crate) fn failovers_in(trace: &Trace, names: &Registry, plan: &Plan, lang: L
         Fact::Promoted { from } => Some(finished(s, id, e, from)),
         _ => None,
     };
-    let mut out: Vec<Failover> = s.in_short().between(formed, s.end()).filter_map(promoted).collect();
+    let mut out: Vec<Failover> =
+        s.in_short().between(formed, s.end()).filter_map(promoted).collect();
     out.extend(unfinished(s, formed, &out));
     out
 }
 
-/// Returns a failover without a winner for each failed master that no replica tried to replace. A master counts as failed if a
-/// majority agreed on its failure, or if it was suspected and is down when the run ends. `tried` lists all failovers that were
-/// attempted.
-pub fn unreplaced(trace: &Trace, names: &Registry, plan: &Plan, tried: &[Failover]) -> Vec<Failover> {
+/// Returns a failover without a winner for each failed master that no replica tried to replace. A
+/// master counts as failed if a majority agreed on its failure, or if it was suspected and is down
+/// when the run ends. `tried` lists all failovers that were attempted.
+pub fn unreplaced(
+    trace: &Trace,
+    names: &Registry,
+    plan: &Plan,
+    tried: &[Failover],
+) -> Vec<Failover> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index);
     let formed = trace.time_zero();
-    // For each suspected node, the time at which a majority first agreed on its failure (`true`), or else the time at which it
-    // was first suspected (`false`).
+    // For each suspected node, the time at which a majority first agreed on its failure (`true`),
+    // or else the time at which it was first suspected (`false`).
     let mut suspects: BTreeMap<NodeId, (SimTime, bool)> = BTreeMap::new();
     for (_, e) in s.between(formed, s.end()) {
         let (Fact::Pfail { node } | Fact::FailQuorum { node, .. }) = e.fact else { continue };
@@ -47,8 +59,9 @@ pub fn unreplaced(trace: &Trace, names: &Registry, plan: &Plan, tried: &[Failove
         }
     }
     let running = s.running(s.end());
-    let is_tried =
-        |node, at| tried.iter().any(|f| f.victim_node == node && f.times.won.is_none_or(|won| won >= at));
+    let is_tried = |node, at| {
+        tried.iter().any(|f| f.victim_node == node && f.times.won.is_none_or(|won| won >= at))
+    };
     let lost = |(victim_node, (at, failed)): (NodeId, (SimTime, bool))| {
         let victim = s.owner(victim_node).filter(|_| !is_tried(victim_node, at))?;
         let is_lost = failed || !running.contains(&victim);
@@ -68,10 +81,11 @@ fn is_trouble(f: &Fact) -> bool {
     is_command || stops(f) || matches!(f, Fact::Busy { .. } | Fact::LinkCut { .. })
 }
 
-/// Returns the end of the time window for a failover that completed at `done`: just before the next fault or CLUSTER FAILOVER,
-/// or else the end of the run.
+/// Returns the end of the time window for a failover that completed at `done`: just before the next
+/// fault or CLUSTER FAILOVER, or else the end of the run.
 fn end_after(s: Story<'_>, done: SimTime) -> SimTime {
-    let next = s.in_short().between(done, s.end()).find(|(_, e)| e.at > done && is_trouble(&e.fact));
+    let next =
+        s.in_short().between(done, s.end()).find(|(_, e)| e.at > done && is_trouble(&e.fact));
     next.map_or(s.end(), |(_, e)| SimTime(e.at.0 - 1))
 }
 
@@ -88,8 +102,9 @@ fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> F
     let injected = match order {
         Some(order) => s.cause(order, |f| matches!(f, Fact::Command { .. })).or(Some(order)),
         None => {
-            let failed =
-                s.cause(promoted, |f| matches!(f, Fact::FailQuorum { .. } | Fact::FailMessage { .. }));
+            let failed = s.cause(promoted, |f| {
+                matches!(f, Fact::FailQuorum { .. } | Fact::FailMessage { .. })
+            });
             s.fault(victim, failed.and_then(|id| s.time(id)).unwrap_or(e.at))
         }
     };
@@ -97,9 +112,11 @@ fn finished(s: Story<'_>, promoted: FactId, e: &Event, victim_node: NodeId) -> F
     build(s, Begun { kind, victim, victim_node, injected }, Some((promoted, winner)), to)
 }
 
-/// Returns the failovers without a winner in which a replica scheduled an election or logged why it could not.
+/// Returns the failovers without a winner in which a replica scheduled an election or logged why it
+/// could not.
 fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover> {
-    // For each victim, the last time at which a replica scheduled an election or could not hold one.
+    // For each victim, the last time at which a replica scheduled an election or could not hold
+    // one.
     let mut tried: BTreeMap<NodeId, SimTime> = BTreeMap::new();
     for (id, e) in s.in_short().between(formed, s.end()) {
         if let Fact::ElectionScheduled { .. } | Fact::CantFailover { .. } = e.fact
@@ -108,8 +125,8 @@ fn unfinished(s: Story<'_>, formed: SimTime, done: &[Failover]) -> Vec<Failover>
             tried.insert(node, e.at);
         }
     }
-    // A replica that has not yet heard of the winner may still schedule an election. That is not a new failover, unless the old
-    // master has regained slots.
+    // A replica that has not yet heard of the winner may still schedule an election. That is not a
+    // new failover, unless the old master has regained slots.
     let has_slots_again = |node: NodeId, won: SimTime, at: SimTime| {
         s.between(won, at).any(|(_, e)| match e.fact {
             Fact::Promoted { .. } => s.owner(node) == Some(e.host),
@@ -140,7 +157,8 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     let won_at = promoted.and_then(|id| s.time(id));
     let until = won_at.unwrap_or(to);
     // Without a fault, count from the first suspicion.
-    let first_suspicion = || s.events(SimTime::ZERO, until).find(|e| suspected(e)).map_or(until, |e| e.at);
+    let first_suspicion =
+        || s.events(SimTime::ZERO, until).find(|e| suspected(e)).map_or(until, |e| e.at);
     let injected_at = b.injected.and_then(|id| s.time(id)).unwrap_or_else(first_suspicion);
     let mut f = Failover {
         kind: b.kind,
@@ -164,7 +182,8 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     f
 }
 
-/// Fills in the time of each step of a failover. Returns the event that shows the winner serving its slots.
+/// Fills in the time of each step of a failover. Returns the event that shows the winner serving
+/// its slots.
 fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> Option<FactId> {
     let mut t = Times { won, ..Times::default() };
     let (node, winner) = (f.victim_node, f.winner);
@@ -194,13 +213,19 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
                 (t.scheduled, t.announced_delay_ms) = (Some(e.at), Some(delay_ms));
             }
             Fact::ElectionStarted { .. } if mine && before => t.election_start = Some(e.at),
-            Fact::VoteGranted { to, .. } if winner_node(to) && before => _ = t.vote_first.get_or_insert(e.at),
-            Fact::SlotsMoved { to, .. } if winner_node(to) && after => _ = views.insert(e.host, e.at),
+            Fact::VoteGranted { to, .. } if winner_node(to) && before => {
+                _ = t.vote_first.get_or_insert(e.at)
+            }
+            Fact::SlotsMoved { to, .. } if winner_node(to) && after => {
+                _ = views.insert(e.host, e.at)
+            }
             Fact::StateChanged { ok } => {
                 states.insert(e.host, (e.at, ok));
                 says_ok = says_ok.or((ok && mine && after).then_some(id));
             }
-            Fact::WriteAccepted { by, .. } if mine && by != e.host && after => served = served.or(Some(id)),
+            Fact::WriteAccepted { by, .. } if mine && by != e.host && after => {
+                served = served.or(Some(id))
+            }
             _ => {}
         }
     }
@@ -224,7 +249,13 @@ fn times(s: Story<'_>, f: &mut Failover, won: Option<SimTime>, to: SimTime) -> O
 pub(super) struct Phases(pub Vec<Phase>);
 
 impl Phases {
-    pub fn put(&mut self, name: &'static str, from: Option<SimTime>, to: Option<SimTime>, what: String) {
+    pub fn put(
+        &mut self,
+        name: &'static str,
+        from: Option<SimTime>,
+        to: Option<SimTime>,
+        what: String,
+    ) {
         let span = from.zip(to).filter(|(from, to)| from <= to);
         self.0.extend(span.map(|(from, to)| Phase { name, from, to, what }));
     }
@@ -241,14 +272,17 @@ fn phases(s: Story<'_>, f: &Failover) -> Vec<Phase> {
         FailoverKind::Takeover => {}
     }
     let votes = match f.ballots.iter().find(|b| b.won) {
-        Some(b) if b.needed > 0 => localized("{0} votes for {1}, {2} needed", "{1} 得到 {0} 票，需要 {2} 票")
-            .with(s.lang, &[&b.received, &winner, &b.needed]),
+        Some(b) if b.needed > 0 => {
+            localized("{0} votes for {1}, {2} needed", "{1} 得到 {0} 票，需要 {2} 票")
+                .with(s.lang, &[&b.received, &winner, &b.needed])
+        }
         // Real logs don't record how many votes were needed.
         won => localized("{0} votes for {1}", "{1} 得到 {0} 票")
             .with(s.lang, &[&won.map_or(0, |b| b.granted.len()), &winner]),
     };
     out.put("votes", t.election_start, t.won, votes);
-    let what = localized("{0} starts to serve the slots", "{0} 开始服务这些槽").with(s.lang, &[&winner]);
+    let what =
+        localized("{0} starts to serve the slots", "{0} 开始服务这些槽").with(s.lang, &[&winner]);
     out.put("first write", t.won, t.slots_served, what);
     let what = localized(
         "until the last running node knows who serves the slots",
@@ -258,7 +292,8 @@ fn phases(s: Story<'_>, f: &Failover) -> Vec<Phase> {
     out.0
 }
 
-/// Returns the first event matching `test`, starting at the fault or command that triggered the failover.
+/// Returns the first event matching `test`, starting at the fault or command that triggered the
+/// failover.
 fn first<'a>(s: Story<'a>, f: &Failover, test: impl Fn(&Fact) -> bool) -> Option<&'a Event> {
     s.events(f.injected_at, f.times.won.unwrap_or(s.end())).find(|e| test(&e.fact))
 }
@@ -274,7 +309,8 @@ fn automatic(s: Story<'_>, f: &Failover, winner: &str, out: &mut Phases) {
         .with(s.lang, &[&name(e.host), &s.node_timeout(e.host)]);
         out.put("silence", Some(f.injected_at), t.pfail_first, what);
     }
-    if let Some(e) = first(s, f, |x| matches!(x, Fact::FailQuorum { node, .. } if *node == victim)) {
+    if let Some(e) = first(s, f, |x| matches!(x, Fact::FailQuorum { node, .. } if *node == victim))
+    {
         let what = localized(
             "until {0} knows from gossip that a majority suspects it",
             "直到 {0} 从 gossip 得知多数主节点都怀疑它",
@@ -298,26 +334,32 @@ fn automatic(s: Story<'_>, f: &Failover, winner: &str, out: &mut Phases) {
             .with(s.lang, &[&winner, &delay, &reasons]);
         let what = match held_back(s, f) {
             Some(held) => localized(
-                "{1} may not ask for {0} ms, because its data is too old for cluster-replica-validity-factor; then {2}",
-                "{1} 有 {0} ms 不能请求投票：数据对 cluster-replica-validity-factor 来说太旧；然后 {2}",
+                "{1} may not ask for {0} ms, because its data is too old for \
+                 cluster-replica-validity-factor; then {2}",
+                "{1} 有 {0} ms 不能请求投票：数据对 cluster-replica-validity-factor \
+                 来说太旧；然后 {2}",
             )
             .with(s.lang, &[&(held.0 / 1000), &winner, &waits]),
             None => waits,
         };
         let end = t.election_start.unwrap_or(since);
-        let refuses = |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != f.victim;
+        let refuses =
+            |e: &Event| matches!(e.fact, Fact::StateChanged { ok: false }) && e.host != f.victim;
         let what = match s.between(f.injected_at, end).any(|(_, e)| refuses(e)) {
-            true => localized("{0}; meanwhile, all masters refuse writes", "{0}；这期间所有主节点都拒绝写入")
-                .with(s.lang, &[&what]),
+            true => localized(
+                "{0}; meanwhile, all masters refuse writes",
+                "{0}；这期间所有主节点都拒绝写入",
+            )
+            .with(s.lang, &[&what]),
             false => what,
         };
         out.put("election delay", from, t.election_start, what);
     }
 }
 
-/// Returns how long the winner waited between learning of its master's failure and scheduling an election. `None` if this
-/// was at most 1 s. The only possible reason for a longer wait is that the winner's data was too old, which Redis does not
-/// log at first.
+/// Returns how long the winner waited between learning of its master's failure and scheduling an
+/// election. `None` if this was at most 1 s. The only possible reason for a longer wait is that the
+/// winner's data was too old, which Redis does not log at first.
 ///
 /// redis: cluster.c clusterHandleSlaveFailover, clusterLogCantFailover @7.0.15
 fn held_back(s: Story<'_>, f: &Failover) -> Option<Dur> {
@@ -337,8 +379,10 @@ fn by_command(s: Story<'_>, f: &Failover, out: &mut Phases) {
         }
     };
     let asked = first(s, f, |x| matches!(x, Fact::ManualRequested { .. }));
-    let paused =
-        localized("until the master gets the request and pauses writes", "直到主节点收到请求并暂停写入");
+    let paused = localized(
+        "until the master gets the request and pauses writes",
+        "直到主节点收到请求并暂停写入",
+    );
     step("request", asked, paused);
     let offset = first(s, f, |x| matches!(x, Fact::ManualOffset { .. }));
     let known = localized(
@@ -347,16 +391,22 @@ fn by_command(s: Story<'_>, f: &Failover, out: &mut Phases) {
     );
     step("offset", offset, known);
     let ready = first(s, f, |x| matches!(x, Fact::ManualReady));
-    let caught_up = localized("until the replica has all of its master's data", "直到从节点追平主节点的数据");
+    let caught_up =
+        localized("until the replica has all of its master's data", "直到从节点追平主节点的数据");
     step("catch-up", ready, caught_up);
     let asks = localized("until it asks for votes", "直到它请求投票").get(s.lang);
     out.put("start", from, f.times.election_start, asks.into());
 }
 
 /// Returns the causal chain from the fault or command to the promotion, and on to the first write.
-fn chain(s: Story<'_>, f: &Failover, promoted: Option<FactId>, served: Option<FactId>) -> Vec<FactId> {
-    // Without a winner, the chain ends with the last attempt to hold an election or, if there was none, with the last
-    // suspicion.
+fn chain(
+    s: Story<'_>,
+    f: &Failover,
+    promoted: Option<FactId>,
+    served: Option<FactId>,
+) -> Vec<FactId> {
+    // Without a winner, the chain ends with the last attempt to hold an election or, if there was
+    // none, with the last suspicion.
     let last = promoted.or_else(|| {
         let mine = |id: FactId| failed_node(s.trace, id).is_none_or(|n| n == f.victim_node);
 let known = |x: &Fact| matches!(x, Fact::FailQuorum { node, .. } | Fact::Pfail { node } if *node == f.victim_node);
@@ -373,7 +423,8 @@ let plan = all.clone().rev().find(|(id, e)| is_candidacy(&e.fact) && mine(*id));
     if let (Some(promoted), Some(winner)) = (promoted, f.winner) {
         let at = s.time(promoted).unwrap_or(SimTime::ZERO);
         let mut since = s.between(at, f.times.slots_served.unwrap_or(at));
-        let says_ok = since.find(|(_, e)| e.host == winner && e.fact == Fact::StateChanged { ok: true });
+        let says_ok =
+            since.find(|(_, e)| e.host == winner && e.fact == Fact::StateChanged { ok: true });
         for id in says_ok.map(|(id, _)| id).into_iter().chain(served) {
             if !out.contains(&id) {
                 out.push(id);

@@ -33,9 +33,15 @@ pub fn waits_for(w: &World) -> Vec<String> {
             out.push(format!("{name} says cluster_state:fail"));
         }
     }
-    for tool in w.tools().filter(|tool| !tool.is_done() || tool.exit_code().is_some_and(|code| code != 0)) {
+    for tool in
+        w.tools().filter(|tool| !tool.is_done() || tool.exit_code().is_some_and(|code| code != 0))
+    {
         let last = tool.output().iter().rev().find(|line| !line.trim().is_empty());
-        out.extend(last.map(|line| format!("redis-cli has not made the cluster. It says: {}", line.trim())));
+        out.extend(
+            last.map(|line| {
+                format!("redis-cli has not made the cluster. It says: {}", line.trim())
+            }),
+        );
     }
     out
 }
@@ -54,30 +60,42 @@ fn replica(w: &World, h: HostId, server: &Server) -> Option<String> {
     let of = w.names.host(of);
     if let Some(trouble) = w.trouble_of(h) {
         let wrong = !asked.is_empty() && server.conf.masterauth != *asked;
-        let hint =
-            if wrong { format!("; its masterauth is not the requirepass of {of}") } else { String::new() };
+        let hint = if wrong {
+            format!("; its masterauth is not the requirepass of {of}")
+        } else {
+            String::new()
+        };
         return Some(format!("{name} has {trouble}{hint}"));
     }
     // The last event about the replica's link to its master.
-    let of_link = |e: &&crate::trace::Event| e.host == h && Topic::of(&e.fact) == Topic::Replication;
-    let last =
-        w.trace.events.iter().rev().find(of_link).map(|e| format!(": {}", headline(&e.fact, &w.names)));
+    let of_link =
+        |e: &&crate::trace::Event| e.host == h && Topic::of(&e.fact) == Topic::Replication;
+    let last = w
+        .trace
+        .events
+        .iter()
+        .rev()
+        .find(of_link)
+        .map(|e| format!(": {}", headline(&e.fact, &w.names)));
     Some(format!("{name} is not in sync with {of}{}", last.unwrap_or_default()))
 }
 
 /// Describes what a sentinel still needs before it is ready.
 fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
     let name = w.names.host(h);
-    let called = |at: Addr| w.host_at(at).map_or_else(|| at.to_string(), |h| w.names.host(h).to_string());
+    let called =
+        |at: Addr| w.host_at(at).map_or_else(|| at.to_string(), |h| w.names.host(h).to_string());
     match lack {
         Lack::Process => format!("{name} is not running"),
         Lack::Info(of) => format!("{name} has no INFO of {}", called(*of)),
         Lack::Connection { group, to } => {
-            let asked = w.host_at(*to).and_then(|h| w.server(h)).map(|s| s.conf.requirepass.as_str());
+            let asked =
+                w.host_at(*to).and_then(|h| w.server(h)).map(|s| s.conf.requirepass.as_str());
             let given = w.sentinel(h).and_then(|s| s.groups[s.group(group)?].auth_pass.as_deref());
             let wrong = asked.is_some_and(|p| !p.is_empty() && given != Some(p));
-            let why =
-                w.closed_to(*to, h).or(wrong.then_some("wants another password (`sentinel auth-pass`)"));
+            let why = w
+                .closed_to(*to, h)
+                .or(wrong.then_some("wants another password (`sentinel auth-pass`)"));
             let why = why.map_or_else(String::new, |why| format!(", which {why}"));
             format!("{name} cannot reach {}{why}", called(*to))
         }
@@ -89,7 +107,10 @@ fn sentinel(w: &World, h: HostId, lack: &Lack) -> String {
             format!("{name} knows {known} {replicas} of {}, which has {of}", called(*master))
         }
         Lack::Agreement { group, with } => {
-            format!("{name} and {} know different masters or replicas of {group}", w.names.host(*with))
+            format!(
+                "{name} and {} know different masters or replicas of {group}",
+                w.names.host(*with)
+            )
         }
     }
 }

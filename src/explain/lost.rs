@@ -10,7 +10,8 @@ use crate::slot::{SLOTS, SlotSet};
 use crate::trace::{HostId, NodeId};
 use crate::world::World;
 
-/// A view of the world's current state, for querying which nodes are running and which can reach each other.
+/// A view of the world's current state, for querying which nodes are running and which can reach
+/// each other.
 #[derive(Clone, Copy)]
 struct Now<'a>(&'a World);
 
@@ -41,8 +42,8 @@ impl Now<'_> {
     }
 }
 
-/// Returns what the nodes know about a master when the run ends. `None` if the master is running and needs no replacement.
-/// `node` is `None` for a master outside a cluster.
+/// Returns what the nodes know about a master when the run ends. `None` if the master is running
+/// and needs no replacement. `node` is `None` for a master outside a cluster.
 pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Option<LostMaster<'_>> {
     let now = Now(w);
     let rules = &w.plan.nodes[host.index()].rules.cluster;
@@ -62,7 +63,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         if w.is_cluster() {
             lost.state = MasterState::Alone;
         } else if w.plan.has_sentinels() {
-            // Sentinels vote here, not masters, so use dummy values that satisfy the masters' majority check.
+            // Sentinels vote here, not masters, so use dummy values that satisfy the masters'
+            // majority check.
             (lost.voters, lost.votes) = (1, 1);
         } else {
             lost.state = MasterState::Unwatched;
@@ -74,7 +76,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     let voters: Vec<HostId> = may_vote().filter_map(|n| now.host(n)).collect();
     let row = bus.find(node)?;
     let replicas: Vec<HostId> = bus.replicas_of(row).filter_map(|r| now.host(bus.row(r))).collect();
-    let reached = |by: HostId| voters.iter().copied().filter(move |&v| now.runs(v) && now.can_talk(by, v));
+    let reached =
+        |by: HostId| voters.iter().copied().filter(move |&v| now.runs(v) && now.can_talk(by, v));
     let majority = lost.voters / 2 + 1;
     let has_majority = |votes: usize| votes >= majority;
     if w.node_id(host) != Some(node) {
@@ -96,7 +99,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     }
     let replica = |&h: &HostId| {
         let server = w.server(h);
-        let epoch = |h: HostId| w.bus(h).and_then(|bus| Some(bus.row(bus.find(node)?).config_epoch));
+        let epoch =
+            |h: HostId| w.bus(h).and_then(|bus| Some(bus.row(bus.find(node)?).config_epoch));
         let votes = reached(h).filter(|&v| epoch(v) <= epoch(h)).count();
         Replica {
             name: w.names.host_name(h).into(),
@@ -112,8 +116,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     };
     lost.replicas = replicas.iter().map(replica).collect();
     let candidate = lost.candidate().and_then(|r| w.host(&r.name));
-    lost.votes =
-        candidate.map_or_else(|| voters.iter().filter(|&&v| now.runs(v)).count(), |c| reached(c).count());
+    lost.votes = candidate
+        .map_or_else(|| voters.iter().filter(|&&v| now.runs(v)).count(), |c| reached(c).count());
     Some(lost)
 }
 
@@ -123,14 +127,16 @@ fn observer(now: Now<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
     others.filter_map(|h| now.0.bus(h)).find(|bus| bus.find(node).is_some())
 }
 
-/// Returns the masters that own slots when the run ends, and the slots without an owner. If several masters claim a slot, the one with the
-/// highest configEpoch owns it.
+/// Returns the masters that own slots when the run ends, and the slots without an owner. If several
+/// masters claim a slot, the one with the highest configEpoch owns it.
 pub(crate) fn last_owners(w: &World) -> (Vec<(HostId, NodeId)>, SlotSet) {
     let now = Now(w);
     let mut newest: BTreeMap<NodeId, (u64, ClaimId)> = BTreeMap::new();
     for bus in w.node_hosts().filter_map(|h| w.bus(h)) {
-        // A running node is the authority on its own slots, so ignore what other nodes believe about it.
-        let is_told = |row: &Row| row.id == bus.me().id || now.host(row).is_none_or(|h| w.bus(h).is_none());
+        // A running node is the authority on its own slots, so ignore what other nodes believe
+        // about it.
+        let is_told =
+            |row: &Row| row.id == bus.me().id || now.host(row).is_none_or(|h| w.bus(h).is_none());
         for row in bus.in_order().filter(|row| row.may_vote() && is_told(row)) {
             let known = newest.entry(row.id).or_default();
             *known = (*known).max((row.config_epoch, row.slots));

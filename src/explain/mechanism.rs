@@ -5,8 +5,8 @@ use crate::base::{Dur, SimTime};
 use crate::trace::{CantFailover, Event, Fact, HostId};
 use std::collections::BTreeMap;
 
-/// Elections that start this close together count as simultaneous, since neither replica is likely to have known about the
-/// other's.
+/// Elections that start this close together count as simultaneous, since neither replica is likely
+/// to have known about the other's.
 const NEARLY: Dur = Dur::ms(50);
 /// Range of delays that are attributed to a TCP delayed ACK, in microseconds.
 const ACK_DELAY: std::ops::RangeInclusive<u64> = 25_000..=60_000;
@@ -20,16 +20,19 @@ pub enum Mechanism {
     SplitVote { candidates: Vec<HostId>, apart: Dur },
     /// Several replicas asked for votes at almost the same time, but one of them won.
     Contested { candidates: Vec<HostId>, apart: Dur },
-    /// A replica retried after losing an election, normally 4 x cluster-node-timeout later (at least 4 s).
+    /// A replica retried after losing an election, normally 4 x cluster-node-timeout later (at
+    /// least 4 s).
     Retry { host: HostId, waited: Dur },
-    /// The first node that marked the master as FAIL was a replica. Replicas can do that, because they also count the
-    /// masters' failure reports.
+    /// The first node that marked the master as FAIL was a replica. Replicas can do that, because
+    /// they also count the masters' failure reports.
     FailByReplica { host: HostId },
     /// On these nodes, `cluster_state` became `ok` and then went back to `fail`.
     StateBlip { hosts: Vec<HostId> },
-    /// Some slots briefly had no owner, because news of the old owner's demotion arrived before its successor's claim.
+    /// Some slots briefly had no owner, because news of the old owner's demotion arrived before its
+    /// successor's claim.
     CoverageBlip { hosts: Vec<HostId>, longest: Dur },
-    /// While waiting for its election, a replica learned that another replica had newer data, and updated its rank.
+    /// While waiting for its election, a replica learned that another replica had newer data, and
+    /// updated its rank.
     RankUpdated { host: HostId, rank: u32, added_ms: i64 },
     /// A replica did not stand for election because its data was too old.
     StaleReplica { host: HostId },
@@ -56,13 +59,17 @@ impl Mechanism {
     }
 }
 
-/// Returns the mechanisms that affected a failover, in a fixed order. `to` is the end of the failover's time window.
+/// Returns the mechanisms that affected a failover, in a fixed order. `to` is the end of the
+/// failover's time window.
 pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
     let mut out = elections(f);
-    let declared = |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == f.victim_node);
+    let declared =
+        |e: &&Event| matches!(e.fact, Fact::FailQuorum { node, .. } if node == f.victim_node);
     let first = s.events(f.injected_at, to).find(declared).map(|e| e.host);
     out.extend(
-        first.filter(|h| !s.masters(f.injected_at).contains(h)).map(|host| Mechanism::FailByReplica { host }),
+        first
+            .filter(|h| !s.masters(f.injected_at).contains(h))
+            .map(|host| Mechanism::FailByReplica { host }),
     );
     out.extend(blips(s, f, to));
     for (_, e) in s.between(f.injected_at, to) {
@@ -71,7 +78,10 @@ pub(super) fn mechanisms(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechani
                 out.push(Mechanism::RankUpdated { host: e.host, rank, added_ms });
             }
             Fact::MigratingTo { master } => {
-                out.push(Mechanism::Migration { host: e.host, to: s.owner(master).unwrap_or(e.host) });
+                out.push(Mechanism::Migration {
+                    host: e.host,
+                    to: s.owner(master).unwrap_or(e.host),
+                });
             }
             _ => {}
         }
@@ -92,7 +102,9 @@ fn elections(f: &Failover) -> Vec<Mechanism> {
         let apart = group[near - 1].started.since(first.started);
         match near {
             1 => {}
-            _ if group.iter().any(|b| b.won) => out.push(Mechanism::Contested { candidates, apart }),
+            _ if group.iter().any(|b| b.won) => {
+                out.push(Mechanism::Contested { candidates, apart })
+            }
             _ => out.push(Mechanism::SplitVote { candidates, apart }),
         }
         rest = later;
@@ -116,7 +128,9 @@ fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
     let won = f.times.won.unwrap_or(SimTime::MAX);
     let (mut flapped, mut uncovered, mut longest) = (Vec::new(), Vec::new(), Dur::ZERO);
     for (host, list) in changes {
-        let blip = |w: &&[(SimTime, bool)]| !w[0].1 && w[1].1 && w[1].0.since(w[0].0) < BLIP && w[0].0 > won;
+        let blip = |w: &&[(SimTime, bool)]| {
+            !w[0].1 && w[1].1 && w[1].0.since(w[0].0) < BLIP && w[0].0 > won
+        };
         if let Some(w) = list.windows(2).find(blip) {
             longest = longest.max(w[1].0.since(w[0].0));
             uncovered.push(host);
@@ -125,7 +139,8 @@ fn blips(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Mechanism> {
         }
     }
     let state = (!flapped.is_empty()).then_some(Mechanism::StateBlip { hosts: flapped });
-    let coverage = (!uncovered.is_empty()).then_some(Mechanism::CoverageBlip { hosts: uncovered, longest });
+    let coverage =
+        (!uncovered.is_empty()).then_some(Mechanism::CoverageBlip { hosts: uncovered, longest });
     state.into_iter().chain(coverage).collect()
 }
 
@@ -141,7 +156,8 @@ fn delayed_ack(s: Story<'_>, f: &Failover, to: SimTime) -> Option<Mechanism> {
             heard.entry(e.host).or_insert(e.at.since(won));
         }
     }
-    let late: Vec<HostId> = heard.iter().filter(|(_, d)| ACK_DELAY.contains(&d.0)).map(|(h, _)| *h).collect();
+    let late: Vec<HostId> =
+        heard.iter().filter(|(_, d)| ACK_DELAY.contains(&d.0)).map(|(h, _)| *h).collect();
     let longest = late.iter().filter_map(|h| heard.get(h)).max().copied()?;
     Some(Mechanism::DelayedAck { late, of: heard.len(), longest })
 }

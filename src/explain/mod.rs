@@ -1,17 +1,19 @@
-//! L4: explanations of failovers. [`failovers`] finds the failovers in a trace, with their trigger, phases, chain of causes, votes, losing
-//! replicas, and special mechanisms.
+//! L4: explanations of failovers. [`failovers`] finds the failovers in a trace, with their trigger,
+//! phases, chain of causes, votes, losing replicas, and special mechanisms.
 //!
-//! Most functions need only the trace, the names and the plan. Functions that explain the current state of a run, such as
-//! [`waits_for`], also look at the nodes themselves. Start with [`Failover`], then [`failovers`]. `votes` has the elections,
-//! `mechanism` the mechanisms, `story` the state of hosts at a given time, and `words` the sentences. [`sentinel`] does the
-//! same for failovers by sentinels.
+//! Most functions need only the trace, the names and the plan. Functions that explain the current
+//! state of a run, such as [`waits_for`], also look at the nodes themselves. Start with
+//! [`Failover`], then [`failovers`]. `votes` has the elections, `mechanism` the mechanisms, `story`
+//! the state of hosts at a given time, and `words` the sentences. [`sentinel`] does the same for
+//! failovers by sentinels.
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::explain::failovers;
 //! use slotscope::trace::Level;
+//! use std::path::Path;
 //!
-//! let scenario = slotscope::scenario::load(Path::new("cluster/chapter-cluster")).expect("a scenario");
+//! let scenario = slotscope::scenario::load(Path::new("cluster/chapter-cluster"))
+//!     .expect("a scenario");
 //! let world = scenario.run(1, Level::Headline).world;
 //! let all = failovers(&world.trace, &world.names, &world.plan);
 //! let outage = all[0].outage().expect("a replica took over");
@@ -57,20 +59,23 @@ pub struct Failover {
     pub victim_node: NodeId,
     /// The node that took over.
     pub winner: Option<HostId>,
-    /// The fault or command that triggered the failover. If `None`, `injected_at` is the time of the first suspicion.
+    /// The fault or command that triggered the failover. If `None`, `injected_at` is the time of
+    /// the first suspicion.
     pub injected: Option<FactId>,
     pub injected_at: SimTime,
     pub times: Times,
     /// The phases in chronological order. The last two both start when the election is won.
     pub phases: Vec<Phase>,
-    /// The causal chain from the trigger to the winner's first write or, without a winner, to the last attempt.
+    /// The causal chain from the trigger to the winner's first write or, without a winner, to the
+    /// last attempt.
     pub chain: Vec<FactId>,
     pub ballots: Vec<Ballot>,
     pub losers: Vec<Loser>,
     pub mechanisms: Vec<Mechanism>,
 }
 
-/// The times of a failover's steps. `None` if a step was not reached. Recordings of real Redis use the same names.
+/// The times of a failover's steps. `None` if a step was not reached. Recordings of real Redis use
+/// the same names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Times {
     /// When the first node marked the victim as PFAIL. `pfail_last` is when the last node did so.
@@ -79,17 +84,20 @@ pub struct Times {
     /// When the first node marked the victim as FAIL. `fail_last` is when the last node did.
     pub fail_first: Option<SimTime>,
     pub fail_last: Option<SimTime>,
-    /// When the winner scheduled the election that it won. `announced_delay_ms` is the delay that it chose.
+    /// When the winner scheduled the election that it won. `announced_delay_ms` is the delay that
+    /// it chose.
     pub scheduled: Option<SimTime>,
     pub announced_delay_ms: Option<i64>,
     pub election_start: Option<SimTime>,
     pub vote_first: Option<SimTime>,
     pub won: Option<SimTime>,
-    /// When the winner accepted its first write or, without clients, when its cluster state became ok.
+    /// When the winner accepted its first write or, without clients, when its cluster state became
+    /// ok.
     pub slots_served: Option<SimTime>,
     /// When all running nodes had updated their slot tables.
     pub views_converged: Option<SimTime>,
-    /// The last time a running node's `cluster_state` became `ok`. `None` if no state changed, or if a node ends in `fail`.
+    /// The last time a running node's `cluster_state` became `ok`. `None` if no state changed, or
+    /// if a node ends in `fail`.
     pub state_ok_last: Option<SimTime>,
 }
 
@@ -129,7 +137,8 @@ impl Phase {
     }
 }
 
-/// Returns the length of each phase, in order. If a phase occurs twice, as with a second election, the lengths are added.
+/// Returns the length of each phase, in order. If a phase occurs twice, as with a second election,
+/// the lengths are added.
 pub fn lengths(phases: &[Phase]) -> Vec<(&'static str, Dur)> {
     let mut all: Vec<(&'static str, Dur)> = Vec::new();
     for p in phases {
@@ -147,7 +156,8 @@ impl Failover {
         t.0 as i64 - self.injected_at.0 as i64
     }
 
-    /// Returns how long the victim's slots were unavailable for writes, or `None` if the trace does not show it.
+    /// Returns how long the victim's slots were unavailable for writes, or `None` if the trace does
+    /// not show it.
     pub fn outage(&self) -> Option<Dur> {
         self.times.slots_served.map(|t| t.since(self.injected_at))
     }

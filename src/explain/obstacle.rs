@@ -1,11 +1,13 @@
 //! Determines why an outage persists, and finds the least drastic command that ends it.
 //!
-//! A [`LostMaster`] can be created from a simulated world, from CLUSTER NODES or from a log. [`LostMaster::obstacles`] then
-//! returns what prevents a failover, and [`LostMaster::advice`] says how to end the outage.
+//! A [`LostMaster`] can be created from a simulated world, from CLUSTER NODES or from a log.
+//! [`LostMaster::obstacles`] then returns what prevents a failover, and [`LostMaster::advice`] says
+//! how to end the outage.
 
 use crate::redis::rules::{Cluster, Rules, Version};
 
-/// A master whose slots are not served, with the facts that decide whether a replica can replace it.
+/// A master whose slots are not served, with the facts that decide whether a replica can replace
+/// it.
 #[derive(Clone, Debug)]
 pub(crate) struct LostMaster<'a> {
     pub name: String,
@@ -25,9 +27,11 @@ pub(crate) enum MasterState {
     Down,
     /// The master is running, but other nodes cannot reach it.
     CutOff,
-    /// The other nodes have no address for the master (`noaddr`), because another node answers at its old one.
+    /// The other nodes have no address for the master (`noaddr`), because another node answers at
+    /// its old one.
     NoAddress,
-    /// The master is running, but since an address change it can no longer connect to or be reached by most other masters.
+    /// The master is running, but since an address change it can no longer connect to or be reached
+    /// by most other masters.
     Moved,
     /// The master is not in a cluster, and no sentinel monitors it.
     Unwatched,
@@ -44,9 +48,11 @@ pub(crate) struct Replica {
     pub is_down: bool,
     /// `cluster-replica-no-failover` is yes.
     pub no_failover: bool,
-    /// The replica was disconnected from its master for longer than `cluster-replica-validity-factor` allows.
+    /// The replica was disconnected from its master for longer than
+    /// `cluster-replica-validity-factor` allows.
     pub data_too_old: bool,
-    /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its master.
+    /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its
+    /// master.
     pub epoch_too_old: bool,
 }
 
@@ -86,24 +92,31 @@ impl Obstacle {
     pub fn cause(&self) -> String {
         match self {
             Obstacle::Unwatched { master } => {
-                format!("nobody watches {master}: without sentinels or a cluster, no replica takes over")
+                format!(
+                    "nobody watches {master}: without sentinels or a cluster, no replica takes \
+                     over"
+                )
             }
             Obstacle::Alone => "no other node is running".into(),
             Obstacle::Emptied { master } => {
                 format!("{master} was started with an empty disk: it is a new node without slots")
             }
-            Obstacle::Moved => {
-                "the nodes have new addresses, and each still connects to the old ones of the others".into()
-            }
+            Obstacle::Moved => "the nodes have new addresses, and each still connects to the old \
+                                ones of the others"
+                .into(),
             Obstacle::TooFewVotes { votes, voters } => {
                 let needed = voters / 2 + 1;
-                format!("{votes} of {voters} masters with slots can vote, and an election needs {needed}")
+                format!(
+                    "{votes} of {voters} masters with slots can vote, and an election needs \
+                     {needed}"
+                )
             }
             Obstacle::NoAddress { master } => {
                 let marks = |v: &Version| Rules::of(*v).cluster.noaddr_is_fail;
                 let since = Version::ALL.into_iter().find(marks).unwrap_or_default();
                 format!(
-                    "{master} is marked noaddr, because another node answers at its address, and only {since} or later marks it FAIL then"
+                    "{master} is marked noaddr, because another node answers at its address, and \
+                     only {since} or later marks it FAIL then"
                 )
             }
             Obstacle::NoReplica { master } => format!("{master} has no replica"),
@@ -116,12 +129,14 @@ impl Obstacle {
             }
             Obstacle::DataTooOld { replica } => {
                 format!(
-                    "{replica} does not start a failover: its data is too old for cluster-replica-validity-factor"
+                    "{replica} does not start a failover: its data is too old for \
+                     cluster-replica-validity-factor"
                 )
             }
             Obstacle::EpochTooOld { replica, master } => {
                 format!(
-                    "the masters refuse to vote for {replica}, which does not know the latest configEpoch of {master}"
+                    "the masters refuse to vote for {replica}, which does not know the latest \
+                     configEpoch of {master}"
                 )
             }
         }
@@ -135,9 +150,9 @@ impl Obstacle {
             | Obstacle::NoReplica { .. }
             | Obstacle::ReplicasDown { .. } => Cure::Start,
             Obstacle::Moved => Cure::Meet,
-            Obstacle::NoAddress { .. } | Obstacle::NoFailover { .. } | Obstacle::DataTooOld { .. } => {
-                Cure::Force
-            }
+            Obstacle::NoAddress { .. }
+            | Obstacle::NoFailover { .. }
+            | Obstacle::DataTooOld { .. } => Cure::Force,
             Obstacle::TooFewVotes { .. } | Obstacle::EpochTooOld { .. } => Cure::Takeover,
             Obstacle::Unwatched { .. } => Cure::Promote,
         }
@@ -145,7 +160,8 @@ impl Obstacle {
 }
 
 impl LostMaster<'_> {
-    /// Returns the obstacles to an automatic failover. Empty if a replica will take over without help.
+    /// Returns the obstacles to an automatic failover. Empty if a replica will take over without
+    /// help.
     pub fn obstacles(&self) -> Vec<Obstacle> {
         let master = || self.name.clone();
         match self.state {
@@ -180,10 +196,11 @@ impl LostMaster<'_> {
         let replica = || r.name.clone();
         let no_failover = r.no_failover.then(|| Obstacle::NoFailover { replica: replica() });
         let data = r.data_too_old.then(|| Obstacle::DataTooOld { replica: replica() });
-        // Since Valkey 8.0.5 and 8.1.2, a master that denies a vote also sends the newer epoch, so a retry can succeed.
+        // Since Valkey 8.0.5 and 8.1.2, a master that denies a vote also sends the newer epoch, so
+        // a retry can succeed.
         let is_refused = r.epoch_too_old && !self.rules.denied_vote_sends_update;
-        let epoch =
-            is_refused.then(|| Obstacle::EpochTooOld { replica: replica(), master: self.name.clone() });
+        let epoch = is_refused
+            .then(|| Obstacle::EpochTooOld { replica: replica(), master: self.name.clone() });
         [no_failover, data, epoch].into_iter().flatten().collect()
     }
 
@@ -193,14 +210,16 @@ impl LostMaster<'_> {
         self.replicas.iter().filter(|r| !r.is_down).min_by_key(cure)
     }
 
-    /// Returns the least drastic way to end the outage. `None` if a replica will take over without help.
+    /// Returns the least drastic way to end the outage. `None` if a replica will take over without
+    /// help.
     pub fn cure(&self) -> Option<Cure> {
         let strongest = self.obstacles().iter().map(Obstacle::cure).max()?;
         let needs_replica = matches!(strongest, Cure::Force | Cure::Takeover | Cure::Promote);
         Some(if needs_replica && self.candidate().is_none() { Cure::Start } else { strongest })
     }
 
-    /// Returns advice for the operator, without a trailing full stop. `None` if a replica will take over without help.
+    /// Returns advice for the operator, without a trailing full stop. `None` if a replica will take
+    /// over without help.
     pub fn advice(&self) -> Option<String> {
         let replica = self.candidate().map_or("", |r| &r.name);
         let start = match (self.state, &self.replicas[..]) {
@@ -214,17 +233,20 @@ impl LostMaster<'_> {
         };
         Some(match self.cure()? {
             Cure::Start => start,
-            Cure::Meet => "on one node, run CLUSTER MEET with the new address of each other node".into(),
+            Cure::Meet => {
+                "on one node, run CLUSTER MEET with the new address of each other node".into()
+            }
             Cure::Force => format!(
-                "{start}, or run CLUSTER FAILOVER FORCE on {replica}. The masters can still vote, and the replica then serves \
-                 the data that it has"
+                "{start}, or run CLUSTER FAILOVER FORCE on {replica}. The masters can still vote, \
+                 and the replica then serves the data that it has"
             ),
             Cure::Takeover => format!(
-                "{start}. If it is lost permanently, run CLUSTER FAILOVER TAKEOVER on {replica}. TAKEOVER needs no votes, and \
-                 the replica then serves the data that it has"
+                "{start}. If it is lost permanently, run CLUSTER FAILOVER TAKEOVER on {replica}. \
+                 TAKEOVER needs no votes, and the replica then serves the data that it has"
             ),
             Cure::Promote => format!(
-                "{start}, or run REPLICAOF NO ONE on {replica} and connect the clients to it. It then serves the data that it has"
+                "{start}, or run REPLICAOF NO ONE on {replica} and connect the clients to it. It \
+                 then serves the data that it has"
             ),
         })
     }
@@ -238,7 +260,8 @@ mod tests {
     fn advice(state: MasterState, votes: usize, version: Version, replica: Replica) -> String {
         let rules = Rules::of(version).cluster;
         let replicas = vec![Replica { name: "r".into(), ..replica }];
-        let lost = LostMaster { name: "m".into(), state, voters: 3, votes, replicas, rules: &rules };
+        let lost =
+            LostMaster { name: "m".into(), state, voters: 3, votes, replicas, rules: &rules };
         assert_eq!(lost.obstacles().is_empty(), lost.advice().is_none());
         lost.advice().unwrap_or_default()
     }

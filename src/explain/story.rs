@@ -1,4 +1,5 @@
-//! Queries on a trace: which hosts were running, which were masters, and which faults affected them at a given time.
+//! Queries on a trace: which hosts were running, which were masters, and which faults affected them
+//! at a given time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,16 +23,17 @@ pub(super) struct Story<'a> {
     focus: Option<&'a [u32]>,
 }
 
-/// A per-host index of a trace. When hundreds of masters die together, there are thousands of events about each of them. The
-/// index lets a single failover be explained without scanning them all.
+/// A per-host index of a trace. When hundreds of masters die together, there are thousands of
+/// events about each of them. The index lets a single failover be explained without scanning them
+/// all.
 #[derive(Default)]
 pub(super) struct Index {
     /// For each host, the events in which any node reports something about it.
     about: BTreeMap<HostId, Vec<u32>>,
     /// All events that are not in `about`.
     rest: Vec<u32>,
-    /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the node that they would replace,
-    /// or by `None` if a command triggered the election.
+    /// Replicas that scheduled or started an election, or logged why they could not. Keyed by the
+    /// node that they would replace, or by `None` if a command triggered the election.
     candidates: BTreeMap<Option<NodeId>, BTreeSet<HostId>>,
     /// The times at which processes start or resume (true) and stop or pause (false).
     running: Vec<(SimTime, HostId, bool)>,
@@ -70,7 +72,9 @@ impl Index {
                 }
             };
             match e.fact {
-                Fact::SlotsMoved { to, .. } => names.owner(to).into_iter().for_each(|h| change(h, true)),
+                Fact::SlotsMoved { to, .. } => {
+                    names.owner(to).into_iter().for_each(|h| change(h, true))
+                }
                 Fact::Promoted { from } => {
                     change(e.host, true);
                     names.owner(from).into_iter().for_each(|h| change(h, false));
@@ -99,14 +103,22 @@ pub(super) fn stops(fact: &Fact) -> bool {
     matches!(fact, Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::Paused)
 }
 
-/// Returns whether the event is a replica scheduling or starting an election, or logging why it cannot.
+/// Returns whether the event is a replica scheduling or starting an election, or logging why it
+/// cannot.
 pub(super) fn is_candidacy(fact: &Fact) -> bool {
-    matches!(fact, Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. })
+    matches!(
+        fact,
+        Fact::ElectionScheduled { .. } | Fact::ElectionStarted { .. } | Fact::CantFailover { .. }
+    )
 }
 
 /// Returns the node that the event marks as FAIL, if any.
 pub(super) fn failure(fact: &Fact) -> Option<NodeId> {
-    if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact { Some(node) } else { None }
+    if let Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } = *fact {
+        Some(node)
+    } else {
+        None
+    }
 }
 
 /// Returns the host that an event is about, if it is an event that one node records about another.
@@ -135,8 +147,13 @@ fn first_masters(plan: &Plan) -> BTreeSet<HostId> {
     }
 }
 
-/// Applies all changes up to and including time `t` to `set`. Each change adds (true) or removes (false) a host.
-fn after(mut set: BTreeSet<HostId>, changes: &[(SimTime, HostId, bool)], t: SimTime) -> BTreeSet<HostId> {
+/// Applies all changes up to and including time `t` to `set`. Each change adds (true) or removes
+/// (false) a host.
+fn after(
+    mut set: BTreeSet<HostId>,
+    changes: &[(SimTime, HostId, bool)],
+    t: SimTime,
+) -> BTreeSet<HostId> {
     for &(_, host, comes) in changes.iter().take_while(|(at, ..)| *at <= t) {
         if comes {
             set.insert(host);
@@ -148,7 +165,12 @@ fn after(mut set: BTreeSet<HostId>, changes: &[(SimTime, HostId, bool)], t: SimT
 }
 
 impl<'a> Story<'a> {
-    pub fn new(trace: &'a Trace, names: &'a Registry, plan: &'a Plan, index: &'a Index) -> Story<'a> {
+    pub fn new(
+        trace: &'a Trace,
+        names: &'a Registry,
+        plan: &'a Plan,
+        index: &'a Index,
+    ) -> Story<'a> {
         Story { trace, names, plan, lang: Lang::En, index, focus: None }
     }
 
@@ -189,8 +211,12 @@ impl<'a> Story<'a> {
         let focus = self.focus.unwrap_or_default();
         let at = |i: &u32| events[*i as usize].at;
         let (first, last) = match self.focus {
-            Some(focus) => (focus.partition_point(|i| at(i) < from), focus.partition_point(|i| at(i) <= to)),
-            None => (events.partition_point(|e| e.at < from), events.partition_point(|e| e.at <= to)),
+            Some(focus) => {
+                (focus.partition_point(|i| at(i) < from), focus.partition_point(|i| at(i) <= to))
+            }
+            None => {
+                (events.partition_point(|e| e.at < from), events.partition_point(|e| e.at <= to))
+            }
         };
         let is_whole = self.focus.is_none();
         (first..last.max(first)).map(move |i| {
@@ -226,7 +252,8 @@ impl<'a> Story<'a> {
         self.plan.nodes.get(host.index()).map_or(15_000, |n| n.conf.cluster_node_timeout)
     }
 
-    /// Breaks a node's election delay down into its components. `at` matters because an upgrade may change the formula.
+    /// Breaks a node's election delay down into its components. `at` matters because an upgrade may
+    /// change the formula.
     pub fn delay(self, host: HostId, at: SimTime, delay_ms: i64) -> String {
         let rules = rules_at(self.trace, self.plan, host, at);
         super::words::delay(&rules, self.node_timeout(host), delay_ms, self.lang)
@@ -250,14 +277,16 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Returns the host's most recent fault at or before `until`. If several happened at the same time, returns the first.
+    /// Returns the host's most recent fault at or before `until`. If several happened at the same
+    /// time, returns the first.
     pub fn fault(self, host: HostId, until: SimTime) -> Option<FactId> {
         let s = self.in_short();
         let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
         s.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
     }
 
-    /// Walks back from an event through its chain of causes, and returns the first event matching `test`.
+    /// Walks back from an event through its chain of causes, and returns the first event matching
+    /// `test`.
     pub fn cause(self, of: FactId, test: impl Fn(&Fact) -> bool) -> Option<FactId> {
         let is_it = |&id: &FactId| self.trace.get(id).is_some_and(|e| test(&e.fact));
         self.trace.chain(of).into_iter().find(is_it)

@@ -17,7 +17,8 @@ pub struct Ballot {
     pub denied: Vec<Refusal>,
     /// Running masters that did not respond.
     pub silent: Vec<HostId>,
-    /// Number of votes that reached the candidate. `needed` is the number required to win, or 0 if no vote arrived.
+    /// Number of votes that reached the candidate. `needed` is the number required to win, or 0 if
+    /// no vote arrived.
     pub received: u32,
     pub needed: u32,
     pub won: bool,
@@ -86,18 +87,24 @@ pub(super) fn ballots(s: Story<'_>, victim: NodeId, from: SimTime, to: SimTime) 
             Fact::VoteDenied { to, why } if let Some(b) = latest(&mut out, s.owner(*to)) => {
                 b.denied.push(Refusal { by: e.host, at: e.at, why: *why });
             }
-            Fact::VoteReceived { votes, needed, .. } if let Some(b) = latest(&mut out, Some(e.host)) => {
+            Fact::VoteReceived { votes, needed, .. }
+                if let Some(b) = latest(&mut out, Some(e.host)) =>
+            {
                 (b.received, b.needed) = (*votes, *needed);
             }
-            Fact::ElectionWon { .. } if let Some(b) = latest(&mut out, Some(e.host)) => b.won = true,
+            Fact::ElectionWon { .. } if let Some(b) = latest(&mut out, Some(e.host)) => {
+                b.won = true
+            }
             _ => {}
         }
     }
     for b in &mut out {
         let up = s.running(b.started);
-        let answered =
-            |h: &HostId| b.granted.iter().any(|(g, _)| g == h) || b.denied.iter().any(|d| d.by == *h);
-        b.silent = s.masters(b.started).into_iter().filter(|h| up.contains(h) && !answered(h)).collect();
+        let answered = |h: &HostId| {
+            b.granted.iter().any(|(g, _)| g == h) || b.denied.iter().any(|d| d.by == *h)
+        };
+        b.silent =
+            s.masters(b.started).into_iter().filter(|h| up.contains(h) && !answered(h)).collect();
     }
     out
 }
@@ -111,7 +118,8 @@ fn is_about(s: Story<'_>, id: crate::trace::FactId, victim: NodeId) -> bool {
     failed_node(s.trace, id).is_none_or(|n| n == victim)
 }
 
-/// Returns the replicas that did not win, including replicas that never planned an election but later followed the winner.
+/// Returns the replicas that did not win, including replicas that never planned an election but
+/// later followed the winner.
 pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
     let (victim, winner, from, won) = (f.victim_node, f.winner, f.injected_at, f.times.won);
     let until = won.unwrap_or(to);
@@ -137,28 +145,33 @@ pub(super) fn losers(s: Story<'_>, f: &Failover, to: SimTime) -> Vec<Loser> {
     }
     // Add the replicas that followed the winner without starting an election of their own.
     let winner_node = |n: NodeId| winner.is_some() && s.owner(n) == winner;
-    for e in won.into_iter().flat_map(|won| s.events(won, to)).filter(|e| s.owner(victim) != Some(e.host)) {
+    for e in won
+        .into_iter()
+        .flat_map(|won| s.events(won, to))
+        .filter(|e| s.owner(victim) != Some(e.host))
+    {
         if matches!(e.fact, Fact::Reconfigured { master } if winner_node(master)) {
             plans.entry(e.host).or_insert(None);
         }
     }
     let tried = |h: HostId| f.ballots.iter().rev().find(|b| b.candidate == h);
-    let why = |host: HostId, plan: Option<ElectionPlan>| match (tried(host), refused.get(&host), plan) {
-        (Some(b), _, _) => LoserWhy::TooFewVotes {
-            granted: b.granted.len() as u32,
-            needed: if b.needed > 0 { b.needed } else { majority(s, b.started) },
-            denied: b.denied.len() as u32,
-        },
-        (None, Some(&why), _) => LoserWhy::Refused(why),
-        (None, None, Some(_)) if won.is_some() => LoserWhy::TooLate,
-        (None, None, Some(_)) => LoserWhy::Unfinished,
-        (None, None, None) => LoserWhy::NeverPlanned,
-    };
+    let why =
+        |host: HostId, plan: Option<ElectionPlan>| match (tried(host), refused.get(&host), plan) {
+            (Some(b), _, _) => LoserWhy::TooFewVotes {
+                granted: b.granted.len() as u32,
+                needed: if b.needed > 0 { b.needed } else { majority(s, b.started) },
+                denied: b.denied.len() as u32,
+            },
+            (None, Some(&why), _) => LoserWhy::Refused(why),
+            (None, None, Some(_)) if won.is_some() => LoserWhy::TooLate,
+            (None, None, Some(_)) => LoserWhy::Unfinished,
+            (None, None, None) => LoserWhy::NeverPlanned,
+        };
     plans.into_iter().map(|(host, plan)| Loser { host, plan, why: why(host, plan) }).collect()
 }
 
-/// Returns the number of votes needed to win an election: a majority of the masters with slots. If the trace has an earlier
-/// FAIL event, reuses its quorum, which is the same majority.
+/// Returns the number of votes needed to win an election: a majority of the masters with slots. If
+/// the trace has an earlier FAIL event, reuses its quorum, which is the same majority.
 fn majority(s: Story<'_>, t: SimTime) -> u32 {
     let fail = s.between(SimTime::ZERO, t).rev().find_map(|(_, e)| match e.fact {
         Fact::FailQuorum { needed, .. } => Some(needed),

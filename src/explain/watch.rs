@@ -1,5 +1,5 @@
-//! Determines whether the sentinels can replace a master and, if not, why not and how to fix it. `obstacle` is the equivalent
-//! for cluster masters.
+//! Determines whether the sentinels can replace a master and, if not, why not and how to fix it.
+//! `obstacle` is the equivalent for cluster masters.
 
 use std::collections::BTreeSet;
 
@@ -28,8 +28,8 @@ pub(crate) struct LostName {
     pub name: String,
     /// How long a lookup blocks a sentinel.
     pub lookup: Dur,
-    /// Whether other sentinels recognise the master when queried about it. Before Redis 6.2.7 they do not, so the sentinels
-    /// cannot agree that it is down.
+    /// Whether other sentinels recognise the master when queried about it. Before Redis 6.2.7 they
+    /// do not, so the sentinels cannot agree that it is down.
     pub is_recognised: bool,
 }
 
@@ -100,7 +100,8 @@ impl Sentinel {
     }
 }
 
-/// Returns the number of votes that a sentinel needs to lead a failover. `known` includes the sentinel itself.
+/// Returns the number of votes that a sentinel needs to lead a failover. `known` includes the
+/// sentinel itself.
 pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
     (known / 2 + 1).max(quorum)
 }
@@ -108,25 +109,38 @@ pub(crate) fn votes_needed(known: usize, quorum: usize) -> usize {
 /// Explains that these sentinels are in TILT, so they do not report a master as down.
 pub(crate) fn in_tilt(names: &[&str]) -> String {
     let are = if names.len() == 1 { "is" } else { "are" };
-    format!("{} {are} in TILT: until it ends, a sentinel does not report a master as down", listed(names))
+    format!(
+        "{} {are} in TILT: until it ends, a sentinel does not report a master as down",
+        listed(names)
+    )
 }
 
-/// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup blocks a sentinel, if
-/// known.
+/// Explains how a lost node's unresolvable host name causes TILT. `lookup` is how long a DNS lookup
+/// blocks a sentinel, if known.
 pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
     let long = lookup.map_or_else(String::new, |time| format!(" for {time}"));
     format!(
-        "{name} does not resolve any more. Each lookup blocks a sentinel{long}, and more than 2 s cause TILT"
+        "{name} does not resolve any more. Each lookup blocks a sentinel{long}, and more than 2 s \
+         cause TILT"
     )
 }
 
 /// Advice on how to keep an unresolvable host name from blocking a failover.
-pub(crate) const KEEP_NAMES: &str = "give the sentinels IP addresses, or let names resolve while a node is down (publishNotReadyAddresses in Kubernetes)";
+pub(crate) const KEEP_NAMES: &str = "give the sentinels IP addresses, or let names resolve while \
+                                     a node is down (publishNotReadyAddresses in Kubernetes)";
 
-/// Returns instructions for promoting a replica without the sentinels. `at` is its address as `IP PORT`.
-pub(crate) fn promote_by_hand(group: &str, replica: &str, at: &str, quorum: &str, sentinels: &str) -> String {
+/// Returns instructions for promoting a replica without the sentinels. `at` is its address as
+/// `IP PORT`.
+pub(crate) fn promote_by_hand(
+    group: &str,
+    replica: &str,
+    at: &str,
+    quorum: &str,
+    sentinels: &str,
+) -> String {
     format!(
-        "run REPLICAOF NO ONE on {replica}. Then run SENTINEL REMOVE {group} and SENTINEL MONITOR {group} {at} {quorum} on {sentinels}"
+        "run REPLICAOF NO ONE on {replica}. Then run SENTINEL REMOVE {group} and SENTINEL MONITOR \
+         {group} {at} {quorum} on {sentinels}"
     )
 }
 
@@ -135,10 +149,12 @@ impl Watch {
         Watch { group: group.into(), master: master.into(), ..Watch::default() }
     }
 
-    /// Returns the potential attempt by the sentinel that is best placed to lead a failover. `reaches(a, b)` tells whether two
-    /// nodes can reach each other, and `reaches(a, a)` whether a node is running.
+    /// Returns the potential attempt by the sentinel that is best placed to lead a failover.
+    /// `reaches(a, b)` tells whether two nodes can reach each other, and `reaches(a, a)` whether a
+    /// node is running.
     pub fn best(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Attempt<'_>> {
-        let attempts = self.running(reaches).map(|by| self.attempt(by, reaches)).collect::<Vec<_>>();
+        let attempts =
+            self.running(reaches).map(|by| self.attempt(by, reaches)).collect::<Vec<_>>();
         let rank = |a: &Attempt<'_>| (a.succeeds(), a.detects(), a.authorises(), a.heirs > 0);
         attempts.into_iter().rev().max_by_key(rank)
     }
@@ -148,7 +164,11 @@ impl Watch {
         self.sentinels.iter().filter(move |s| s.master == self.master && reaches(&s.name, &s.name))
     }
 
-    fn attempt<'a>(&'a self, by: &'a Sentinel, reaches: &dyn Fn(&str, &str) -> bool) -> Attempt<'a> {
+    fn attempt<'a>(
+        &'a self,
+        by: &'a Sentinel,
+        reaches: &dyn Fn(&str, &str) -> bool,
+    ) -> Attempt<'a> {
         let is_heard = |s: &&Sentinel| {
             let is_known = s.myid != by.myid && by.others.iter().any(|other| other.id == s.myid);
             is_known && reaches(&by.name, &s.name)
@@ -163,11 +183,16 @@ impl Watch {
             agreeing: if by.tilt { 0 } else { count(&|s| !s.tilt) },
             votes: count(&|_| true),
             needed: by.needed(),
-            heirs: by.replicas.iter().filter(|r| r.why_not.is_none() && reaches(&r.name, &r.name)).count(),
+            heirs: by
+                .replicas
+                .iter()
+                .filter(|r| r.why_not.is_none() && reaches(&r.name, &r.name))
+                .count(),
         }
     }
 
-    /// Returns the obstacles to a failover, as sentences without a full stop. Empty if a failover can succeed.
+    /// Returns the obstacles to a failover, as sentences without a full stop. Empty if a failover
+    /// can succeed.
     pub fn obstacles(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Vec<String> {
         let (group, master) = (&self.group, &self.master);
         if self.sentinels.is_empty() {
@@ -177,17 +202,19 @@ impl Watch {
             return vec![format!("no sentinel of {group} is running")];
         };
         let mut out = Vec::new();
-        let lost = self.lost_name.as_ref().filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
+        let lost =
+            self.lost_name.as_ref().filter(|lost| !lost.is_recognised && self.sentinels.len() > 1);
         if let Some(LostName { name, .. }) = lost {
             out.push(format!(
-                "{name} does not resolve any more. Asked about it, the other sentinels answer that they do not know this master \
-                 (fixed in Redis 6.2.7)"
+                "{name} does not resolve any more. Asked about it, the other sentinels answer \
+                 that they do not know this master (fixed in Redis 6.2.7)"
             ));
         }
         if best.succeeds() {
             return out;
         }
-        let running: Vec<&Sentinel> = self.sentinels.iter().filter(|s| reaches(&s.name, &s.name)).collect();
+        let running: Vec<&Sentinel> =
+            self.sentinels.iter().filter(|s| reaches(&s.name, &s.name)).collect();
         let those = |test: &dyn Fn(&Sentinel) -> bool| -> Vec<&Sentinel> {
             running.iter().copied().filter(|s| test(s)).collect()
         };
@@ -203,35 +230,41 @@ impl Watch {
             let (by, votes, needed) = (&best.by.name, best.votes, best.needed);
             let are = if votes == 1 { "is" } else { "are" };
             out.push(format!(
-                "{by} knows {known} sentinels, itself included, of which {votes} {are} running and connected. {quorum} must agree \
-                 that {master} is down, and {needed} must vote for a leader"
+                "{by} knows {known} sentinels, itself included, of which {votes} {are} running \
+                 and connected. {quorum} must agree that {master} is down, and {needed} must vote \
+                 for a leader"
             ));
         }
         let tilted = those(&|s| s.tilt);
         if !best.detects() && !tilted.is_empty() {
             out.push(in_tilt(&names(&tilted)));
-            out.extend(self.lost_name.as_ref().map(|lost| slow_lookups(&lost.name, Some(lost.lookup))));
+            out.extend(
+                self.lost_name.as_ref().map(|lost| slow_lookups(&lost.name, Some(lost.lookup))),
+            );
         }
         let twins = those(&|s| self.sentinels.iter().any(|o| o.name != s.name && o.myid == s.myid));
         if !is_agreed && !twins.is_empty() {
-            let all: Vec<&Sentinel> = self.sentinels.iter().filter(|s| s.myid == twins[0].myid).collect();
+            let all: Vec<&Sentinel> =
+                self.sentinels.iter().filter(|s| s.myid == twins[0].myid).collect();
             let who = listed(&names(&all));
             out.push(format!(
-                "{who} have the same myid, so neither knows the other: each knows {known} sentinels"
+                "{who} have the same myid, so neither knows the other: each knows {known} \
+                 sentinels"
             ));
         }
         if best.by.replicas.is_empty() && strangers.is_empty() {
             out.push(Obstacle::NoReplica { master: master.clone() }.cause());
         } else if best.heirs == 0 {
-            let unfit =
-                |r: &Heir| format!("{} cannot be promoted: {}", r.name, r.why_not.unwrap_or("it is down"));
+            let unfit = |r: &Heir| {
+                format!("{} cannot be promoted: {}", r.name, r.why_not.unwrap_or("it is down"))
+            };
             out.extend(best.by.replicas.iter().map(unfit));
         }
         out
     }
 
-    /// Returns the least drastic way to end the outage, without a trailing full stop. `again` describes how to bring the old
-    /// master back.
+    /// Returns the least drastic way to end the outage, without a trailing full stop. `again`
+    /// describes how to bring the old master back.
     pub fn advice(&self, reaches: &dyn Fn(&str, &str) -> bool, again: &str) -> String {
         let (group, master) = (&self.group, &self.master);
         if self.lost_name.is_some() {
@@ -270,7 +303,10 @@ fn lost_contact(strangers: &[&Sentinel], master: &str) -> String {
     let only = format!("They can only find them through {master}, which is down");
     match strangers.iter().filter_map(|s| s.reset_at).max() {
         Some(at) => {
-            format!("{who} forgot {what} at SENTINEL RESET, {} after the start. {only}", seconds(at))
+            format!(
+                "{who} forgot {what} at SENTINEL RESET, {} after the start. {only}",
+                seconds(at)
+            )
         }
         None => format!("{who} did not know {what} yet when {master} went down. {only}"),
     }

@@ -2,33 +2,38 @@
 //!
 //! # The rule
 //! A comparison passes if all of the following hold for the metrics of the recording:
-//! 1. No test has `p < 0.01` after Holm's correction. The values are compared with the two-sample Kolmogorov-Smirnov test. If
-//!    some trials have no value for a metric, a separate row (`has won`) compares the share of trials that have one with Fisher's
-//!    exact test.
-//! 2. The medians differ by at most 5%, or 25 ms for metrics in ms, or the 99.9% bootstrap interval of their difference
-//!    contains 0.
+//! 1. No test has `p < 0.01` after Holm's correction. The values are compared with the two-sample
+//!    Kolmogorov-Smirnov test. If some trials have no value for a metric, a separate row
+//!    (`has won`) compares the share of trials that have one with Fisher's exact test.
+//! 2. The medians differ by at most 5%, or 25 ms for metrics in ms, or the 99.9% bootstrap interval
+//!    of their difference contains 0.
 //! 3. The simulation has all metrics of the recording.
 //!
-//! Some metrics are shown but not compared: times that the recorder sets itself ([`PARAMETER_METRICS`]), and metrics that
-//! depend on the recording machine instead of Redis ([`Exceptions`]). For `idle_` metrics, the share of trials is not
-//! compared, because it is a parameter of the recorder.
+//! Some metrics are shown but not compared: times that the recorder sets itself
+//! ([`PARAMETER_METRICS`]), and metrics that depend on the recording machine instead of Redis
+//! ([`Exceptions`]). For `idle_` metrics, the share of trials is not compared, because it is a
+//! parameter of the recorder.
 //!
 //! # Few trials
-//! With fewer than [`FEW`] values on a side, the median has no 99.9% interval (see [`Bootstrap::pooled_band`]), and the
-//! bootstrap's interval is far too narrow. With two recorded values, the interval excludes 0 half of the time even if both
-//! sides have the same distribution. The rule still applies to such rows. But if the medians are too far apart, and the
-//! pooled band shows that this is normal for samples of these sizes, the row has a note about it. With [`Options::few`],
-//! such a difference is accepted.
+//! With fewer than [`FEW`] values on a side, the median has no 99.9% interval (see
+//! [`Bootstrap::pooled_band`]), and the bootstrap's interval is far too narrow. With two recorded
+//! values, the interval excludes 0 half of the time even if both sides have the same distribution.
+//! The rule still applies to such rows. But if the medians are too far apart, and the pooled band
+//! shows that this is normal for samples of these sizes, the row has a note about it. With
+//! [`Options::few`], such a difference is accepted.
 //!
 //! # How reliable the rule is
-//! Measured by splitting recordings at random, with 1,000 resamples. The test `rates` below repeats this with 10,000.
-//! - Two halves of the same recording agree in 962 (S1 at node timeout 2000; 987 with 10,000 resamples, and
-//!   [`Options::default`] uses 100,000), 995 (S1 at 5000), 1000 (S2), 999 (S4) and 1000 (S5) of 1,000 splits.
-//! - With 2, 5 and 10 trials of S1 as the recording and the rest as the simulation, 987, 989 and 992 of 1,000 agree. Without the
-//!   pooled band, only 7, 782 and 946 agree.
-//! - A shift by 15% of the median between two halves of S1 (30 trials each) is detected in 98 of 100 splits for `pfail_last`,
-//!   93 for `slots_served`, 91 for `won` and 72 for `fail_first`. Against all 60 trials, it is detected in every metric tried.
-//!   With 30 trials per side, shifts smaller than the spread are rarely detected: 10% of `won` in 35 of 100 splits, 15% of
+//! Measured by splitting recordings at random, with 1,000 resamples. The test `rates` below repeats
+//! this with 10,000.
+//! - Two halves of the same recording agree in 962 (S1 at node timeout 2000; 987 with 10,000
+//!   resamples, and [`Options::default`] uses 100,000), 995 (S1 at 5000), 1000 (S2), 999 (S4) and
+//!   1000 (S5) of 1,000 splits.
+//! - With 2, 5 and 10 trials of S1 as the recording and the rest as the simulation, 987, 989 and
+//!   992 of 1,000 agree. Without the pooled band, only 7, 782 and 946 agree.
+//! - A shift by 15% of the median between two halves of S1 (30 trials each) is detected in 98 of
+//!   100 splits for `pfail_last`, 93 for `slots_served`, 91 for `won` and 72 for `fail_first`.
+//!   Against all 60 trials, it is detected in every metric tried. With 30 trials per side, shifts
+//!   smaller than the spread are rarely detected: 10% of `won` in 35 of 100 splits, 15% of
 //!   `announced_delay` in 5.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,7 +49,8 @@ use crate::lab::{parallel::par_map, stats};
 pub const PARAMETER_METRICS: [&str; 6] =
     ["restart_at", "cont_at", "heal_at", "killed_at", "back_at", "cut_at"];
 
-/// Minimum number of values for which a median has a 99.9% confidence interval: `1 - 2^(1-n)` first exceeds 99.9% at n = 11.
+/// Minimum number of values for which a median has a 99.9% confidence interval: `1 - 2^(1-n)` first
+/// exceeds 99.9% at n = 11.
 pub const FEW: usize = 11;
 
 /// Settings for the comparison rule described in the module documentation.
@@ -58,8 +64,8 @@ pub struct Options {
     pub absolute_ms: f64,
     /// Confidence level of the bootstrap interval for the difference, such as 0.999.
     pub level: f64,
-    /// Whether to accept a difference between medians that lies within the pooled band when either side has few values. This
-    /// relaxes the rule in the module documentation.
+    /// Whether to accept a difference between medians that lies within the pooled band when either
+    /// side has few values. This relaxes the rule in the module documentation.
     pub few: bool,
     /// Bootstrap settings for all confidence intervals.
     pub bootstrap: Bootstrap,
@@ -67,9 +73,17 @@ pub struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        // Only one resample in 2,000 falls beyond each end of a 99.9% interval, so a large number of resamples is needed.
+        // Only one resample in 2,000 falls beyond each end of a 99.9% interval, so a large number
+        // of resamples is needed.
         let bootstrap = Bootstrap { resamples: 100_000, ..Bootstrap::default() };
-        Options { alpha: 0.01, relative: 0.05, absolute_ms: 25.0, level: 0.999, few: false, bootstrap }
+        Options {
+            alpha: 0.01,
+            relative: 0.05,
+            absolute_ms: 25.0,
+            level: 0.999,
+            few: false,
+            bootstrap,
+        }
     }
 }
 
@@ -88,7 +102,8 @@ pub struct Comparison {
     pub trials: BTreeMap<String, Trials>,
     /// All metrics, sorted by variant. Within a variant, times come first, sorted by their median.
     pub rows: Vec<Row>,
-    /// Metrics that have no value in the simulation and none in the recording, formatted as `variant metric`.
+    /// Metrics that have no value in the simulation and none in the recording, formatted as
+    /// `variant metric`.
     pub never: Vec<String>,
 }
 
@@ -118,7 +133,8 @@ pub struct Source {
     pub replicas: Option<u64>,
     /// Number of trials that the recorder could not finish.
     pub failed_trials: usize,
-    /// The recorder's median and maximum scheduling delay in ms, which indicate how noisy its machine was.
+    /// The recorder's median and maximum scheduling delay in ms, which indicate how noisy its
+    /// machine was.
     pub loop_lag_ms: Option<(f64, f64)>,
 }
 
@@ -147,8 +163,8 @@ pub struct Row {
     pub median_difference: Option<f64>,
     /// Bootstrap interval of `median_difference`.
     pub interval: Option<Interval>,
-    /// Expected range of the difference between the medians if both sides have the same distribution. `None` if both sides have
-    /// at least [`FEW`] values.
+    /// Expected range of the difference between the medians if both sides have the same
+    /// distribution. `None` if both sides have at least [`FEW`] values.
     pub pooled_band: Option<Interval>,
     /// Result of the comparison.
     pub verdict: Verdict,
@@ -198,7 +214,8 @@ pub struct Side {
 }
 
 impl Side {
-    /// Returns the fraction of trials that have a value for the metric. `None` if there are no trials.
+    /// Returns the fraction of trials that have a value for the metric. `None` if there are no
+    /// trials.
     pub fn share(&self) -> Option<f64> {
         (self.trials > 0).then(|| self.n as f64 / self.trials as f64)
     }
@@ -211,7 +228,8 @@ impl Comparison {
     }
 }
 
-/// Metrics that depend on the recording machine rather than on Redis. Maps (variant, metric) to the reason.
+/// Metrics that depend on the recording machine rather than on Redis. Maps (variant, metric) to the
+/// reason.
 pub type Exceptions = BTreeMap<(String, String), String>;
 
 /// Compares a simulation with a recording. `file` is the recording's path, for the report.
@@ -250,7 +268,8 @@ fn compare_except(
     skip: &Exceptions,
 ) -> Comparison {
     let nothing = VariantSamples::default();
-    let variants: BTreeSet<&String> = simulated.variants.keys().chain(recorded.variants.keys()).collect();
+    let variants: BTreeSet<&String> =
+        simulated.variants.keys().chain(recorded.variants.keys()).collect();
     let (mut pairs, mut never, mut trials) = (Vec::new(), Vec::new(), BTreeMap::new());
     for variant in variants {
         let s = simulated.variants.get(variant).unwrap_or(&nothing);
@@ -272,7 +291,10 @@ fn compare_except(
     rows.sort_by(|a, b| {
         let when = |r: &Row| r.recorded.median.or(r.simulated.median).unwrap_or(f64::INFINITY);
         let place = |r: &Row| (r.variant.clone(), r.kind == Kind::Share, r.unit);
-        place(a).cmp(&place(b)).then(when(a).total_cmp(&when(b))).then_with(|| a.metric.cmp(&b.metric))
+        place(a)
+            .cmp(&place(b))
+            .then(when(a).total_cmp(&when(b)))
+            .then_with(|| a.metric.cmp(&b.metric))
     });
     judge(&mut rows, &options);
     let missing = trials.values().any(|t: &Trials| t.recorded > 0 && t.simulated == 0);
@@ -305,8 +327,9 @@ impl Pair<'_> {
         if PARAMETER_METRICS.contains(&self.metric) {
             return vec![self.row(Kind::Parameter, Verdict::NotCompared)];
         }
-        let noted =
-            |kind, verdict, note: &str| vec![Row { notes: vec![note.to_owned()], ..self.row(kind, verdict) }];
+        let noted = |kind, verdict, note: &str| {
+            vec![Row { notes: vec![note.to_owned()], ..self.row(kind, verdict) }]
+        };
         if let Some(reason) = self.reason {
             return noted(Kind::Machine, Verdict::NotCompared, reason);
         }
@@ -376,8 +399,8 @@ impl Pair<'_> {
     }
 }
 
-/// Applies Holm's correction and sets each row's verdict. Value tests and share tests are corrected separately, so that the
-/// share tests do not reduce the power of the value tests.
+/// Applies Holm's correction and sets each row's verdict. Value tests and share tests are corrected
+/// separately, so that the share tests do not reduce the power of the value tests.
 fn judge(rows: &mut [Row], options: &Options) {
     for kind in [Kind::Value, Kind::Share] {
         let of_kind = |r: &&mut Row| r.kind == kind && r.p.is_some();
@@ -406,11 +429,13 @@ fn judge(rows: &mut [Row], options: &Options) {
     }
 }
 
-/// Returns a message if the medians are too far apart, violating condition 2 of the rule in the module documentation.
+/// Returns a message if the medians are too far apart, violating condition 2 of the rule in the
+/// module documentation.
 fn medians_apart(row: &mut Row, options: &Options) -> Option<String> {
     let difference = row.median_difference?;
     let recorded = row.recorded.median?;
-    // Allow for rounding error, since recorded values have one decimal place and are not exact in binary.
+    // Allow for rounding error, since recorded values have one decimal place and are not exact in
+    // binary.
     let slack = 1e-9 * recorded.abs().max(1.0);
     let share = difference.abs() / recorded.abs();
     if difference.abs() <= options.relative * recorded.abs() + slack
@@ -420,12 +445,14 @@ fn medians_apart(row: &mut Row, options: &Options) -> Option<String> {
         return None;
     }
     let few = row.simulated.n.min(row.recorded.n);
-    if row.pooled_band.is_some_and(|b| b.low - slack <= difference && difference <= b.high + slack) {
+    if row.pooled_band.is_some_and(|b| b.low - slack <= difference && difference <= b.high + slack)
+    {
         if options.few {
             row.notes.push(format!("passes by the pooled band, since it has only {few} values"));
             return None;
         }
-        row.notes.push(format!("within the pooled band, so with only {few} values this can be chance"));
+        row.notes
+            .push(format!("within the pooled band, so with only {few} values this can be chance"));
     }
     let side = if difference > 0.0 { "above" } else { "below" };
     Some(if share.is_finite() {
@@ -443,15 +470,18 @@ mod tests {
     const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle");
 
     fn fixture(name: &str) -> Samples {
-        Recording::read(&std::path::Path::new(FOLDER).join(name)).unwrap_or_else(|e| panic!("{e}")).samples()
+        Recording::read(&std::path::Path::new(FOLDER).join(name))
+            .unwrap_or_else(|e| panic!("{e}"))
+            .samples()
     }
 
     fn quick() -> Options {
         Options { bootstrap: Bootstrap { seed: 3, ..Bootstrap::default() }, ..Options::default() }
     }
 
-    /// Randomly splits each variant's trials into a group of `size` and the rest. Each metric is split separately, which makes
-    /// the metrics independent. This is the worst case for false alarms.
+    /// Randomly splits each variant's trials into a group of `size` and the rest. Each metric is
+    /// split separately, which makes the metrics independent. This is the worst case for false
+    /// alarms.
     fn split(all: &Samples, rng: &mut Rng, size: impl Fn(usize) -> usize) -> (Samples, Samples) {
         let (mut one, mut two) = (Samples::default(), Samples::default());
         for (name, v) in &all.variants {
@@ -474,7 +504,8 @@ mod tests {
         (one, two)
     }
 
-    /// Splits a recording at random `rounds` times. Returns how often the two parts pass the comparison.
+    /// Splits a recording at random `rounds` times. Returns how often the two parts pass the
+    /// comparison.
     fn accepted(name: &str, rounds: u32, options: Options, size: impl Fn(usize) -> usize) -> u32 {
         let all = fixture(name);
         let mut rng = Rng::named(11, name);
@@ -503,9 +534,13 @@ mod tests {
 
     #[test]
     fn a_recording_agrees_with_itself() {
-        for name in
-            ["S1_nt2000.json", "S2_nt2000.json", "S4_nt2000.json", "S5_nt2000.json", "S11_n6_nt2000.json"]
-        {
+        for name in [
+            "S1_nt2000.json",
+            "S2_nt2000.json",
+            "S4_nt2000.json",
+            "S5_nt2000.json",
+            "S11_n6_nt2000.json",
+        ] {
             let all = fixture(name);
             let c = compare(&all, &all, quick());
             assert!(c.passes, "{name}: {:?}", c.failures().collect::<Vec<_>>());
@@ -521,13 +556,19 @@ mod tests {
         }
     }
 
-    /// Prints the rates quoted in the module documentation: `cargo test --release fidelity::compare -- --ignored --nocapture`.
+    /// Prints the rates quoted in the module documentation: `cargo test --release fidelity::compare
+    /// -- --ignored --nocapture`.
     #[test]
     #[ignore = "takes minutes and only prints rates"]
     fn rates() {
         let rounds = 1000;
-        for name in ["S1_nt2000.json", "S1_nt5000.json", "S2_nt2000.json", "S4_nt2000.json", "S5_nt2000.json"]
-        {
+        for name in [
+            "S1_nt2000.json",
+            "S1_nt5000.json",
+            "S2_nt2000.json",
+            "S4_nt2000.json",
+            "S5_nt2000.json",
+        ] {
             println!("{name} halves {} of {rounds}", accepted(name, rounds, quick(), |n| n / 2));
         }
         for size in [2, 5, 10] {
@@ -555,9 +596,14 @@ mod tests {
     #[test]
     fn detects_a_shift_of_fifteen_percent() {
         let all = fixture("S1_nt2000.json");
-        for metric in
-            ["pfail_first", "fail_first", "won", "slots_served", "views_converged", "election_start"]
-        {
+        for metric in [
+            "pfail_first",
+            "fail_first",
+            "won",
+            "slots_served",
+            "views_converged",
+            "election_start",
+        ] {
             let c = compare(&shifted(&all, metric, 0.15), &all, quick());
             let found: Vec<&str> = c.failures().map(|r| r.metric.as_str()).collect();
             assert_eq!((c.passes, found), (false, vec![metric]));
@@ -592,7 +638,8 @@ mod tests {
     fn only_the_simulation_may_have_additional_metrics() {
         let v = [1.0, 2.0, 3.0];
         let both = of("kill", 3, &[("won", &v), ("restart_at", &v)]);
-        let more = of("kill", 3, &[("won", &v), ("extra", &v), ("restart_at", &[100.0, 200.0, 300.0])]);
+        let more =
+            of("kill", 3, &[("won", &v), ("extra", &v), ("restart_at", &[100.0, 200.0, 300.0])]);
         let c = compare(&more, &both, quick());
         let kinds: Vec<(&str, Kind)> = c.rows.iter().map(|r| (r.metric.as_str(), r.kind)).collect();
         assert_eq!(
@@ -613,8 +660,11 @@ mod tests {
     #[test]
     fn the_absolute_tolerance_applies_to_milliseconds_only() {
         let row = |metric: &str, s: f64, r: f64| {
-            let c =
-                compare(&of("v", 40, &[(metric, &[s; 40])]), &of("v", 40, &[(metric, &[r; 40])]), quick());
+            let c = compare(
+                &of("v", 40, &[(metric, &[s; 40])]),
+                &of("v", 40, &[(metric, &[r; 40])]),
+                quick(),
+            );
             let row = c.rows[0].clone();
             (row.notes.iter().any(|n| n.starts_with("median")), row.median_difference.unwrap())
         };
@@ -634,9 +684,12 @@ mod tests {
         let c = compare(&sim, &rec, Options { few: true, ..quick() });
         assert!(c.passes, "{:?}", c.rows);
         assert_eq!(c.rows[0].notes, ["passes by the pooled band, since it has only 2 values"]);
-        // With the default options, the row fails, but a note says that it is within the pooled band.
+        // With the default options, the row fails, but a note says that it is within the pooled
+        // band.
         let c = compare(&sim, &rec, quick());
-        assert!(!c.passes && c.rows[0].notes.iter().any(|n| n.starts_with("within the pooled band")));
+        assert!(
+            !c.passes && c.rows[0].notes.iter().any(|n| n.starts_with("within the pooled band"))
+        );
         // Values far outside the band fail.
         let rec = of("meet", 2, &[("stable", &[3330.0, 3390.0])]);
         assert!(!compare(&sim, &rec, Options { few: true, ..quick() }).passes);

@@ -1,7 +1,8 @@
-//! L5: measures how closely the simulator matches real Redis, by comparing simulated runs with recordings or with live servers
-//! on the same machine.
+//! L5: measures how closely the simulator matches real Redis, by comparing simulated runs with
+//! recordings or with live servers on the same machine.
 //!
-//! Start with [`mod@compare`] (the pass criteria and their rationale), then [`recording`] and [`report`].
+//! Start with [`mod@compare`] (the pass criteria and their rationale), then [`recording`] and
+//! [`report`].
 
 pub mod cluster;
 pub mod compare;

@@ -1,13 +1,13 @@
 //! Reads a recording of real Redis, a JSON file with the trials of one scenario.
 //!
 //! There are two recorders, each with its own format:
-//! - cluster: `{"scenario", "redis_version", "parameters", "trials": [{"variant", "victim", "topology",
-//!   "metrics", "detail", ...}]}`. Metrics are numbers or null.
-//! - sentinel and replication: `{"header": {"scenario", "redis", ...}, "trials": [...]}`. Metrics can also be strings, lists
-//!   and objects, which are kept in [`Trial::other`] and not compared.
+//! - cluster: `{"scenario", "redis_version", "parameters", "trials": [{"variant", "victim",
+//!   "topology", "metrics", "detail", ...}]}`. Metrics are numbers or null.
+//! - sentinel and replication: `{"header": {"scenario", "redis", ...}, "trials": [...]}`. Metrics
+//!   can also be strings, lists and objects, which are kept in [`Trial::other`] and not compared.
 //!
-//! Unknown fields are ignored, so recordings of newer recorders can be read. Trials with an `error` field were not finished.
-//! They are counted, but not used.
+//! Unknown fields are ignored, so recordings of newer recorders can be read. Trials with an `error`
+//! field were not finished. They are counted, but not used.
 
 use std::io::Read as _;
 use std::{
@@ -51,7 +51,8 @@ pub enum Shape {
     Sentinel,
 }
 
-/// The recorder's parameters, which the simulation also uses. `None` means unknown, or the server's default.
+/// The recorder's parameters, which the simulation also uses. `None` means unknown, or the server's
+/// default.
 #[derive(Clone, Debug, Default, PartialEq, serde::Deserialize)]
 #[serde(default)]
 pub struct Params {
@@ -68,7 +69,8 @@ pub struct Params {
     /// Configured length of the fault in ms. [`Recording::hold_ms`] returns the actual one.
     #[serde(deserialize_with = "whole")]
     pub hold: Option<u64>,
-    /// Time between killing the master and sending the command (S4), or between the exit and the restart of a server (S9), in ms.
+    /// Time between killing the master and sending the command (S4), or between the exit and the
+    /// restart of a server (S9), in ms.
     #[serde(deserialize_with = "whole")]
     pub lead: Option<u64>,
     /// Quiet period before the fault, in ms. The recorder adds up to 1500 ms of random jitter.
@@ -139,11 +141,14 @@ impl Recording {
     /// Reads a recording from a file.
     ///
     /// # Errors
-    /// If the file can't be read, is larger than [`MAX_BYTES`], isn't a valid recording or has no finished trials.
+    /// If the file can't be read, is larger than [`MAX_BYTES`], isn't a valid recording or has no
+    /// finished trials.
     pub fn read(path: &Path) -> Result<Recording, RecordingError> {
         let file = path.display().to_string();
         let fail = |what: String, help: &str| RecordingError::new(&file, what, help);
-        let io = |e: std::io::Error| fail(format!("cannot be read: {e}"), "expected the path of a recording");
+        let io = |e: std::io::Error| {
+            fail(format!("cannot be read: {e}"), "expected the path of a recording")
+        };
         let found = File::open(path).map_err(io)?;
         let meta = found.metadata().map_err(io)?;
         if meta.is_dir() {
@@ -151,7 +156,10 @@ impl Recording {
         }
         let too_big = |size: String| {
             let limit = MAX_BYTES >> 20;
-            fail(format!("is too big for a recording ({size})"), &format!("the limit is {limit} MiB"))
+            fail(
+                format!("is too big for a recording ({size})"),
+                &format!("the limit is {limit} MiB"),
+            )
         };
         if meta.len() > MAX_BYTES {
             return Err(too_big(format!("{} MiB", meta.len() >> 20)));
@@ -198,18 +206,24 @@ impl Recording {
             (Shape::Sentinel, doc.header.unwrap_or_default(), None, doc.trials.0)
         } else if probe.scenario.is_some() {
             let doc: Document<NUMBERS> = serde_json::from_str(text).map_err(json)?;
-            let head = Header { scenario: doc.scenario, redis: doc.redis_version, server: doc.server };
+            let head =
+                Header { scenario: doc.scenario, redis: doc.redis_version, server: doc.server };
             (Shape::Cluster, head, doc.parameters, doc.trials.0)
         } else {
-            return Err(not_one("is JSON, but not a recording: it has neither `scenario` nor `header`"));
+            return Err(not_one(
+                "is JSON, but not a recording: it has neither `scenario` nor `header`",
+            ));
         };
         let total = items.len();
-        let failed: Vec<String> = items.iter().filter_map(|item| item.as_ref().err().cloned()).collect();
+        let failed: Vec<String> =
+            items.iter().filter_map(|item| item.as_ref().err().cloned()).collect();
         let trials: Vec<Trial> = items.into_iter().flatten().collect();
         if trials.is_empty() {
             let what = match failed.first() {
                 None => "has no trials".to_owned(),
-                Some(why) => format!("has no finished trial; all {total} failed, the first one with: {why}"),
+                Some(why) => {
+                    format!("has no finished trial; all {total} failed, the first one with: {why}")
+                }
             };
             let help = "a comparison needs at least one trial with metrics";
             return Err(RecordingError::new(file, what, help));
@@ -238,11 +252,15 @@ impl Recording {
     /// Returns the variants that have trials, in order of first appearance.
     pub fn variants(&self) -> Vec<&str> {
         let mut seen = BTreeSet::new();
-        self.trials.iter().map(|t| t.variant.as_str()).filter(|variant| seen.insert(*variant)).collect()
+        self.trials
+            .iter()
+            .map(|t| t.variant.as_str())
+            .filter(|variant| seen.insert(*variant))
+            .collect()
     }
 
-    /// Returns the times at which the recorder acted on the servers (`restart_at`, `heal_at` and so on) in the trials of one
-    /// variant. A simulation can act at the same times.
+    /// Returns the times at which the recorder acted on the servers (`restart_at`, `heal_at` and so
+    /// on) in the trials of one variant. A simulation can act at the same times.
     pub fn set_by_recorder(&self, variant: &str) -> BTreeMap<&'static str, Vec<f64>> {
         let mut found: BTreeMap<&'static str, Vec<f64>> = BTreeMap::new();
         for t in self.trials.iter().filter(|t| t.variant == variant) {
@@ -255,8 +273,8 @@ impl Recording {
         found
     }
 
-    /// Returns the configured duration of the fault in ms, or else the recorder's default. `None` if the fault has no
-    /// duration, or if the node timeout is unknown.
+    /// Returns the configured duration of the fault in ms, or else the recorder's default. `None`
+    /// if the fault has no duration, or if the node timeout is unknown.
     pub fn hold_ms(&self, variant: &str) -> Option<u64> {
         let p = &self.params;
         let nt = p.node_timeout?;
@@ -273,7 +291,8 @@ impl Recording {
         }
     }
 
-    /// Returns the recorder's median and maximum scheduling delay in ms, which indicate how noisy its machine was.
+    /// Returns the recorder's median and maximum scheduling delay in ms, which indicate how noisy
+    /// its machine was.
     pub fn loop_lag_ms(&self) -> Option<(f64, f64)> {
         let lags: Vec<f64> = self.trials.iter().filter_map(|t| t.loop_lag_ms).collect();
         let lags = stats::sorted(&lags);
@@ -297,8 +316,8 @@ impl fmt::Display for RecordingError {
 
 // ---- helpers ----
 
-const OUTLINE: &str = "a recording is an object with `scenario`, `parameters` and `trials` (cluster) or `header` \
-                       and `trials` (sentinel)";
+const OUTLINE: &str = "a recording is an object with `scenario`, `parameters` and `trials` \
+                       (cluster) or `header` and `trials` (sentinel)";
 
 impl RecordingError {
     fn new(file: &str, what: String, help: &str) -> RecordingError {
@@ -352,8 +371,8 @@ struct Probe {
     trials: Option<IgnoredAny>,
 }
 
-/// Values of the const parameter `STRICT`. With `NUMBERS`, metrics must be numbers or null. With `ANY`, all JSON types are
-/// allowed.
+/// Values of the const parameter `STRICT`. With `NUMBERS`, metrics must be numbers or null. With
+/// `ANY`, all JSON types are allowed.
 const NUMBERS: bool = true;
 const ANY: bool = false;
 
@@ -387,7 +406,9 @@ fn whole<'de, D: Deserializer<'de>>(d: D) -> Result<Option<u64>, D::Error> {
         }
         fn visit_f64<E: de::Error>(self, v: f64) -> Result<Option<u64>, E> {
             let is_whole = (0.0..9e15).contains(&v) && v.fract() == 0.0;
-            is_whole.then_some(Some(v as u64)).ok_or(E::invalid_value(de::Unexpected::Float(v), &self))
+            is_whole
+                .then_some(Some(v as u64))
+                .ok_or(E::invalid_value(de::Unexpected::Float(v), &self))
         }
         fn visit_unit<E>(self) -> Result<Option<u64>, E> {
             Ok(None)
@@ -440,7 +461,10 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Items<STRICT> {
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str("a list of trials")
             }
-            fn visit_seq<A: de::SeqAccess<'de>>(self, mut seq: A) -> Result<Items<STRICT>, A::Error> {
+            fn visit_seq<A: de::SeqAccess<'de>>(
+                self,
+                mut seq: A,
+            ) -> Result<Items<STRICT>, A::Error> {
                 let mut items = Vec::new();
                 while let Some(raw) = seq.next_element::<RawTrial<STRICT>>()? {
                     items.push(raw.finish(items.len())?);
@@ -467,7 +491,10 @@ impl<const STRICT: bool> RawTrial<STRICT> {
             number: self.trial,
             variant: self.variant.unwrap_or_else(|| "default".to_owned()),
             victim: self.victim.as_deref().map(plain_text),
-            topology: self.topology.and_then(|t| serde_json::from_str(t.get()).ok()).unwrap_or_default(),
+            topology: self
+                .topology
+                .and_then(|t| serde_json::from_str(t.get()).ok())
+                .unwrap_or_default(),
             nodes: self.nodes,
             metrics: metrics.numbers,
             other: metrics.other,
@@ -505,7 +532,10 @@ impl<'de, const STRICT: bool> Deserialize<'de> for Metrics<STRICT> {
                     let number = match value.get().bytes().next() {
                         Some(b'-' | b'0'..=b'9') => {
                             let number = value.get().parse().ok().filter(|n: &f64| n.is_finite());
-                            Some(number.ok_or_else(|| wrong_metric(&name, "out of range", &value))?)
+                            Some(
+                                number
+                                    .ok_or_else(|| wrong_metric(&name, "out of range", &value))?,
+                            )
                         }
                         Some(b'n') => None,
                         first if STRICT => return Err(wrong_metric(&name, kind(first), &value)),
@@ -587,7 +617,10 @@ mod tests {
             (p.node_timeout, p.masters, p.replicas, p.rate),
             (Some(2000), Some(3), Some(2), Some(200.0))
         );
-        assert_eq!((p.hold, p.lead, p.settle, p.validity_factor), (None, Some(200), Some(1500), None));
+        assert_eq!(
+            (p.hold, p.lead, p.settle, p.validity_factor),
+            (None, Some(200), Some(1500), None)
+        );
         assert_eq!(p.variants, ["equal", "lag"]);
         assert_eq!(r.variants(), ["equal", "lag"]);
         assert_eq!((r.shape, r.trials.len(), r.failed.len()), (Shape::Cluster, 30, 0));
@@ -622,7 +655,8 @@ mod tests {
         for (name, s) in theirs {
             let v = stats::sorted(&ours.variants["kill"].metrics[name]);
             assert_eq!(s["n"], v.len());
-            for (field, q) in [("p10", 0.1), ("p50", 0.5), ("p90", 0.9), ("min", 0.0), ("max", 1.0)] {
+            for (field, q) in [("p10", 0.1), ("p50", 0.5), ("p90", 0.9), ("min", 0.0), ("max", 1.0)]
+            {
                 let (got, want) = (stats::quantile(&v, q).unwrap(), s[field].as_f64().unwrap());
                 assert!((got - want).abs() <= 0.0551, "{name} {field}: {got} {want}");
             }
@@ -631,16 +665,22 @@ mod tests {
 
     #[test]
     fn errors_show_the_place_and_the_fix() {
-        let outline = "a recording is an object with `scenario`, `parameters` and `trials` (cluster) or `header` and \
-                       `trials` (sentinel)";
+        let outline = "a recording is an object with `scenario`, `parameters` and `trials` \
+                       (cluster) or `header` and `trials` (sentinel)";
         let number = "a metric is a number, or null if it did not happen";
         let cases = [
             ("", format!(": is empty; {outline}")),
             ("[1,2]", format!(": is a list, not a recording; {outline}")),
-            (r#"{"a": 1}"#, format!(": is JSON, but not a recording: it has no `trials`; {outline}")),
+            (
+                r#"{"a": 1}"#,
+                format!(": is JSON, but not a recording: it has no `trials`; {outline}"),
+            ),
             (
                 r#"{"trials": []}"#,
-                format!(": is JSON, but not a recording: it has neither `scenario` nor `header`; {outline}"),
+                format!(
+                    ": is JSON, but not a recording: it has neither `scenario` nor `header`; \
+                     {outline}"
+                ),
             ),
             (
                 r#"{"scenario": "S1", "trials": []}"#,
@@ -648,72 +688,88 @@ mod tests {
             ),
             (
                 r#"{"scenario": "S1", "trials": 7}"#,
-                ":1:30: invalid type: integer `7`, expected a list of trials; a recording has a different type there \
-                 (near `{\"scenario\": \"S1\", \"trials\": 7}`)"
+                ":1:30: invalid type: integer `7`, expected a list of trials; a recording has a \
+                 different type there (near `{\"scenario\": \"S1\", \"trials\": 7}`)"
                     .into(),
             ),
             (
                 "{\"scenario\": \"S1\",\n \"trials\": [\n{\"metrics\": {\"won\": \"soon\"}}]}",
-                format!(":3:27: metric `won` is a string: \"soon\"; {number} (near `{{\"metrics\": {{\"won\": \"soon\"}}}}]}}`)"),
+                format!(
+                    ":3:27: metric `won` is a string: \"soon\"; {number} (near `{{\"metrics\": \
+                     {{\"won\": \"soon\"}}}}]}}`)"
+                ),
             ),
             (
                 r#"{"scenario": "S1", "trials": [{"metrics": {"won": [1]}}]}"#,
-                format!(":1:54: metric `won` is a list: [1]; {number} (near `, \"trials\": [{{\"metrics\": {{\"won\": [1]}}}}]}}`)"),
+                format!(
+                    ":1:54: metric `won` is a list: [1]; {number} (near `, \"trials\": \
+                     [{{\"metrics\": {{\"won\": [1]}}}}]}}`)"
+                ),
             ),
             (
                 r#"{"scenario": "S1", "trials": [{"metrics": {"won": NaN}}]}"#,
-                ":1:51: expected value; JSON has no NaN or Infinity; use null for metrics that did not happen \
-                 (near `S1\", \"trials\": [{\"metrics\": {\"won\": NaN}}]}`)"
+                ":1:51: expected value; JSON has no NaN or Infinity; use null for metrics that \
+                 did not happen (near `S1\", \"trials\": [{\"metrics\": {\"won\": NaN}}]}`)"
                     .into(),
             ),
             (
                 r#"{"scenario": "S1", "trials": [{"metrics": {"won": 1e999}}]}"#,
-                format!(":1:56: metric `won` is out of range: 1e999; {number} (near `\"trials\": [{{\"metrics\": {{\"won\": 1e999}}}}]}}`)"),
+                format!(
+                    ":1:56: metric `won` is out of range: 1e999; {number} (near `\"trials\": \
+                     [{{\"metrics\": {{\"won\": 1e999}}}}]}}`)"
+                ),
             ),
             (
                 r#"{"scenario": "S1", "trials": [{"variant": "kill"}]}"#,
-                ":1:50: trial 0 has neither `metrics` nor `error`; a trial is an object with `variant` and \
-                 `metrics` (near `\"S1\", \"trials\": [{\"variant\": \"kill\"}]}`)"
+                ":1:50: trial 0 has neither `metrics` nor `error`; a trial is an object with \
+                 `variant` and `metrics` (near `\"S1\", \"trials\": [{\"variant\": \"kill\"}]}`)"
                     .into(),
             ),
             (
                 r#"{"scenario": "S1", "trials": [{"trial": 0, "error": "Timeout: no cluster"}]}"#,
-                ": has no finished trial; all 1 failed, the first one with: Timeout: no cluster; a comparison needs at \
-                 least one trial with metrics"
+                ": has no finished trial; all 1 failed, the first one with: Timeout: no cluster; \
+                 a comparison needs at least one trial with metrics"
                     .into(),
             ),
             (
                 r#"{"scenario": "S1", "parameters": {"node_timeout": -5}, "trials": []}"#,
                 ":1:52: invalid type: integer `-5`, expected a non-negative integer or null; a \
-                 recording has a different type there (near `1\", \"parameters\": {\"node_timeout\": -5}, \"trials\": \
-                 []}`)"
+                 recording has a different type there (near `1\", \"parameters\": \
+                 {\"node_timeout\": -5}, \"trials\": []}`)"
                     .into(),
             ),
             (
                 r#"{"scenario": "S1", "parameters": {"rate": "fast"}, "trials": []}"#,
-                ":1:48: invalid type: string \"fast\", expected a number; a recording has a different type there \
-                 (near `: \"S1\", \"parameters\": {\"rate\": \"fast\"}, \"trials\": []}`)"
+                ":1:48: invalid type: string \"fast\", expected a number; a recording has a \
+                 different type there (near `: \"S1\", \"parameters\": {\"rate\": \"fast\"}, \
+                 \"trials\": []}`)"
                     .into(),
             ),
             (
                 r#"{"scenario": "S1", "trials": [{"metrics": {"won": 12"#,
-                ":1:52: EOF while parsing an object; the file is incomplete; was it still being written? (near `1\", \
-                 \"trials\": [{\"metrics\": {\"won\": 12`)"
+                ":1:52: EOF while parsing an object; the file is incomplete; was it still being \
+                 written? (near `1\", \"trials\": [{\"metrics\": {\"won\": 12`)"
                     .into(),
             ),
-            ("port 7000\n", ":1:1: expected value; from here on, it isn't valid JSON (near `port 7000`)".into()),
+            (
+                "port 7000\n",
+                ":1:1: expected value; from here on, it isn't valid JSON (near `port 7000`)".into(),
+            ),
         ];
         let (got, want): (Vec<_>, Vec<_>) =
             cases.into_iter().map(|(text, want)| (error(text), format!("r.json{want}"))).unzip();
         assert_eq!(got, want);
-        let binary = Recording::from_bytes("r.json", b"\x7fELF\x02\x01\xff\xfe").unwrap_err().to_string();
-        assert_eq!(binary, "r.json: is not text: byte 6 is not UTF-8; a recording is JSON in UTF-8");
+        let binary =
+            Recording::from_bytes("r.json", b"\x7fELF\x02\x01\xff\xfe").unwrap_err().to_string();
+        assert_eq!(
+            binary,
+            "r.json: is not text: byte 6 is not UTF-8; a recording is JSON in UTF-8"
+        );
     }
 
     #[test]
     fn counts_failed_trials_without_using_them() {
-        let text =
-            r#"{"scenario":"S1","trials":[{"trial":0,"error":"x: y"},{"trial":1,"metrics":{"won":1}}]}"#;
+        let text = r#"{"scenario":"S1","trials":[{"trial":0,"error":"x: y"},{"trial":1,"metrics":{"won":1}}]}"#;
         let r = Recording::from_text("r", text).unwrap();
         assert_eq!((r.trials.len(), r.failed.as_slice()), (1, &["x: y".to_owned()][..]));
         assert_eq!(r.trials[0].variant, "default");
@@ -730,7 +786,9 @@ mod tests {
             ("is too big for a recording (1024 MiB)", "the limit is 256 MiB")
         );
         assert!(Recording::read(dir.path()).unwrap_err().what.contains("directory"));
-        assert!(Recording::read(&dir.path().join("none")).unwrap_err().what.contains("cannot be read"));
+        assert!(
+            Recording::read(&dir.path().join("none")).unwrap_err().what.contains("cannot be read")
+        );
     }
 
     #[test]

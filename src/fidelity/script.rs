@@ -1,5 +1,6 @@
-//! Helpers shared by the simulated recorders. A recorder is a script that starts real servers, injects a fault and measures the
-//! effects. Here, the same script runs step by step on a simulated world.
+//! Helpers shared by the simulated recorders. A recorder is a script that starts real servers,
+//! injects a fault and measures the effects. Here, the same script runs step by step on a simulated
+//! world.
 
 use crate::base::Rng;
 use crate::lab::measure::Metrics;
@@ -22,8 +23,8 @@ pub struct Trial {
     pub events: u64,
 }
 
-/// Returns a plan with these nodes that inherits the network, host model and rules from `base`. It has no steps, so the script
-/// drives everything.
+/// Returns a plan with these nodes that inherits the network, host model and rules from `base`. It
+/// has no steps, so the script drives everything.
 pub(super) fn empty_plan(base: &Plan, title: &str, nodes: Vec<NodeSpec>) -> Plan {
     let mut plan = Plan { title: title.into(), nodes, formation: Formation::None, ..base.clone() };
     plan.take_rules(base);
@@ -37,7 +38,8 @@ pub(crate) trait Script {
     fn world(&self) -> &World;
     fn world_mut(&mut self) -> &mut World;
     fn rng(&mut self) -> &mut Rng;
-    /// Returns the unrounded wall-clock time in ms at which the measurement starts, usually the time of the fault.
+    /// Returns the unrounded wall-clock time in ms at which the measurement starts, usually the
+    /// time of the fault.
     fn t0(&self) -> f64;
     fn metrics(&mut self) -> &mut Metrics;
 
@@ -77,8 +79,16 @@ pub(crate) trait Script {
         self.act(Action::Cut { from, to, both: true });
     }
 
-    /// Returns the finished trial. `before` is the number of simulated events before the trial started.
-    fn trial(&mut self, number: u64, seed: u64, variant: &str, victim: String, before: u64) -> Trial {
+    /// Returns the finished trial. `before` is the number of simulated events before the trial
+    /// started.
+    fn trial(
+        &mut self,
+        number: u64,
+        seed: u64,
+        variant: &str,
+        victim: String,
+        before: u64,
+    ) -> Trial {
         let metrics = std::mem::take(self.metrics());
         let w = self.world();
         let (digest, events) = (w.trace.digest.to_string(), w.dispatched() - before);

@@ -3,8 +3,9 @@
 use std::fs::{File, TryLockError};
 use std::time::Duration;
 
-/// Locks the file until it is closed. Returns `false` if another process still holds the lock after `patience`. The kernel
-/// releases the lock no matter how the process exits. Always succeeds on network file systems that don't support locking.
+/// Locks the file until it is closed. Returns `false` if another process still holds the lock after
+/// `patience`. The kernel releases the lock no matter how the process exits. Always succeeds on
+/// network file systems that don't support locking.
 pub fn lock_within(file: &File, patience: Duration) -> bool {
     const STEP: Duration = Duration::from_millis(5);
     let mut left = patience;

@@ -1,5 +1,5 @@
-//! L0: safe handling of users' files and text. Decodes the encodings that editors write, replaces files atomically, and escapes
-//! text for terminals and shells.
+//! L0: safe handling of users' files and text. Decodes the encodings that editors write, replaces
+//! files atomically, and escapes text for terminals and shells.
 
 mod lock;
 mod read;
@@ -16,8 +16,8 @@ pub use utf16::Utf16;
 pub(crate) use write::remove_leftovers;
 pub use write::{Output, check_writable, write_by, write_new, write_soon, write_whole};
 
-/// Returns whether a terminal would interpret the character instead of displaying it. This covers control characters other than
-/// newline and tab, as well as bidirectional formatting marks.
+/// Returns whether a terminal would interpret the character instead of displaying it. This covers
+/// control characters other than newline and tab, as well as bidirectional formatting marks.
 pub fn acts(c: char) -> bool {
     c.is_control() && !matches!(c, '\n' | '\t')
         || matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
@@ -43,7 +43,8 @@ pub fn printable(text: &str) -> Cow<'_, str> {
 /// Quotes a word for a POSIX shell if necessary.
 pub fn shell_quote(word: &str) -> Cow<'_, str> {
     // Shell arguments cannot contain NUL.
-    shlex::try_quote(word).unwrap_or_else(|_| Cow::Owned(shell_quote(&word.replace('\0', "")).into_owned()))
+    shlex::try_quote(word)
+        .unwrap_or_else(|_| Cow::Owned(shell_quote(&word.replace('\0', "")).into_owned()))
 }
 
 #[cfg(test)]
@@ -59,8 +60,11 @@ mod tests {
 
     #[test]
     fn a_shell_reads_quoted_words_back() {
-        for word in ["plain.toml", "my file.toml", "$(id)", "it's", "a\"b", "", "~", "-x;y", "多 字"] {
-            let split = shlex::split(&format!("slotscope run {}", shell_quote(word))).expect("whole");
+        for word in
+            ["plain.toml", "my file.toml", "$(id)", "it's", "a\"b", "", "~", "-x;y", "多 字"]
+        {
+            let split =
+                shlex::split(&format!("slotscope run {}", shell_quote(word))).expect("whole");
             assert_eq!(split, ["slotscope", "run", word]);
         }
         assert_eq!(shell_quote("plain.toml"), "plain.toml");

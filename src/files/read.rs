@@ -33,7 +33,8 @@ pub fn read_text(path: &Path, limit: u64) -> Result<Text, String> {
     decode(bytes)
 }
 
-/// Decodes UTF-8, UTF-16 with or without a byte order mark, and GB 18030 (which includes GBK and GB 2312).
+/// Decodes UTF-8, UTF-16 with or without a byte order mark, and GB 18030 (which includes GBK and GB
+/// 2312).
 ///
 /// # Errors
 /// If the bytes are not text. The message says why.
@@ -44,14 +45,16 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
     if let Some(encoding) = half_empty(&bytes) {
         return strictly(encoding, &bytes);
     }
-    let binary = |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x1b) || b == 0x7f;
+    let binary =
+        |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0c | 0x1b) || b == 0x7f;
     if let Some(at) = bytes.iter().position(binary) {
         return Err(format!("not a text file: byte {at} is 0x{:02x}", bytes[at]));
     }
     match String::from_utf8(bytes) {
-        Ok(text) => {
-            Ok(Text { text: text.strip_prefix('\u{feff}').map(String::from).unwrap_or(text), encoding: None })
-        }
+        Ok(text) => Ok(Text {
+            text: text.strip_prefix('\u{feff}').map(String::from).unwrap_or(text),
+            encoding: None,
+        }),
         Err(e) => {
             let at = e.utf8_error().valid_up_to();
             strictly(GB18030, e.as_bytes())
@@ -60,8 +63,8 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
     }
 }
 
-/// Detects UTF-16 without a byte order mark. Most of the first 32 code units must contain a zero byte, consistently in the same
-/// position.
+/// Detects UTF-16 without a byte order mark. Most of the first 32 code units must contain a zero
+/// byte, consistently in the same position.
 fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
     let begin = &bytes[..bytes.len().min(64) & !1];
     let zeros = |first: usize| begin.iter().skip(first).step_by(2).filter(|&&b| b == 0).count();
@@ -77,10 +80,16 @@ fn half_empty(bytes: &[u8]) -> Option<&'static Encoding> {
 fn strictly(encoding: &'static Encoding, bytes: &[u8]) -> Result<Text, String> {
     let name = encoding.name();
     let text = encoding.decode_without_bom_handling_and_without_replacement(bytes);
-    let text =
-        text.ok_or_else(|| format!("not a text file: it starts like {name}, but the rest is not valid"))?;
-    if let Some(c) = text.chars().find(|&c| c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b')) {
-        return Err(format!("not a text file: as {name} it has the character U+{:04X}", u32::from(c)));
+    let text = text.ok_or_else(|| {
+        format!("not a text file: it starts like {name}, but the rest is not valid")
+    })?;
+    if let Some(c) =
+        text.chars().find(|&c| c < ' ' && !matches!(c, '\t' | '\n' | '\r' | '\x0c' | '\x1b'))
+    {
+        return Err(format!(
+            "not a text file: as {name} it has the character U+{:04X}",
+            u32::from(c)
+        ));
     }
     Ok(Text { text: text.into_owned(), encoding: Some(name) })
 }

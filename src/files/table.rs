@@ -1,8 +1,8 @@
-//! Reads CSV-like tables from spreadsheets and other tools. [`Shape::of`] detects the separator and the header, then [`Rows`]
-//! returns one row at a time.
+//! Reads CSV-like tables from spreadsheets and other tools. [`Shape::of`] detects the separator and
+//! the header, then [`Rows`] returns one row at a time.
 //!
-//! Cells are bytes, and the caller decodes them. Unlike common CSV readers, this one reports an unclosed quote with its line
-//! instead of silently swallowing the lines up to the next quote.
+//! Cells are bytes, and the caller decodes them. Unlike common CSV readers, this one reports an
+//! unclosed quote with its line instead of silently swallowing the lines up to the next quote.
 
 use std::io::{self, BufRead};
 
@@ -57,7 +57,10 @@ pub struct Row<'a> {
 impl<'a> Row<'a> {
     /// Returns the number of cells, excluding trailing empty ones.
     pub fn len(&self) -> usize {
-        (0..self.ends.len()).rev().find(|&i| self.get(i).is_some_and(|c| !c.is_empty())).map_or(0, |i| i + 1)
+        (0..self.ends.len())
+            .rev()
+            .find(|&i| self.get(i).is_some_and(|c| !c.is_empty()))
+            .map_or(0, |i| i + 1)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -88,13 +91,22 @@ impl<'a> Row<'a> {
 impl<R: BufRead> Rows<R> {
     /// Creates a reader. If `padded` is set, the space after each separator is skipped.
     pub fn new(input: R, separator: u8, padded: bool) -> Rows<R> {
-        Rows { input, separator, padded, line: 1, bytes: Vec::new(), ends: Vec::new(), quoted: false }
+        Rows {
+            input,
+            separator,
+            padded,
+            line: 1,
+            bytes: Vec::new(),
+            ends: Vec::new(),
+            quoted: false,
+        }
     }
 
     /// Returns the next row, or `None` at the end.
     ///
     /// # Errors
-    /// Fails if the input cannot be read, if a row exceeds [`MAX_ROW_BYTES`] or [`MAX_CELLS`], or if its quoting is malformed.
+    /// Fails if the input cannot be read, if a row exceeds [`MAX_ROW_BYTES`] or [`MAX_CELLS`], or
+    /// if its quoting is malformed.
     #[expect(clippy::should_implement_trait)] // a row borrows the reader
     pub fn next(&mut self) -> Result<Option<Row<'_>>, TableError> {
         let line = loop {
@@ -102,7 +114,8 @@ impl<R: BufRead> Rows<R> {
             if !self.read_row(line)? {
                 return Ok(None);
             }
-            // A line containing only `""` counts as one empty cell, whereas an empty line or `;;;` is skipped.
+            // A line containing only `""` counts as one empty cell, whereas an empty line or `;;;`
+            // is skipped.
             let written = self.quoted && self.ends.len() == 1;
             let blank = |b: &u8| *b == self.separator || b.is_ascii_whitespace();
             if written || !self.bytes.iter().all(blank) {
@@ -178,7 +191,8 @@ impl<R: BufRead> Rows<R> {
             self.check_length(opened, "is the quote that opens here ever closed?")?;
             let buffer = self.input.fill_buf()?;
             if buffer.is_empty() {
-                let what = "the quote that opens here is never closed; a quote in a cell is written twice, in quotes";
+                let what = "the quote that opens here is never closed; a quote in a cell is \
+                            written twice, in quotes";
                 return Err(wrong(opened, what.into()));
             }
             let end = memchr(b'"', buffer);
@@ -201,7 +215,8 @@ impl<R: BufRead> Rows<R> {
         let after = &self.bytes[closed..];
         if !after.trim_ascii().is_empty() {
             let after = after[..after.len().min(20)].escape_ascii();
-            let what = format!("`{after}` follows a closing quote; a quote in a cell is written twice");
+            let what =
+                format!("`{after}` follows a closing quote; a quote in a cell is written twice");
             return Err(wrong(line, what));
         }
         self.bytes.truncate(closed);
@@ -247,24 +262,28 @@ const SEPARATORS: [u8; 3] = [b',', b';', b'\t'];
 impl Shape {
     /// Detects the layout from the first [`SAMPLE_BYTES`] of a table.
     ///
-    /// A row counts as the header if, with any separator, it contains a name from `wanted[0]` and one other wanted name. On the
-    /// first line or below a title, a name from `wanted[0]` is enough. Case and text in brackets are ignored.
+    /// A row counts as the header if, with any separator, it contains a name from `wanted[0]` and
+    /// one other wanted name. On the first line or below a title, a name from `wanted[0]` is
+    /// enough. Case and text in brackets are ignored.
     ///
-    /// Without a header, uses the first separator for which all sampled rows pass `fits`, falling back to a comma. If the first
-    /// line is `sep=;` or similar, only that separator is tried.
+    /// Without a header, uses the first separator for which all sampled rows pass `fits`, falling
+    /// back to a comma. If the first line is `sep=;` or similar, only that separator is tried.
     pub fn of(start: &[u8], wanted: &[&[&str]], fits: impl Fn(&Row<'_>) -> bool) -> Shape {
         let start = &start[..start.len().min(SAMPLE_BYTES)];
         let told = separator_line(start);
         let separators: Vec<u8> = told.map_or(SEPARATORS.to_vec(), |s| vec![s]);
         let headers = separators.iter().filter_map(|&separator| header(start, separator, wanted));
         let named = |shape: &Shape| shape.header.iter().flat_map(|h| &h.columns).flatten().count();
-        // Choose the header with the most wanted names. If several have the same number, the first one wins.
+        // Choose the header with the most wanted names. If several have the same number, the first
+        // one wins.
         if let Some(found) = headers.min_by_key(|shape| std::cmp::Reverse(named(shape))) {
             return found;
         }
         let above = u64::from(told.is_some());
-        let plain = |separator| Shape { separator, padded: false, above, fits: false, header: None };
-        let fitting = separators.iter().copied().map(plain).find(|shape| shape.all_fit(start, &fits));
+        let plain =
+            |separator| Shape { separator, padded: false, above, fits: false, header: None };
+        let fitting =
+            separators.iter().copied().map(plain).find(|shape| shape.all_fit(start, &fits));
         fitting.map_or(plain(separators[0]), |shape| Shape { fits: true, ..shape })
     }
 
@@ -280,7 +299,11 @@ impl Shape {
 
     fn all_fit(&self, start: &[u8], fits: impl Fn(&Row<'_>) -> bool) -> bool {
         // The last line of a full sample may be incomplete.
-        let whole = if start.len() < SAMPLE_BYTES { start.len() } else { memrchr(b'\n', start).unwrap_or(0) };
+        let whole = if start.len() < SAMPLE_BYTES {
+            start.len()
+        } else {
+            memrchr(b'\n', start).unwrap_or(0)
+        };
         let Ok(mut rows) = self.rows(&start[..whole]) else { return false };
         let mut any = false;
         loop {
@@ -298,16 +321,18 @@ fn separator_line(start: &[u8]) -> Option<u8> {
     let line = start.split(|b| matches!(b, b'\r' | b'\n')).next()?;
     let line = line.strip_prefix(b"\"").and_then(|l| l.strip_suffix(b"\"")).unwrap_or(line);
     match line {
-        [s, e, p, b'=', separator] if [s, e, p].map(u8::to_ascii_lowercase) == *b"sep" => Some(*separator),
+        [s, e, p, b'=', separator] if [s, e, p].map(u8::to_ascii_lowercase) == *b"sep" => {
+            Some(*separator)
+        }
         _ => None,
     }
 }
 
 fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
     let mut rows = Rows::new(start, separator, false);
-    // A row with only one of the wanted names counts as the header only if it is the first row, or if all rows above it are
-    // titles. Such a row looks the same with every separator, so accept it only with the first separator, or with the one
-    // that a `sep=` line declares.
+    // A row with only one of the wanted names counts as the header only if it is the first row, or
+    // if all rows above it are titles. Such a row looks the same with every separator, so accept it
+    // only with the first separator, or with the one that a `sep=` line declares.
     let mut titled = separator == SEPARATORS[0] || separator_line(start) == Some(separator);
     for _ in 0..ROWS_ABOVE {
         let row = rows.next().ok()??;
@@ -319,18 +344,22 @@ fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
             let header = Some(Header { columns, width: row.width() });
             return Some(Shape { separator, padded, above: rows.line - 1, fits: false, header });
         }
-        titled &= names.first().is_some_and(|n| n.starts_with("sep=") || row.len() == 1 && n.contains(' '));
+        titled &= names
+            .first()
+            .is_some_and(|n| n.starts_with("sep=") || row.len() == 1 && n.contains(' '));
     }
     None
 }
 
-/// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals `size_in_bytes`.
+/// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals
+/// `size_in_bytes`.
 fn plain_name(cell: &[u8]) -> String {
     let text = String::from_utf8_lossy(cell).to_lowercase().replace(['_', '-'], " ");
     text.split(['(', '[', '\u{ff08}']).next().unwrap_or("").trim().to_string()
 }
 
-/// Parses a whole number in the formats that people and spreadsheets use: `1234`, `1 234`, `1.234.567`, `1234,00`.
+/// Parses a whole number in the formats that people and spreadsheets use: `1234`, `1 234`,
+/// `1.234.567`, `1234,00`.
 ///
 /// # Errors
 /// If the cell is not a whole number, or is ambiguous, like `1.234`.
@@ -342,8 +371,11 @@ pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
     }
     let no_number = || {
         let rounded = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(['E', 'e']);
-        let help =
-            if rounded { ": a spreadsheet has rounded it, give its column a plain format" } else { "" };
+        let help = if rounded {
+            ": a spreadsheet has rounded it, give its column a plain format"
+        } else {
+            ""
+        };
         format!("'{}' should be a whole number{help}", text.escape_debug())
     };
     let zeros = |part: &str| matches!(part, "0" | "00");
@@ -362,7 +394,8 @@ pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
     if matches!(mark, '.' | ',') && fraction.is_none() && whole.matches(mark).count() == 1 {
         let digits = whole.replace(mark, "");
         return Err(format!(
-            "'{whole}' is {digits} to some and {first} and a fraction to others: write it without the mark"
+            "'{whole}' is {digits} to some and {first} and a fraction to others: write it without \
+             the mark"
         ));
     }
     whole.replace(mark, "").parse().map_err(|_| no_number())
@@ -415,27 +448,44 @@ mod tests {
     #[test]
     fn reports_the_line_of_wrong_quotes_and_endless_rows() {
         let says = |text: &[u8]| read(text).unwrap_err();
-        assert!(says(b"a,1\nb,\"2\nc,3\n").starts_with("line 2: the quote that opens here is never closed"));
+        assert!(
+            says(b"a,1\nb,\"2\nc,3\n")
+                .starts_with("line 2: the quote that opens here is never closed")
+        );
         assert!(says(b"a,1\n\"b,2\nc,\"3\n").starts_with("line 3: `3` follows a closing quote"));
         assert!(
-            says(&vec![b'x'; MAX_ROW_BYTES + SAMPLE_BYTES]).starts_with("line 1: a row of more than 16 MiB")
+            says(&vec![b'x'; MAX_ROW_BYTES + SAMPLE_BYTES])
+                .starts_with("line 1: a row of more than 16 MiB")
         );
         assert!(says(&vec![b','; MAX_CELLS + 1]).starts_with("line 1: more than 16384 cells"));
     }
 
     #[test]
     fn parses_numbers_in_common_formats() {
-        for text in
-            ["1234", " 1234 ", "1 234", "1\u{a0}234", "1'234", "1234,0", "1234.00", "1.234,00", "1,234.0"]
-        {
+        for text in [
+            "1234",
+            " 1234 ",
+            "1 234",
+            "1\u{a0}234",
+            "1'234",
+            "1234,0",
+            "1234.00",
+            "1.234,00",
+            "1,234.0",
+        ] {
             assert_eq!(whole_number(text.as_bytes()), Ok(1234), "{text}");
         }
         assert_eq!(whole_number(b"1.234.567"), Ok(1_234_567));
-        for text in ["", "many", "12,5", "1,23", "-1", "1 23", "1.234,567", "99999999999999999999"] {
+        for text in ["", "many", "12,5", "1,23", "-1", "1 23", "1.234,567", "99999999999999999999"]
+        {
             assert!(whole_number(text.as_bytes()).is_err(), "{text}");
         }
         assert!(whole_number(b"1,23457E+12").unwrap_err().contains("has rounded it"));
-        assert!(whole_number(b"1,234").unwrap_err().contains("1234 to some and 1 and a fraction to others"));
+        assert!(
+            whole_number(b"1,234")
+                .unwrap_err()
+                .contains("1234 to some and 1 and a fraction to others")
+        );
     }
 
     proptest! {

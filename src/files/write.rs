@@ -1,5 +1,5 @@
-//! Replaces files atomically. Even if the disk fills up, the process is killed or another program interferes, a file has either
-//! its old contents or its new ones.
+//! Replaces files atomically. Even if the disk fills up, the process is killed or another program
+//! interferes, a file has either its old contents or its new ones.
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
-/// An output file that replaces the old file when it is [finished](Output::finish). If it is dropped before that, the old file
-/// is left untouched.
+/// An output file that replaces the old file when it is [finished](Output::finish). If it is
+/// dropped before that, the old file is left untouched.
 #[derive(Debug)]
 pub struct Output {
     /// The path as the caller gave it, for messages.
@@ -42,7 +42,8 @@ impl Output {
                 To::Stream(BufWriter::new(File::options().write(true).open(&place).map_err(fail)?))
             }
             _ => {
-                // Replacing a file only needs write permission for its folder, so also check the file itself.
+                // Replacing a file only needs write permission for its folder, so also check the
+                // file itself.
                 if old.is_some() {
                     File::options().append(true).open(&place).map_err(fail)?;
                 }
@@ -116,7 +117,10 @@ pub fn write_soon(path: &Path, bytes: &[u8]) -> Result<(), String> {
 ///
 /// # Errors
 /// Same as [`write_whole`].
-pub fn write_by(path: &Path, write: impl FnOnce(&mut Output) -> io::Result<()>) -> Result<(), String> {
+pub fn write_by(
+    path: &Path,
+    write: impl FnOnce(&mut Output) -> io::Result<()>,
+) -> Result<(), String> {
     let mut out = Output::create(path)?;
     write(&mut out).map_err(|e| sentence(path, &e))?;
     out.finish()
@@ -145,15 +149,16 @@ pub fn write_new(path: &Path, bytes: &[u8]) -> Result<bool, String> {
 /// # Errors
 /// Returns a message with the path and the cause.
 pub fn check_writable(path: &Path) -> Result<(), String> {
-    // Don't open a pipe: that would block until it has a reader, and closing it would send the reader EOF.
+    // Don't open a pipe: that would block until it has a reader, and closing it would send the
+    // reader EOF.
     if fs::metadata(path).is_ok_and(|m| !m.is_file() && !m.is_dir()) {
         return Ok(());
     }
     Output::create(path).map(drop)
 }
 
-/// Removes temporary files left behind by processes that were killed while writing this file. The caller must ensure that no
-/// other process is writing it.
+/// Removes temporary files left behind by processes that were killed while writing this file. The
+/// caller must ensure that no other process is writing it.
 pub(crate) fn remove_leftovers(path: &Path) {
     let start = start_of_part(path);
     for entry in fs::read_dir(folder(path)).into_iter().flatten().flatten() {
@@ -196,8 +201,12 @@ fn beside(dir: &Path, place: &Path, old: Option<&fs::Metadata>) -> io::Result<Na
 }
 
 fn sentence(path: &Path, e: &io::Error) -> String {
-    // The error's own message contains the path of the temporary file, which means nothing to the user.
-    let cause = e.get_ref().and_then(|inner| inner.source()).map_or_else(|| e.to_string(), |e| e.to_string());
+    // The error's own message contains the path of the temporary file, which means nothing to the
+    // user.
+    let cause = e
+        .get_ref()
+        .and_then(|inner| inner.source())
+        .map_or_else(|| e.to_string(), |e| e.to_string());
     format!("{}: cannot be written: {cause}", path.display())
 }
 
@@ -206,7 +215,8 @@ mod tests {
     use super::*;
 
     fn names(dir: &Path) -> Vec<String> {
-        let entries = fs::read_dir(dir).expect("a folder").map(|e| e.expect("an entry").file_name());
+        let entries =
+            fs::read_dir(dir).expect("a folder").map(|e| e.expect("an entry").file_name());
         let mut names: Vec<String> = entries.map(|n| n.to_string_lossy().into_owned()).collect();
         names.sort();
         names

@@ -1,9 +1,11 @@
-//! Helps choose the failover timeout: cluster-node-timeout in a cluster, or down-after-milliseconds with Sentinel. A shorter
-//! timeout shortens outages, but is more likely to trigger a failover when a master has merely paused.
+//! Helps choose the failover timeout: cluster-node-timeout in a cluster, or down-after-milliseconds
+//! with Sentinel. A shorter timeout shortens outages, but is more likely to trigger a failover when
+//! a master has merely paused.
 //!
-//! For each timeout, the scenario is run with many seeds to measure the outage. The deployment is then run without the
-//! scenario's steps, and one master is paused for a random time drawn from [`Pauses`], to measure how often that causes a
-//! failover. Pauses shorter than half the timeout never cause one, so they count towards the rate but are not simulated.
+//! For each timeout, the scenario is run with many seeds to measure the outage. The deployment is
+//! then run without the scenario's steps, and one master is paused for a random time drawn from
+//! [`Pauses`], to measure how often that causes a failover. Pauses shorter than half the timeout
+//! never cause one, so they count towards the rate but are not simulated.
 //!
 //! Start with [`Pauses`], then [`budget`].
 
@@ -35,18 +37,21 @@ pub struct Pauses {
 impl std::str::FromStr for Pauses {
     type Err = String;
 
-    /// Parses `100 p50=50ms p90=500ms p99=3s max=20s`: the number of pauses per master per week, then the quantiles of their
-    /// duration.
+    /// Parses `100 p50=50ms p90=500ms p99=3s max=20s`: the number of pauses per master per week,
+    /// then the quantiles of their duration.
     fn from_str(text: &str) -> Result<Pauses, String> {
-        let help = "write, for example, \"100 p50=50ms p90=500ms p99=3s max=20s\" for 100 pauses per master and \
-                    week, with these quantiles of their length";
+        let help = "write, for example, \"100 p50=50ms p90=500ms p99=3s max=20s\" for 100 pauses \
+                    per master and week, with these quantiles of their length";
         let mut words = text.split_whitespace();
         let wrong = |text: &str, why: &str| format!("`{text}` {why}; {help}");
-        let per_week = words.next().and_then(|w| w.parse::<f64>().ok()).filter(|n| *n > 0.0 && n.is_finite());
-        let per_week = per_week.ok_or_else(|| wrong(text, "does not start with the number of pauses"))?;
+        let per_week =
+            words.next().and_then(|w| w.parse::<f64>().ok()).filter(|n| *n > 0.0 && n.is_finite());
+        let per_week =
+            per_week.ok_or_else(|| wrong(text, "does not start with the number of pauses"))?;
         let mut q = [None; 5];
         for word in words {
-            let (name, value) = word.split_once('=').ok_or_else(|| wrong(word, "is not a quantile"))?;
+            let (name, value) =
+                word.split_once('=').ok_or_else(|| wrong(word, "is not a quantile"))?;
             let k = ["min", "p50", "p90", "p99", "max"].iter().position(|n| *n == name);
             let k = k.ok_or_else(|| wrong(name, "is not a known quantile"))?;
             q[k] = Some(Dur::parse(value)?);
@@ -84,9 +89,11 @@ impl Pauses {
 pub struct Cost {
     /// The timeout in ms.
     pub timeout: u64,
-    /// The name of each phase of the first failover, and its sorted durations across all runs, in ms.
+    /// The name of each phase of the first failover, and its sorted durations across all runs, in
+    /// ms.
     pub phases: Vec<(String, Vec<f64>)>,
-    /// Sorted outage durations in ms, from the fault until the new master serves the slots or a sentinel announces it.
+    /// Sorted outage durations in ms, from the fault until the new master serves the slots or a
+    /// sentinel announces it.
     pub outage: Vec<f64>,
     /// Number of runs in which no new master took over.
     pub unserved: usize,
@@ -122,9 +129,11 @@ impl Detector {
     /// Returns which processes detect a failed master in this scenario.
     ///
     /// # Errors
-    /// If the scenario is invalid, or has neither a cluster that exists from the start nor sentinels.
+    /// If the scenario is invalid, or has neither a cluster that exists from the start nor
+    /// sentinels.
     pub fn of(source: &Source) -> Result<Detector, String> {
-        let s = scenario::parse(&source.name, &source.text, &source.dir).map_err(|d| d.to_string())?;
+        let s =
+            scenario::parse(&source.name, &source.text, &source.dir).map_err(|d| d.to_string())?;
         let needed = "a cluster that exists from the start, or a master with sentinels";
         match masters(&s.plan).len() {
             0 => Err(format!("{}: this needs {needed}", source.shown)),
@@ -142,8 +151,9 @@ impl Detector {
     }
 }
 
-/// Measures the cost of each of the `timeouts` (in ms). `tick` is called after each run and can return false to stop. In that
-/// case, the current timeout has fewer runs and later timeouts are omitted.
+/// Measures the cost of each of the `timeouts` (in ms). `tick` is called after each run and can
+/// return false to stop. In that case, the current timeout has fewer runs and later timeouts are
+/// omitted.
 ///
 /// # Errors
 /// If a timeout is invalid, or if [`Detector::of`] fails.
@@ -174,7 +184,10 @@ fn masters(plan: &Plan) -> Vec<&str> {
         Formation::RedisCli { replicas } => data().count() / (*replicas as usize + 1),
         Formation::NodesConf { masters } => *masters as usize,
         Formation::Sentinel => {
-            return data().filter(|n| n.conf.replicaof.is_none()).map(|n| n.name.as_str()).collect();
+            return data()
+                .filter(|n| n.conf.replicaof.is_none())
+                .map(|n| n.name.as_str())
+                .collect();
         }
         _ => 0,
     };
@@ -213,8 +226,8 @@ fn cost(
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Cost> {
-    // A longer timeout needs a longer run, with time for detection, an election, and a second election if the first one
-    // fails.
+    // A longer timeout needs a longer run, with time for detection, an election, and a second
+    // election if the first one fails.
     let mut s = s.clone();
     s.script.end += Dur::ms(8 * timeout) + Dur::secs(10);
     s.script.expectations.clear();
@@ -232,7 +245,8 @@ fn cost(
     let outage: Vec<f64> = all.iter().filter_map(|((_, outage), _)| *outage).collect();
     let mut phases: Vec<(String, Vec<f64>)> = Vec::new();
     for name in PHASES {
-        let of = |((phases, _), _): &(Lengths, _)| phases.iter().find(|p| p.0 == *name).map(|p| p.1);
+        let of =
+            |((phases, _), _): &(Lengths, _)| phases.iter().find(|p| p.0 == *name).map(|p| p.1);
         let lengths: Vec<f64> = all.iter().filter_map(of).collect();
         if !lengths.is_empty() {
             phases.push((name.to_string(), sorted(&lengths)));
@@ -270,8 +284,8 @@ const PHASES: &[&str] = &[
     "propagation",
 ];
 
-/// Pauses a random master and returns whether that caused a failover. `beyond` is the share of pauses that are long enough
-/// to be simulated, multiplied by 2^32. See [`Pauses::beyond`].
+/// Pauses a random master and returns whether that caused a failover. `beyond` is the share of
+/// pauses that are long enough to be simulated, multiplied by 2^32. See [`Pauses::beyond`].
 fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) -> bool {
     let mut rng = Rng::named(seed, "pause");
     let u = ((1u64 << 32) - beyond + rng.below64(beyond)).min(u64::from(u32::MAX)) as u32;
@@ -293,7 +307,8 @@ fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) ->
     })
 }
 
-/// Returns the timeout with the lowest p99 outage among those that cause at most `limit` unnecessary failovers per week.
+/// Returns the timeout with the lowest p99 outage among those that cause at most `limit`
+/// unnecessary failovers per week.
 pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
     let fits = costs.iter().filter(|p| p.false_per_week <= limit && !p.outage.is_empty());
     let outage = |p: &Cost| p.outage_at(0.99).unwrap_or(f64::MAX);
@@ -311,7 +326,9 @@ mod tests {
         assert!((share(Dur::secs(1)) - 0.1).abs() < 0.001, "{}", share(Dur::secs(1)));
         assert!((share(Dur::secs(15)) - 0.005).abs() < 0.001);
         assert_eq!((share(Dur::ZERO), share(Dur::secs(21))), (1.0, 0.0));
-        for bad in ["", "x p50=1s", "5", "5 p50", "5 p95=1s", "5 p50=2s p90=1s", "-1 p50=1s", "5 p50=1"] {
+        for bad in
+            ["", "x p50=1s", "5", "5 p50", "5 p95=1s", "5 p50=2s p90=1s", "-1 p50=1s", "5 p50=1"]
+        {
             assert!(bad.parse::<Pauses>().is_err(), "{bad}");
         }
     }
@@ -322,10 +339,10 @@ mod tests {
 
     #[test]
     fn a_longer_timeout_means_longer_outages_and_fewer_failovers() {
-        let cluster = "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
-                       [[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n";
-        let sentinels = "title = \"t\"\nend = \"10s\"\n[replication]\nreplicas = 2\n[sentinel]\nsentinels = 3\n\
-                         [[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n";
+        let cluster = "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = \
+                       \"nodes.conf\"\n[[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n";
+        let sentinels = "title = \"t\"\nend = \"10s\"\n[replication]\nreplicas = \
+                         2\n[sentinel]\nsentinels = 3\n[[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n";
         for (text, detector) in [(cluster, Detector::Cluster), (sentinels, Detector::Sentinels)] {
             let pauses: Pauses = "10 p50=1s p90=3s p99=4s max=5s".parse().unwrap();
             let source = source(text);
@@ -333,7 +350,10 @@ mod tests {
             let trials = Trials { count: 6, first_seed: 1 };
             let costs = budget(&source, &[1000, 6000], pauses, trials, &|| true).unwrap();
             let [short, long] = &costs[..] else { panic!("{costs:?}") };
-            assert!(short.outage.len() == 6 && short.outage_at(0.5) < long.outage_at(0.5), "{costs:?}");
+            assert!(
+                short.outage.len() == 6 && short.outage_at(0.5) < long.outage_at(0.5),
+                "{costs:?}"
+            );
             assert!(long.outage_at(0.0) > Some(5000.0), "{costs:?}");
             assert!(short.false_per_week > 0.0 && long.false_per_week == 0.0, "{costs:?}");
             assert_eq!(recommended(&costs, 0.0).map(|p| p.timeout), Some(6000));
@@ -344,8 +364,9 @@ mod tests {
 
     #[test]
     fn rejects_a_deployment_without_failure_detection() {
-        let alone =
-            source("title = \"t\"\n[replication]\nreplicas = 1\n[[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n");
+        let alone = source(
+            "title = \"t\"\n[replication]\nreplicas = 1\n[[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n",
+        );
         assert!(Detector::of(&alone).unwrap_err().contains("a master with sentinels"));
     }
 }

@@ -1,8 +1,9 @@
-//! An experiment runs a scenario with one or more combinations of settings. All combinations use the same seeds, so any
-//! difference is due to the settings.
+//! An experiment runs a scenario with one or more combinations of settings. All combinations use
+//! the same seeds, so any difference is due to the settings.
 //!
-//! [`Grid`] lists the combinations, [`Experiment`] runs them, and [`Shard`] divides the trials between several machines. A
-//! trial gives the same result on any machine and with any number of threads.
+//! [`Grid`] lists the combinations, [`Experiment`] runs them, and [`Shard`] divides the trials
+//! between several machines. A trial gives the same result on any machine and with any number of
+//! threads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,7 +11,8 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    formed::Formed, measure::measure, provenance::Provenance, report::rows::TrialRow, samples::Samples,
+    formed::Formed, measure::measure, provenance::Provenance, report::rows::TrialRow,
+    samples::Samples,
 };
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{Named, Scenario, Source, named};
@@ -34,7 +36,10 @@ impl std::str::FromStr for Sweep {
         let s: Setting = text.parse()?;
         let values: Vec<String> = s.value.split(',').map(|v| v.trim().to_string()).collect();
         if values.iter().any(String::is_empty) {
-            return Err(format!("`{text}` has an empty value; write, for example, {}=1000,2000", s.key));
+            return Err(format!(
+                "`{text}` has an empty value; write, for example, {}=1000,2000",
+                s.key
+            ));
         }
         if let Some(twice) = values.iter().enumerate().find(|(i, v)| values[..*i].contains(v)) {
             return Err(format!("`{text}` lists {} twice", twice.1));
@@ -43,7 +48,8 @@ impl std::str::FromStr for Sweep {
     }
 }
 
-/// The scenario and the options that determine the trials of an experiment. [`Provenance`] adds the configuration files.
+/// The scenario and the options that determine the trials of an experiment. [`Provenance`] adds the
+/// configuration files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// Version of the folder format.
@@ -62,8 +68,8 @@ pub struct Identity {
     pub first_seed: u64,
     /// Number of trials per point of the grid.
     pub trials: u64,
-    /// A metric and a relative tolerance, such as `2%`. A point is finished once the 95% confidence interval of the metric's median
-    /// is within this tolerance of the median.
+    /// A metric and a relative tolerance, such as `2%`. A point is finished once the 95% confidence
+    /// interval of the metric's median is within this tolerance of the median.
     pub precision: Option<(String, String)>,
 }
 
@@ -121,8 +127,11 @@ impl Grid {
                 at[k] = rest % s.values.len();
                 rest /= s.values.len();
             }
-            let words: Vec<String> =
-                sweeps.iter().zip(&at).map(|(s, &v)| format!("{}={}", s.key, s.values[v])).collect();
+            let words: Vec<String> = sweeps
+                .iter()
+                .zip(&at)
+                .map(|(s, &v)| format!("{}={}", s.key, s.values[v]))
+                .collect();
             let label = if words.is_empty() { identity.scenario.clone() } else { words.join(" ") };
             Point { label, at }
         };
@@ -154,13 +163,14 @@ impl Grid {
 }
 
 impl Experiment {
-    /// Loads the scenario for each point of the grid, with that point's settings. Relative paths in the scenario are resolved
-    /// against `dir`.
+    /// Loads the scenario for each point of the grid, with that point's settings. Relative paths in
+    /// the scenario are resolved against `dir`.
     ///
     /// # Errors
     /// If the scenario, a setting or the grid is invalid.
     pub fn new(dir: &Path, identity: Identity) -> Result<Experiment, String> {
-        let fixed: Vec<Setting> = identity.settings.iter().map(|s| s.parse()).collect::<Result<_, _>>()?;
+        let fixed: Vec<Setting> =
+            identity.settings.iter().map(|s| s.parse()).collect::<Result<_, _>>()?;
         let mut grid = Grid::new(identity)?;
         let read = |p: usize| {
             let all: Vec<Setting> = fixed.iter().cloned().chain(grid.swept(p)).collect();
@@ -169,7 +179,8 @@ impl Experiment {
         let scenarios = (0..grid.points.len()).map(read).collect::<Result<Vec<_>, _>>()?;
         grid.identity.title = scenarios.first().map_or_else(String::new, |s| s.title.clone());
         let Identity { scenario: name, text, .. } = &grid.identity;
-        let source = Source { name: name.clone(), shown: name.clone(), text: text.clone(), dir: dir.into() };
+        let source =
+            Source { name: name.clone(), shown: name.clone(), text: text.clone(), dir: dir.into() };
         let files = named(&source).map_err(|d| d.to_string())?;
         Ok(Experiment { grid, scenarios, files, formed: Formed::default() })
     }
@@ -183,7 +194,8 @@ impl Experiment {
 
     /// Returns the provenance of this experiment's trials.
     pub fn provenance(&self) -> Provenance {
-        let provenance = Provenance::from(self.grid.identity.clone()).with_files(&self.files).simulated();
+        let provenance =
+            Provenance::from(self.grid.identity.clone()).with_files(&self.files).simulated();
         Provenance { formations: self.formations(), ..provenance }
     }
 
@@ -222,8 +234,8 @@ pub fn samples(rows: &[TrialRow]) -> Samples {
     s
 }
 
-/// The part of an experiment that runs on one machine. Trials are numbered from 0 across all grid points, and a trial belongs
-/// to this shard if `number % of == index`.
+/// The part of an experiment that runs on one machine. Trials are numbered from 0 across all grid
+/// points, and a trial belongs to this shard if `number % of == index`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
     pub index: u64,
@@ -237,13 +249,14 @@ impl Shard {
         number % self.of == self.index
     }
 
-    /// Parses `I/N`, `auto` or `auto/N`. With `auto`, the index comes from the environment of a Slurm array job or a
-    /// Kubernetes indexed job.
+    /// Parses `I/N`, `auto` or `auto/N`. With `auto`, the index comes from the environment of a
+    /// Slurm array job or a Kubernetes indexed job.
     ///
     /// # Errors
     /// If the text is invalid or the environment lacks the index or the number of shards.
     pub fn parse(text: &str, env: impl Fn(&str) -> Option<String>) -> Result<Shard, String> {
-        let (index, of) = text.split_once('/').map_or((text, None), |(index, of)| (index, Some(of)));
+        let (index, of) =
+            text.split_once('/').map_or((text, None), |(index, of)| (index, Some(of)));
         let number = |what: &str, t: &str| {
             t.trim().parse::<u64>().map_err(|_| format!("{what} `{t}` is not a whole number"))
         };
@@ -251,19 +264,29 @@ impl Shard {
         let shard = if index == "auto" {
             Shard::of_environment(of, &env)?
         } else {
-            let of = of.ok_or_else(|| format!("`{text}` is not a shard; write I/N, for example 0/4"))?;
+            let of =
+                of.ok_or_else(|| format!("`{text}` is not a shard; write I/N, for example 0/4"))?;
             Shard { index: number("the shard", index)?, of }
         };
         if shard.of == 0 || shard.index >= shard.of {
-            return Err(format!("there is no shard {} of {}; the first one is 0", shard.index, shard.of));
+            return Err(format!(
+                "there is no shard {} of {}; the first one is 0",
+                shard.index, shard.of
+            ));
         }
         Ok(shard)
     }
 
-    fn of_environment(of: Option<u64>, env: &impl Fn(&str) -> Option<String>) -> Result<Shard, String> {
+    fn of_environment(
+        of: Option<u64>,
+        env: &impl Fn(&str) -> Option<String>,
+    ) -> Result<Shard, String> {
         let number = |name: &str| -> Result<Option<u64>, String> {
             let Some(text) = env(name) else { return Ok(None) };
-            text.trim().parse().map(Some).map_err(|_| format!("{name}=`{text}` is not a whole number"))
+            text.trim()
+                .parse()
+                .map(Some)
+                .map_err(|_| format!("{name}=`{text}` is not a whole number"))
         };
         // Slurm's task ids can start at any number. https://slurm.schedmd.com/job_array.html
         if let Some(id) = number("SLURM_ARRAY_TASK_ID")? {
@@ -277,7 +300,9 @@ impl Shard {
             let of = of.ok_or("the number of shards is unknown; write auto/N")?;
             return Ok(Shard { index, of });
         }
-        Err("neither SLURM_ARRAY_TASK_ID nor JOB_COMPLETION_INDEX is set; write I/N, for example 0/4".into())
+        Err("neither SLURM_ARRAY_TASK_ID nor JOB_COMPLETION_INDEX is set; write I/N, for example \
+             0/4"
+        .into())
     }
 }
 
@@ -286,7 +311,8 @@ mod tests {
     use super::*;
     use crate::lab::provenance::shared_clusters;
 
-    const TEXT: &str = "title = \"idle\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\n";
+    const TEXT: &str =
+        "title = \"idle\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\n";
 
     fn identity(sweeps: &[&str]) -> Identity {
         Identity {
@@ -319,7 +345,9 @@ mod tests {
     fn reports_say_that_trials_share_formed_clusters() {
         let note = |masters| {
             let sweeps = [format!("cluster.masters={masters}")];
-            shared_clusters(Experiment::new(Path::new(""), identity(&[&sweeps[0]])).unwrap().formations())
+            shared_clusters(
+                Experiment::new(Path::new(""), identity(&[&sweeps[0]])).unwrap().formations(),
+            )
         };
         assert_eq!(note("3,199"), None);
         assert!(note("3,200").is_some_and(|note| note.contains("one of 2 formed clusters")));
@@ -327,7 +355,9 @@ mod tests {
 
     #[test]
     fn rejects_invalid_grids() {
-        for (sweeps, says) in [(vec!["loss=0%", "loss=1%"], "twice"), (vec!["loss=never"], "not a loss")] {
+        for (sweeps, says) in
+            [(vec!["loss=0%", "loss=1%"], "twice"), (vec!["loss=never"], "not a loss")]
+        {
             let e = Experiment::new(Path::new(""), identity(&sweeps)).unwrap_err();
             assert!(e.contains(says), "{e}");
         }
@@ -345,8 +375,11 @@ mod tests {
             move |name: &str| pairs.iter().find(|(k, _)| *k == name).map(|(_, v)| v.to_string())
         };
         assert_eq!(Shard::parse("1/4", env(&[])), Ok(Shard { index: 1, of: 4 }));
-        let slurm: &[_] =
-            &[("SLURM_ARRAY_TASK_ID", "3"), ("SLURM_ARRAY_TASK_MIN", "1"), ("SLURM_ARRAY_TASK_COUNT", "4")];
+        let slurm: &[_] = &[
+            ("SLURM_ARRAY_TASK_ID", "3"),
+            ("SLURM_ARRAY_TASK_MIN", "1"),
+            ("SLURM_ARRAY_TASK_COUNT", "4"),
+        ];
         assert_eq!(Shard::parse("auto", env(slurm)), Ok(Shard { index: 2, of: 4 }));
         let job: &[_] = &[("JOB_COMPLETION_INDEX", "3")];
         assert_eq!(Shard::parse("auto/8", env(job)), Ok(Shard { index: 3, of: 8 }));

@@ -1,5 +1,5 @@
-//! Caches formed clusters for trials. Forming a large cluster takes longer than the trial itself, so several trials start
-//! from copies of the same cluster.
+//! Caches formed clusters for trials. Forming a large cluster takes longer than the trial itself,
+//! so several trials start from copies of the same cluster.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -12,13 +12,14 @@ use crate::world::plan::Plan;
 /// A formed cluster, along with the plan and seed used to form it.
 type Cluster = (Arc<Plan>, u64, Arc<OnceLock<Run>>);
 
-/// A cache of the most recently formed clusters, so that several trials can start from the same one.
+/// A cache of the most recently formed clusters, so that several trials can start from the same
+/// one.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Formed(Arc<Mutex<VecDeque<Cluster>>>);
 
 impl Formed {
-    /// Returns the same outcome as [`Scenario::run`]. Trials that start from the same formed cluster use copies of it, so it
-    /// is not formed again for each trial.
+    /// Returns the same outcome as [`Scenario::run`]. Trials that start from the same formed
+    /// cluster use copies of it, so it is not formed again for each trial.
     pub(crate) fn run(&self, s: &Scenario, seed: u64, level: Level) -> Outcome {
         let Some(which) = seed.checked_rem(s.plan.formations) else { return s.run(seed, level) };
         let cluster = self.find(&s.plan, which);
@@ -30,7 +31,9 @@ impl Formed {
 
     fn find(&self, plan: &Arc<Plan>, which: u64) -> Arc<OnceLock<Run>> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((.., cluster)) = all.iter().find(|(p, w, _)| Arc::ptr_eq(p, plan) && *w == which) {
+        if let Some((.., cluster)) =
+            all.iter().find(|(p, w, _)| Arc::ptr_eq(p, plan) && *w == which)
+        {
             return cluster.clone();
         }
         if all.len() as u64 >= plan.formations {
@@ -49,13 +52,15 @@ mod tests {
 
     #[test]
     fn trials_are_the_same_as_single_runs() {
-        let text = "title = \"t\"\nend = \"3s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
-                    formations = 2\nconfig = { cluster-node-timeout = 500 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+        let text = "title = \"t\"\nend = \"3s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
+                    1\nform = \"nodes.conf\"\nformations = 2\nconfig = { cluster-node-timeout = \
+                    500 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
         let s = crate::scenario::parse("t", text, "".as_ref()).expect("a scenario");
         assert!(crate::scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
         let formed = Formed::default();
         let digest = |outcome: Outcome| outcome.world.trace.digest;
-        let all: Vec<_> = (0..6).map(|seed| digest(formed.run(&s, seed, Level::Headline))).collect();
+        let all: Vec<_> =
+            (0..6).map(|seed| digest(formed.run(&s, seed, Level::Headline))).collect();
         for (seed, one) in (0..6).zip(&all) {
             assert_eq!(*one, digest(s.run(seed, Level::Headline)), "seed {seed}");
             let mut played = Timeline::new(s.plan.clone(), seed, Level::Headline);

@@ -1,5 +1,5 @@
-//! A lock that ensures only one process writes to a results file. The kernel releases it when the process exits. A `.pid` file
-//! next to the results identifies the owner.
+//! A lock that ensures only one process writes to a results file. The kernel releases it when the
+//! process exits. A `.pid` file next to the results identifies the owner.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -10,7 +10,8 @@ use crate::files::lock_within;
 /// How long to wait for the lock, since a process that was just killed may still hold it.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// A lock on a results file. The lock is held until that file is closed. Dropping this value only removes the `.pid` file.
+/// A lock on a results file. The lock is held until that file is closed. Dropping this value only
+/// removes the `.pid` file.
 #[derive(Debug)]
 pub(super) struct Lock {
     /// The `.pid` file.
@@ -49,7 +50,8 @@ fn refusal(path: &Path, note: &Path) -> String {
     format!("{}: {who} is writing it. Use --resume once it has ended", path.display())
 }
 
-/// Returns this machine's host name. The `.pid` file includes it, because the folder may be on a network share.
+/// Returns this machine's host name. The `.pid` file includes it, because the folder may be on a
+/// network share.
 fn host() -> String {
     let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     name.trim().to_string()

@@ -1,21 +1,22 @@
 //! The metrics of one run of a scenario.
 //!
-//! | metric | meaning |
-//! | --- | --- |
-//! | `pfail_first` ... `state_ok_last` | times of the first failover, in ms since the fault, named as in the recordings |
-//! | `announced_delay` | election delay that the winner announced, ms |
-//! | `phase: NAME` | length of a phase of the first failover, ms |
-//! | `#2 won`, ... | the same times for the second and later failovers |
-//! | `new_master` | with sentinels: when the leader announces the new master of the first failover, ms since the fault |
-//! | `n_failovers` | failovers that ended with a new master |
-//! | `n_elections_without_winner` | failovers that failed |
-//! | `mechanism: NAME` | 1 if this mechanism played a part in a failover |
-//! | `n_writes_sent`, `_acked`, `_kept`, `_lost`, `_refused`, `_unknown` | number of writes by outcome |
-//! | `n_writes_lost: CAUSE` | writes lost for this reason |
-//! | `n_stale_reads` | reads that missed a write acknowledged before them |
-//! | `bytes_bus_per_s`, `bus_messages_per_s` | bus traffic of all nodes, per simulated second |
-//! | `n_events` | simulated events |
-//! | `held: TEXT` | 1 if the expectation was met, otherwise 0 |
+//! - `pfail_first` ... `state_ok_last`: times of the first failover, in ms since the fault, named
+//!   as in the recordings
+//! - `announced_delay`: election delay that the winner announced, ms
+//! - `phase: NAME`: length of a phase of the first failover, ms
+//! - `#2 won`, ...: the same times for the second and later failovers
+//! - `new_master`: with sentinels: when the leader announces the new master of the first failover,
+//!   ms since the fault
+//! - `n_failovers`: failovers that ended with a new master
+//! - `n_elections_without_winner`: failovers that failed
+//! - `mechanism: NAME`: 1 if this mechanism played a part in a failover
+//! - `n_writes_sent`, `_acked`, `_kept`, `_lost`, `_refused`, `_unknown`: number of writes by
+//!   outcome
+//! - `n_writes_lost: CAUSE`: writes lost for this reason
+//! - `n_stale_reads`: reads that missed a write acknowledged before them
+//! - `bytes_bus_per_s`, `bus_messages_per_s`: bus traffic of all nodes, per simulated second
+//! - `n_events`: simulated events
+//! - `held: TEXT`: 1 if the expectation was met, otherwise 0
 
 use std::collections::BTreeMap;
 
@@ -41,7 +42,8 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     let mut tried = failovers.len();
     if w.plan.has_sentinels() {
         let attempts = attempts(&w.trace, &w.names, &w.plan);
-        let done: Vec<_> = attempts.iter().filter(|a| matches!(a.outcome, Outcome::Promoted(_))).collect();
+        let done: Vec<_> =
+            attempts.iter().filter(|a| matches!(a.outcome, Outcome::Promoted(_))).collect();
         if let Some(a) = done.first() {
             m.insert("new_master".into(), a.outage().map(|d| d.0 as f64 / 1000.0));
             phases(&mut m, &a.phases);
@@ -81,7 +83,8 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
     m
 }
 
-/// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase durations.
+/// Adds the timings of failover `i`, counting from 0. For the first failover, also adds the phase
+/// durations.
 pub fn moments(m: &mut Metrics, f: &Failover, i: usize) {
     let prefix = if i == 0 { String::new() } else { format!("#{} ", i + 1) };
     for (name, t) in f.times.moments() {

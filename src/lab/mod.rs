@@ -1,29 +1,34 @@
-//! L5: experiments, their statistics and their reports. An experiment runs a scenario many times, with different seeds
-//! and settings.
+//! L5: experiments, their statistics and their reports. An experiment runs a scenario many times,
+//! with different seeds and settings.
 //!
-//! Floats are allowed here, because no result flows back into a run. Randomness (the bootstrap) still comes from
-//! [`crate::base::Rng`], so a report is reproducible.
+//! Floats are allowed here, because no result flows back into a run. Randomness (the bootstrap)
+//! still comes from [`crate::base::Rng`], so a report is reproducible.
 //!
 //! Read first: [`experiment`], then [`stats`] and [`report`].
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::lab::experiment::{Experiment, FORMAT, Identity, samples};
 //! use slotscope::lab::report::rows::summarise;
 //! use slotscope::lab::stats::Bootstrap;
+//! use std::path::Path;
 //!
-//! let source = slotscope::scenario::source(Path::new("cluster/two-replicas")).expect("a scenario");
-//! let experiment = Experiment::new(&source.dir, Identity {
-//!     format: FORMAT,
-//!     scenario: source.name,
-//!     title: String::new(),
-//!     text: source.text,
-//!     settings: Vec::new(),
-//!     sweeps: vec!["cluster-node-timeout=1000,2000".parse().expect("a sweep")],
-//!     first_seed: 1,
-//!     trials: 3,
-//!     precision: None,
-//! }).expect("an experiment");
+//! let source =
+//!     slotscope::scenario::source(Path::new("cluster/two-replicas")).expect("a scenario");
+//! let experiment = Experiment::new(
+//!     &source.dir,
+//!     Identity {
+//!         format: FORMAT,
+//!         scenario: source.name,
+//!         title: String::new(),
+//!         text: source.text,
+//!         settings: Vec::new(),
+//!         sweeps: vec!["cluster-node-timeout=1000,2000".parse().expect("a sweep")],
+//!         first_seed: 1,
+//!         trials: 3,
+//!         precision: None,
+//!     },
+//! )
+//! .expect("an experiment");
 //! // Two points of a grid, under the same seeds.
 //! let rows: Vec<_> = (0..6).map(|i| experiment.trial(i / 3, i as u64 % 3)).collect();
 //! let summary = summarise(&samples(&rows), Bootstrap { seed: 0, resamples: 100 });

@@ -1,8 +1,9 @@
 //! Finds the point of no return: the time from which a run's outcome was inevitable.
 //!
-//! The run is branched at many points in time: copies of the world continue with the same plan but different random numbers
-//! ([`crate::world::World::branch`]). The share of branches that reach the same outcome shows when it became certain. Where the
-//! share jumps, a binary search finds the event responsible.
+//! The run is branched at many points in time: copies of the world continue with the same plan but
+//! different random numbers ([`crate::world::World::branch`]). The share of branches that reach the
+//! same outcome shows when it became certain. Where the share jumps, a binary search finds the
+//! event responsible.
 //!
 //! Read first: [`Question`], then [`examine`].
 
@@ -26,9 +27,11 @@ const LEAP: u32 = 20;
 const CHANCE: f64 = 0.05;
 /// Maximum number of jumps in the outcome's probability to examine, largest first.
 const LEAPS: usize = 3;
-/// The outcome counts as certain once its probability reaches this value and never falls below it again.
+/// The outcome counts as certain once its probability reaches this value and never falls below it
+/// again.
 const CERTAIN: f64 = 0.95;
-/// While bisecting an interval, a change counts as gradual if neither half accounts for at least this fraction of it.
+/// While bisecting an interval, a change counts as gradual if neither half accounts for at least
+/// this fraction of it.
 const STEEP: f64 = 0.6;
 /// Bisection stops once the interval is this short.
 const CLOSE: Dur = Dur::ms(1);
@@ -37,8 +40,9 @@ const NAMED: usize = 8;
 
 /// A condition on the outcome of a run.
 ///
-/// Written as `METRIC OPERATOR NUMBER` with a metric of [`measure`] (`n_writes_lost > 0`), `METRIC never` if the event that the
-/// metric measures does not occur (`won never`), or `breaks INVARIANT`.
+/// Written as `METRIC OPERATOR NUMBER` with a metric of [`measure`] (`n_writes_lost > 0`),
+/// `METRIC never` if the event that the metric measures does not occur (`won never`), or
+/// `breaks INVARIANT`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Ending {
     Metric { name: String, operator: Operator, value: f64 },
@@ -81,8 +85,8 @@ impl FromStr for Ending {
     fn from_str(text: &str) -> Result<Ending, String> {
         let bad = || {
             format!(
-                "`{text}` is not a valid ending; write, for example, `n_writes_lost > 0`, `won never` or \
-                 `breaks one-owner-per-epoch`"
+                "`{text}` is not a valid ending; write, for example, `n_writes_lost > 0`, `won \
+                 never` or `breaks one-owner-per-epoch`"
             )
         };
         let text = text.trim();
@@ -90,7 +94,8 @@ impl FromStr for Ending {
             let known = INVARIANTS.iter().filter(|i| i.kind != Kind::Sometimes).map(|i| i.name);
             let found = known.clone().find(|known| *known == name.trim());
             let help = || suggestion(name.trim(), known.clone());
-            let unknown = || format!("there is no check `{}` that a run can break{}", name.trim(), help());
+            let unknown =
+                || format!("there is no check `{}` that a run can break{}", name.trim(), help());
             return Ok(Ending::Breaks { invariant: found.ok_or_else(unknown)? });
         }
         if let Some(name) = text.strip_suffix(" never") {
@@ -98,7 +103,8 @@ impl FromStr for Ending {
         }
         let (rest, value) = text.rsplit_once(' ').ok_or_else(bad)?;
         let (name, operator) = rest.trim().rsplit_once(' ').ok_or_else(bad)?;
-        let operator = Operator::ALL.iter().find(|(known, ..)| *known == operator).ok_or_else(bad)?.1;
+        let operator =
+            Operator::ALL.iter().find(|(known, ..)| *known == operator).ok_or_else(bad)?.1;
         let value = value.parse().ok().filter(|v: &f64| v.is_finite()).ok_or_else(bad)?;
         Ok(Ending::Metric { name: name.trim().to_string(), operator, value })
     }
@@ -106,13 +112,16 @@ impl FromStr for Ending {
 
 /// Returns an error message suffix that suggests the closest known name, if there is one.
 fn suggestion<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {
-    crate::params::nearest(name, known).map_or_else(String::new, |n| format!("; did you mean `{n}`?"))
+    crate::params::nearest(name, known)
+        .map_or_else(String::new, |n| format!("; did you mean `{n}`?"))
 }
 
 impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Ending::Metric { name, operator, value } => write!(f, "{name} {} {value}", operator.text()),
+            Ending::Metric { name, operator, value } => {
+                write!(f, "{name} {} {value}", operator.text())
+            }
             Ending::Never { name } => write!(f, "{name} never"),
             Ending::Breaks { invariant } => write!(f, "breaks {invariant}"),
         }
@@ -120,7 +129,8 @@ impl fmt::Display for Ending {
 }
 
 impl Ending {
-    /// Returns whether the run's outcome meets this condition, along with the metric's value or an explanation.
+    /// Returns whether the run's outcome meets this condition, along with the metric's value or an
+    /// explanation.
     ///
     /// # Errors
     /// If the run did not record the metric.
@@ -128,7 +138,9 @@ impl Ending {
         let metric = |name: &str| {
             let all = measure(outcome);
             let help = || suggestion(name, all.keys().map(String::as_str));
-            all.get(name).copied().ok_or_else(|| format!("the run has no metric `{name}`{}", help()))
+            all.get(name)
+                .copied()
+                .ok_or_else(|| format!("the run has no metric `{name}`{}", help()))
         };
         Ok(match self {
             Ending::Metric { name, operator, value } => match metric(name)? {
@@ -150,13 +162,15 @@ impl Ending {
         })
     }
 
-    /// Returns whether the run's outcome meets this condition, or false if the run did not record the metric.
+    /// Returns whether the run's outcome meets this condition, or false if the run did not record
+    /// the metric.
     fn is_of(&self, outcome: &Outcome) -> bool {
         self.of(outcome).is_ok_and(|(so, _)| so)
     }
 }
 
-/// The parameters of a point-of-no-return search: the run, the outcome to explain, and how many branches to simulate.
+/// The parameters of a point-of-no-return search: the run, the outcome to explain, and how many
+/// branches to simulate.
 #[derive(Clone, Debug)]
 pub struct Question<'a> {
     pub scenario: &'a Scenario,
@@ -185,7 +199,8 @@ impl Moment {
     pub fn share(&self) -> f64 {
         f64::from(self.so) / f64::from(self.of.max(1))
     }
-    /// Returns whether the outcome's probability differs by at least [`LEAP`] percentage points between two branch points.
+    /// Returns whether the outcome's probability differs by at least [`LEAP`] percentage points
+    /// between two branch points.
     fn leaps_from(&self, other: &Moment) -> bool {
         self.so.abs_diff(other.so) * 100 >= LEAP * self.of
     }
@@ -216,8 +231,8 @@ pub struct Leap {
     pub after: Moment,
     /// Whether the probability changed gradually rather than because of a single event.
     pub gradual: bool,
-    /// Up to eight of the run's events in this interval. Falls back to packets and other details if there are no headline
-    /// events.
+    /// Up to eight of the run's events in this interval. Falls back to packets and other details if
+    /// there are no headline events.
     pub events: Vec<Named>,
 }
 
@@ -232,8 +247,9 @@ pub struct Answer {
     pub moments: Vec<Moment>,
     /// Large changes in the likelihood of the outcome, sorted by time.
     pub leaps: Vec<Leap>,
-    /// The first branch point from which the outcome is certain, in microseconds since the deployment was formed. From there
-    /// on, at least 95% of the branches reach the same outcome as the original run.
+    /// The first branch point from which the outcome is certain, in microseconds since the
+    /// deployment was formed. From there on, at least 95% of the branches reach the same outcome as
+    /// the original run.
     pub certain_from_us: Option<u64>,
     /// `None` unless the search was stopped early, for example with Ctrl-C.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -249,14 +265,18 @@ pub struct Stopped {
     pub futures: u32,
 }
 
-/// Finds the point of no return by branching the run at several points in time. `go` receives the number of branches completed
-/// since the last call and can return false to stop early, in which case the result is based on fewer branches. Returns `None`
-/// if the search stopped before every branch point had a completed branch.
+/// Finds the point of no return by branching the run at several points in time. `go` receives the
+/// number of branches completed since the last call and can return false to stop early, in which
+/// case the result is based on fewer branches. Returns `None` if the search stopped before every
+/// branch point had a completed branch.
 ///
 /// # Errors
-/// If the deployment never forms, or if the run does not record the metric or does not have the requested outcome. In the last
-/// case, the message lists seeds that have it.
-pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Option<Answer>, String> {
+/// If the deployment never forms, or if the run does not record the metric or does not have the
+/// requested outcome. In the last case, the message lists seeds that have it.
+pub fn examine(
+    q: &Question<'_>,
+    go: &(dyn Fn(u64) -> bool + Sync),
+) -> Result<Option<Answer>, String> {
     let script = &q.scenario.script;
     let formed = Run::new(&q.scenario.plan, q.seed, Level::Headline);
     if formed.world.formed_at.is_none() {
@@ -298,7 +318,8 @@ pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Op
             let height = |a: &Moment, b: &Moment| (b.share() - a.share()).abs();
             let (first, second) = (height(&before, &middle), height(&middle, &after));
             search.found.push(middle.clone());
-            let larger = if first > second { middle.leaps_from(&before) } else { after.leaps_from(&middle) };
+            let larger =
+                if first > second { middle.leaps_from(&before) } else { after.leaps_from(&middle) };
             gradual = !larger || first.max(second) < STEEP * height(&before, &after);
             if gradual {
                 break;
@@ -323,8 +344,8 @@ pub fn examine(q: &Question<'_>, go: &(dyn Fn(u64) -> bool + Sync)) -> Result<Op
     Ok(Some(Answer { seen, end_us: end.0, moments, leaps, certain_from_us, stopped }))
 }
 
-/// Returns the error message for a run without the requested outcome, listing seeds that do have it. Returns `None` if `go`
-/// cancels the search.
+/// Returns the error message for a run without the requested outcome, listing seeds that do have
+/// it. Returns `None` if `go` cancels the search.
 fn not_so(q: &Question<'_>, seen: &str, go: &(dyn Fn(u64) -> bool + Sync)) -> Option<String> {
     const TRIED: usize = 100;
     let is_so = |seed: u64| go(0) && q.ending.is_of(&q.scenario.run(seed, Level::Headline));
@@ -335,7 +356,9 @@ fn not_so(q: &Question<'_>, seen: &str, go: &(dyn Fn(u64) -> bool + Sync)) -> Op
         0 => format!("neither does any seed from 1 to {TRIED}"),
         n => format!("{n} of the seeds 1 to {TRIED} do: {}{more}", shown.join(", ")),
     };
-    go(0).then(|| format!("with seed {}, the run does not end with `{}` ({seen}); {help}", q.seed, q.ending))
+    go(0).then(|| {
+        format!("with seed {}, the run does not end with `{}` ({seen}); {help}", q.seed, q.ending)
+    })
 }
 
 /// Returns the headline events since the deployment was formed, sorted by time.
@@ -353,7 +376,8 @@ fn named(w: &World, e: &Event) -> Named {
     }
 }
 
-/// Reruns the scenario with full tracing and returns up to eight events, including packets, between the two branch points.
+/// Reruns the scenario with full tracing and returns up to eight events, including packets, between
+/// the two branch points.
 fn packets(q: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
     let mut run = Run::new(&q.scenario.plan, q.seed, Level::Packet);
     run.advance(&q.scenario.script, Dur(after.at_us));
@@ -383,12 +407,13 @@ impl Search<'_> {
         run
     }
 
-    /// Branches the run at each of `times` and simulates the branches. Stops early if `go` returns false, but still reports the
-    /// same number of branches for each time.
+    /// Branches the run at each of `times` and simulates the branches. Stops early if `go` returns
+    /// false, but still reports the same number of branches for each time.
     fn moments(&self, times: &[Dur]) -> Vec<Moment> {
         let script = &self.q.scenario.script;
         let runs: Vec<Run> = times.iter().map(|&t| self.run_at(t)).collect();
-        // Go round-robin over the branch points, so that an interrupted search has results for all of them.
+        // Go round-robin over the branch points, so that an interrupted search has results for all
+        // of them.
         let ended = par_map_while(times.len() * self.q.futures as usize, |i| {
             let mut run = runs[i % times.len()].clone();
             run.world.branch((i / times.len()) as u64 + 1);
@@ -407,14 +432,18 @@ impl Search<'_> {
     }
 
     /// Returns the events in the time range `(before, after]`.
-    fn between<'s>(&'s self, before: &Moment, after: &Moment) -> impl Iterator<Item = &'s Named> + use<'s> {
+    fn between<'s>(
+        &'s self,
+        before: &Moment,
+        after: &Moment,
+    ) -> impl Iterator<Item = &'s Named> + use<'s> {
         let place = |at_us: u64| self.events.partition_point(|e| e.at_us <= at_us as i64);
         self.events[place(before.at_us)..place(after.at_us)].iter()
     }
 }
 
-/// Returns the indices of the branch points after which the outcome's probability changes most, largest change first. Ignores
-/// changes that are small or not statistically significant.
+/// Returns the indices of the branch points after which the outcome's probability changes most,
+/// largest change first. Ignores changes that are small or not statistically significant.
 fn largest_changes(moments: &[Moment]) -> Vec<usize> {
     let leap = |i: usize| (moments[i + 1].share() - moments[i].share()).abs();
     let count = |m: &Moment| (m.so as usize, m.of as usize);
@@ -437,7 +466,9 @@ mod tests {
 
     #[test]
     fn parses_and_formats_endings() {
-        for text in ["n_writes_lost > 0", "slots_served >= 17000", "won never", "breaks one-vote-per-epoch"] {
+        for text in
+            ["n_writes_lost > 0", "slots_served >= 17000", "won never", "breaks one-vote-per-epoch"]
+        {
             assert_eq!(text.parse::<Ending>().unwrap().to_string(), text);
         }
         let metric = "n_writes_lost: link cut != 3".parse::<Ending>().unwrap();
@@ -451,7 +482,8 @@ mod tests {
         assert!(near.ends_with("did you mean `one-vote-per-epoch`?"), "{near}");
     }
 
-    /// A master pauses for about as long as the node timeout, so whether it fails over is a coin toss.
+    /// A master pauses for about as long as the node timeout, so whether it fails over is a coin
+    /// toss.
     const COIN: &str = r#"
 title = "A pause about as long as the node timeout"
 end = "20s"
@@ -470,8 +502,11 @@ do.resume = "n1"
     #[test]
     fn the_outcome_is_certain_after_the_decisive_event() {
         let s = scenario::parse("coin.toml", COIN, Path::new(".")).unwrap();
-        let so = |seed| "n_failovers > 0".parse::<Ending>().unwrap().is_of(&s.run(seed, Level::Headline));
-        // Use the second seed that fails over, because with the first, the failover is nearly certain from the start.
+        let so = |seed| {
+            "n_failovers > 0".parse::<Ending>().unwrap().is_of(&s.run(seed, Level::Headline))
+        };
+        // Use the second seed that fails over, because with the first, the failover is nearly
+        // certain from the start.
         let seed = (1..200).filter(|&seed| so(seed)).nth(1).expect("some pauses end in a failover");
         let ending: Ending = "n_failovers > 0".parse().unwrap();
         let q = Question { scenario: &s, seed, ending, futures: 24, moments: 6 };
@@ -482,18 +517,21 @@ do.resume = "n1"
         assert!(a.moments[0].so < 24, "it is uncertain at the start");
         assert_eq!(a.moments.last().unwrap().so, 24, "it is certain at the end");
         let certain = a.certain_from_us.unwrap();
-        // The outcome can be certain before the pause at 4 s, because it also depends on earlier gossip.
+        // The outcome can be certain before the pause at 4 s, because it also depends on earlier
+        // gossip.
         assert!((3_000_000..9_000_000).contains(&certain), "{certain}");
         assert!(!a.leaps.is_empty());
         for l in &a.leaps {
             assert!(l.after.leaps_from(&l.before), "{l:?}");
-            let within = |e: &Named| (l.before.at_us as i64 + 1..=l.after.at_us as i64).contains(&e.at_us);
+            let within =
+                |e: &Named| (l.before.at_us as i64 + 1..=l.after.at_us as i64).contains(&e.at_us);
             assert!(l.events.iter().all(within), "{l:?}");
             assert!(l.gradual || l.after.at_us - l.before.at_us <= CLOSE.0, "{l:?}");
         }
         let stopped = examine(&q, &|_| false).unwrap();
         assert!(stopped.is_none());
-        // An interrupted search runs fewer branches than requested, but the same number from each branch point.
+        // An interrupted search runs fewer branches than requested, but the same number from each
+        // branch point.
         let left = AtomicI64::new(40);
         let part = examine(&q, &|n| left.fetch_sub(n as i64, Relaxed) > 0).unwrap().unwrap();
         let run = part.moments[0].of;

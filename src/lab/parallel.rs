@@ -1,4 +1,5 @@
-//! Parallel loops over `0..count`. Results come back in index order, regardless of the number of threads.
+//! Parallel loops over `0..count`. Results come back in index order, regardless of the number of
+//! threads.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
@@ -17,7 +18,10 @@ pub(crate) fn par_map<T: Send>(count: usize, f: impl Fn(usize) -> T + Sync) -> V
 }
 
 /// Maps `0..count` in parallel, discarding `None` results.
-pub(crate) fn par_filter_map<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
+pub(crate) fn par_filter_map<T: Send>(
+    count: usize,
+    f: impl Fn(usize) -> Option<T> + Sync,
+) -> Vec<T> {
     let results = Results::default();
     par_while(usize::MAX, count, &|i| {
         f(i).into_iter().for_each(|value| push(&results, i, value));
@@ -44,9 +48,13 @@ pub(crate) fn try_par_map<T: Send, E: Send>(
     in_order(results).into_iter().collect()
 }
 
-/// Maps `0..count` in parallel, starting no new calls once `f` returns `None`. Returns the results up to the first gap. Later
-/// results are dropped, because they would be biased towards calls that finish quickly.
-pub(crate) fn par_map_while<T: Send>(count: usize, f: impl Fn(usize) -> Option<T> + Sync) -> Vec<T> {
+/// Maps `0..count` in parallel, starting no new calls once `f` returns `None`. Returns the results
+/// up to the first gap. Later results are dropped, because they would be biased towards calls that
+/// finish quickly.
+pub(crate) fn par_map_while<T: Send>(
+    count: usize,
+    f: impl Fn(usize) -> Option<T> + Sync,
+) -> Vec<T> {
     let results = Results::default();
     par_while(usize::MAX, count, &|i| f(i).map(|value| push(&results, i, value)).is_some());
     let all = sorted(results).into_iter().enumerate();
@@ -70,7 +78,8 @@ fn in_order<T>(results: Results<T>) -> Vec<T> {
     sorted(results).into_iter().map(|(_, value)| value).collect()
 }
 
-/// Calls `f` for each index in `0..count` on at most `max_threads` threads. No new calls are started once `f` returns false.
+/// Calls `f` for each index in `0..count` on at most `max_threads` threads. No new calls are
+/// started once `f` returns false.
 pub(crate) fn par_while(max_threads: usize, count: usize, f: &(dyn Fn(usize) -> bool + Sync)) {
     let next = AtomicUsize::new(0);
     let work = || {

@@ -1,5 +1,5 @@
-//! The provenance of a folder of trials: the experiment, the scenario's configuration files and the version of the
-//! model. Only trials with the same provenance may be combined.
+//! The provenance of a folder of trials: the experiment, the scenario's configuration files and the
+//! version of the model. Only trials with the same provenance may be combined.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -13,7 +13,8 @@ use crate::params::{Directive, Setting, parse_conf, parse_sentinel_conf};
 use crate::scenario::Named;
 pub use crate::trace::MODEL;
 
-/// The settings in each configuration file, keyed by the file's name in the scenario. Passwords are redacted.
+/// The settings in each configuration file, keyed by the file's name in the scenario. Passwords are
+/// redacted.
 pub type Files = BTreeMap<String, Vec<String>>;
 
 /// The provenance of trials, as saved in their folder.
@@ -25,7 +26,8 @@ pub struct Provenance {
     /// Version of the model. Absent if the trials ran on real servers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub model: Option<u32>,
-    /// Lines of the configuration files that the scenario refers to, without comments and passwords.
+    /// Lines of the configuration files that the scenario refers to, without comments and
+    /// passwords.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<Files>,
     /// The number of formed clusters that the trials share. Absent if each trial formed its own.
@@ -54,8 +56,8 @@ impl Provenance {
         self
     }
 
-    /// Returns whether the scenario's configuration files are included. Format 1 folders record neither these files nor the
-    /// model version.
+    /// Returns whether the scenario's configuration files are included. Format 1 folders record
+    /// neither these files nor the model version.
     pub(super) fn is_complete(&self) -> bool {
         self.files.is_some()
     }
@@ -66,20 +68,24 @@ impl Provenance {
     /// If the file is missing, damaged or from a newer version. The message contains the path.
     pub(super) fn read(path: &Path) -> Result<Provenance, String> {
         let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
-        let mut provenance: Provenance =
-            serde_json::from_str(&text).map_err(|e| format!("{} is damaged: {e}", path.display()))?;
+        let mut provenance: Provenance = serde_json::from_str(&text)
+            .map_err(|e| format!("{} is damaged: {e}", path.display()))?;
         let format = provenance.identity.format;
         if format > FORMAT {
             let help = "use that version or another folder";
-            return Err(format!("{} was written by a newer version of slotscope; {help}", path.display()));
+            return Err(format!(
+                "{} was written by a newer version of slotscope; {help}",
+                path.display()
+            ));
         }
         // Format 1 stores trials the same way, so don't let the format version count as a mismatch.
         provenance.identity.format = FORMAT;
         Ok(provenance)
     }
 
-    /// Lists the differences from another provenance, one sentence each. `here` and `there` describe where the values
-    /// of `self` and `other` come from. Fields that one side lacks are not compared.
+    /// Lists the differences from another provenance, one sentence each. `here` and `there`
+    /// describe where the values of `self` and `other` come from. Fields that one side lacks are
+    /// not compared.
     pub(super) fn differences(&self, other: &Provenance, here: &str, there: &str) -> Vec<String> {
         let (a, b) = (&self.identity, &other.identity);
         let mut found = Vec::new();
@@ -124,8 +130,8 @@ fn lines(text: &str) -> Vec<String> {
     read.map_or(Vec::new(), |read| read.settings.iter().map(line).collect())
 }
 
-/// Formats a setting. A password is replaced by a 16-bit hash, which is enough to notice a change but too short to
-/// recover the password.
+/// Formats a setting. A password is replaced by a 16-bit hash, which is enough to notice a change
+/// but too short to recover the password.
 fn line(s: &Setting) -> String {
     let is_secret =
         |word: &String| ["auth-pass", "sentinel-pass"].iter().any(|s| word.eq_ignore_ascii_case(s));
@@ -161,7 +167,8 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
         let is_mine = |line: &&str| !other.contains(line);
         let mine: Vec<&str> = x.iter().map(|line| line.trim()).filter(is_mine).collect();
         let rest = mine.len().saturating_sub(3);
-        let mut shown: Vec<String> = mine.iter().take(3).map(|line| format!("`{}`", short(line))).collect();
+        let mut shown: Vec<String> =
+            mine.iter().take(3).map(|line| format!("`{}`", short(line))).collect();
         shown.extend((rest > 0).then(|| format!("{rest} more")));
         shown.join(", ")
     };
@@ -176,13 +183,18 @@ fn lines_differ(what: &str, x: &[String], y: &[String], here: &str, there: &str)
 
 fn short(line: &str) -> String {
     const WIDE: usize = 100;
-    line.char_indices().nth(WIDE).map_or(line.to_string(), |(end, _)| format!("{}...", &line[..end]))
+    line.char_indices()
+        .nth(WIDE)
+        .map_or(line.to_string(), |(end, _)| format!("{}...", &line[..end]))
 }
 
-/// Returns a report note saying how many formed clusters the trials share. `None` if each trial forms its own.
+/// Returns a report note saying how many formed clusters the trials share. `None` if each trial
+/// forms its own.
 pub(crate) fn shared_clusters(formations: Option<u64>) -> Option<String> {
     let n = formations?;
-    Some(format!("each trial begins with one of {n} formed clusters: its seed modulo {n} selects it"))
+    Some(format!(
+        "each trial begins with one of {n} formed clusters: its seed modulo {n} selects it"
+    ))
 }
 
 #[cfg(test)]
@@ -224,9 +236,9 @@ mod tests {
         assert_eq!(
             differ(&old, &other),
             format!(
-                "--set: none then, masters=4 now\n--sweep: loss=0%,1% then, loss=0%,2% now\n\
-                 the version of the model: {MODEL} then, {} now\n\
-                 the scenario: `end = \"1s\"` then, `end = \"2s\"` now",
+                "--set: none then, masters=4 now\n--sweep: loss=0%,1% then, loss=0%,2% now\nthe \
+                 version of the model: {MODEL} then, {} now\nthe scenario: `end = \"1s\"` then, \
+                 `end = \"2s\"` now",
                 MODEL + 1
             )
         );
@@ -236,7 +248,8 @@ mod tests {
     fn passwords_are_compared_but_not_saved() {
         let with = |word: &str| {
             provenance(&format!(
-                "requirepass {word}\nsentinel monitor m 127.0.0.1 1 1\nsentinel auth-pass m {word}\n"
+                "requirepass {word}\nsentinel monitor m 127.0.0.1 1 1\nsentinel auth-pass m \
+                 {word}\n"
             ))
         };
         let (old, new) = (with("hunter2"), with("tr0ub4dor"));

@@ -1,5 +1,6 @@
-//! Determines which trials of an experiment still need to run. With `--precision`, a grid point finishes early once its median
-//! is precise enough. This depends only on finished trials, so a resumed run stops at the same trial as an uninterrupted one.
+//! Determines which trials of an experiment still need to run. With `--precision`, a grid point
+//! finishes early once its median is precise enough. This depends only on finished trials, so a
+//! resumed run stops at the same trial as an uninterrupted one.
 
 use indicatif::HumanCount;
 use std::collections::BTreeSet;
@@ -8,8 +9,8 @@ use super::experiment::{Grid, Shard};
 use super::report::rows::TrialRow;
 use super::stats::{Bootstrap, Difference};
 
-/// Number of trials after which a point's precision is first checked. The count doubles for each further check. Fixed
-/// checkpoints make the result independent of the number of threads.
+/// Number of trials after which a point's precision is first checked. The count doubles for each
+/// further check. Fixed checkpoints make the result independent of the number of threads.
 const FIRST_CHECK: u64 = 50;
 /// Bootstrap settings for all of an experiment's confidence intervals.
 pub const RESAMPLES: Bootstrap = Bootstrap { seed: 0, resamples: 2000 };
@@ -31,7 +32,8 @@ pub struct Remaining<'a> {
     shard: Shard,
     /// A metric, and the relative precision required of its median.
     precision: Option<(&'a str, f64)>,
-    /// For each grid point, the trial count at which its precision is next checked, or `None` if it needs no more trials.
+    /// For each grid point, the trial count at which its precision is next checked, or `None` if it
+    /// needs no more trials.
     checks: Vec<Option<u64>>,
 }
 
@@ -40,12 +42,14 @@ impl<'a> Remaining<'a> {
     /// If the experiment's precision is invalid.
     pub fn new(grid: &'a Grid, shard: Shard) -> Result<Remaining<'a>, String> {
         let precision = grid.identity.precision.as_ref();
-        let precision = precision.map(|(metric, text)| Ok::<_, String>((metric.as_str(), share(text)?)));
+        let precision =
+            precision.map(|(metric, text)| Ok::<_, String>((metric.as_str(), share(text)?)));
         let checks = vec![Some(FIRST_CHECK.min(grid.identity.trials)); grid.points.len()];
         Ok(Remaining { grid, shard, precision: precision.transpose()?, checks })
     }
 
-    /// Returns the next trials to run, given all finished ones. Empty if the experiment is finished.
+    /// Returns the next trials to run, given all finished ones. Empty if the experiment is
+    /// finished.
     pub fn next(&mut self, rows: &[TrialRow]) -> Vec<(usize, u64)> {
         let mut todo = missing(self.grid, rows, self.shard);
         let Some((metric, share)) = self.precision else { return todo };
@@ -57,7 +61,8 @@ impl<'a> Remaining<'a> {
         let values = self.values(rows, metric);
         for (p, values) in values.iter().enumerate() {
             while let Some(check) = self.checks[p].filter(|check| first[p] >= *check) {
-                let seen: Vec<f64> = values.iter().filter(|(i, _)| *i < check).map(|(_, x)| *x).collect();
+                let seen: Vec<f64> =
+                    values.iter().filter(|(i, _)| *i < check).map(|(_, x)| *x).collect();
                 let done = check == most || is_precise(&seen, share, RESAMPLES);
                 self.checks[p] = (!done).then(|| (2 * check).min(most));
             }
@@ -86,7 +91,8 @@ impl<'a> Remaining<'a> {
 pub struct Progress {
     pub finished: u64,
     pub planned: u64,
-    /// Whether the planned count is only an upper bound, because the experiment stops once its results are precise enough.
+    /// Whether the planned count is only an upper bound, because the experiment stops once its
+    /// results are precise enough.
     at_most: bool,
 }
 
@@ -115,17 +121,19 @@ impl std::fmt::Display for Progress {
 /// If the text isn't such a percentage.
 pub fn share(text: &str) -> Result<f64, String> {
     let bad = || format!("`{text}` is not a precision; write a percentage such as 2%");
-    let percent: f64 = text.trim().strip_suffix('%').ok_or_else(bad)?.trim().parse().map_err(|_| bad())?;
+    let percent: f64 =
+        text.trim().strip_suffix('%').ok_or_else(bad)?.trim().parse().map_err(|_| bad())?;
     if percent > 0.0 && percent <= 100.0 { Ok(percent / 100.0) } else { Err(bad()) }
 }
 
-/// Returns whether both ends of the median's 95% confidence interval are within the fraction `share` of the median. Always
-/// false for fewer than 10 values.
+/// Returns whether both ends of the median's 95% confidence interval are within the fraction
+/// `share` of the median. Always false for fewer than 10 values.
 pub fn is_precise(values: &[f64], share: f64, bootstrap: Bootstrap) -> bool {
     if values.len() < 10 {
         return false;
     }
-    let Some(Difference { median, interval }) = Difference::of("precision", values, bootstrap) else {
+    let Some(Difference { median, interval }) = Difference::of("precision", values, bootstrap)
+    else {
         return false;
     };
     (median - interval.low).max(interval.high - median) <= share * median.abs()
@@ -151,11 +159,17 @@ mod tests {
         Grid::new(identity).unwrap()
     }
 
-    /// Returns a synthetic trial whose metric is constant at the first point and varies widely at the second.
+    /// Returns a synthetic trial whose metric is constant at the first point and varies widely at
+    /// the second.
     fn row(grid: &Grid, (p, i): (usize, u64)) -> TrialRow {
         let won = 1000.0 + if p == 0 { 0.0 } else { (i * 7919 % 1000) as f64 };
         let variant = grid.points[p].label.clone();
-        TrialRow { trial: i, variant, metrics: [("won".into(), Some(won))].into(), ..TrialRow::default() }
+        TrialRow {
+            trial: i,
+            variant,
+            metrics: [("won".into(), Some(won))].into(),
+            ..TrialRow::default()
+        }
     }
 
     #[test]
@@ -179,7 +193,8 @@ mod tests {
         for killed_at in [1, 50, 130, whole.len() - 1] {
             let mut rows = Vec::new();
             run(&mut Remaining::new(&grid, Shard::WHOLE).unwrap(), &mut rows, killed_at);
-            let progress = Progress::of(&grid, &rows, Shard::WHOLE).expect("an unfinished experiment");
+            let progress =
+                Progress::of(&grid, &rows, Shard::WHOLE).expect("an unfinished experiment");
             assert_eq!((progress.finished, progress.planned), (killed_at as u64, 6000));
             assert!(progress.to_string().ends_with(" of at most 6,000 trials"));
             run(&mut Remaining::new(&grid, Shard::WHOLE).unwrap(), &mut rows, usize::MAX);

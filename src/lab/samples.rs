@@ -1,4 +1,5 @@
-//! The values of each metric in a set of trials, simulated or recorded. All statistics are computed from these values.
+//! The values of each metric in a set of trials, simulated or recorded. All statistics are computed
+//! from these values.
 
 use std::collections::BTreeMap;
 
@@ -15,13 +16,14 @@ pub struct Samples {
 pub struct VariantSamples {
     /// Number of trials.
     pub trials: usize,
-    /// The values of each metric, in the order of the trials. Trials in which the measured event did not occur have no
-    /// value, so the list may be empty.
+    /// The values of each metric, in the order of the trials. Trials in which the measured event
+    /// did not occur have no value, so the list may be empty.
     pub metrics: BTreeMap<String, Vec<f64>>,
 }
 
 impl Samples {
-    /// Adds one trial. A value of `None` means that the measured event did not occur. Non-finite values are treated as `None`.
+    /// Adds one trial. A value of `None` means that the measured event did not occur. Non-finite
+    /// values are treated as `None`.
     pub fn push<K: Into<String>>(
         &mut self,
         variant: &str,
@@ -81,7 +83,11 @@ impl Unit {
             Unit::Ms
         } else if has("_per_s_") || ends("_per_s") {
             Unit::PerSecond
-        } else if starts("bytes_") || has("_bytes_") || has("offset_behind") || starts("replica_behind") {
+        } else if starts("bytes_")
+            || has("_bytes_")
+            || has("offset_behind")
+            || starts("replica_behind")
+        {
             Unit::Bytes
         } else if COUNTS.contains(&metric)
             || COUNT_PREFIXES.iter().any(|p| starts(p))
@@ -105,7 +111,8 @@ impl Unit {
 }
 
 /// Metrics that are times even though their names suggest counts.
-const TIMES: &[&str] = &["first_meet_seen", "old_master_first_moved", "replica_lost", "master_replica_lost"];
+const TIMES: &[&str] =
+    &["first_meet_seen", "old_master_first_moved", "replica_lost", "master_replica_lost"];
 const COUNTS: &[&str] = &[
     "winner_rank",
     "fail_marked_while_down",
@@ -141,15 +148,25 @@ mod tests {
 
     #[test]
     fn derives_units_from_metric_names() {
+        for ms in [
+            "pfail_first",
+            "won",
+            "views_converged",
+            "migrated",
+            "ms_per_slot",
+            "reply_ms",
+            "scheduled",
+        ] {
+            assert_eq!(Unit::of(ms), Unit::Ms, "{ms}");
+        }
         for ms in
-            ["pfail_first", "won", "views_converged", "migrated", "ms_per_slot", "reply_ms", "scheduled"]
+            ["first_meet_seen", "old_master_first_moved", "replica_lost", "master_replica_lost"]
         {
             assert_eq!(Unit::of(ms), Unit::Ms, "{ms}");
         }
-        for ms in ["first_meet_seen", "old_master_first_moved", "replica_lost", "master_replica_lost"] {
-            assert_eq!(Unit::of(ms), Unit::Ms, "{ms}");
-        }
-        for count in ["pfail_nodes", "writes_lost", "elections_started", "uniform_ask_seen", "acked_lost:w"] {
+        for count in
+            ["pfail_nodes", "writes_lost", "elections_started", "uniform_ask_seen", "acked_lost:w"]
+        {
             assert_eq!(Unit::of(count), Unit::Count, "{count}");
         }
         assert_eq!(Unit::of("idle_ping_sent_per_s_per_node"), Unit::PerSecond);

@@ -1,14 +1,21 @@
 //! Statistics for experiments, with their sources.
 //!
-//! | what | source |
-//! | --- | --- |
-//! | [`quantile`] | Hyndman and Fan, "Sample Quantiles in Statistical Packages", The American Statistician 50 (1996), definition 7; the recorder uses the same |
-//! | [`ks_two_sample`] | Hodges, "The significance probability of the Smirnov two-sample test", Arkiv för Matematik 3 (1958); ties: Schröer and Trenkler, "Exact and randomization distributions of Kolmogorov-Smirnov tests two or three samples", Computational Statistics & Data Analysis 20 (1995) |
-//! | asymptotic p | Stephens, "Use of the Kolmogorov-Smirnov, Cramér-von Mises and related statistics without extensive tables", J. R. Statist. Soc. B 32 (1970) |
-//! | [`holm`] | Holm, "A simple sequentially rejective multiple test procedure", Scand. J. Statist. 6 (1979) |
-//! | [`Bootstrap`] | Efron and Tibshirani, "An Introduction to the Bootstrap" (1993), sections 13.3 (percentile interval) and 16.2 (pooled resampling) |
-//! | [`fisher_exact`] | Fisher, "Statistical Methods for Research Workers" (1934), section 21.02; two-sided by summing all tables that are no more likely |
-//! | [`wilson`] | Wilson, "Probable inference, the law of succession, and statistical inference", J. Am. Statist. Assoc. 22 (1927) |
+//! - [`quantile`]: Hyndman and Fan, "Sample Quantiles in Statistical Packages", The American
+//!   Statistician 50 (1996), definition 7; the recorder uses the same
+//! - [`ks_two_sample`]: Hodges, "The significance probability of the Smirnov two-sample test",
+//!   Arkiv för Matematik 3 (1958); ties: Schröer and Trenkler, "Exact and randomization
+//!   distributions of Kolmogorov-Smirnov tests two or three samples", Computational Statistics &
+//!   Data Analysis 20 (1995)
+//! - asymptotic p: Stephens, "Use of the Kolmogorov-Smirnov, Cramér-von Mises and related
+//!   statistics without extensive tables", J. R. Statist. Soc. B 32 (1970)
+//! - [`holm`]: Holm, "A simple sequentially rejective multiple test procedure", Scand. J. Statist.
+//!   6 (1979)
+//! - [`Bootstrap`]: Efron and Tibshirani, "An Introduction to the Bootstrap" (1993), sections 13.3
+//!   (percentile interval) and 16.2 (pooled resampling)
+//! - [`fisher_exact`]: Fisher, "Statistical Methods for Research Workers" (1934), section 21.02;
+//!   two-sided by summing all tables that are no more likely
+//! - [`wilson`]: Wilson, "Probable inference, the law of succession, and statistical inference", J.
+//!   Am. Statist. Assoc. 22 (1927)
 //!
 //! Values must be finite. [`Samples`](super::Samples) makes sure of that.
 
@@ -24,8 +31,8 @@ pub fn sorted(values: &[f64]) -> Vec<f64> {
     v
 }
 
-/// Returns the quantile `q` (0 to 1) of sorted values, interpolating linearly between neighbours (definition 7 of Hyndman and
-/// Fan). `None` if there are no values.
+/// Returns the quantile `q` (0 to 1) of sorted values, interpolating linearly between neighbours
+/// (definition 7 of Hyndman and Fan). `None` if there are no values.
 pub fn quantile(sorted: &[f64], q: f64) -> Option<f64> {
     let (lo, hi, between) = position(sorted.len(), q)?;
     Some(sorted[lo] + (sorted[hi] - sorted[lo]) * between)
@@ -51,7 +58,8 @@ impl Interval {
 pub struct Ks {
     /// The largest vertical distance between the two empirical distribution functions, 0 to 1.
     pub distance: f64,
-    /// The probability of a distance at least this large if both samples came from the same distribution.
+    /// The probability of a distance at least this large if both samples came from the same
+    /// distribution.
     pub p: f64,
     /// Whether `p` is exact. False for very large samples, for which it is an approximation.
     pub exact: bool,
@@ -59,11 +67,12 @@ pub struct Ks {
 
 /// Runs the two-sided two-sample Kolmogorov-Smirnov test. `None` if a side has no values.
 ///
-/// **Up to 4 million cells (`m * n`), `p` is exact.** Given the pooled values, every order of the labels is equally
-/// likely. Each order is a lattice path from (0, 0) to (m, n), and `p` is the share of paths that get at least as far
-/// from the diagonal as the observed one. Many metrics are whole numbers, so ties are common. The distance is therefore
-/// checked only where a group of equal values ends, which makes `p` the exact permutation p-value with ties too; the
-/// usual formula would give too large a value. Summing the probability of the paths that get that far, instead of
+/// **Up to 4 million cells (`m * n`), `p` is exact.** Given the pooled values, every order of the
+/// labels is equally likely. Each order is a lattice path from (0, 0) to (m, n), and `p` is the
+/// share of paths that get at least as far from the diagonal as the observed one. Many metrics are
+/// whole numbers, so ties are common. The distance is therefore checked only where a group of equal
+/// values ends, which makes `p` the exact permutation p-value with ties too; the usual formula
+/// would give too large a value. Summing the probability of the paths that get that far, instead of
 /// subtracting the rest from 1, keeps small `p` accurate.
 ///
 /// **Beyond that, `p` is asymptotic**, with Stephens' correction of the distance:
@@ -110,8 +119,9 @@ pub fn kolmogorov_tail(x: f64) -> f64 {
     (2.0 * sum).clamp(0.0, 1.0)
 }
 
-/// Adjusts p-values by Holm's step-down procedure. If all tests with an adjusted value of at most `alpha` are rejected,
-/// the chance of any false rejection is at most `alpha`, even if the tests depend on each other.
+/// Adjusts p-values by Holm's step-down procedure. If all tests with an adjusted value of at most
+/// `alpha` are rejected, the chance of any false rejection is at most `alpha`, even if the tests
+/// depend on each other.
 pub fn holm(p: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p.len()).collect();
     order.sort_by(|&i, &j| p[i].total_cmp(&p[j]));
@@ -124,8 +134,8 @@ pub fn holm(p: &[f64]) -> Vec<f64> {
     adjusted
 }
 
-/// Returns the two-sided p-value of Fisher's exact test for the hypothesis that both samples have the same hit rate. Each
-/// sample is given as `(hits, trials)`. Returns 1 if either has no trials.
+/// Returns the two-sided p-value of Fisher's exact test for the hypothesis that both samples have
+/// the same hit rate. Each sample is given as `(hits, trials)`. Returns 1 if either has no trials.
 ///
 /// # Panics
 /// If a sample has more hits than trials.
@@ -137,8 +147,9 @@ pub fn fisher_exact((hits_a, trials_a): (usize, usize), (hits_b, trials_b): (usi
         ln_fact[k] = ln_fact[k - 1] + (k as f64).ln();
     }
     let choose = |n: usize, k: usize| ln_fact[n] - ln_fact[k] - ln_fact[n - k];
-    let ln_p =
-        |k: usize| choose(trials_a, k) + choose(trials_b, hits - k) - choose(trials_a + trials_b, hits);
+    let ln_p = |k: usize| {
+        choose(trials_a, k) + choose(trials_b, hits - k) - choose(trials_a + trials_b, hits)
+    };
     // The same tolerance as in R, so that rounding doesn't exclude tables of equal probability.
     let bound = ln_p(hits_a) + 1e-7;
     let all = hits.saturating_sub(trials_b)..=hits.min(trials_a);
@@ -161,7 +172,8 @@ pub fn wilson(hits: usize, trials: usize) -> Interval {
     Interval { low, high }
 }
 
-/// A deterministic bootstrap. The same seed, name and values give the same interval on every machine.
+/// A deterministic bootstrap. The same seed, name and values give the same interval on every
+/// machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Bootstrap {
     /// Seed of the random stream.
@@ -177,28 +189,43 @@ impl Default for Bootstrap {
 }
 
 impl Bootstrap {
-    /// Returns the percentile interval of `median(a) - median(b)` at confidence `level` (0.999 for 99.9%), or `None` if either
-    /// sample is empty. The two samples are resampled separately. `name` selects the random stream.
+    /// Returns the percentile interval of `median(a) - median(b)` at confidence `level` (0.999 for
+    /// 99.9%), or `None` if either sample is empty. The two samples are resampled separately.
+    /// `name` selects the random stream.
     ///
-    /// If either sample has fewer than 11 values, the interval is too narrow. Use [`Bootstrap::pooled_band`] instead.
-    pub fn median_difference(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
+    /// If either sample has fewer than 11 values, the interval is too narrow. Use
+    /// [`Bootstrap::pooled_band`] instead.
+    pub fn median_difference(
+        &self,
+        name: &str,
+        a: &[f64],
+        b: &[f64],
+        level: f64,
+    ) -> Option<Interval> {
         self.differences(name, [(&sorted(a), a.len()), (&sorted(b), b.len())], level)
     }
 
-    /// Returns the band that contains `median(a) - median(b)` with probability `level` if both sides are drawn from the
-    /// pooled values. `None` if a side has no values.
+    /// Returns the band that contains `median(a) - median(b)` with probability `level` if both
+    /// sides are drawn from the pooled values. `None` if a side has no values.
     ///
-    /// The median of fewer than 11 values has no 99.9% interval. Even the full range from minimum to maximum covers it
-    /// only with probability `1 - 2^(1-n)`, which is one half for two values. The pooled band instead tells whether such
-    /// a difference is unusual between samples of these sizes.
+    /// The median of fewer than 11 values has no 99.9% interval. Even the full range from minimum
+    /// to maximum covers it only with probability `1 - 2^(1-n)`, which is one half for two values.
+    /// The pooled band instead tells whether such a difference is unusual between samples of these
+    /// sizes.
     pub fn pooled_band(&self, name: &str, a: &[f64], b: &[f64], level: f64) -> Option<Interval> {
         let pooled = sorted(&[a, b].concat());
         self.differences(name, [(&pooled, a.len()), (&pooled, b.len())], level)
     }
 
-    /// Returns the interval that contains the quantile `q` with confidence `level`, by the percentile bootstrap. `None` if
-    /// there are no values.
-    pub fn quantile_interval(&self, name: &str, values: &[f64], q: f64, level: f64) -> Option<Interval> {
+    /// Returns the interval that contains the quantile `q` with confidence `level`, by the
+    /// percentile bootstrap. `None` if there are no values.
+    pub fn quantile_interval(
+        &self,
+        name: &str,
+        values: &[f64],
+        q: f64,
+        level: f64,
+    ) -> Option<Interval> {
         let values = sorted(values);
         let at = position(values.len(), q)?;
         let mut draw = Resampler::new(self.seed, name);
@@ -208,9 +235,14 @@ impl Bootstrap {
         Some(percentile_interval(found, level))
     }
 
-    /// Bootstraps the difference between two medians. Each entry of `sides` holds the values to draw from and the number of
-    /// draws.
-    fn differences(&self, name: &str, sides: [(&Vec<f64>, usize); 2], level: f64) -> Option<Interval> {
+    /// Bootstraps the difference between two medians. Each entry of `sides` holds the values to
+    /// draw from and the number of draws.
+    fn differences(
+        &self,
+        name: &str,
+        sides: [(&Vec<f64>, usize); 2],
+        level: f64,
+    ) -> Option<Interval> {
         let [(a, m), (b, n)] = sides;
         let (in_a, in_b) = (position(m, 0.5)?, position(n, 0.5)?);
         let mut draw = Resampler::new(self.seed, name);
@@ -219,7 +251,8 @@ impl Bootstrap {
     }
 }
 
-/// The paired difference in a metric between two grid points, where each pair of trials shares a seed.
+/// The paired difference in a metric between two grid points, where each pair of trials shares a
+/// seed.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Difference {
     /// Median of the differences.
@@ -229,7 +262,8 @@ pub struct Difference {
 }
 
 impl Difference {
-    /// Returns the median of the differences in `pairs` with its 95% confidence interval. `None` if there are no pairs.
+    /// Returns the median of the differences in `pairs` with its 95% confidence interval. `None` if
+    /// there are no pairs.
     pub(crate) fn of(name: &str, pairs: &[f64], bootstrap: Bootstrap) -> Option<Difference> {
         let interval = bootstrap.quantile_interval(name, pairs, 0.5, 0.95)?;
         Some(Difference { median: quantile(&sorted(pairs), 0.5)?, interval })
@@ -298,11 +332,12 @@ impl Summary {
 
 // ---- helpers ----
 
-/// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes tens of milliseconds.
+/// Largest product of the two sample sizes for which `p` is computed exactly. 2,000 by 2,000 takes
+/// tens of milliseconds.
 const EXACT_CELLS: usize = 4_000_000;
 
-/// Returns the indices of the two values around the quantile `q` of `n` sorted values, and the position of the quantile
-/// between them, from 0 to 1. `None` if `n` is 0.
+/// Returns the indices of the two values around the quantile `q` of `n` sorted values, and the
+/// position of the quantile between them, from 0 to 1. `None` if `n` is 0.
 fn position(n: usize, q: f64) -> Option<(usize, usize, f64)> {
     let last = n.checked_sub(1)?;
     let at = last as f64 * q.clamp(0.0, 1.0);
@@ -310,9 +345,9 @@ fn position(n: usize, q: f64) -> Option<(usize, usize, f64)> {
     Some((lo, (lo + 1).min(last), at - lo as f64))
 }
 
-/// Returns the probability that a random lattice path from (0, 0) to (m, n) strays at least `far` from the diagonal:
-/// `|i n - j m| >= far` at some point (i, j). Points inside a group of equal values, where `group_ends[i + j]` is false,
-/// don't count.
+/// Returns the probability that a random lattice path from (0, 0) to (m, n) strays at least `far`
+/// from the diagonal: `|i n - j m| >= far` at some point (i, j). Points inside a group of equal
+/// values, where `group_ends[i + j]` is false, don't count.
 fn paths_that_leave(m: usize, n: usize, far: u64, group_ends: &[bool]) -> f64 {
     if far == 0 {
         return 1.0;
@@ -357,8 +392,9 @@ fn percentile_interval(mut found: Vec<f64>, level: f64) -> Interval {
 
 /// Computes quantiles of random resamples without drawing every value.
 ///
-/// Each draw is a random 32-bit fraction that selects a value. The fractions are generated one bit at a time: a coin toss per
-/// draw splits the draws into a lower and an upper half, and only the half that contains the quantile is split further.
+/// Each draw is a random 32-bit fraction that selects a value. The fractions are generated one bit
+/// at a time: a coin toss per draw splits the draws into a lower and an upper half, and only the
+/// half that contains the quantile is split further.
 struct Resampler {
     stream: Counter,
 }
@@ -378,8 +414,14 @@ impl Resampler {
         Resampler { stream: Counter::named(key, 0, 0, 0) }
     }
 
-    /// Returns a quantile of a resample of size `draws` from the sorted `values`. The last argument comes from [`position`].
-    fn quantile(&mut self, values: &[f64], draws: usize, (lo, hi, between): (usize, usize, f64)) -> f64 {
+    /// Returns a quantile of a resample of size `draws` from the sorted `values`. The last argument
+    /// comes from [`position`].
+    fn quantile(
+        &mut self,
+        values: &[f64],
+        draws: usize,
+        (lo, hi, between): (usize, usize, f64),
+    ) -> f64 {
         let all = Draws { count: draws, fraction: 0, bits_left: 32 };
         // The bias from scaling is below n / 2^32, far less than the bootstrap's own error.
         let value = |fraction: u32| values[scale(fraction, values.len())];
@@ -454,7 +496,8 @@ mod tests {
     #[test]
     fn quantiles_follow_definition_seven() {
         let four = [1.0, 2.0, 3.0, 4.0];
-        for (q, want) in [(0.0, 1.0), (0.1, 1.3), (0.25, 1.75), (0.5, 2.5), (0.9, 3.7), (1.0, 4.0)] {
+        for (q, want) in [(0.0, 1.0), (0.1, 1.3), (0.25, 1.75), (0.5, 2.5), (0.9, 3.7), (1.0, 4.0)]
+        {
             near(quantile(&four, q).unwrap(), want);
         }
         let five = [15.0, 20.0, 35.0, 40.0, 50.0];
@@ -467,7 +510,8 @@ mod tests {
 
     #[test]
     fn ks_matches_published_values() {
-        // One sample lies entirely below the other: 2 of the C(10, 5) = 252 orderings are this extreme.
+        // One sample lies entirely below the other: 2 of the C(10, 5) = 252 orderings are this
+        // extreme.
         let ks = ks_two_sample(&[1.0, 2.0, 3.0, 4.0, 5.0], &[6.0, 7.0, 8.0, 9.0, 10.0]).unwrap();
         assert!(ks.distance == 1.0 && ks.exact);
         near(ks.p, 2.0 / 252.0);
@@ -477,8 +521,8 @@ mod tests {
         near(ks.distance, 4.0 / 7.0);
         near(ks.p, 0.237_373_737_373_737_38);
         let a = [
-            0.61, 0.29, 0.06, 0.59, -1.73, -0.74, 0.51, -0.56, 0.39, 1.64, 0.05, -0.06, 0.64, -0.82, 0.37,
-            1.77, 1.09, -1.28, 2.36, 1.31, 1.05, -0.32, -0.40, 1.06, -2.47,
+            0.61, 0.29, 0.06, 0.59, -1.73, -0.74, 0.51, -0.56, 0.39, 1.64, 0.05, -0.06, 0.64,
+            -0.82, 0.37, 1.77, 1.09, -1.28, 2.36, 1.31, 1.05, -0.32, -0.40, 1.06, -2.47,
         ];
         let b = [1.1, 2.2, 0.31, 1.9, -0.2, 0.9, 3.1, 2.5, 0.45, 1.36];
         let ks = ks_two_sample(&a, &b).unwrap();
@@ -554,15 +598,15 @@ mod tests {
 
     #[test]
     fn bootstrap_matches_the_exact_distribution() {
-        // The median of three draws from {0, 1, 10} is 0 or 10 with probability 7/27 each, and 1 with 13/27. So the 60%
-        // interval is 0 to 10, and the 40% interval is 1 to 1.
+        // The median of three draws from {0, 1, 10} is 0 or 10 with probability 7/27 each, and 1
+        // with 13/27. So the 60% interval is 0 to 10, and the 40% interval is 1 to 1.
         let b = Bootstrap::default();
         let got = b.median_difference("t", &[10.0, 0.0, 1.0], &[0.0], 0.6).unwrap();
         assert_eq!(got, Interval { low: 0.0, high: 10.0 });
         let got = b.median_difference("t", &[10.0, 0.0, 1.0], &[0.0], 0.4).unwrap();
         assert_eq!(got, Interval { low: 1.0, high: 1.0 });
-        // The bootstrap's standard deviation for the median of 0..=100 is about sqrt(n)/2 = 5.0 ranks, so the 99.9%
-        // interval is about 50 +- 16.5.
+        // The bootstrap's standard deviation for the median of 0..=100 is about sqrt(n)/2 = 5.0
+        // ranks, so the 99.9% interval is about 50 +- 16.5.
         let ramp: Vec<f64> = (0..=100).map(f64::from).collect();
         let got = b.quantile_interval("r", &ramp, 0.5, 0.999).unwrap();
         assert!((31.0..=36.0).contains(&got.low) && (64.0..=69.0).contains(&got.high), "{got:?}");
@@ -588,8 +632,8 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(64))]
-        /// Checks the distance and the exact p-value against a simple implementation that tries every split of the pooled
-        /// values.
+        /// Checks the distance and the exact p-value against a simple implementation that tries
+        /// every split of the pooled values.
         #[test]
         fn ks_equals_brute_force(a in prop::collection::vec(0u8..4, 1..6), b in prop::collection::vec(0u8..4, 1..6)) {
             let a: Vec<f64> = a.into_iter().map(f64::from).collect();

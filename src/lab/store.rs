@@ -1,8 +1,9 @@
-//! Saves finished trials in a folder, so that an interrupted run can be resumed and shards from several machines can be merged.
+//! Saves finished trials in a folder, so that an interrupted run can be resumed and shards from
+//! several machines can be merged.
 //!
-//! `experiment.json` holds the trials' [`Provenance`]. Each shard has a `trials-I-of-N.jsonl` file with one line per trial,
-//! appended as soon as the trial finishes. Only one process at a time may write to it. A line truncated by a crash or a full
-//! disk is discarded.
+//! `experiment.json` holds the trials' [`Provenance`]. Each shard has a `trials-I-of-N.jsonl` file
+//! with one line per trial, appended as soon as the trial finishes. Only one process at a time may
+//! write to it. A line truncated by a crash or a full disk is discarded.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write};
@@ -24,8 +25,8 @@ const PROVENANCE: &str = "experiment.json";
 /// An append-only store of finished trials, backed by a folder.
 #[derive(Debug)]
 pub struct Store {
-    /// Must be declared before `part`, so that it is dropped first. Dropping it deletes the `.pid` file, which another process
-    /// could take over as soon as `part` is closed.
+    /// Must be declared before `part`, so that it is dropped first. Dropping it deletes the `.pid`
+    /// file, which another process could take over as soon as `part` is closed.
     _lock: Lock,
     path: PathBuf,
     part: Mutex<Part>,
@@ -50,8 +51,8 @@ pub struct Opened {
     pub rows: Vec<TrialRow>,
     /// Warnings about the folder.
     pub notes: Vec<String>,
-    /// A warning that the folder mixes trials from an older version with trials whose results differ. Any report on these
-    /// trials must include this warning.
+    /// A warning that the folder mixes trials from an older version with trials whose results
+    /// differ. Any report on these trials must include this warning.
     pub mixed: Option<String>,
 }
 
@@ -59,8 +60,8 @@ impl Store {
     /// Opens the folder for one shard of an experiment. Returns the trials that it already has.
     ///
     /// # Errors
-    /// If the folder can't be created or written, is in use by another process or belongs to another experiment, or if it
-    /// has trials and `resume` is false.
+    /// If the folder can't be created or written, is in use by another process or belongs to
+    /// another experiment, or if it has trials and `resume` is false.
     pub fn open(
         dir: &Path,
         identity: &Identity,
@@ -71,7 +72,8 @@ impl Store {
         Ok((opened.store, opened.rows))
     }
 
-    /// Like [`Store::open`], for trials with this provenance. If the folder is new, the provenance is saved in it.
+    /// Like [`Store::open`], for trials with this provenance. If the folder is new, the provenance
+    /// is saved in it.
     ///
     /// # Errors
     /// Same as [`Store::open`].
@@ -84,7 +86,8 @@ impl Store {
         fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
         // If two processes race here, both read back whichever provenance was saved first.
         files::write_new(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
-        let differ = Provenance::read(&dir.join(PROVENANCE))?.differences(provenance, "then", "now");
+        let differ =
+            Provenance::read(&dir.join(PROVENANCE))?.differences(provenance, "then", "now");
         if !differ.is_empty() {
             let (dir, differ) = (dir.display(), differ.join("\n  "));
             let help = "Use a new folder for --out.";
@@ -92,7 +95,8 @@ impl Store {
         }
         let path = dir.join(format!("trials-{}-of-{}.jsonl", shard.index, shard.of));
         let fail = |e: io::Error| format!("{}: {e}", path.display());
-        let mut file = File::options().read(true).append(true).create(true).open(&path).map_err(fail)?;
+        let mut file =
+            File::options().read(true).append(true).create(true).open(&path).map_err(fail)?;
         let lock = Lock::take(&file, &path)?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map_err(fail)?;
@@ -105,26 +109,34 @@ impl Store {
         if whole < bytes.len() {
             file.set_len(whole as u64).map_err(fail)?;
         }
-        // If a simulated trial was saved twice, both results must be equal. Trials on real servers are not reproducible.
+        // If a simulated trial was saved twice, both results must be equal. Trials on real servers
+        // are not reproducible.
         let rows = deduplicate(rows, provenance.model.is_some())?;
         let part = Mutex::new(Part { file, whole: whole as u64, broken: None });
         let store = Store { _lock: lock, path, part };
         Ok(Opened { store, rows, notes: damaged.into_iter().collect(), mixed: None })
     }
 
-    /// Like [`Store::open`], for simulated trials. If the folder's trials come from an older model, or its provenance is
-    /// incomplete (format 1), the first and last trial are simulated again. If both give the same results and the folder has
-    /// no other shards, the current provenance is saved.
+    /// Like [`Store::open`], for simulated trials. If the folder's trials come from an older model,
+    /// or its provenance is incomplete (format 1), the first and last trial are simulated again. If
+    /// both give the same results and the folder has no other shards, the current provenance is
+    /// saved.
     ///
     /// # Errors
-    /// Same as [`Store::open`]. Also fails if a repeated trial gives a different result, unless the provenance is
-    /// incomplete.
-    pub fn open_for(dir: &Path, e: &Experiment, shard: Shard, resume: bool) -> Result<Opened, String> {
+    /// Same as [`Store::open`]. Also fails if a repeated trial gives a different result, unless the
+    /// provenance is incomplete.
+    pub fn open_for(
+        dir: &Path,
+        e: &Experiment,
+        shard: Shard,
+        resume: bool,
+    ) -> Result<Opened, String> {
         let provenance = e.provenance();
         // Without a saved provenance, `open_with` saves the current one.
         let saved = Provenance::read(&dir.join(PROVENANCE)).ok();
         let is_complete = saved.as_ref().is_none_or(Provenance::is_complete);
-        let older = saved.and_then(|saved| saved.model).filter(|model| Some(*model) < provenance.model);
+        let older =
+            saved.and_then(|saved| saved.model).filter(|model| Some(*model) < provenance.model);
         let accepted = Provenance { model: older.or(provenance.model), ..provenance.clone() };
         let mut opened = Store::open_with(dir, &accepted, shard, resume)?;
         if is_complete && older.is_none() {
@@ -134,24 +146,29 @@ impl Store {
         let ends: Vec<&TrialRow> =
             rows.first().into_iter().chain(rows.last().filter(|_| rows.len() > 1)).collect();
         let changed = ends.iter().filter(|r| !e.reproduces(r));
-        let changed: Vec<String> = changed.map(|r| format!("trial {} of `{}`", r.trial, r.variant)).collect();
+        let changed: Vec<String> =
+            changed.map(|r| format!("trial {} of `{}`", r.trial, r.variant)).collect();
         if is_complete && !changed.is_empty() {
             return Err(format!(
-                "{} was simulated by an older version. Run again, {} gave a different result. Use a new folder for --out.",
+                "{} was simulated by an older version. Run again, {} gave a different result. Use \
+                 a new folder for --out.",
                 dir.display(),
                 listed(&changed)
             ));
         }
-        // If the folder contains other shards, keep the old provenance, because their trials were not checked.
+        // If the folder contains other shards, keep the old provenance, because their trials were
+        // not checked.
         if changed.is_empty() && parts(dir)?.len() == 1 {
             files::write_whole(&dir.join(PROVENANCE), text(&provenance)?.as_bytes())?;
         }
-        // The results are mixed if only the first or only the last trial changed, or if new trials will be added to the old
-        // ones.
+        // The results are mixed if only the first or only the last trial changed, or if new trials
+        // will be added to the old ones.
         let is_mixed = changed.len() < ends.len() || Progress::of(&e.grid, rows, shard).is_some();
         let result = match &changed[..] {
             [] if rows.is_empty() => return Ok(opened),
-            [] => "The first and last trial gave the same results again. The others were not checked.".into(),
+            [] => "The first and last trial gave the same results again. The others were not \
+                   checked."
+                .into(),
             changed => format!(
                 "Run again, {} gave a different result{}. Use a new folder for --out.",
                 listed(changed),
@@ -179,7 +196,8 @@ impl Store {
         }
         if let Err(e) = part.file.write_all(&line) {
             let why = format!("{}: {e}", self.path.display());
-            // Remove the incomplete line. Otherwise, the next row would be appended to it once disk space is freed.
+            // Remove the incomplete line. Otherwise, the next row would be appended to it once disk
+            // space is freed.
             if part.file.set_len(part.whole).is_err() {
                 part.broken = Some(why.clone());
             }
@@ -193,8 +211,8 @@ impl Store {
 /// Merges the shards of an experiment from several folders.
 ///
 /// # Errors
-/// If a folder can't be read, if the folders belong to different experiments, or if two of them have different results
-/// for a trial.
+/// If a folder can't be read, if the folders belong to different experiments, or if two of them
+/// have different results for a trial.
 pub fn merge(dirs: &[PathBuf]) -> Result<(Identity, Vec<TrialRow>), String> {
     merge_with_notes(dirs).map(|m| (m.identity, m.rows))
 }
@@ -222,13 +240,15 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     for dir in dirs {
         let provenance = Provenance::read(&dir.join(PROVENANCE))?;
         for (other, found) in &provenances {
-            let (here, there) = (format!("in {}", dir.display()), format!("in {}", other.display()));
+            let (here, there) =
+                (format!("in {}", dir.display()), format!("in {}", other.display()));
             let differ = provenance.differences(found, &here, &there);
             if !differ.is_empty() {
                 return Err(format!("these are different experiments:\n  {}", differ.join("\n  ")));
             }
         }
-        // Compare later folders with the first one and, if its provenance is incomplete, also with the first complete one.
+        // Compare later folders with the first one and, if its provenance is incomplete, also with
+        // the first complete one.
         let has_complete = provenances.iter().any(|(_, other)| other.is_complete());
         if provenances.is_empty() || provenance.is_complete() && !has_complete {
             provenances.push((dir, provenance.clone()));
@@ -243,8 +263,8 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
     }
     if older > 0 {
         notes.push(format!(
-            "{older} of {} folders: written by an older version, which did not save the configuration files. \
-             They were not compared.",
+            "{older} of {} folders: written by an older version, which did not save the \
+             configuration files. They were not compared.",
             dirs.len()
         ));
     }
@@ -274,8 +294,8 @@ fn whole_lines(bytes: &[u8]) -> usize {
     bytes.iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1)
 }
 
-/// Parses the rows, and also returns a warning if any lines are corrupt. Before format 2, a truncated row could be followed by
-/// another row on the same line. That second row is recovered.
+/// Parses the rows, and also returns a warning if any lines are corrupt. Before format 2, a
+/// truncated row could be followed by another row on the same line. That second row is recovered.
 fn read_rows(path: &Path, bytes: &[u8]) -> Result<(Vec<TrialRow>, Option<String>), String> {
     const BEGIN: &[u8] = b"{\"trial\":";
     let (mut rows, mut damaged, mut first) = (Vec::new(), 0, None);
@@ -318,7 +338,8 @@ mod tests {
     use crate::lab::experiment::FORMAT;
 
     fn experiment(trials: u64) -> Experiment {
-        let text = "title = \"idle\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\n";
+        let text =
+            "title = \"idle\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\n";
         let identity = Identity {
             format: FORMAT,
             scenario: "idle".into(),
@@ -353,7 +374,11 @@ mod tests {
             let file = part.join(format!("trials-{index}-of-2.jsonl"));
             let mut f = File::options().append(true).open(&file).unwrap();
             f.write_all(b"{\"trial\":1,\"se").unwrap();
-            assert!(Store::open(&part, &e.grid.identity, shard, false).unwrap_err().contains("--resume"));
+            assert!(
+                Store::open(&part, &e.grid.identity, shard, false)
+                    .unwrap_err()
+                    .contains("--resume")
+            );
             let (store, rows) = Store::open(&part, &e.grid.identity, shard, true).unwrap();
             assert_eq!(rows.len(), 1);
             for (p, i) in missing(&e.grid, &rows, shard) {
@@ -368,7 +393,8 @@ mod tests {
         // One shard alone is missing trials, and a shard from another experiment is rejected.
         assert_eq!(missing(&e.grid, &merge(&dirs[..1]).unwrap().1, Shard::WHOLE).len(), 3);
         let other = experiment(4);
-        let says = Store::open(&dirs[0], &other.grid.identity, Shard { index: 0, of: 2 }, true).unwrap_err();
+        let says = Store::open(&dirs[0], &other.grid.identity, Shard { index: 0, of: 2 }, true)
+            .unwrap_err();
         assert!(says.contains("--trials: 3 then, 4 now"), "{says}");
         assert!(merge(&[dir.path().join("nowhere")]).is_err());
     }
@@ -382,7 +408,8 @@ mod tests {
         let older = Provenance { model: current.map(|model| model - 1), ..e.provenance() };
         let row = e.trial(0, 0);
         Store::open_with(dir.path(), &older, Shard::WHOLE, false).unwrap().store.add(&row).unwrap();
-        let Opened { store, rows, notes, .. } = Store::open_for(dir.path(), &e, Shard::WHOLE, true).unwrap();
+        let Opened { store, rows, notes, .. } =
+            Store::open_for(dir.path(), &e, Shard::WHOLE, true).unwrap();
         drop(store);
         assert!(notes[0].contains("gave the same results again"), "{notes:?}");
         assert_eq!((saved(), rows), (current, vec![row]));
@@ -401,6 +428,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("file");
         fs::write(&file, "x").unwrap();
-        assert!(Store::open(&file.join("out"), &experiment(1).grid.identity, Shard::WHOLE, false).is_err());
+        assert!(
+            Store::open(&file.join("out"), &experiment(1).grid.identity, Shard::WHOLE, false)
+                .is_err()
+        );
     }
 }

@@ -1,7 +1,8 @@
-//! Shows what an upgrade changes, by running a scenario under each Redis and Valkey version and finding the rules that make a
-//! difference.
+//! Shows what an upgrade changes, by running a scenario under each Redis and Valkey version and
+//! finding the rules that make a difference.
 //!
-//! To isolate a changed rule, the scenario is run under the newer version with only that rule reverted to its older value.
+//! To isolate a changed rule, the scenario is run under the newer version with only that rule
+//! reverted to its older value.
 //!
 //! Start with [`figures`], then [`causes`].
 
@@ -17,10 +18,12 @@ use crate::world::plan::Action;
 /// Measurements of one version.
 #[derive(Clone, Debug, Default)]
 pub struct Figures {
-    /// For each run, the longest time in ms from a master's failure to its replacement, sorted in ascending order. With
-    /// sentinels, only the first replacement counts. Omits runs in which a failed master is never replaced.
+    /// For each run, the longest time in ms from a master's failure to its replacement, sorted in
+    /// ascending order. With sentinels, only the first replacement counts. Omits runs in which a
+    /// failed master is never replaced.
     pub outage: Vec<f64>,
-    /// Like `outage`, but in the order of the seeds, and with `None` for runs in which a failed master is not replaced.
+    /// Like `outage`, but in the order of the seeds, and with `None` for runs in which a failed
+    /// master is not replaced.
     by_seed: Vec<Option<f64>>,
     /// Number of runs in which a failed master is not replaced.
     pub unserved: usize,
@@ -36,10 +39,12 @@ impl Figures {
     pub fn outage_at(&self, q: f64) -> Option<f64> {
         quantile(&self.outage, q)
     }
-    /// Returns how much longer the outage is than in `other`, in ms, as the median difference between runs with the same seed.
-    /// Returns `None` unless at least three quarters of the pairs agree on the sign.
+    /// Returns how much longer the outage is than in `other`, in ms, as the median difference
+    /// between runs with the same seed. Returns `None` unless at least three quarters of the pairs
+    /// agree on the sign.
     pub fn longer_than(&self, other: &Figures) -> Option<f64> {
-        let pairs = self.by_seed.iter().zip(&other.by_seed).filter_map(|(a, b)| Some((*a)? - (*b)?));
+        let pairs =
+            self.by_seed.iter().zip(&other.by_seed).filter_map(|(a, b)| Some((*a)? - (*b)?));
         let pairs = sorted(&pairs.collect::<Vec<f64>>());
         let median = quantile(&pairs, 0.5)?;
         let agree = pairs.iter().filter(|d| **d * median > 0.0).count();
@@ -59,11 +64,13 @@ pub struct Cause {
     pub from: String,
     /// Value in the newer version.
     pub to: String,
-    /// How much longer the outage would be with the older value, in ms. Negative if it would be shorter.
+    /// How much longer the outage would be with the older value, in ms. Negative if it would be
+    /// shorter.
     pub worth: f64,
 }
 
-/// Returns a copy of the scenario that keeps only its first `most` kills. `None` if it has fewer than that.
+/// Returns a copy of the scenario that keeps only its first `most` kills. `None` if it has fewer
+/// than that.
 pub fn killing(s: &Scenario, most: usize) -> Option<Scenario> {
     let mut s = s.clone();
     let mut killed = 0;
@@ -84,8 +91,8 @@ struct RunFigures {
     messages: f64,
 }
 
-/// Measures the scenario under these rules. `tick` is called after each run; if it returns false, measuring stops and `None` is
-/// returned.
+/// Measures the scenario under these rules. `tick` is called after each run; if it returns false,
+/// measuring stops and `None` is returned.
 pub fn figures(
     s: &Scenario,
     rules: &Rules,
@@ -111,7 +118,8 @@ pub fn figures(
         outage: sorted(&outage),
         by_seed,
         lost: all.iter().filter_map(|run| run.lost).collect(),
-        elections: all.iter().map(|run| run.elections).sum::<usize>() as f64 / replaced.max(1) as f64,
+        elections: all.iter().map(|run| run.elections).sum::<usize>() as f64
+            / replaced.max(1) as f64,
         messages: all.iter().map(|run| run.messages).sum::<f64>() / all.len().max(1) as f64,
     })
 }
@@ -129,8 +137,10 @@ fn run_figures(formed: &Formed, s: &Scenario, seed: u64) -> RunFigures {
         true => (get("n_failovers").unwrap_or_default() as usize, get("new_master")),
         false => (won.len(), won.iter().copied().reduce(f64::max)),
     };
-    let missing = get("n_elections_without_winner").unwrap_or_default() > 0.0 && !w.plan.has_sentinels();
-    let elections = w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
+    let missing =
+        get("n_elections_without_winner").unwrap_or_default() > 0.0 && !w.plan.has_sentinels();
+    let elections =
+        w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
     RunFigures {
         outage: latest.filter(|_| !missing),
         lost: get("n_writes_lost"),
@@ -140,9 +150,9 @@ fn run_figures(formed: &Formed, s: &Scenario, seed: u64) -> RunFigures {
     }
 }
 
-/// Returns the rules that change the outage by at least `least` ms, largest effect first. Reverts one rule at a time to its
-/// older value and compares the outage with `usual`, the measurement of the unmodified newer version. Returns `None` if `tick`
-/// returns false.
+/// Returns the rules that change the outage by at least `least` ms, largest effect first. Reverts
+/// one rule at a time to its older value and compares the outage with `usual`, the measurement of
+/// the unmodified newer version. Returns `None` if `tick` returns false.
 pub fn causes(
     s: &Scenario,
     (older, newer): (Version, Version),
@@ -175,7 +185,8 @@ mod tests {
     fn finds_the_rule_that_makes_valkey_elect_sooner() {
         let s = load("scenarios/verify/cluster-kill.toml".as_ref()).expect("a scenario");
         let trials = Trials { count: 16, first_seed: 1 };
-        let run = |version| figures(&s, &Rules::of(version), trials, &|| true).expect("not stopped");
+        let run =
+            |version| figures(&s, &Rules::of(version), trials, &|| true).expect("not stopped");
         let (older, newer) = (run(Version::REDIS_74), run(Version::VALKEY_91));
         let sooner = newer.longer_than(&older).expect("nearly all runs agree");
         assert!((-1200.0..-300.0).contains(&sooner), "{sooner}");
@@ -195,7 +206,8 @@ mod tests {
 
     #[test]
     fn keeps_only_the_first_kills() {
-        let s = load("scenarios/operations/masters-die-together.toml".as_ref()).expect("a scenario");
+        let s =
+            load("scenarios/operations/masters-die-together.toml".as_ref()).expect("a scenario");
         let kills = |n| {
             let steps = killing(&s, n)?.plan.steps.clone();
             Some(steps.iter().filter(|step| matches!(step.action, Action::Kill { .. })).count())

@@ -6,7 +6,8 @@ use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
 use crate::resp::split_words;
 
-/// Maximum size of a configuration file, about ten times the size of the largest one that ships with Redis.
+/// Maximum size of a configuration file, about ten times the size of the largest one that ships
+/// with Redis.
 pub const MAX_CONF_BYTES: usize = 1 << 20;
 
 /// Number of errors after which parsing stops.
@@ -32,8 +33,8 @@ pub struct Setting {
     pub name: String,
     /// The words after the name, unquoted.
     pub words: Vec<String>,
-    /// The directive that the line sets. `None` for directives that are not in the table, such as `include`, `user` or the
-    /// settings of modules.
+    /// The directive that the line sets. `None` for directives that are not in the table, such as
+    /// `include`, `user` or the settings of modules.
     pub directive: Option<&'static Directive>,
     /// The position of the line, excluding leading and trailing whitespace.
     pub place: Place,
@@ -83,8 +84,9 @@ pub struct ConfError {
 ///
 /// Takes linear time. `file` is only used in messages.
 ///
-/// deviates: does not follow `include` lines, because `follow_includes` does that first. Does not check the rules of `user`
-/// lines or the command names of `rename-command` lines. redis: config.c loadServerConfigFromString @7.0.15
+/// deviates: does not follow `include` lines, because `follow_includes` does that first. Does not
+/// check the rules of `user` lines or the command names of `rename-command` lines. redis: config.c
+/// loadServerConfigFromString @7.0.15
 pub fn parse_conf(file: &str, text: impl AsRef<[u8]>) -> Result<ConfFile, Vec<ConfError>> {
     parse(Reader::new(file, text.as_ref()))
 }
@@ -138,7 +140,8 @@ fn parse(mut reader: Reader<'_>) -> Result<ConfFile, Vec<ConfError>> {
 }
 
 impl Config {
-    /// Checks that a server with this configuration would start. The error is the message that the server logs or prints.
+    /// Checks that a server with this configuration would start. The error is the message that the
+    /// server logs or prints.
     ///
     /// redis: config.c loadServerConfigFromString, cluster.c clusterInit @7.0.15
     pub fn check_start(&self) -> Result<(), &'static str> {
@@ -146,10 +149,9 @@ impl Config {
             return Err("replicaof directive not allowed in cluster mode");
         }
         if self.cluster_enabled && self.bus_port() > 65_535 {
-            return Err(
-                "Redis port number too high. Cluster communication port is 10,000 port numbers higher \
-                        than your Redis port. Your Redis port number must be 55535 or less.",
-            );
+            return Err("Redis port number too high. Cluster communication port is 10,000 port \
+                        numbers higher than your Redis port. Your Redis port number must be \
+                        55535 or less.");
         }
         if self.cluster_enabled && self.bind.is_empty() {
             return Err("No bind address is configured, but it is required for the Cluster bus.");
@@ -178,7 +180,8 @@ impl fmt::Display for ConfError {
 const DEPRECATED: [&str; 3] =
     ["list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands"];
 
-/// Directives with special parsing: (name, minimum arguments, maximum arguments, why it is not modelled).
+/// Directives with special parsing: (name, minimum arguments, maximum arguments, why it is not
+/// modelled).
 const SPECIAL: [(&str, usize, usize, &str); 5] = [
     ("include", 1, 1, "the file is not read"),
     ("rename-command", 2, 2, "commands keep their names"),
@@ -187,16 +190,17 @@ const SPECIAL: [(&str, usize, usize, &str); 5] = [
     ("loadmodule", 1, usize::MAX, "modules are not modelled"),
 ];
 
-/// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a dot.
+/// Setting name prefixes of the modules that ship with Redis 8. Settings of other modules contain a
+/// dot.
 const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 
-/// Note shown for a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because the parser does not know
-/// which version the nodes will run.
+/// Note shown for a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because
+/// the parser does not know which version the nodes will run.
 const OF_ITS_VERSION: &str = "except on nodes whose version has it";
 const WITHOUT_EFFECT: &str = "known to Redis, without effect in the simulator";
 
-/// Returns a sentence that lists the file's ignored directives, except those in `told`. Adds the listed ones to `told`, so that
-/// a directive used in several files is reported only once.
+/// Returns a sentence that lists the file's ignored directives, except those in `told`. Adds the
+/// listed ones to `told`, so that a directive used in several files is reported only once.
 pub fn without_effect(file: &str, all: &[Unmodelled], told: &mut Vec<String>) -> Option<String> {
     let mut names: Vec<String> = Vec::new();
     for one in all.iter().filter(|one| !told.contains(&one.name)).collect::<Vec<_>>() {
@@ -204,7 +208,8 @@ pub fn without_effect(file: &str, all: &[Unmodelled], told: &mut Vec<String>) ->
         names.push(format!("`{}`{why}", one.name));
         told.push(one.name.clone());
     }
-    (!names.is_empty()).then(|| format!("{file}: without effect in the simulator: {}", names.join(", ")))
+    (!names.is_empty())
+        .then(|| format!("{file}: without effect in the simulator: {}", names.join(", ")))
 }
 
 struct Reader<'a> {
@@ -224,7 +229,16 @@ impl<'a> Reader<'a> {
     fn new(file: &'a str, text: &'a [u8]) -> Self {
         let (settings, unmodelled, errors) = Default::default();
         let config = Config::default();
-        Reader { file, text, config, settings, unmodelled, errors, sentinel: None, sentinel_cut: false }
+        Reader {
+            file,
+            text,
+            config,
+            settings,
+            unmodelled,
+            errors,
+            sentinel: None,
+            sentinel_cut: false,
+        }
     }
 
     fn line(&mut self, line: usize, line_start: usize, bytes: &[u8]) {
@@ -249,7 +263,8 @@ impl<'a> Reader<'a> {
                 };
                 self.sentinel_cut |= bytes.to_ascii_lowercase().starts_with(b"sentinel");
                 let place = at(unbalanced.open, end.max(unbalanced.open + 1));
-                self.fail(place, "Unbalanced quotes in configuration line").help = Some(help.into());
+                self.fail(place, "Unbalanced quotes in configuration line").help =
+                    Some(help.into());
                 return;
             }
         };
@@ -262,7 +277,8 @@ impl<'a> Reader<'a> {
             _ => name_place,
         };
         let (known, later) = (directive(&name), later(&name));
-        if let Some(kind) = known.map(|known| known.kind).or_else(|| later.map(|later| later.kind)) {
+        if let Some(kind) = known.map(|known| known.kind).or_else(|| later.map(|later| later.kind))
+        {
             let words: Vec<&str> = values.iter().map(String::as_str).collect();
             if let Err(error) = self.config.set(&name, &words, Source::File) {
                 let help = format!("{name} takes: {}", kind.describe());
@@ -275,14 +291,18 @@ impl<'a> Reader<'a> {
                         self.unmodelled(&format!("{name} {value}"), line, WITHOUT_EFFECT);
                     }
                 }
-                (None, Some(later)) if later.is_modelled() => self.unmodelled(&name, line, OF_ITS_VERSION),
+                (None, Some(later)) if later.is_modelled() => {
+                    self.unmodelled(&name, line, OF_ITS_VERSION)
+                }
                 _ => self.unmodelled(&name, line, WITHOUT_EFFECT),
             }
-        } else if let (true, false, Some(lines)) = (name == "sentinel", values.is_empty(), &mut self.sentinel)
+        } else if let (true, false, Some(lines)) =
+            (name == "sentinel", values.is_empty(), &mut self.sentinel)
         {
             let places = rest.iter().map(|word| at(word.start, word.start + word.len)).collect();
             lines.push(Line { words: values.clone(), places, whole: place });
-        } else if let Err((place, message, help)) = self.special(&name, &values, name_place, place) {
+        } else if let Err((place, message, help)) = self.special(&name, &values, name_place, place)
+        {
             let nearest = nearest(name.trim_end_matches([':', '=']), names());
             let error = self.fail(place, message);
             error.help = help;
@@ -301,14 +321,18 @@ impl<'a> Reader<'a> {
         place: Place,
     ) -> Result<(), Mistake> {
         const BAD: &str = "Bad directive or wrong number of arguments";
-        let of_module = name.contains('.') || OF_MODULES.iter().any(|start| name.starts_with(start));
+        let of_module =
+            name.contains('.') || OF_MODULES.iter().any(|start| name.starts_with(start));
         let why = match SPECIAL.iter().find(|special| special.0 == name) {
             Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => why,
             Some(&(_, least, most, _)) => {
-                let count = if least == most { format!("{least}") } else { format!("at least {least}") };
+                let count =
+                    if least == most { format!("{least}") } else { format!("at least {least}") };
                 return Err((place, BAD, Some(format!("{name} takes {count} word(s)"))));
             }
-            None if DEPRECATED.contains(&name) && values.len() == 1 => "accepted and ignored by Redis too",
+            None if DEPRECATED.contains(&name) && values.len() == 1 => {
+                "accepted and ignored by Redis too"
+            }
             None if DEPRECATED.contains(&name) => {
                 return Err((place, BAD, Some(format!("{name} takes 1 word"))));
             }
@@ -319,7 +343,11 @@ impl<'a> Reader<'a> {
             None if name == "sentinel" && values.is_empty() => "it asks for the sentinel mode",
             None if name == "sentinel" => {
                 let help = "this is a line of sentinel.conf".to_string();
-                return Err((name_place, "sentinel directive while not in sentinel mode", Some(help)));
+                return Err((
+                    name_place,
+                    "sentinel directive while not in sentinel mode",
+                    Some(help),
+                ));
             }
             None => return Err((name_place, BAD, None)),
         };
@@ -337,8 +365,11 @@ impl<'a> Reader<'a> {
         for error in &mut self.errors {
             let place = error.place;
             let text = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
-            let Some(blank) = text.chars().find(|c| is_foreign_blank(*c)).map(u32::from) else { continue };
-            let help = format!("replace the character U+{blank:04X} with a space: it only looks like one");
+            let Some(blank) = text.chars().find(|c| is_foreign_blank(*c)).map(u32::from) else {
+                continue;
+            };
+            let help =
+                format!("replace the character U+{blank:04X} with a space: it only looks like one");
             (error.help, error.nearest) = (Some(help), None);
         }
         if self.errors.is_empty()
@@ -346,13 +377,16 @@ impl<'a> Reader<'a> {
         {
             let other = if self.config.bus_port() > 65_535 { "port" } else { "bind" };
             let culprit = if self.config.replicaof.is_some() { "replicaof" } else { other };
-            let is_culprit = |setting: &&Setting| setting.directive.is_some_and(|d| d.name == culprit);
+            let is_culprit =
+                |setting: &&Setting| setting.directive.is_some_and(|d| d.name == culprit);
             let place = self.settings.iter().rev().find(is_culprit).map(|setting| setting.place);
             self.fail(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
         }
-        // If a `sentinel` line has unbalanced quotes, skip all `sentinel` lines. The broken line may define a master, in which
-        // case every other line about that master would produce a spurious error.
-        let read = self.sentinel.take().filter(|_| !self.sentinel_cut).map(|lines| sentinel::read(&lines));
+        // If a `sentinel` line has unbalanced quotes, skip all `sentinel` lines. The broken line
+        // may define a master, in which case every other line about that master would produce a
+        // spurious error.
+        let read =
+            self.sentinel.take().filter(|_| !self.sentinel_cut).map(|lines| sentinel::read(&lines));
         let (sentinel, mistakes) =
             read.transpose().map_or_else(|mistakes| (None, mistakes), |conf| (conf, Vec::new()));
         for (place, message, help) in
@@ -365,13 +399,21 @@ impl<'a> Reader<'a> {
             error.help = help;
         }
         let Reader { config, settings, unmodelled, errors, .. } = self;
-        if errors.is_empty() { Ok(ConfFile { config, settings, unmodelled, sentinel }) } else { Err(errors) }
+        if errors.is_empty() {
+            Ok(ConfFile { config, settings, unmodelled, sentinel })
+        } else {
+            Err(errors)
+        }
     }
 
-    /// Records an error along with its source line, truncated to [`SCREEN`] characters, and the caret position.
+    /// Records an error along with its source line, truncated to [`SCREEN`] characters, and the
+    /// caret position.
     fn fail(&mut self, place: Place, message: impl Into<String>) -> &mut ConfError {
         let from = self.text[..place.start].iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1);
-        let to = self.text[from..].iter().position(|&b| b == b'\n').map_or(self.text.len(), |i| from + i);
+        let to = self.text[from..]
+            .iter()
+            .position(|&b| b == b'\n')
+            .map_or(self.text.len(), |i| from + i);
         let before = String::from_utf8_lossy(&self.text[from..place.start]);
         let column = before.chars().count();
         let skip = column.saturating_sub(SCREEN / 2);
@@ -396,10 +438,11 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Returns whether `c` is an invisible or space-like character that Redis treats as part of a word. These often appear in text
-/// copied from web pages and word processors.
+/// Returns whether `c` is an invisible or space-like character that Redis treats as part of a word.
+/// These often appear in text copied from web pages and word processors.
 fn is_foreign_blank(c: char) -> bool {
-    !c.is_ascii() && c.is_whitespace() || matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
+    !c.is_ascii() && c.is_whitespace()
+        || matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
 }
 
 /// Maximum number of characters that an error message quotes from a line of the file.
@@ -408,7 +451,8 @@ const SCREEN: usize = 120;
 /// Returns the names that an error message may suggest.
 fn names() -> impl Iterator<Item = &'static str> {
     let table = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
-    let later = LATER.iter().map(|later| later.name).chain(super::later::NAMES.iter().map(|row| row.0));
+    let later =
+        LATER.iter().map(|later| later.name).chain(super::later::NAMES.iter().map(|row| row.0));
     table.chain(SPECIAL.iter().map(|special| special.0)).chain(later)
 }
 
@@ -432,42 +476,57 @@ mod tests {
             ("\u{3000}port 7000", "U+3000"),
         ] {
             let found = errors(line);
-            assert!(found[0].contains(&format!("replace the character {code} with a space")), "{found:?}");
+            assert!(
+                found[0].contains(&format!("replace the character {code} with a space")),
+                "{found:?}"
+            );
             assert!(!found[0].contains("did you mean"), "{found:?}");
         }
     }
 
     #[test]
     fn parses_the_configuration_of_a_cluster_node() {
-        let text = "\nport 7003\ncluster-enabled yes\ncluster-config-file nodes-7003.conf\n\
-                    cluster-node-timeout 15000\nappendonly yes\nappendfilename \"appendonly-7003.aof\"\n\
-                    dbfilename dump-7003.rdb\nlogfile \"redis-7003.log\"\ndir /opt/redis-cluster/7003\n";
+        let text = "\nport 7003\ncluster-enabled yes\ncluster-config-file \
+                    nodes-7003.conf\ncluster-node-timeout 15000\nappendonly yes\nappendfilename \
+                    \"appendonly-7003.aof\"\ndbfilename dump-7003.rdb\nlogfile \
+                    \"redis-7003.log\"\ndir /opt/redis-cluster/7003\n";
         let file = parse_conf("redis.conf", text).unwrap();
         let config = &file.config;
-        assert_eq!((config.port, config.cluster_enabled, config.cluster_node_timeout), (7003, true, 15000));
+        assert_eq!(
+            (config.port, config.cluster_enabled, config.cluster_node_timeout),
+            (7003, true, 15000)
+        );
         assert_eq!(
             (config.appendfilename.as_str(), config.logfile.as_str()),
             ("appendonly-7003.aof", "redis-7003.log")
         );
-        assert_eq!((config.cluster_config_file.as_str(), config.bus_port()), ("nodes-7003.conf", 17003));
+        assert_eq!(
+            (config.cluster_config_file.as_str(), config.bus_port()),
+            ("nodes-7003.conf", 17003)
+        );
         assert_eq!(file.settings.len(), 9);
         let quoted = &file.settings[5];
-        assert_eq!(&text[quoted.place.start..][..quoted.place.len], "appendfilename \"appendonly-7003.aof\"");
+        assert_eq!(
+            &text[quoted.place.start..][..quoted.place.len],
+            "appendfilename \"appendonly-7003.aof\""
+        );
         assert_eq!(quoted.place.line, 7);
         assert_eq!(file.unmodelled, []);
     }
 
     #[test]
     fn parses_repeated_quoted_and_unmodelled_lines() {
-        let text = "save 900 1\nsave \"300 10\"\n  PORT\t7000 \r\nio-threads 4\nio-threads 2\ninclude a.conf\n\
-                    client-output-buffer-limit replica 1gb 512mb 60\nloadmodule x.so a b\nuser u on\nm.x 1\n\
-                    rename-command FLUSHALL \"\"\nlua-replicate-commands yes\nsave 60 5\n# port x\n";
+        let text = "save 900 1\nsave \"300 10\"\n  PORT\t7000 \r\nio-threads 4\nio-threads \
+                    2\ninclude a.conf\nclient-output-buffer-limit replica 1gb 512mb \
+                    60\nloadmodule x.so a b\nuser u on\nm.x 1\nrename-command FLUSHALL \
+                    \"\"\nlua-replicate-commands yes\nsave 60 5\n# port x\n";
         let file = parse_conf("f", text).unwrap();
         let points: Vec<_> = file.config.save.iter().map(|p| (p.seconds, p.changes)).collect();
         assert_eq!(points, [(900, 1), (300, 10), (60, 5)]);
         assert_eq!(file.config.port, 7000);
         assert_eq!(file.config.client_output_buffer_limit.replica.hard_bytes, 1 << 30);
-        let unmodelled: Vec<_> = file.unmodelled.iter().map(|u| (u.name.as_str(), u.line)).collect();
+        let unmodelled: Vec<_> =
+            file.unmodelled.iter().map(|u| (u.name.as_str(), u.line)).collect();
         assert_eq!(
             unmodelled,
             [
@@ -487,8 +546,8 @@ mod tests {
 
     #[test]
     fn reports_all_errors_with_carets() {
-        let text = "port 70000\ncluster-node-timout 5000\nappendonly maybe\nlogfile \"x\nhz 1 2\nsave 1\n\
-                    sentinel monitor m 1 2 3\nport\n\tappendfsync  sometimes\n";
+        let text = "port 70000\ncluster-node-timout 5000\nappendonly maybe\nlogfile \"x\nhz 1 \
+                    2\nsave 1\nsentinel monitor m 1 2 3\nport\n\tappendfsync  sometimes\n";
         let got = errors(text).join("\n");
         let want = "\
 redis.conf:1:6: argument must be between 0 and 65535 inclusive
@@ -560,10 +619,12 @@ redis.conf:9:15: argument(s) must be one of the following: everysec, always, no
         assert!(parse_conf("f", "logfile \"\u{4e2d}\u{6587}\"\n# \u{ff}").is_ok());
     }
 
-    const SAMPLE: &str = "# a node\nport 7000\ncluster-enabled yes\nsave 900 1 300 10\n\
-        client-output-buffer-limit replica 256mb 64mb 60\nlogfile \"a \\\"b\\x41\"\nbind 127.0.0.1 ::1\n\
-        maxmemory-clients 5%\nlatency-tracking-info-percentiles 50 99.9\nreplicaof no one\r\n\
-        notify-keyspace-events KEA\nappendfsync everysec\nrename-command A \"\"\noom-score-adj-values 1 2 3\n";
+    const SAMPLE: &str = "# a node\nport 7000\ncluster-enabled yes\nsave 900 1 300 \
+                          10\nclient-output-buffer-limit replica 256mb 64mb 60\nlogfile \"a \
+                          \\\"b\\x41\"\nbind 127.0.0.1 ::1\nmaxmemory-clients \
+                          5%\nlatency-tracking-info-percentiles 50 99.9\nreplicaof no \
+                          one\r\nnotify-keyspace-events KEA\nappendfsync everysec\nrename-command \
+                          A \"\"\noom-score-adj-values 1 2 3\n";
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(crate::base::fuzz::cases(500)))]

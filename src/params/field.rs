@@ -1,14 +1,15 @@
-//! The field types of [`Config`](super::Config), which convert to and from their CONFIG GET representation.
+//! The field types of [`Config`](super::Config), which convert to and from their CONFIG GET
+//! representation.
 
-/// A value that converts to and from the text of CONFIG GET. `from_text` cannot fail, because the directive's [`Kind`](super::Kind) has
-/// already checked the text.
+/// A value that converts to and from the text of CONFIG GET. `from_text` cannot fail, because the
+/// directive's [`Kind`](super::Kind) has already checked the text.
 pub(super) trait Field {
     fn from_text(text: &str) -> Self;
     fn to_text(&self) -> String;
 }
 
-/// A `save` rule: take a snapshot once more than `seconds` have passed since the last one, if there were at least `changes`
-/// changes.
+/// A `save` rule: take a snapshot once more than `seconds` have passed since the last one, if there
+/// were at least `changes` changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SavePoint {
     pub seconds: u64,
@@ -37,8 +38,9 @@ pub struct ReplicaOf {
     pub port: u16,
 }
 
-/// Declares enums whose variants map to Redis's names, in Redis's order, and implements [`Field`] for them. Names after a `;` were added
-/// in later versions, so the 7.0.15 error messages do not list them.
+/// Declares enums whose variants map to Redis's names, in Redis's order, and implements [`Field`]
+/// for them. Names after a `;` were added in later versions, so the 7.0.15 error messages do not
+/// list them.
 macro_rules! choices {
     ($($(#[$doc:meta])* $name:ident {
         $($variant:ident = $word:literal,)* $(; $($new:ident = $new_word:literal,)*)?
@@ -47,7 +49,8 @@ macro_rules! choices {
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum $name { $($variant,)* $($($new,)*)? }
         impl $name {
-            /// The names that Redis 7.0.15 accepts, in the order in which its error message lists them.
+            /// The names that Redis 7.0.15 accepts, in the order in which its error message lists
+            /// them.
             pub const NAMES: &[&str] = &[$($word,)*];
             /// Parses a name, ignoring case.
             pub fn named(word: &str) -> Option<$name> {
@@ -85,7 +88,8 @@ choices! {
     }
     /// The values of `cluster-preferred-endpoint-type`.
     EndpointType { Ip = "ip", Hostname = "hostname", UnknownEndpoint = "unknown-endpoint", }
-    /// Who may use DEBUG or change protected directives: nobody, everybody, or clients on the same host.
+    /// Who may use DEBUG or change protected directives: nobody, everybody, or clients on the same
+    /// host.
     LocalAction { No = "no", Yes = "yes", Local = "local", }
     /// The values of `maxmemory-policy`.
     MaxmemoryPolicy {
@@ -146,7 +150,8 @@ impl Field for Vec<SavePoint> {
         words.chunks_exact(2).map(point).collect()
     }
     fn to_text(&self) -> String {
-        let points: Vec<String> = self.iter().map(|p| format!("{} {}", p.seconds, p.changes)).collect();
+        let points: Vec<String> =
+            self.iter().map(|p| format!("{} {}", p.seconds, p.changes)).collect();
         points.join(" ")
     }
 }
@@ -165,7 +170,8 @@ impl Field for OutputLimits {
         let one = |class: &str, limit: &OutputLimit| {
             format!("{class} {} {} {}", limit.hard_bytes, limit.soft_bytes, limit.soft_seconds)
         };
-        [one("normal", &self.normal), one("slave", &self.replica), one("pubsub", &self.pubsub)].join(" ")
+        [one("normal", &self.normal), one("slave", &self.replica), one("pubsub", &self.pubsub)]
+            .join(" ")
     }
 }
 

@@ -20,7 +20,8 @@ pub struct Whole {
     pub files: Vec<(String, String)>,
     /// Includes that failed. Their lines stay in the text.
     pub mistakes: Vec<BadInclude>,
-    /// Notes about included files that were not found at their absolute path and were read from the including file's folder.
+    /// Notes about included files that were not found at their absolute path and were read from the
+    /// including file's folder.
     pub notes: Vec<String>,
     pieces: Vec<Piece>,
 }
@@ -44,8 +45,8 @@ struct Piece {
     from: usize,
 }
 
-/// Follows the `include` lines of a configuration file. Paths are relative to the folder of the including file, and their last part may
-/// contain wildcards.
+/// Follows the `include` lines of a configuration file. Paths are relative to the folder of the
+/// including file, and their last part may contain wildcards.
 ///
 /// redis: config.c loadServerConfig @7.0.15
 /// deviates: in Redis, paths are relative to the server's working directory.
@@ -62,7 +63,13 @@ impl Whole {
         self.pieces.get(next.saturating_sub(1)).map_or((0, at), |p| (p.file, p.from + at - p.start))
     }
 
-    fn add(&mut self, path: &Path, text: String, above: &mut Vec<PathBuf>, read: &mut ReadFile<'_>) {
+    fn add(
+        &mut self,
+        path: &Path,
+        text: String,
+        above: &mut Vec<PathBuf>,
+        read: &mut ReadFile<'_>,
+    ) {
         let file = self.files.len();
         self.files.push((path.display().to_string(), text.clone()));
         above.push(path.to_path_buf());
@@ -77,7 +84,9 @@ impl Whole {
                     found.into_iter().for_each(|(path, text)| self.add(&path, text, above, read));
                     begun = start;
                 }
-                Err((message, help)) => self.mistakes.push(BadInclude { file, place, message, help }),
+                Err((message, help)) => {
+                    self.mistakes.push(BadInclude { file, place, message, help })
+                }
             }
         }
         self.put(&text, file, begun..text.len());
@@ -107,17 +116,26 @@ impl Whole {
         let mut found = Vec::new();
         for path in matching(&path) {
             if let Some(first) = above.iter().position(|file| *file == path) {
-                let circle = above[first..].iter().chain([&path]).map(|file| file.display().to_string());
+                let circle =
+                    above[first..].iter().chain([&path]).map(|file| file.display().to_string());
                 let circle = circle.collect::<Vec<_>>().join(" > ");
-                return Err((format!("the file includes itself: {circle}"), Some("remove the line".into())));
+                return Err((
+                    format!("the file includes itself: {circle}"),
+                    Some("remove the line".into()),
+                ));
             }
             match (read(&path), path.file_name().map(|name| folder.join(name))) {
                 (Ok(text), _) => found.push((path, text)),
-                // Files copied from a server still refer to each other by absolute path, so fall back to the including file's
-                // folder.
-                (Err(why), Some(beside)) if Path::new(named).is_absolute() && !above.contains(&beside) => {
+                // Files copied from a server still refer to each other by absolute path, so fall
+                // back to the including file's folder.
+                (Err(why), Some(beside))
+                    if Path::new(named).is_absolute() && !above.contains(&beside) =>
+                {
                     let Ok(text) = read(&beside) else { return Err(missing(named, &why)) };
-                    self.notes.push(format!("{named} is not on this machine: {} is read", beside.display()));
+                    self.notes.push(format!(
+                        "{named} is not on this machine: {} is read",
+                        beside.display()
+                    ));
                     found.push((beside, text));
                 }
                 (Err(why), _) => return Err(missing(named, &why)),
@@ -125,14 +143,18 @@ impl Whole {
         }
         let bytes = found.iter().map(|(_, text)| text.len()).sum::<usize>() + self.text.len();
         match bytes > MAX_CONF_BYTES {
-            true => Err((format!("with {named} the text is larger than {} MiB", MAX_CONF_BYTES >> 20), None)),
+            true => Err((
+                format!("with {named} the text is larger than {} MiB", MAX_CONF_BYTES >> 20),
+                None,
+            )),
             false => Ok(found),
         }
     }
 }
 
-/// Decodes a file whose comments are in an unknown encoding, replacing each non-ASCII byte in a comment with `?`. Returns
-/// `None` if the other lines are not UTF-8, or if the file contains NUL or exceeds the size limit.
+/// Decodes a file whose comments are in an unknown encoding, replacing each non-ASCII byte in a
+/// comment with `?`. Returns `None` if the other lines are not UTF-8, or if the file contains NUL
+/// or exceeds the size limit.
 pub fn ascii_comments(mut bytes: Vec<u8>) -> Option<String> {
     if bytes.len() > MAX_CONF_BYTES || bytes.contains(&0) {
         return None;
@@ -159,24 +181,29 @@ fn included(line: &str) -> Option<String> {
         return None;
     }
     match split_words(line.as_bytes()).ok()?.as_slice() {
-        [name, path] if name.bytes.eq_ignore_ascii_case(b"include") => Some(super::c_string(&path.bytes)),
+        [name, path] if name.bytes.eq_ignore_ascii_case(b"include") => {
+            Some(super::c_string(&path.bytes))
+        }
         _ => None,
     }
 }
 
 /// Expands wildcards in the last component of a path. The results are sorted by name.
 fn matching(path: &Path) -> Vec<PathBuf> {
-    let pattern = path.file_name().map_or(String::new(), |name| name.to_string_lossy().into_owned());
+    let pattern =
+        path.file_name().map_or(String::new(), |name| name.to_string_lossy().into_owned());
     if !pattern.contains(['*', '?', '[']) {
         return vec![path.to_path_buf()];
     }
     let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
-    let names = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    let names =
+        std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.file_name());
     let fits = |name: &std::ffi::OsString| {
         let name = name.to_string_lossy();
         !name.starts_with('.') && glob_match(pattern.as_bytes(), name.as_bytes(), false)
     };
-    let mut found: Vec<PathBuf> = names.filter(fits).map(|name| path.with_file_name(name)).collect();
+    let mut found: Vec<PathBuf> =
+        names.filter(fits).map(|name| path.with_file_name(name)).collect();
     found.sort();
     found
 }
@@ -191,7 +218,9 @@ mod tests {
             let found = files.iter().find(|(name, _)| Path::new(name) == path);
             found.map(|(_, text)| text.to_string()).ok_or_else(|| "is not there".to_string())
         };
-        follow_includes(Path::new("d/a.conf"), text(Path::new("d/a.conf")).unwrap(), &mut |path| text(path))
+        follow_includes(Path::new("d/a.conf"), text(Path::new("d/a.conf")).unwrap(), &mut |path| {
+            text(path)
+        })
     }
 
     #[test]
@@ -213,16 +242,27 @@ mod tests {
             .collect();
         assert_eq!(
             places,
-            [("d/a.conf", 0), ("d/x/b.conf", 0), ("d/x/c.conf", 0), ("d/a.conf", 26), ("d/common.conf", 0)]
+            [
+                ("d/a.conf", 0),
+                ("d/x/b.conf", 0),
+                ("d/x/c.conf", 0),
+                ("d/a.conf", 26),
+                ("d/common.conf", 0)
+            ]
         );
-        assert_eq!(whole.notes, ["/etc/redis/common.conf is not on this machine: d/common.conf is read"]);
+        assert_eq!(
+            whole.notes,
+            ["/etc/redis/common.conf is not on this machine: d/common.conf is read"]
+        );
         assert_eq!(whole.mistakes, []);
     }
 
     #[test]
     fn reports_cycles_deep_nesting_and_missing_files() {
-        let whole =
-            follow(&[("d/a.conf", "# a\ninclude b.conf\n"), ("d/b.conf", "include ./a.conf\nport 1\n")]);
+        let whole = follow(&[
+            ("d/a.conf", "# a\ninclude b.conf\n"),
+            ("d/b.conf", "include ./a.conf\nport 1\n"),
+        ]);
         let [circle] = whole.mistakes.as_slice() else { panic!("{:?}", whole.mistakes) };
         assert_eq!(circle.message, "the file includes itself: d/a.conf > d/b.conf > d/./a.conf");
         assert_eq!((circle.file, circle.place.clone()), (1, 0..16));

@@ -1,5 +1,5 @@
-//! The value types of directives. Each validates its arguments and produces either the CONFIG GET text or Redis's error
-//! message.
+//! The value types of directives. Each validates its arguments and produces either the CONFIG GET
+//! text or Redis's error message.
 
 use std::fmt::Write;
 
@@ -42,7 +42,8 @@ pub enum Kind {
 pub struct Number {
     pub form: Form,
     pub unit: Unit,
-    /// Whether Redis stores the number as an unsigned type, so that a negative number becomes a huge one.
+    /// Whether Redis stores the number as an unsigned type, so that a negative number becomes a
+    /// huge one.
     pub unsigned: bool,
     pub min: i128,
     pub max: i128,
@@ -85,7 +86,8 @@ pub enum TextRule {
     ProcTitle,
 }
 
-/// The source of a setting. A `save` line in a file adds a save point, while CONFIG SET replaces all save points.
+/// The source of a setting. A `save` line in a file adds a save point, while CONFIG SET replaces
+/// all save points.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
     File,
@@ -116,13 +118,17 @@ impl Kind {
 
     /// Returns whether the directive accepts several arguments.
     pub fn takes_many(self) -> bool {
-        !matches!(self, Kind::YesNo | Kind::Number(_) | Kind::Text(_) | Kind::Choice { .. } | Kind::Notify)
+        !matches!(
+            self,
+            Kind::YesNo | Kind::Number(_) | Kind::Text(_) | Kind::Choice { .. } | Kind::Notify
+        )
     }
 
-    /// Validates the arguments and returns the new value as CONFIG GET prints it. `old` is the current value. Errors use
-    /// Redis's wording.
+    /// Validates the arguments and returns the new value as CONFIG GET prints it. `old` is the
+    /// current value. Errors use Redis's wording.
     ///
-    /// redis: config.c boolConfigSet, numericConfigSet, enumConfigSet, stringConfigSet, setConfig*Option @7.0.15
+    /// redis: config.c boolConfigSet, numericConfigSet, enumConfigSet, stringConfigSet,
+    /// setConfig*Option @7.0.15
     pub(super) fn read(self, words: &[&str], old: &str) -> Result<String, String> {
         let one = words.first().copied().unwrap_or("");
         match self {
@@ -159,9 +165,11 @@ impl Kind {
             Kind::Text(TextRule::BaseName) => "file name without '/'".into(),
             Kind::Text(TextRule::FileName) => "file name without '/', not empty".into(),
             Kind::Text(TextRule::DirName) => "folder name without '/', not empty".into(),
-            Kind::Text(TextRule::Hostname) => "host name of letters, digits, '-' and '.', below 256".into(),
-            Kind::Text(TextRule::ProcTitle) => "text with {title}, {listen-addr}, {server-mode}, {port}, \
-                                                {tls-port}, {unixsocket}, {config-file}"
+            Kind::Text(TextRule::Hostname) => {
+                "host name of letters, digits, '-' and '.', below 256".into()
+            }
+            Kind::Text(TextRule::ProcTitle) => "text with {title}, {listen-addr}, {server-mode}, \
+                                                {port}, {tls-port}, {unixsocket}, {config-file}"
                 .into(),
             Kind::Choice { names, .. } => format!("one of {}", names.join(", ")),
             Kind::Flags(names) => format!("any of {}", names.join(", ")),
@@ -208,12 +216,13 @@ impl Number {
             integer(digits.as_bytes()).filter(|&value| value >= 0).map(|value| -value)
         };
         match self.form {
-            Form::Integer => {
-                integer(word.as_bytes()).ok_or_else(|| "argument couldn't be parsed into an integer".into())
-            }
+            Form::Integer => integer(word.as_bytes())
+                .ok_or_else(|| "argument couldn't be parsed into an integer".into()),
             Form::Memory => parse_memory(word)
                 .map(|bytes| bytes as i64)
-                .or_else(|| integer(word.as_bytes()).filter(|&value| value < 0 && self.min <= value.into()))
+                .or_else(|| {
+                    integer(word.as_bytes()).filter(|&value| value < 0 && self.min <= value.into())
+                })
                 .ok_or_else(|| "argument must be a memory value".into()),
             Form::MemoryOrPercent => parse_memory(word)
                 .map(|bytes| bytes as i64)
@@ -257,7 +266,9 @@ impl TextRule {
             TextRule::DirName if word.is_empty() => "appenddirname can't be empty",
             TextRule::DirName if is_path => "appenddirname can't be a path, just a dirname",
             TextRule::Hostname if word.len() >= 256 => "Hostnames must be less than 256 characters",
-            TextRule::Hostname if !word.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.".contains(&b)) => {
+            TextRule::Hostname
+                if !word.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.".contains(&b)) =>
+            {
                 "Hostnames may only contain alphanumeric characters, hyphens or dots"
             }
             TextRule::Dir if word.is_empty() => "No such file or directory",
@@ -270,8 +281,8 @@ impl TextRule {
     }
 }
 
-/// Parses a size in bytes with an optional unit. k, m and g are powers of 1000; kb, mb and gb are powers of 1024. The result wraps
-/// on overflow, as in Redis. redis: util.c memtoull @7.0.15
+/// Parses a size in bytes with an optional unit. k, m and g are powers of 1000; kb, mb and gb are
+/// powers of 1024. The result wraps on overflow, as in Redis. redis: util.c memtoull @7.0.15
 pub(crate) fn parse_memory(word: &str) -> Option<u64> {
     let end = word.bytes().position(|b| !b.is_ascii_digit()).unwrap_or(word.len());
     let (digits, unit) = word.split_at(end);
@@ -292,8 +303,8 @@ pub(crate) fn parse_memory(word: &str) -> Option<u64> {
     Some(number.wrapping_mul(factor))
 }
 
-/// Parses a whole word like C's `strtoll`: leading spaces and a sign are allowed, an empty word is 0, and large numbers saturate.
-/// Returns `None` if there are trailing characters.
+/// Parses a whole word like C's `strtoll`: leading spaces and a sign are allowed, an empty word is
+/// 0, and large numbers saturate. Returns `None` if there are trailing characters.
 fn parse_c_integer(word: &str) -> Option<i64> {
     let body = word.trim_start_matches([' ', '\t', '\n', '\r', '\x0b', '\x0c']);
     let digits = body.strip_prefix(['+', '-']).unwrap_or(body);
@@ -335,8 +346,10 @@ fn read_save(words: &[&str], old: &str) -> Result<String, String> {
     }
     let mut points: Vec<String> = if old.is_empty() { Vec::new() } else { vec![old.to_string()] };
     for pair in words.chunks_exact(2) {
-        let seconds = parse_c_integer(pair[0]).filter(|&seconds| seconds >= 1).ok_or_else(invalid)?;
-        let changes = parse_c_integer(pair[1]).filter(|&changes| changes >= 0).ok_or_else(invalid)?;
+        let seconds =
+            parse_c_integer(pair[0]).filter(|&seconds| seconds >= 1).ok_or_else(invalid)?;
+        let changes =
+            parse_c_integer(pair[1]).filter(|&changes| changes >= 0).ok_or_else(invalid)?;
         points.push(format!("{seconds} {}", changes as i32));
     }
     Ok(points.join(" "))
@@ -355,11 +368,13 @@ fn read_output_limit(words: &[&str], old: &str) -> Result<String, String> {
             "pubsub" => 2,
             _ => return Err("Invalid client class specified in buffer limit configuration.".into()),
         };
-        let error =
-            || "Error in hard, soft or soft_seconds setting in buffer limit configuration.".to_string();
+        let error = || {
+            "Error in hard, soft or soft_seconds setting in buffer limit configuration.".to_string()
+        };
         let hard = parse_memory(four[1]).ok_or_else(error)?;
         let soft = parse_memory(four[2]).ok_or_else(error)?;
-        let seconds = parse_c_integer(four[3]).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
+        let seconds =
+            parse_c_integer(four[3]).map(|s| s as i32).filter(|&s| s >= 0).ok_or_else(error)?;
         for (place, limit) in [hard, soft, seconds as u64].into_iter().enumerate() {
             values[class * 4 + 1 + place] = limit.to_string();
         }
@@ -373,7 +388,8 @@ fn read_oom_values(words: &[&str]) -> Result<String, String> {
         return Err("wrong number of arguments".into());
     }
     let read = |word: &&str| parse_c_integer(word).filter(|value| (-2000..=2000).contains(value));
-    let values: Option<Vec<String>> = words.iter().map(|word| read(word).map(|v| v.to_string())).collect();
+    let values: Option<Vec<String>> =
+        words.iter().map(|word| read(word).map(|v| v.to_string())).collect();
     let error = "Invalid oom-score-adj-values, elements must be between -2000 and 2000.";
     values.map(|values| values.join(" ")).ok_or_else(|| error.into())
 }
@@ -419,9 +435,11 @@ fn read_percentiles(words: &[&str]) -> Result<String, String> {
         micros = micros.saturating_mul(1_000_000);
         let six: String = part.chars().chain("000000".chars()).take(6).collect();
         let round_up = part.as_bytes().get(6).is_some_and(|&b| b >= b'5');
-        micros = micros.saturating_add(six.parse::<u64>().unwrap_or(0)).saturating_add(round_up.into());
+        micros =
+            micros.saturating_add(six.parse::<u64>().unwrap_or(0)).saturating_add(round_up.into());
         if micros > 100_000_000 || (negative && micros > 0) {
-            let text = "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]";
+            let text =
+                "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]";
             return Err(text.into());
         }
         let text = format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000);

@@ -1,5 +1,6 @@
-//! Directives, names, values and defaults that Redis 7.0.15 does not have. Configuration files may use all of them, but CONFIG
-//! GET and CONFIG SET recognise only the directives that the server's release has.
+//! Directives, names, values and defaults that Redis 7.0.15 does not have. Configuration files may
+//! use all of them, but CONFIG GET and CONFIG SET recognise only the directives that the server's
+//! release has.
 
 use std::ops::Deref;
 
@@ -53,7 +54,8 @@ pub(super) const MODELLED: [&str; 10] = [
     DRAIN_TIMEOUT,
     PAUSE_TIMEOUT,
 ];
-// The names of the directives in `MODELLED`. The first four control atomic slot migration in Redis, the next two in Valkey.
+// The names of the directives in `MODELLED`. The first four control atomic slot migration in Redis,
+// the next two in Valkey.
 pub const MOST_LAG: &str = "cluster-slot-migration-handoff-max-lag-bytes";
 pub const TASKS_REMEMBERED: &str = "cluster-slot-migration-max-archived-tasks";
 pub const DRAIN_TIMEOUT: &str = "cluster-slot-migration-sync-buffer-drain-timeout";
@@ -225,8 +227,8 @@ later! {
     }
 }
 
-/// Directives of Redis 7.0.15 that were renamed later. Each row has the new name, the old name, and the first releases with
-/// the new name.
+/// Directives of Redis 7.0.15 that were renamed later. Each row has the new name, the old name, and
+/// the first releases with the new name.
 pub(super) const NAMES: &[(&str, &str, &str)] = &[
     ("aof-rewrite-cpulist", "aof_rewrite_cpulist", "Redis 7.4, Valkey 8.0"),
     ("bgsave-cpulist", "bgsave_cpulist", "Redis 7.4, Valkey 8.0"),
@@ -238,8 +240,8 @@ pub(super) const NAMES: &[(&str, &str, &str)] = &[
     ("commandlog-slow-execution-max-len", "slowlog-max-len", "Valkey 8.1"),
 ];
 
-/// New values for existing directives: (directive, new value, first release that accepts it, substitute that the simulator
-/// uses). An empty substitute means that the new value is ignored.
+/// New values for existing directives: (directive, new value, first release that accepts it,
+/// substitute that the simulator uses). An empty substitute means that the new value is ignored.
 pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
     ("cluster-replica-no-failover", "if-empty", "Valkey 9.2", "no"),
     ("loglevel", "nothing", "Redis 7.2", "nothing"),
@@ -256,19 +258,22 @@ pub(super) const VALUES: &[(&str, &str, &str, &str)] = &[
     ("shutdown-on-sigterm", "safe", "Valkey 9.0", ""),
 ];
 
-/// New `notify-keyspace-events` letters, each with the release that added them. The simulator ignores them.
+/// New `notify-keyspace-events` letters, each with the release that added them. The simulator
+/// ignores them.
 pub(super) const EVENTS: &[(&str, &str)] =
     &[("co", "Redis 8.2"), ("aISTV", "Redis 8.8"), ("p", "Valkey 9.2")];
 
-/// Removes any values from `words` that the directive only accepts after Redis 7.0.15. If `release` is given, removes only the
-/// values that this release supports. Returns the first substitute that [`VALUES`] lists for a removed value.
+/// Removes any values from `words` that the directive only accepts after Redis 7.0.15. If `release`
+/// is given, removes only the values that this release supports. Returns the first substitute that
+/// [`VALUES`] lists for a removed value.
 pub(super) fn later_value(
     directive: &str,
     words: &mut Vec<&str>,
     release: Option<Release>,
 ) -> Option<&'static str> {
     let meaning = |word: &str| {
-        let mut rows = VALUES.iter().filter(|row| row.0 == directive && release.is_none_or(|r| r.has(row.2)));
+        let mut rows =
+            VALUES.iter().filter(|row| row.0 == directive && release.is_none_or(|r| r.has(row.2)));
         rows.find(|row| row.1.eq_ignore_ascii_case(word)).map(|row| row.3)
     };
     let known = words.iter().filter_map(|word| meaning(word)).find(|meaning| !meaning.is_empty());
@@ -290,11 +295,13 @@ pub(super) const DEFAULTS: &[(&str, &str, &str)] = &[
 /// Directives that were added in Redis 7.0, separated by spaces.
 const SINCE_7_0: &str = "\
     aof-disable-auto-gc aof-timestamp-enabled appenddirname bind-source-addr busy-reply-threshold \
-    cluster-allow-pubsubshard-when-down cluster-announce-hostname cluster-link-sendbuf-limit \
-    cluster-port cluster-preferred-endpoint-type enable-debug-command enable-module-command \
-    enable-protected-configs latency-tracking latency-tracking-info-percentiles maxmemory-clients \
-    propagation-error-behavior repl-diskless-sync-max-replicas replica-ignore-disk-write-errors \
-    shutdown-on-sigint shutdown-on-sigterm shutdown-timeout socket-mark-id tls-client-key-file-pass";
+                         cluster-allow-pubsubshard-when-down cluster-announce-hostname \
+                         cluster-link-sendbuf-limit cluster-port cluster-preferred-endpoint-type \
+                         enable-debug-command enable-module-command enable-protected-configs \
+                         latency-tracking latency-tracking-info-percentiles maxmemory-clients \
+                         propagation-error-behavior repl-diskless-sync-max-replicas \
+                         replica-ignore-disk-write-errors shutdown-on-sigint shutdown-on-sigterm \
+                         shutdown-timeout socket-mark-id tls-client-key-file-pass";
 
 /// Returns whether the directive was added in Redis 7.0.
 pub(super) fn is_since_7_0(name: &str) -> bool {

@@ -1,14 +1,16 @@
-//! L1: the directives of redis.conf, with their names, ranges, defaults and error messages. Other modules implement their
-//! effects.
+//! L1: the directives of redis.conf, with their names, ranges, defaults and error messages. Other
+//! modules implement their effects.
 //!
 //! Start with [`Config`], then [`DIRECTIVES`] in `table.rs`, then [`parse_conf`].
 //!
 //! ```
 //! use slotscope::params::{directive, parse_conf};
 //!
-//! let file = parse_conf("redis.conf", "cluster-enabled yes\ncluster-node-timeout 5000\n").expect("no mistake");
+//! let file = parse_conf("redis.conf", "cluster-enabled yes\ncluster-node-timeout 5000\n")
+//!     .expect("no mistake");
 //! assert_eq!(file.config.cluster_node_timeout, 5000);
-//! let wrong = parse_conf("redis.conf", "cluster-node-timeuot 5000\n").expect_err("a mistake");
+//! let wrong =
+//!     parse_conf("redis.conf", "cluster-node-timeuot 5000\n").expect_err("a mistake");
 //! assert_eq!(wrong[0].nearest, Some("cluster-node-timeout"));
 //! assert!(directive("cluster-node-timeout").is_some());
 //! ```
@@ -26,14 +28,16 @@ mod strange;
 mod table;
 
 pub use conf::{
-    ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting, Unmodelled,
-    parse_conf, parse_sentinel_conf, without_effect,
+    ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
+    Unmodelled, parse_conf, parse_sentinel_conf, without_effect,
 };
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
     OutputLimits, ReplicaOf, SavePoint,
 };
-pub use include::{BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, ascii_comments, follow_includes};
+pub use include::{
+    BadInclude, MAX_INCLUDE_DEPTH, ReadFile, Whole, ascii_comments, follow_includes,
+};
 pub use kind::{Form, Kind, Number, Source, TextRule, Unit};
 pub(crate) use later::*;
 pub use later::{CLUSTER_DATABASES, GOSSIP_SHARE, LATER, Later, MANUAL_TIMEOUT};
@@ -90,7 +94,8 @@ pub struct SetContext {
     pub local_client: bool,
 }
 
-/// Finds a directive by name or alias, ignoring case. Also accepts the new names of directives renamed in later releases.
+/// Finds a directive by name or alias, ignoring case. Also accepts the new names of directives
+/// renamed in later releases.
 pub fn directive(name: &str) -> Option<&'static Directive> {
     in_file(name).and_then(|index| DIRECTIVES.get(index))
 }
@@ -103,8 +108,9 @@ pub fn later(name: &str) -> Option<&'static Later> {
 impl Config {
     /// Sets a directive and returns whether its value changed.
     ///
-    /// `File` accepts the arguments of a redis.conf line. A `save` line adds to previous ones, and no directive is immutable.
-    /// `ConfigSet` accepts one argument, like CONFIG SET with a single pair.
+    /// `File` accepts the arguments of a redis.conf line. A `save` line adds to previous ones, and
+    /// no directive is immutable. `ConfigSet` accepts one argument, like CONFIG SET with a single
+    /// pair.
     ///
     /// redis: config.c loadServerConfigFromString, configSetCommand @7.0.15
     pub fn set(&mut self, name: &str, words: &[&str], source: Source) -> Result<bool, SetError> {
@@ -115,12 +121,14 @@ impl Config {
             }
             Source::File => {
                 let index = in_file(name).ok_or_else(|| SetError::Unknown(name.into()))?;
-                self.read_file_words(index, words).map_err(|why| SetError::Refused { name: name.into(), why })
+                self.read_file_words(index, words)
+                    .map_err(|why| SetError::Refused { name: name.into(), why })
             }
         }
     }
 
-    /// Executes CONFIG SET with the given arguments. Sets all pairs atomically, and returns the directives that changed.
+    /// Executes CONFIG SET with the given arguments. Sets all pairs atomically, and returns the
+    /// directives that changed.
     ///
     /// redis: config.c configSetCommand @7.0.15
     pub fn config_set<W: AsRef<[u8]>>(
@@ -135,7 +143,8 @@ impl Config {
         let mut found: Vec<(usize, &'static str, &str)> = Vec::new();
         for pair in words.chunks_exact(2) {
             let (name, value) = (&pair[0], &pair[1]);
-            let (index, canonical) = self.lookup(name).ok_or_else(|| SetError::Unknown(name.clone()))?;
+            let (index, canonical) =
+                self.lookup(name).ok_or_else(|| SetError::Unknown(name.clone()))?;
             let refuse = |why: &str| Err(SetError::Refused { name: name.clone(), why: why.into() });
             let directive = at(index);
             if !directive.is_runtime() {
@@ -164,11 +173,13 @@ impl Config {
             let old = next.text(index);
             let base = if directive.kind == Kind::Save { "" } else { &old };
             let refuse = |why| SetError::Refused { name: canonical.into(), why };
-            let new = read_words(directive, &mut words, base, Some(self.release)).map_err(refuse)?;
+            let new =
+                read_words(directive, &mut words, base, Some(self.release)).map_err(refuse)?;
             if new != old || directive.is_volatile() {
                 next.write(index, &new);
                 if directive.name == "repl-backlog-size" {
-                    // redis: replication.c resizeReplicationBacklog @7.0.15. A configuration file may set a smaller backlog.
+                    // redis: replication.c resizeReplicationBacklog @7.0.15. A configuration file
+                    // may set a smaller backlog.
                     next.repl_backlog_size = next.repl_backlog_size.max(MIN_BACKLOG);
                 }
                 changed.push(directive);
@@ -191,8 +202,8 @@ impl Config {
         self.release
     }
 
-    /// Returns the configured value of a numeric directive that Redis 7.0.15 does not have. `None` if it has its default
-    /// value, or if the server's release does not have the directive.
+    /// Returns the configured value of a numeric directive that Redis 7.0.15 does not have. `None`
+    /// if it has its default value, or if the server's release does not have the directive.
     pub fn set_number(&self, name: &str) -> Option<u32> {
         self.others.get(&(self.lookup(name)?.0 as u16))?.parse().ok()
     }
@@ -207,8 +218,9 @@ impl Config {
         self.config_get(&[pattern])
     }
 
-    /// Executes CONFIG GET with the given arguments. Words with `*`, `?` or `[` are globs that match names and aliases. Other
-    /// words must be exact names or aliases, and the reply echoes their spelling.
+    /// Executes CONFIG GET with the given arguments. Words with `*`, `?` or `[` are globs that
+    /// match names and aliases. Other words must be exact names or aliases, and the reply echoes
+    /// their spelling.
     ///
     /// deviates: names are sorted, while Redis replies in the random order of a hash table.
     ///
@@ -230,7 +242,9 @@ impl Config {
             }
             let known = (0..DIRECTIVES.len() + LATER.len()).filter(|&index| self.knows(index));
             for index in known.filter(|&index| !at(index).is_hidden()) {
-                for name in self.names(index).filter(|n| glob_match(pattern.as_bytes(), n.as_bytes(), true)) {
+                for name in
+                    self.names(index).filter(|n| glob_match(pattern.as_bytes(), n.as_bytes(), true))
+                {
                     add(name, index);
                 }
             }
@@ -239,16 +253,21 @@ impl Config {
         found
     }
 
-    /// Returns the names and values of the directives that differ from their defaults, in [`DIRECTIVES`] order. Some are
-    /// included even if explicitly set to the default: `loglevel`, because leaving it unset logs everything, and directives
-    /// whose default depends on the version.
+    /// Returns the names and values of the directives that differ from their defaults, in
+    /// [`DIRECTIVES`] order. Some are included even if explicitly set to the default: `loglevel`,
+    /// because leaving it unset logs everything, and directives whose default depends on the
+    /// version.
     pub fn changed(&self) -> Vec<(&'static str, String)> {
-        let texts = DIRECTIVES.iter().enumerate().map(|(index, directive)| (directive, self.text(index)));
+        let texts =
+            DIRECTIVES.iter().enumerate().map(|(index, directive)| (directive, self.text(index)));
         let meant = |d: &Directive| match d.name {
             "loglevel" => self.loglevel_was_set,
             name => self.is_decided(name),
         };
-        texts.filter(|(d, text)| d.default != text || meant(d)).map(|(d, text)| (d.name, text)).collect()
+        texts
+            .filter(|(d, text)| d.default != text || meant(d))
+            .map(|(d, text)| (d.name, text))
+            .collect()
     }
 
     /// Returns whether the directive is unset and its default differs from `value`.
@@ -268,13 +287,18 @@ impl Config {
         table::BY_VERSION.iter().zip(self.decided).any(|(known, decided)| *known == name && decided)
     }
 
-    /// Returns the cluster bus port: `cluster-port`, or else `port` + 10000. The result may exceed 65535, in which case the
-    /// server refuses to start.
+    /// Returns the cluster bus port: `cluster-port`, or else `port` + 10000. The result may exceed
+    /// 65535, in which case the server refuses to start.
     pub fn bus_port(&self) -> u32 {
-        if self.cluster_port == 0 { u32::from(self.port) + 10_000 } else { self.cluster_port.into() }
+        if self.cluster_port == 0 {
+            u32::from(self.port) + 10_000
+        } else {
+            self.cluster_port.into()
+        }
     }
 
-    /// Returns the log level, or `None` unless a configuration file, a scenario key or CONFIG SET has set it.
+    /// Returns the log level, or `None` unless a configuration file, a scenario key or CONFIG SET
+    /// has set it.
     pub fn log_level(&self) -> Option<LogLevel> {
         self.loglevel_was_set.then_some(self.loglevel)
     }
@@ -307,14 +331,20 @@ impl Config {
     fn text(&self, index: usize) -> String {
         match at(index).field {
             Some(field) => (field.get)(self),
-            None => self.others.get(&(index as u16)).cloned().unwrap_or_else(|| self.usual(index).into()),
+            None => self
+                .others
+                .get(&(index as u16))
+                .cloned()
+                .unwrap_or_else(|| self.usual(index).into()),
         }
     }
 
-    /// Returns the default value of a directive in the server's release, ignoring [`set_default`](Config::set_default).
+    /// Returns the default value of a directive in the server's release, ignoring
+    /// [`set_default`](Config::set_default).
     fn usual(&self, index: usize) -> &'static str {
         let directive = at(index);
-        let changed = |row: &&(&str, &str, &str)| row.0 == directive.name && self.release.has(row.1);
+        let changed =
+            |row: &&(&str, &str, &str)| row.0 == directive.name && self.release.has(row.1);
         later::DEFAULTS.iter().find(changed).map_or(directive.default, |row| row.2)
     }
 
@@ -328,7 +358,8 @@ impl Config {
 
     fn names(&self, index: usize) -> impl Iterator<Item = &'static str> + use<> {
         let (directive, release) = (at(index), self.release);
-        let later = later::NAMES.iter().filter(move |row| row.1 == directive.name && release.has(row.2));
+        let later =
+            later::NAMES.iter().filter(move |row| row.1 == directive.name && release.has(row.2));
         [Some(directive.name), directive.alias].into_iter().flatten().chain(later.map(|row| row.0))
     }
 
@@ -343,7 +374,9 @@ impl Config {
         let changes = later::DEFAULTS.iter().any(|row| row.0 == directive.name);
         match directive.field {
             Some(field) => (field.set)(self, text),
-            None if text == directive.default && !changes => _ = self.others.remove(&(index as u16)),
+            None if text == directive.default && !changes => {
+                _ = self.others.remove(&(index as u16))
+            }
             None => _ = self.others.insert(index as u16, text.into()),
         }
         self.loglevel_was_set |= directive.name == "loglevel";
@@ -369,8 +402,8 @@ fn split_words(kind: Kind, words: &[&str]) -> Result<Vec<String>, String> {
     }
 }
 
-/// Parses a new value. Any part that `words` omits is taken from the old value, `base`. Values introduced after Redis 7.0.15
-/// are accepted if `release` supports them or is `None`.
+/// Parses a new value. Any part that `words` omits is taken from the old value, `base`. Values
+/// introduced after Redis 7.0.15 are accepted if `release` supports them or is `None`.
 fn read_words(
     directive: &Directive,
     words: &mut Vec<&str>,
@@ -391,7 +424,8 @@ fn read_words(
     })
 }
 
-/// Minimum size of the backlog after CONFIG SET, in bytes. redis: server.h CONFIG_REPL_BACKLOG_MIN_SIZE @7.0.15
+/// Minimum size of the backlog after CONFIG SET, in bytes. redis: server.h
+/// CONFIG_REPL_BACKLOG_MIN_SIZE @7.0.15
 const MIN_BACKLOG: u64 = 16 << 10;
 
 /// Returns a directive by index. Indices past the end of [`DIRECTIVES`] refer to [`LATER`].
@@ -401,7 +435,8 @@ fn at(index: usize) -> &'static Directive {
 
 /// Looks up a directive's index by name, accepting the names and aliases of every version.
 fn in_file(name: &str) -> Option<usize> {
-    let name = later::NAMES.iter().find(|row| row.0.eq_ignore_ascii_case(name)).map_or(name, |row| row.1);
+    let name =
+        later::NAMES.iter().find(|row| row.0.eq_ignore_ascii_case(name)).map_or(name, |row| row.1);
     let is = |known: &str| known.eq_ignore_ascii_case(name);
     let is_it = |d: &Directive| is(d.name) || d.alias.is_some_and(is);
     (0..DIRECTIVES.len() + LATER.len()).find(|&index| is_it(at(index)))
@@ -463,7 +498,8 @@ mod tests {
         let cases: &[(&[&str], &str)] = &[
             (
                 &["port", "99999"],
-                "ERR CONFIG SET failed (possibly related to argument 'port') - argument must be between 0 and 65535 inclusive",
+                "ERR CONFIG SET failed (possibly related to argument 'port') - argument must be \
+                 between 0 and 65535 inclusive",
             ),
             (&["foo", "1"], "ERR Unknown option or number of arguments for CONFIG SET - 'foo'"),
             (&["port", "1", "hz"], "ERR syntax error"),
@@ -473,27 +509,33 @@ mod tests {
             ),
             (
                 &["Daemonize", "yes"],
-                "ERR CONFIG SET failed (possibly related to argument 'Daemonize') - can't set immutable config",
+                "ERR CONFIG SET failed (possibly related to argument 'Daemonize') - can't set \
+                 immutable config",
             ),
             (
                 &["dir", "/data"],
-                "ERR CONFIG SET failed (possibly related to argument 'dir') - can't set protected config",
+                "ERR CONFIG SET failed (possibly related to argument 'dir') - can't set protected \
+                 config",
             ),
             (
                 &["APPENDFSYNC", "xx"],
-                "ERR CONFIG SET failed (possibly related to argument 'appendfsync') - argument(s) must be one of the following: everysec, always, no",
+                "ERR CONFIG SET failed (possibly related to argument 'appendfsync') - argument(s) \
+                 must be one of the following: everysec, always, no",
             ),
             (
                 &["CLUSTER-node-timeout", "abc"],
-                "ERR CONFIG SET failed (possibly related to argument 'cluster-node-timeout') - argument couldn't be parsed into an integer",
+                "ERR CONFIG SET failed (possibly related to argument 'cluster-node-timeout') - \
+                 argument couldn't be parsed into an integer",
             ),
             (
                 &["repl-timeout", "0"],
-                "ERR CONFIG SET failed (possibly related to argument 'repl-timeout') - argument must be between 1 and 2147483647 inclusive",
+                "ERR CONFIG SET failed (possibly related to argument 'repl-timeout') - argument \
+                 must be between 1 and 2147483647 inclusive",
             ),
             (
                 &["hz", "20", "repl-backlog-size", "1x"],
-                "ERR CONFIG SET failed (possibly related to argument 'repl-backlog-size') - argument must be a memory value",
+                "ERR CONFIG SET failed (possibly related to argument 'repl-backlog-size') - \
+                 argument must be a memory value",
             ),
         ];
         for (words, want) in cases {
@@ -524,13 +566,22 @@ mod tests {
             )
             .unwrap();
         let names: Vec<&str> = changed.iter().map(|d| d.name).collect();
-        assert_eq!(names, ["cluster-node-timeout", "replica-priority", "repl-backlog-size", "hz", "save"]);
+        assert_eq!(
+            names,
+            ["cluster-node-timeout", "replica-priority", "repl-backlog-size", "hz", "save"]
+        );
         assert_eq!((config.cluster_node_timeout, config.replica_priority), (2000, 7));
         assert_eq!((config.repl_backlog_size, config.hz), (2 << 20, 500));
         assert_eq!(config.save, [SavePoint { seconds: 60, changes: 5 }]);
         let got = config.get("*-priority");
-        assert_eq!(got, [("replica-priority".into(), "7".into()), ("slave-priority".into(), "7".into())]);
-        assert_eq!(config.config_get(&["PORT", "port", "use-exit-*"]), [("PORT".into(), "6379".into())]);
+        assert_eq!(
+            got,
+            [("replica-priority".into(), "7".into()), ("slave-priority".into(), "7".into())]
+        );
+        assert_eq!(
+            config.config_get(&["PORT", "port", "use-exit-*"]),
+            [("PORT".into(), "6379".into())]
+        );
         assert_eq!(config.get("use-exit-on-panic").len(), 1);
         assert_eq!(config.get("*").len(), 192, "as many as a real server shows");
         config.config_set(&["slowlog-max-len", "7"], SetContext::default()).unwrap();
@@ -546,7 +597,8 @@ mod tests {
         serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
     }
 
-    /// Each row has a name, a value, and the replies of redis-server 7.0.15 to CONFIG SET and CONFIG GET.
+    /// Each row has a name, a value, and the replies of redis-server 7.0.15 to CONFIG SET and
+    /// CONFIG GET.
     #[test]
     fn config_set_replies_like_a_recorded_server() {
         let cases: Vec<(String, String, String, String)> = recorded("config_set.json");
@@ -560,12 +612,15 @@ mod tests {
         }
     }
 
-    /// Each row has a line of redis.conf and the error message of redis-server 7.0.15, which is empty if there was none.
+    /// Each row has a line of redis.conf and the error message of redis-server 7.0.15, which is
+    /// empty if there was none.
     #[test]
     fn conf_lines_get_the_errors_of_a_recorded_server() {
         let cases: Vec<(String, String)> = recorded("config_file.json");
         for (line, want) in cases {
-            let ours = parse_conf("f", &line).err().map_or(String::new(), |errors| errors[0].message.clone());
+            let ours = parse_conf("f", &line)
+                .err()
+                .map_or(String::new(), |errors| errors[0].message.clone());
             assert_eq!(ours, want, "{line:?}");
         }
     }

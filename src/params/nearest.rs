@@ -2,8 +2,8 @@
 
 use strsim::osa_distance;
 
-/// Returns the candidate with the smallest edit distance to `word`, ignoring case, or `None` if none is close enough. Ties go
-/// to the first candidate.
+/// Returns the candidate with the smallest edit distance to `word`, ignoring case, or `None` if
+/// none is close enough. Ties go to the first candidate.
 pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     if word.is_empty() || word.len() > MAX_LEN {
         return None;
@@ -14,7 +14,11 @@ pub fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) ->
         let distance = osa_distance(&word, &name.to_ascii_lowercase());
         (distance <= limit).then_some((distance, name))
     };
-    candidates.into_iter().filter_map(near).min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
+    candidates
+        .into_iter()
+        .filter_map(near)
+        .min_by_key(|(distance, _)| *distance)
+        .map(|(_, name)| name)
 }
 
 /// Maximum word length. Longer words are not compared, to bound the running time.

@@ -8,14 +8,14 @@ use super::{DIRECTIVES, Directive, LATER, MAX_CONF_BYTES, MAX_INCLUDE_DEPTH};
 /// Returns the reference as Markdown: first the directives that have an effect, then the others.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Directives of redis.conf\n\n\
-         Names, ranges and defaults are those of Redis 7.0.15. Each works in a `redis.conf`, in `config` of a\n\
-         scenario and with `CONFIG GET`; those marked *runtime* also with `CONFIG SET`.\n\n\
-         ## Modelled\n\n",
+        "# Directives of redis.conf\n\nNames, ranges and defaults are those of Redis 7.0.15. Each \
+         works in a `redis.conf`, in `config` of a\nscenario and with `CONFIG GET`; those marked \
+         *runtime* also with `CONFIG SET`.\n\n## Modelled\n\n",
     );
     table(&mut out, true);
     out.push_str(
-        "\n## Known, without effect\n\nThese are checked and kept as Redis does, and change nothing in the simulator.\n\n",
+        "\n## Known, without effect\n\nThese are checked and kept as Redis does, and change \
+         nothing in the simulator.\n\n",
     );
     table(&mut out, false);
     later(&mut out);
@@ -27,22 +27,25 @@ fn later(out: &mut String) {
     let acting = MODELLED.map(|name| format!("`{name}`")).join(", ");
     let _ = write!(
         out,
-        "\n## Of other versions\n\nConfiguration files of Redis 6.0 and later, or of Valkey, may contain these directives. Slotscope checks and keeps\n\
-         all of them, but only these have an effect: {acting}. `CONFIG` knows the directives of its node's `version`.\n\
-         The files that come with Redis 2.8 to 8.8 and with Valkey 7.2 to 9.1 load unchanged.\n\n\
-         | name | since | value | meaning |\n| --- | --- | --- | --- |\n",
+        "\n## Of other versions\n\nConfiguration files of Redis 6.0 and later, or of Valkey, may \
+         contain these directives. Slotscope checks and keeps\nall of them, but only these have \
+         an effect: {acting}. `CONFIG` knows the directives of its node's `version`.\nThe files \
+         that come with Redis 2.8 to 8.8 and with Valkey 7.2 to 9.1 load unchanged.\n\n| name | \
+         since | value | meaning |\n| --- | --- | --- | --- |\n",
     );
     for l in LATER {
         let _ = writeln!(out, "| `{}` | {} | {} | {} |", l.name, l.since, l.kind.describe(), l.doc);
     }
     out.push_str(
-        "\nOther names for directives of the tables above:\n\n| name | since | the same as |\n| --- | --- | --- |\n",
+        "\nOther names for directives of the tables above:\n\n| name | since | the same as |\n| \
+         --- | --- | --- |\n",
     );
     for (name, known, since) in NAMES {
         let _ = writeln!(out, "| `{name}` | {since} | `{known}` |");
     }
     out.push_str(
-        "\nValues that other versions added:\n\n| directive | value | since | here |\n| --- | --- | --- | --- |\n",
+        "\nValues that other versions added:\n\n| directive | value | since | here |\n| --- | --- \
+         | --- | --- |\n",
     );
     for (directive, value, since, here) in VALUES {
         let here = match *here {
@@ -53,12 +56,16 @@ fn later(out: &mut String) {
         let _ = writeln!(out, "| `{directive}` | `{value}` | {since} | {here} |");
     }
     for (letters, since) in EVENTS {
-        let _ = writeln!(out, "| `notify-keyspace-events` | letters of {letters} | {since} | ignored |");
+        let _ = writeln!(
+            out,
+            "| `notify-keyspace-events` | letters of {letters} | {since} | ignored |"
+        );
     }
     out.push_str(
-        "\n## Files\n\n`include` works, and its file name may contain the wildcards `*`, `?` and `[`. Relative paths start in the folder of\n\
-         the including file. If an absolute path does not exist on this machine, Slotscope uses the file with the same name\n\
-         in the folder of the including file, and says so.\n",
+        "\n## Files\n\n`include` works, and its file name may contain the wildcards `*`, `?` and \
+         `[`. Relative paths start in the folder of\nthe including file. If an absolute path does \
+         not exist on this machine, Slotscope uses the file with the same name\nin the folder of \
+         the including file, and says so.\n",
     );
     let _ = writeln!(
         out,
@@ -68,7 +75,9 @@ fn later(out: &mut String) {
 }
 
 fn table(out: &mut String, modelled: bool) {
-    out.push_str("| name | default | value | runtime | meaning |\n| --- | --- | --- | --- | --- |\n");
+    out.push_str(
+        "| name | default | value | runtime | meaning |\n| --- | --- | --- | --- | --- |\n",
+    );
     for directive in DIRECTIVES.iter().filter(|d| d.is_modelled() == modelled) {
         out.push_str(&row(directive));
     }
@@ -97,8 +106,9 @@ mod tests {
     fn lists_every_directive_once() {
         let text = reference_markdown();
         let (here, other) = text.split_once("## Of other versions").unwrap();
-        let rows =
-            |text: &str, name: &str| text.lines().filter(|l| l.starts_with(&format!("| `{name}`"))).count();
+        let rows = |text: &str, name: &str| {
+            text.lines().filter(|l| l.starts_with(&format!("| `{name}`"))).count()
+        };
         for directive in DIRECTIVES {
             assert_eq!(rows(here, directive.name), 1, "{}", directive.name);
         }
@@ -107,7 +117,8 @@ mod tests {
             assert!(later.doc.ends_with('.'), "{}", later.name);
         }
         assert!(text.contains(
-            "| `cluster-node-timeout` | `15000` | integer, at least 0, milliseconds | yes | Time without an answer after"
+            "| `cluster-node-timeout` | `15000` | integer, at least 0, milliseconds | yes | Time \
+             without an answer after"
         ));
         assert!(here.lines().all(|line| !line.starts_with('|') || line.matches('|').count() == 6));
     }

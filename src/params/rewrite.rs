@@ -1,5 +1,5 @@
-//! Updates a configuration file with the current settings, as CONFIG REWRITE and sentinels do. Comments, unknown lines and the
-//! order of lines are kept.
+//! Updates a configuration file with the current settings, as CONFIG REWRITE and sentinels do.
+//! Comments, unknown lines and the order of lines are kept.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,8 +18,12 @@ pub fn rewrite(old: &str, config: &Config, sentinel: Option<&SentinelConf>) -> S
     let mut file = File::read(old);
     for index in (0..DIRECTIVES.len() + LATER.len()).filter(|&index| config.knows(index)) {
         let directive = at(index);
-        let (lines, forced) =
-            lines_of(config, directive, (&config.text(index), config.usual(index)), sentinel.is_some());
+        let (lines, forced) = lines_of(
+            config,
+            directive,
+            (&config.text(index), config.usual(index)),
+            sentinel.is_some(),
+        );
         lines.into_iter().for_each(|line| file.put(directive.name, line, forced));
         file.over(directive.name);
     }
@@ -28,7 +32,8 @@ pub fn rewrite(old: &str, config: &Config, sentinel: Option<&SentinelConf>) -> S
             let name = line.splitn(3, ' ').take(2).collect::<Vec<_>>().join(" ");
             file.put(&name, line.into(), true);
         }
-        let known: Vec<String> = file.places.keys().filter(|k| k.starts_with("sentinel ")).cloned().collect();
+        let known: Vec<String> =
+            file.places.keys().filter(|k| k.starts_with("sentinel ")).cloned().collect();
         known.iter().for_each(|name| file.over(name));
     }
     file.text()
@@ -36,7 +41,8 @@ pub fn rewrite(old: &str, config: &Config, sentinel: Option<&SentinelConf>) -> S
 
 struct File {
     lines: Vec<String>,
-    /// Indices of the lines that set each option. An index is removed once its line has been rewritten.
+    /// Indices of the lines that set each option. An index is removed once its line has been
+    /// rewritten.
     places: BTreeMap<String, VecDeque<usize>>,
     signed: bool,
 }
@@ -49,9 +55,12 @@ impl File {
             file.signed |= line == SIGNATURE;
             if !line.is_empty() && !line.starts_with('#') {
                 let words = split_args(line).unwrap_or_default();
-                let word = |i: usize| words.get(i).map(|w| String::from_utf8_lossy(w).to_lowercase());
+                let word =
+                    |i: usize| words.get(i).map(|w| String::from_utf8_lossy(w).to_lowercase());
                 let name = match word(0) {
-                    Some(first) if first == "sentinel" => format!("sentinel {}", word(1).unwrap_or_default()),
+                    Some(first) if first == "sentinel" => {
+                        format!("sentinel {}", word(1).unwrap_or_default())
+                    }
                     Some(first) => directive(&first).map_or(first, |known| known.name.into()),
                     None => {
                         file.lines.push(format!("# ??? {line}"));
@@ -65,7 +74,8 @@ impl File {
         file
     }
 
-    /// Replaces the next existing line that sets the option. If none is left, appends the new line only if `forced` is set.
+    /// Replaces the next existing line that sets the option. If none is left, appends the new line
+    /// only if `forced` is set.
     ///
     /// redis: config.c rewriteConfigRewriteLine @7.0.15
     fn put(&mut self, name: &str, line: String, forced: bool) {
@@ -81,7 +91,8 @@ impl File {
         }
     }
 
-    /// Removes the remaining lines that set the option. redis: config.c rewriteConfigRemoveOrphaned @7.0.15
+    /// Removes the remaining lines that set the option. redis: config.c
+    /// rewriteConfigRemoveOrphaned @7.0.15
     fn over(&mut self, name: &str) {
         for place in self.places.get_mut(name).map(std::mem::take).unwrap_or_default() {
             self.lines[place].clear();
@@ -95,10 +106,11 @@ impl File {
     }
 }
 
-/// Returns the lines that set a directive to its current value, and whether they must be added if missing.
+/// Returns the lines that set a directive to its current value, and whether they must be added if
+/// missing.
 ///
-/// redis: config.c rewriteConfigStringOption and its neighbours, rewriteConfigSaveOption, rewriteConfigDirOption,
-/// rewriteConfigBindOption, rewriteConfigReplicaOfOption @7.0.15
+/// redis: config.c rewriteConfigStringOption and its neighbours, rewriteConfigSaveOption,
+/// rewriteConfigDirOption, rewriteConfigBindOption, rewriteConfigReplicaOfOption @7.0.15
 fn lines_of(
     config: &Config,
     directive: &Directive,
@@ -110,16 +122,21 @@ fn lines_of(
     match directive.kind {
         Kind::Save if sentinel => (Vec::new(), false),
         Kind::Save if value.is_empty() => (line("\"\""), true),
-        Kind::Save => {
-            (config.save.iter().map(|p| format!("save {} {}", p.seconds, p.changes)).collect(), true)
-        }
+        Kind::Save => (
+            config.save.iter().map(|p| format!("save {} {}", p.seconds, p.changes)).collect(),
+            true,
+        ),
         Kind::Bind if !differs => (Vec::new(), false),
         Kind::ReplicaOf => match &config.replicaof {
-            Some(of) if !config.cluster_enabled => (line(&format!("{} {}", of.host, of.port)), true),
+            Some(of) if !config.cluster_enabled => {
+                (line(&format!("{} {}", of.host, of.port)), true)
+            }
             _ => (Vec::new(), false),
         },
         Kind::OutputLimit => (line(value), differs),
-        Kind::Number(number) if number.form == Form::Memory || number.form == Form::MemoryOrPercent => {
+        Kind::Number(number)
+            if number.form == Form::Memory || number.form == Form::MemoryOrPercent =>
+        {
             (line(&memory(value)), differs)
         }
         Kind::Text(_) if name == "dir" => (line(&quote(value.as_bytes())), true),
@@ -130,7 +147,8 @@ fn lines_of(
     }
 }
 
-/// Formats a size in the largest unit that divides it evenly. redis: config.c rewriteConfigFormatMemory @7.0.15
+/// Formats a size in the largest unit that divides it evenly. redis: config.c
+/// rewriteConfigFormatMemory @7.0.15
 fn memory(value: &str) -> String {
     let Ok(bytes) = value.parse::<u64>() else { return value.into() };
     let units = [(30, "gb"), (20, "mb"), (10, "kb")];
@@ -145,33 +163,43 @@ mod tests {
 
     #[test]
     fn keeps_comments_order_and_unknown_lines() {
-        let old = "# my node\nport 7000\nloadmodule a.so\n\nmaxmemory 100mb\nsave 900 1\nsave 300 10\n\
-                   save 60 10000\nmasterauth old\n# the end\n";
+        let old = "# my node\nport 7000\nloadmodule a.so\n\nmaxmemory 100mb\nsave 900 1\nsave 300 \
+                   10\nsave 60 10000\nmasterauth old\n# the end\n";
         let mut config = parse_conf("f", old).unwrap().config;
         config
-            .config_set(&["save", "900 1", "maxmemory", "1gb", "appendonly", "yes"], Default::default())
+            .config_set(
+                &["save", "900 1", "maxmemory", "1gb", "appendonly", "yes"],
+                Default::default(),
+            )
             .unwrap();
         config.dir = "/data".into();
         let new = rewrite(old, &config, None);
         assert_eq!(
             new,
-            "# my node\nport 7000\nloadmodule a.so\n\nmaxmemory 1gb\nsave 900 1\n\nmasterauth \"old\"\n# the end\n\
-             # Generated by CONFIG REWRITE\ndir \"/data\"\nappendonly yes\n"
+            "# my node\nport 7000\nloadmodule a.so\n\nmaxmemory 1gb\nsave 900 1\n\nmasterauth \
+             \"old\"\n# the end\n# Generated by CONFIG REWRITE\ndir \"/data\"\nappendonly yes\n"
         );
         assert_eq!(rewrite(&new, &config, None), new);
-        assert_eq!(parse_conf("f", &new).unwrap().config.config_get(&["*"]), config.config_get(&["*"]));
+        assert_eq!(
+            parse_conf("f", &new).unwrap().config.config_get(&["*"]),
+            config.config_get(&["*"])
+        );
     }
 
     #[test]
     fn a_sentinel_reads_back_its_state() {
-        let old = "port 26380\n# who\nsentinel monitor m 127.0.0.1 6379 2\nsentinel down-after-milliseconds m 5000\n";
+        let old = "port 26380\n# who\nsentinel monitor m 127.0.0.1 6379 2\nsentinel \
+                   down-after-milliseconds m 5000\n";
         let file = parse_sentinel_conf("f", old).unwrap();
         let mut sentinel = file.sentinel.unwrap();
         sentinel.myid = Some("a".repeat(40));
         sentinel.masters[0].port = 6380;
         sentinel.masters[0].replicas = vec![("127.0.0.1".into(), 6379), ("127.0.0.1".into(), 6381)];
         let new = rewrite(old, &file.config, Some(&sentinel));
-        assert!(new.starts_with("port 26380\n# who\nsentinel monitor m 127.0.0.1 6380 2\n"), "{new}");
+        assert!(
+            new.starts_with("port 26380\n# who\nsentinel monitor m 127.0.0.1 6380 2\n"),
+            "{new}"
+        );
         assert_eq!(parse_sentinel_conf("f", &new).unwrap().sentinel, Some(sentinel.clone()));
         sentinel.masters[0].replicas.pop();
         let last = rewrite(&new, &file.config, Some(&sentinel));

@@ -1,7 +1,7 @@
 //! Reads and writes the `sentinel` lines of a sentinel.conf, with Sentinel's own error messages.
 //!
-//! Redis reads the global settings first, then the `monitor` lines, then the per-master settings. So a per-master setting may
-//! precede its master's `monitor` line.
+//! Redis reads the global settings first, then the `monitor` lines, then the per-master settings.
+//! So a per-master setting may precede its master's `monitor` line.
 
 use super::Place;
 use crate::resp::{quote, quote_if_needed};
@@ -71,7 +71,12 @@ pub struct MonitorConf {
 }
 
 impl MonitorConf {
-    pub fn new(name: impl Into<String>, host: impl Into<String>, port: u16, quorum: i64) -> MonitorConf {
+    pub fn new(
+        name: impl Into<String>,
+        host: impl Into<String>,
+        port: u16,
+        quorum: i64,
+    ) -> MonitorConf {
         MonitorConf {
             name: name.into(),
             host: host.into(),
@@ -142,7 +147,8 @@ pub(super) const LINES: &[Known] = &[
 ///
 /// redis: sentinel.c queueSentinelConfig, loadSentinelConfigFromQueue @7.0.15
 pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
-    // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines, then the per-master settings.
+    // Read the sentinel's own settings (those with one argument) first, then the `monitor` lines,
+    // then the per-master settings.
     // redis: sentinel.c preMonitorCfgName @7.0.15
     let round = |line: &Line| match known(&line.words[0]) {
         Some(("monitor", ..)) => 1,
@@ -151,7 +157,8 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
     };
     let mut conf = SentinelConf::default();
     let mut mistakes = Vec::new();
-    // Masters with an invalid `monitor` line. Their other lines are skipped to avoid cascading errors.
+    // Masters with an invalid `monitor` line. Their other lines are skipped to avoid cascading
+    // errors.
     let mut spoilt: Vec<&str> = Vec::new();
     for wanted in 0..3 {
         for line in lines.iter().filter(|line| round(line) == wanted) {
@@ -163,7 +170,8 @@ pub(super) fn read(lines: &[Line]) -> Result<SentinelConf, Vec<Mistake>> {
                 continue;
             }
             let place = word.and_then(|i| line.places.get(i)).copied().unwrap_or(line.whole);
-            let help = known(&line.words[0]).map(|(name, _, args)| format!("write: sentinel {name} {args}"));
+            let help = known(&line.words[0])
+                .map(|(name, _, args)| format!("write: sentinel {name} {args}"));
             mistakes.push((place, message, help));
         }
     }
@@ -180,14 +188,16 @@ const NO_MASTER: &str = "No such master with specified name.";
 const NOT_POSITIVE: &str = "negative or zero time parameter.";
 const UNKNOWN: &str = "Unrecognized sentinel configuration statement.";
 
-/// Error for a second master with the same name. redis: sentinel.c sentinelCheckCreateInstanceErrors @7.0.15
+/// Error for a second master with the same name. redis: sentinel.c
+/// sentinelCheckCreateInstanceErrors @7.0.15
 pub const DUPLICATE_MASTER: &str = "Duplicate master name.";
 pub const DUPLICATE_REPLICA: &str = "Duplicate hostname and port for replica.";
 pub const DUPLICATE_SENTINEL: &str = "Duplicate runid for sentinel.";
 pub const UNRESOLVED: &str = "Can't resolve instance hostname.";
 pub const BAD_PORT: &str = "Invalid port number.";
 
-/// An error in a line: the index of the offending word (`None` for the whole line), and Sentinel's message.
+/// An error in a line: the index of the offending word (`None` for the whole line), and Sentinel's
+/// message.
 type Wrong = (Option<usize>, &'static str);
 
 impl SentinelConf {
@@ -245,8 +255,8 @@ impl SentinelConf {
         Ok(())
     }
 
-    /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis: sentinel.c
-    /// createSentinelAddr @7.0.15
+    /// Validates the host in `words[at]` and the port that follows it, and returns the port. redis:
+    /// sentinel.c createSentinelAddr @7.0.15
     fn address(&self, words: &[String], at: usize) -> Result<u16, Wrong> {
         let port = u16::try_from(atoi(&words[at + 1])).map_err(|_| (Some(at + 1), BAD_PORT))?;
         if !self.resolve_hostnames && words[at].parse::<std::net::IpAddr>().is_err() {
@@ -256,7 +266,8 @@ impl SentinelConf {
     }
 
     fn about_master(&mut self, name: &str, words: &[String]) -> Result<(), Wrong> {
-        let index = self.masters.iter().position(|m| m.name == words[1]).ok_or((Some(1), NO_MASTER))?;
+        let index =
+            self.masters.iter().position(|m| m.name == words[1]).ok_or((Some(1), NO_MASTER))?;
         let port = match name {
             "known-slave" | "known-replica" | "known-sentinel" => self.address(words, 2)?,
             _ => 0,
@@ -285,7 +296,9 @@ impl SentinelConf {
                 return Err((Some(4), DUPLICATE_SENTINEL));
             }
             "known-sentinel" => m.sentinels.push((value(), port, words[4].clone())),
-            "rename-command" if m.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) => {
+            "rename-command"
+                if m.renamed.iter().any(|(old, _)| old.eq_ignore_ascii_case(&words[2])) =>
+            {
                 return Err((Some(2), "Same command renamed multiple times with rename-command."));
             }
             "rename-command" => m.renamed.push((value(), words[3].clone())),
@@ -309,16 +322,26 @@ impl SentinelConf {
         lines.extend((!self.deny_scripts_reconfig).then(|| "deny-scripts-reconfig no".into()));
         lines.extend(self.resolve_hostnames.then(|| "resolve-hostnames yes".into()));
         lines.extend(self.announce_hostnames.then(|| "announce-hostnames yes".into()));
-        let text =
-            |key: &str, value: &Option<String>| Some(format!("{key} {}", quote_if_needed(value.as_ref()?)));
-        let number =
-            |key: &str, value: i64, default: i64| (value != default).then(|| format!("{key} {value}"));
+        let text = |key: &str, value: &Option<String>| {
+            Some(format!("{key} {}", quote_if_needed(value.as_ref()?)))
+        };
+        let number = |key: &str, value: i64, default: i64| {
+            (value != default).then(|| format!("{key} {value}"))
+        };
         for m in &self.masters {
             let name = &m.name;
             let of = |key: &str| format!("{key} {name}");
             lines.push(format!("monitor {name} {} {} {}", m.host, m.port, m.quorum));
-            lines.extend(number(&of("down-after-milliseconds"), m.down_after_ms, DEFAULT_DOWN_AFTER_MS));
-            lines.extend(number(&of("failover-timeout"), m.failover_timeout_ms, DEFAULT_FAILOVER_TIMEOUT_MS));
+            lines.extend(number(
+                &of("down-after-milliseconds"),
+                m.down_after_ms,
+                DEFAULT_DOWN_AFTER_MS,
+            ));
+            lines.extend(number(
+                &of("failover-timeout"),
+                m.failover_timeout_ms,
+                DEFAULT_FAILOVER_TIMEOUT_MS,
+            ));
             lines.extend(number(&of("parallel-syncs"), m.parallel_syncs, DEFAULT_PARALLEL_SYNCS));
             lines.extend(text(&of("notification-script"), &m.notification_script));
             lines.extend(text(&of("client-reconfig-script"), &m.client_reconfig_script));
@@ -327,14 +350,22 @@ impl SentinelConf {
             lines.extend(number(&of("master-reboot-down-after-period"), m.reboot_down_after_ms, 0));
             lines.push(format!("config-epoch {name} {}", m.config_epoch));
             lines.push(format!("leader-epoch {name} {}", m.leader_epoch));
-            lines.extend(m.replicas.iter().map(|(host, port)| format!("known-replica {name} {host} {port}")));
             lines.extend(
-                m.sentinels.iter().map(|(at, port, id)| format!("known-sentinel {name} {at} {port} {id}")),
+                m.replicas.iter().map(|(host, port)| format!("known-replica {name} {host} {port}")),
             );
-            lines.extend(m.renamed.iter().map(|(old, new)| format!("rename-command {name} {old} {new}")));
+            lines.extend(
+                m.sentinels
+                    .iter()
+                    .map(|(at, port, id)| format!("known-sentinel {name} {at} {port} {id}")),
+            );
+            lines.extend(
+                m.renamed.iter().map(|(old, new)| format!("rename-command {name} {old} {new}")),
+            );
         }
         lines.push(format!("current-epoch {}", self.current_epoch));
-        lines.extend(self.announce_ip.as_ref().map(|ip| format!("announce-ip {}", quote(ip.as_bytes()))));
+        lines.extend(
+            self.announce_ip.as_ref().map(|ip| format!("announce-ip {}", quote(ip.as_bytes()))),
+        );
         lines.extend(number("announce-port", self.announce_port, 0));
         lines.extend(text("sentinel-user", &self.sentinel_user));
         lines.extend(text("sentinel-pass", &self.sentinel_pass));
@@ -379,9 +410,9 @@ mod tests {
     use crate::base::fuzz;
     use crate::params::parse_sentinel_conf;
 
-    const CHAPTER: &str = "port 26379\ndir /tmp\nsentinel monitor mymaster 127.0.0.1 6379 2\n\
-        sentinel down-after-milliseconds mymaster 30000\nsentinel failover-timeout mymaster 180000\n\
-        sentinel parallel-syncs mymaster 1\n";
+    const CHAPTER: &str = "port 26379\ndir /tmp\nsentinel monitor mymaster 127.0.0.1 6379 \
+                           2\nsentinel down-after-milliseconds mymaster 30000\nsentinel \
+                           failover-timeout mymaster 180000\nsentinel parallel-syncs mymaster 1\n";
 
     fn errors(text: &str) -> Vec<String> {
         let errors = parse_sentinel_conf("sentinel.conf", text).expect_err("it is wrong");
@@ -401,11 +432,12 @@ mod tests {
     fn reads_back_what_it_saved() {
         let id = "a".repeat(40);
         let text = format!(
-            "sentinel myid {id}\nsentinel monitor m 10.0.0.1 1 2\nsentinel down-after-milliseconds m 5\n\
-             sentinel failover-timeout m 6\nsentinel parallel-syncs m 7\nsentinel auth-pass m x\n\
-             sentinel master-reboot-down-after-period m 8\nsentinel config-epoch m 3\nsentinel leader-epoch m 4\n\
-             sentinel known-replica m 10.0.0.2 1\nsentinel known-sentinel m 10.0.1.1 2 {id}\n\
-             sentinel rename-command m CONFIG X\nsentinel current-epoch 9\nsentinel announce-ip \"1.2.3.4\"\n"
+            "sentinel myid {id}\nsentinel monitor m 10.0.0.1 1 2\nsentinel \
+             down-after-milliseconds m 5\nsentinel failover-timeout m 6\nsentinel parallel-syncs \
+             m 7\nsentinel auth-pass m x\nsentinel master-reboot-down-after-period m 8\nsentinel \
+             config-epoch m 3\nsentinel leader-epoch m 4\nsentinel known-replica m 10.0.0.2 \
+             1\nsentinel known-sentinel m 10.0.1.1 2 {id}\nsentinel rename-command m CONFIG \
+             X\nsentinel current-epoch 9\nsentinel announce-ip \"1.2.3.4\"\n"
         );
         let read = |text: &str| parse_sentinel_conf("f", text).unwrap().sentinel.unwrap();
         let conf = read(&text);
@@ -424,8 +456,14 @@ mod tests {
             ("sentinel monitor m 127.0.0.1 6379 0", "1:35: Quorum must be 1 or greater."),
             ("sentinel monitor m 127.0.0.1 70000 2", "1:30: Invalid port number."),
             ("sentinel monitor m nohost 6379 2", "1:20: Can't resolve instance hostname."),
-            ("sentinel monitor m 127.0.0.1 6379", "1:1: Unrecognized sentinel configuration statement."),
-            ("sentinel montor m 127.0.0.1 6379 2", "1:10: Unrecognized sentinel configuration statement."),
+            (
+                "sentinel monitor m 127.0.0.1 6379",
+                "1:1: Unrecognized sentinel configuration statement.",
+            ),
+            (
+                "sentinel montor m 127.0.0.1 6379 2",
+                "1:10: Unrecognized sentinel configuration statement.",
+            ),
             ("sentinel parallel-syncs other 1", "1:25: No such master with specified name."),
             ("sentinel myid 123", "1:15: Malformed Sentinel id in myid option."),
             (
@@ -445,7 +483,8 @@ mod tests {
         for (line, want) in more {
             assert_eq!(errors(&format!("{CHAPTER}sentinel {line}\n")), [want], "{line}");
         }
-        let all = "sentinel monitor m 127.0.0.1 x 0\nport 70000\nsentinel down-after-milliseconds m 1\nsentinel x y\n";
+        let all = "sentinel monitor m 127.0.0.1 x 0\nport 70000\nsentinel down-after-milliseconds \
+                   m 1\nsentinel x y\n";
         assert_eq!(errors(all).len(), 3, "a line about a spoilt master is no mistake of its own");
     }
 

@@ -4,35 +4,38 @@ use super::later::{NAMES, VALUES, is_since_7_0};
 use super::{Config, DIRECTIVES, LATER, at, directive, later};
 use crate::base::Release;
 
-/// Returns whether the directive is modelled but exists only in some releases. New names for old directives don't count,
-/// because the simulator accepts them in all releases.
+/// Returns whether the directive is modelled but exists only in some releases. New names for old
+/// directives don't count, because the simulator accepts them in all releases.
 pub fn is_of_versions(name: &str) -> bool {
     let is_name = |row: &(&str, &str, &str)| row.0.eq_ignore_ascii_case(name);
     let is_new = || directive(name).is_some_and(|d| is_since_7_0(d.name) && d.is_modelled());
     later(name).is_some_and(|l| l.is_modelled()) || !NAMES.iter().any(is_name) && is_new()
 }
 
-/// Explains why the release lacks the directive: it was added later or had already been removed. `None` if the release has it.
+/// Explains why the release lacks the directive: it was added later or had already been removed.
+/// `None` if the release has it.
 pub fn strange_to(release: Release, name: &str) -> Option<String> {
     let came = |since: &str| format!("it came with {since}");
     if let Some(later) = later(name) {
         let gone = || "it went with Redis 7.0".to_string();
-        return (!later.is_in(release)).then(|| if later.is_old() { gone() } else { came(later.since) });
+        return (!later.is_in(release))
+            .then(|| if later.is_old() { gone() } else { came(later.since) });
     }
     let is_strange = is_since_7_0(directive(name)?.name) && !release.has("Redis 7.0");
     is_strange.then(|| came("Redis 7.0"))
 }
 
 impl Config {
-    /// Returns the names and configured values of directives that have an effect only in releases after Redis 7.0.
+    /// Returns the names and configured values of directives that have an effect only in releases
+    /// after Redis 7.0.
     pub fn of_versions(&self) -> Vec<(&'static str, String)> {
         let acting = LATER.iter().enumerate().filter(|(_, later)| later.is_modelled());
         let set = |i: usize| self.others.get(&((DIRECTIVES.len() + i) as u16)).cloned();
         acting.filter_map(|(i, later)| Some((later.name, set(i)?))).collect()
     }
 
-    /// Returns the value that CONFIG GET prints, falling back to the default if this release does not support the current
-    /// value.
+    /// Returns the value that CONFIG GET prints, falling back to the default if this release does
+    /// not support the current value.
     pub(super) fn told(&self, index: usize) -> String {
         let (text, directive) = (self.text(index), at(index));
         let known = |word: &str, all: bool| {
@@ -59,8 +62,9 @@ mod tests {
         for (name, value) in [("shutdown-on-sigterm", "failover"), ("cluster-databases", "4")] {
             config.set(name, &[value], Source::File).expect("a directive of some version");
         }
-        let seen =
-            |config: &Config| config.get("shutdown-on-sigterm").into_iter().chain(config.get("cluster-d*"));
+        let seen = |config: &Config| {
+            config.get("shutdown-on-sigterm").into_iter().chain(config.get("cluster-d*"))
+        };
         let values = |config: &Config| seen(config).map(|(_, value)| value).collect::<Vec<_>>();
         assert_eq!(values(&config), ["default"]);
         config.adapt(release("valkey", "9.0.0"));
@@ -76,6 +80,8 @@ mod tests {
         assert_eq!(why("redis", "7.0.15", "gopher-enabled"), "it went with Redis 7.0");
         assert_eq!(why("valkey", "9.1.0", "cluster-databases"), "");
         assert!(is_of_versions("Cluster-Databases") && is_of_versions("shutdown-timeout"));
-        assert!(["maxmemory", "primaryauth", "gopher-enabled"].iter().all(|name| !is_of_versions(name)));
+        assert!(
+            ["maxmemory", "primaryauth", "gopher-enabled"].iter().all(|name| !is_of_versions(name))
+        );
     }
 }

@@ -1,8 +1,9 @@
-//! The table of directives. The type [`Config`], the defaults, the checks and the reference page all come from it.
+//! The table of directives. The type [`Config`], the defaults, the checks and the reference page
+//! all come from it.
 //!
-//! Names, ranges and defaults are from Redis 7.0.15 (`redis: config.c static_configs @7.0.15`). Directives in the first part
-//! have a typed field; those in the second part are stored as text and have no effect. Directives of other releases are in
-//! `later`.
+//! Names, ranges and defaults are from Redis 7.0.15 (`redis: config.c static_configs @7.0.15`).
+//! Directives in the first part have a typed field; those in the second part are stored as text and
+//! have no effect. Directives of other releases are in `later`.
 
 use super::field::*;
 use super::kind::{Form, Kind, Number, TextRule, Unit};
@@ -43,16 +44,20 @@ impl Directive {
     pub fn is_modelled(&self) -> bool {
         self.field.is_some() && self.flags & NO_EFFECT == 0
     }
-    /// Returns whether `value` was introduced after Redis 7.0 and is ignored by the simulator, which falls back to the default.
+    /// Returns whether `value` was introduced after Redis 7.0 and is ignored by the simulator,
+    /// which falls back to the default.
     pub(crate) fn passes_over(&self, value: &str) -> bool {
-        let of_it = |row: &&(&str, &str, &str, &str)| row.0 == self.name && row.1.eq_ignore_ascii_case(value);
+        let of_it = |row: &&(&str, &str, &str, &str)| {
+            row.0 == self.name && row.1.eq_ignore_ascii_case(value)
+        };
         VALUES.iter().find(of_it).is_some_and(|row| row.3 == self.default)
     }
     /// Returns whether CONFIG SET requires `enable-protected-configs`.
     pub fn is_protected(&self) -> bool {
         self.flags & PROTECTED != 0
     }
-    /// Returns whether CONFIG SET refuses to change the directive while the dataset is being loaded.
+    /// Returns whether CONFIG SET refuses to change the directive while the dataset is being
+    /// loaded.
     pub fn is_denied_while_loading(&self) -> bool {
         self.flags & DENY_LOADING != 0
     }
@@ -60,7 +65,8 @@ impl Directive {
     pub fn is_sensitive(&self) -> bool {
         self.flags & SENSITIVE != 0
     }
-    /// Returns whether CONFIG GET shows the directive only if it is requested by its exact name, not by a pattern.
+    /// Returns whether CONFIG GET shows the directive only if it is requested by its exact name,
+    /// not by a pattern.
     pub fn is_hidden(&self) -> bool {
         self.flags & HIDDEN != 0
     }
@@ -103,7 +109,13 @@ pub(super) const fn umem(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Memory, unit: Unit::Bytes, unsigned: true, min, max })
 }
 pub(super) const fn mem_or_percent(min: i128, max: i128) -> Kind {
-    Kind::Number(Number { form: Form::MemoryOrPercent, unit: Unit::Bytes, unsigned: false, min, max })
+    Kind::Number(Number {
+        form: Form::MemoryOrPercent,
+        unit: Unit::Bytes,
+        unsigned: false,
+        min,
+        max,
+    })
 }
 const fn octal(min: i128, max: i128) -> Kind {
     Kind::Number(Number { form: Form::Octal, unit: Unit::Count, unsigned: true, min, max })
@@ -136,17 +148,18 @@ macro_rules! directives {
                 $known_kind:expr, $known_default:literal, $known_flags:expr, $known_doc:literal;
         )*}
     ) => {
-        /// The configuration of a server. Fields have the same names as in Redis, with `_` instead of `-`, and the same units.
+        /// The configuration of a server. Fields have the same names as in Redis, with `_` instead
+        /// of `-`, and the same units.
         ///
         /// Cloning copies all strings, so use an `Arc` if the configuration is cloned often.
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub struct Config {
             $(#[doc = concat!("`", $name, "`: ", $doc)] pub $field: $ty,)*
-            /// Values of the directives that have no field, keyed by index. Indices past the end of [`DIRECTIVES`] refer to
-            /// `LATER`. A missing entry means the default.
+            /// Values of the directives that have no field, keyed by index. Indices past the end of
+            /// [`DIRECTIVES`] refer to `LATER`. A missing entry means the default.
             pub(super) others: BTreeMap<u16, String>,
-            /// Whether a `save` line has already been read from a file. If so, further ones add rules instead of replacing
-            /// them.
+            /// Whether a `save` line has already been read from a file. If so, further ones add
+            /// rules instead of replacing them.
             pub(super) save_was_read: bool,
             /// Whether `loglevel` was set, or a configuration file was read.
             pub(super) loglevel_was_set: bool,
@@ -484,4 +497,5 @@ directives! {
 }
 
 /// Directives that have a typed field, and whose defaults depend on the version.
-pub(super) const BY_VERSION: [&str; 3] = ["repl-backlog-size", "repl-diskless-sync", "replica-lazy-flush"];
+pub(super) const BY_VERSION: [&str; 3] =
+    ["repl-backlog-size", "repl-diskless-sync", "replica-lazy-flush"];

@@ -1,7 +1,7 @@
 //! Tracks write counts, outages and takeovers, so that they can be shown for any point in a run.
 //!
-//! Writes can only be counted from the beginning of a run, so a second run with the same plan, seed and actions counts them in
-//! the background.
+//! Writes can only be counted from the beginning of a run, so a second run with the same plan, seed
+//! and actions counts them in the background.
 
 use std::sync::Arc;
 
@@ -12,10 +12,11 @@ use crate::explain::{self, Failover};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
 use crate::world::{World, plan::Plan, timeline::Timeline};
 
-/// Interval between write count snapshots. An event such as a failover or an accepted write triggers the next snapshot early,
-/// but no sooner than [`APART`] after the previous one.
+/// Interval between write count snapshots. An event such as a failover or an accepted write
+/// triggers the next snapshot early, but no sooner than [`APART`] after the previous one.
 const PERIOD: Dur = Dur::ms(500);
-/// Minimum interval between write count snapshots. Without it, resharding would add thousands of entries.
+/// Minimum interval between write count snapshots. Without it, resharding would add thousands of
+/// entries.
 const APART: Dur = Dur::ms(20);
 /// Maximum number of clients for which per-client write counts are kept.
 const SEPARATE: usize = 8;
@@ -42,7 +43,8 @@ pub struct Accounts {
     actions: usize,
     /// Timestamped snapshots of the write counts. Each is valid until the next one.
     pages: Vec<(SimTime, Ledger)>,
-    /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`SEPARATE`] clients.
+    /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`SEPARATE`]
+    /// clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
     /// The longest outage so far, recorded whenever it changes.
     outages: Vec<(SimTime, Dur)>,
@@ -94,13 +96,14 @@ impl Accounts {
         last_before(&self.pages, t)
     }
 
-    /// Returns the write counts of each client in plan order, or `None` if there is only one client or too many.
+    /// Returns the write counts of each client in plan order, or `None` if there is only one client
+    /// or too many.
     pub(crate) fn by_client(&self, t: SimTime) -> Option<&[Ledger]> {
         last_before(&self.by_client, t).map(Vec::as_slice)
     }
 
-    /// Returns the longest gap between successful writes that any client has seen up to `t`. In a cluster, gaps are measured separately
-    /// for each group of slots.
+    /// Returns the longest gap between successful writes that any client has seen up to `t`. In a
+    /// cluster, gaps are measured separately for each group of slots.
     pub fn outage(&self, t: SimTime) -> Option<Dur> {
         last_before(&self.outages, t).copied()
     }
@@ -142,7 +145,11 @@ impl Accounts {
                 use Fact::{Killed, Promoted, Ready, SlotsMoved, WriteAccepted};
                 matches!(
                     f,
-                    Promoted { .. } | SlotsMoved { .. } | Ready { .. } | Killed | WriteAccepted { .. }
+                    Promoted { .. }
+                        | SlotsMoved { .. }
+                        | Ready { .. }
+                        | Killed
+                        | WriteAccepted { .. }
                 )
             };
             if world.trace.events[before..].iter().any(|e| matters(&e.fact)) {
@@ -156,7 +163,8 @@ impl Accounts {
         self.run = Some((world, book));
     }
 
-    /// Returns the simulation at time `t` and its write counts. The timeline must already have reached `t`.
+    /// Returns the simulation at time `t` and its write counts. The timeline must already have
+    /// reached `t`.
     pub(crate) fn run_at(&mut self, timeline: &Timeline, t: SimTime) -> (&World, &Book) {
         if self.counted_to() > t {
             *self = Accounts::new(timeline);
@@ -194,7 +202,9 @@ impl Accounts {
     pub fn losses(&self) -> impl DoubleEndedIterator<Item = (SimTime, u64)> + '_ {
         let lost = |i: usize| self.pages[i].1.lost;
         let grown = move |i: usize| lost(i) - i.checked_sub(1).map_or(0, lost).min(lost(i));
-        (0..self.pages.len()).filter(move |&i| grown(i) > 0).map(move |i| (self.pages[i].0, grown(i)))
+        (0..self.pages.len())
+            .filter(move |&i| grown(i) > 0)
+            .map(move |i| (self.pages[i].0, grown(i)))
     }
     pub fn next_loss(&self, after: SimTime) -> Option<SimTime> {
         self.losses().map(|(t, _)| t).find(|t| *t > after)
@@ -223,14 +233,27 @@ fn takeovers(w: &World) -> Vec<Takeover> {
         let of = |a: sentinel::Attempt| match &a.outcome {
             Outcome::Promoted(by) => {
                 let outage = a.outage();
-                Some(Takeover { at: a.injected_at + outage?, by: by.clone(), from: a.master, outage })
+                Some(Takeover {
+                    at: a.injected_at + outage?,
+                    by: by.clone(),
+                    from: a.master,
+                    outage,
+                })
             }
             _ => None,
         };
-        return sentinel::attempts(&w.trace, &w.names, &w.plan).into_iter().filter_map(of).collect();
+        return sentinel::attempts(&w.trace, &w.names, &w.plan)
+            .into_iter()
+            .filter_map(of)
+            .collect();
     }
     let of = |f: &Failover| {
-        Some(Takeover { at: f.times.won?, by: name(f.winner?), from: name(f.victim), outage: f.outage() })
+        Some(Takeover {
+            at: f.times.won?,
+            by: name(f.winner?),
+            from: name(f.victim),
+            outage: f.outage(),
+        })
     };
     explain::failovers(&w.trace, &w.names, &w.plan).iter().filter_map(of).collect()
 }

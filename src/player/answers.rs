@@ -23,7 +23,9 @@ const COUNTS: [Localized; 7] = [
 /// Formats a measured number with its unit.
 pub fn with_unit(measure: &Measure, n: &dyn std::fmt::Display, lang: Lang) -> String {
     match measure {
-        Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => SECONDS.with(lang, &[n]),
+        Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => {
+            SECONDS.with(lang, &[n])
+        }
         Measure::Between { unit: TimeUnit::Milliseconds, .. } => MILLISECONDS.with(lang, &[n]),
         _ => n.to_string(),
     }
@@ -52,8 +54,12 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
     match measure {
         Measure::Slot(key) => localized("the slot of {0}", "{0} 的槽号").with(lang, &[key]),
         Measure::Slots(node) => localized("slots of {0}", "{0} 的槽数").with(lang, &[node]),
-        Measure::Epoch(node) => localized("the current epoch of {0}", "{0} 的当前纪元").with(lang, &[node]),
-        Measure::Times(what) => localized("how often {0} happened", "{0} 发生的次数").with(lang, &[what]),
+        Measure::Epoch(node) => {
+            localized("the current epoch of {0}", "{0} 的当前纪元").with(lang, &[node])
+        }
+        Measure::Times(what) => {
+            localized("how often {0} happened", "{0} 发生的次数").with(lang, &[what])
+        }
         Measure::Between { from, to, .. } => {
             localized("the time from {0} to {1}", "从 {0} 到 {1} 的时间").with(lang, &[from, to])
         }
@@ -64,7 +70,9 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
         Measure::Writes { client, count } => {
             let count = COUNTS[*count].get(lang);
             match client {
-                Some(client) => localized("{1} of {0}", "客户端 {0} {1}").with(lang, &[client, &count]),
+                Some(client) => {
+                    localized("{1} of {0}", "客户端 {0} {1}").with(lang, &[client, &count])
+                }
                 None => count.to_string(),
             }
         }
@@ -77,7 +85,8 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
     }
 }
 
-/// Describes how the run fulfils an expectation: the measured numbers, or the evidence if there are none.
+/// Describes how the run fulfils an expectation: the measured numbers, or the evidence if there are
+/// none.
 pub fn found(f: &Found, lang: Lang) -> String {
     let one = |(m, n): &(Measure, u64)| PAIR.with(lang, &[&name(m, lang), &with_unit(m, n, lang)]);
     match f.numbers.is_empty() {
@@ -96,7 +105,7 @@ pub fn change(c: &Change, lang: Lang) -> [String; 3] {
     }
 }
 
-/// Translates the trailing comment on a command in a lesson, as in `ROLE    # is it still a master?`.
+/// Translates the trailing comment on a command in a lesson, as in `ROLE # is it still a master?`.
 pub fn command(text: &str, lang: Lang) -> String {
     let translated = text.split_once("# ").and_then(|(command, comment)| {
         let comment = COMMENTS.iter().find(|c| c.en == comment)?;
@@ -134,12 +143,17 @@ mod tests {
         let word = |w: &str| w.len() >= 3 && w.chars().all(|c| c.is_ascii_lowercase());
         for (name, s) in crate::scenario::library::lessons() {
             let commands = s.lesson.as_ref().map_or(&[][..], |l| &l.commands);
-            for comment in commands.iter().filter_map(|c| c.split_once("# ")).map(|(_, comment)| comment) {
+            for comment in
+                commands.iter().filter_map(|c| c.split_once("# ")).map(|(_, comment)| comment)
+            {
                 let is_english = comment.split(' ').filter(|w| word(w)).count() > 1;
                 let known = COMMENTS.iter().any(|c| c.en == comment);
                 assert!(known || !is_english, "{name}: not in COMMENTS: {comment}");
             }
         }
-        assert_eq!(command("ROLE    # is it still a master?", Lang::Zh), "ROLE    # 它还是主节点吗？");
+        assert_eq!(
+            command("ROLE    # is it still a master?", Lang::Zh),
+            "ROLE    # 它还是主节点吗？"
+        );
     }
 }

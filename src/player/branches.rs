@@ -1,4 +1,5 @@
-//! The branches of a run. When the user changes a run, it continues as a new branch, and the unmodified run is kept.
+//! The branches of a run. When the user changes a run, it continues as a new branch, and the
+//! unmodified run is kept.
 
 use super::steps;
 use crate::base::SimTime;
@@ -7,8 +8,9 @@ use crate::world::{plan::Action, timeline::Timeline};
 /// Maximum number of branches, including the original run.
 const MAX_BRANCHES: usize = 9;
 
-/// Returns whether applying `actions` at `now` requires a new branch. This is the case if they are the first to change the run,
-/// if the run has already been simulated past `now`, or if later actions would be lost.
+/// Returns whether applying `actions` at `now` requires a new branch. This is the case if they are
+/// the first to change the run, if the run has already been simulated past `now`, or if later
+/// actions would be lost.
 pub(crate) fn is_needed(timeline: &Timeline, now: SimTime, actions: &[Action]) -> bool {
     let before = timeline.actions();
     let is_first = !before.iter().any(|(_, action)| steps::changes(action));
@@ -16,10 +18,11 @@ pub(crate) fn is_needed(timeline: &Timeline, now: SimTime, actions: &[Action]) -
     changes || before.last().is_some_and(|(at, _)| *at > now)
 }
 
-/// Adds a branch and makes it current. At the branch limit, evicts the oldest branch other than the original run and the
-/// current branch, and returns the evicted branch's index.
+/// Adds a branch and makes it current. At the branch limit, evicts the oldest branch other than the
+/// original run and the current branch, and returns the evicted branch's index.
 pub(crate) fn add<B>(all: &mut Vec<B>, current: &mut usize, branch: B) -> Option<usize> {
-    let dropped = (all.len() >= MAX_BRANCHES).then(|| (1..all.len()).find(|i| i != current).unwrap_or(1));
+    let dropped =
+        (all.len() >= MAX_BRANCHES).then(|| (1..all.len()).find(|i| i != current).unwrap_or(1));
     if let Some(i) = dropped {
         all.remove(i);
     }

@@ -24,8 +24,8 @@ pub enum Request {
     /// Applies actions to the run, in this order.
     Do(Vec<Action>),
     GoTo(String),
-    /// Jumps to the last time that node `believer` held this opinion of node `about`. If `opinion` is `None`, jumps to the last
-    /// time that its opinion changed.
+    /// Jumps to the last time that node `believer` held this opinion of node `about`. If `opinion`
+    /// is `None`, jumps to the last time that its opinion changed.
     When {
         believer: usize,
         about: usize,
@@ -40,13 +40,14 @@ pub enum Request {
     Help,
 }
 
-/// Parses a slot number. Text that is not a number is treated as a key, and its hash slot is returned.
+/// Parses a slot number. Text that is not a number is treated as a key, and its hash slot is
+/// returned.
 pub fn slot(text: &str, lang: Lang) -> Result<u16, String> {
     match text.parse::<u64>() {
         Ok(n) if n < u64::from(SLOTS) => Ok(n as u16),
-        Ok(_) => {
-            Err(localized("Slots are numbered from 0 to 16383.", "槽的编号是 0 到 16383。").get(lang).into())
-        }
+        Ok(_) => Err(localized("Slots are numbered from 0 to 16383.", "槽的编号是 0 到 16383。")
+            .get(lang)
+            .into()),
         Err(_) => Ok(key_slot(text.as_bytes())),
     }
 }
@@ -230,11 +231,19 @@ fn all_hosts(plan: &Plan) -> Vec<String> {
     nodes.chain(plan.clients.iter().map(|c| c.name.clone())).collect()
 }
 
-fn verb_line(verb: &str, words: &[String], rest: &str, plan: &Plan, lang: Lang) -> Result<Request, String> {
+fn verb_line(
+    verb: &str,
+    words: &[String],
+    rest: &str,
+    plan: &Plan,
+    lang: Lang,
+) -> Result<Request, String> {
     let form = VERBS.iter().find(|v| v.word == verb).map_or("", |v| v.form);
     let usage = || localized("Usage: {0} {1}", "用法：{0} {1}").with(lang, &[&verb, &form]);
-    let time_of = |text: &str| super::text::parse_time(text).map_err(|_| NO_TIME.with(lang, &[&text]));
-    let negative = || localized("The duration must not be negative.", "时长不能是负数").get(lang).to_string();
+    let time_of =
+        |text: &str| super::text::parse_time(text).map_err(|_| NO_TIME.with(lang, &[&text]));
+    let negative =
+        || localized("The duration must not be negative.", "时长不能是负数").get(lang).to_string();
     let tail = || rest[verb.len()..].trim().to_string();
     let each = |make: fn(String) -> Action| -> Result<Request, String> {
         if words.is_empty() {
@@ -291,7 +300,9 @@ fn verb_line(verb: &str, words: &[String], rest: &str, plan: &Plan, lang: Lang) 
             let [node, command, text @ ..] = words else { return Err(usage()) };
             let node = plan.nodes[find(plan, node, lang)?].name.clone();
             if command::lookup(command.as_bytes()).is_none() {
-                return Err(localized("Unknown command `{0}`", "没有命令 `{0}`").with(lang, &[command]));
+                return Err(
+                    localized("Unknown command `{0}`", "没有命令 `{0}`").with(lang, &[command])
+                );
             }
             let error = (!text.is_empty()).then(|| text.join(" "));
             act(Action::Error { node, command: command.clone(), error })
@@ -309,10 +320,12 @@ fn verb_line(verb: &str, words: &[String], rest: &str, plan: &Plan, lang: Lang) 
         "help" => Ok(Request::Help),
         "when" => {
             let ([believer, about] | [believer, about, _]) = words else { return Err(usage()) };
-            let unknown = localized("The opinion must be ok, pfail or fail.", "看法只能是 ok、pfail 或 fail");
+            let unknown =
+                localized("The opinion must be ok, pfail or fail.", "看法只能是 ok、pfail 或 fail");
             let mut all = [Opinion::Fine, Opinion::Suspected, Opinion::Failed].into_iter();
-            let parse =
-                |word: &String| all.find(|o| o.word().eq_ignore_ascii_case(word)).ok_or(unknown.get(lang));
+            let parse = |word: &String| {
+                all.find(|o| o.word().eq_ignore_ascii_case(word)).ok_or(unknown.get(lang))
+            };
             let opinion = words.get(2).map(parse).transpose()?;
             let (believer, about) = (find(plan, believer, lang)?, find(plan, about, lang)?);
             Ok(Request::When { believer, about, opinion })
@@ -332,7 +345,8 @@ fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     out
 }
 
-/// Replaces `{n3}` in an argument of redis-cli, or an argument that is just `n3`, with the address of n3.
+/// Replaces `{n3}` in an argument of redis-cli, or an argument that is just `n3`, with the address
+/// of n3.
 fn with_addresses(word: &str, plan: &Plan) -> String {
     let mut out = with_ip_and_port(word, plan);
     for n in &plan.nodes {
@@ -358,18 +372,23 @@ pub fn completions(line: &str, plan: &Plan) -> Vec<String> {
             let names = plan.nodes.iter().map(|n| n.name.as_str()).chain(["from"]);
             out.extend(names.filter(|n| n.starts_with(last)).map(|n| format!("{before} {n}")));
         } else {
-            out.extend(VERBS.iter().filter(|v| v.word.starts_with(typed)).map(|v| v.word.to_string()));
+            out.extend(
+                VERBS.iter().filter(|v| v.word.starts_with(typed)).map(|v| v.word.to_string()),
+            );
             let names = plan.nodes.iter().filter(|n| n.name.starts_with(typed));
             out.extend(names.map(|n| format!("{}> ", n.name)));
         }
         out.extend(CLI.iter().filter(|c| c.starts_with(typed)).map(|c| (*c).to_string()));
-        if let (true, Some((before, part))) = (typed.starts_with("redis-cli"), typed.rsplit_once('{')) {
+        if let (true, Some((before, part))) =
+            (typed.starts_with("redis-cli"), typed.rsplit_once('{'))
+        {
             let names = plan.nodes.iter().filter(|n| n.name.starts_with(part));
             out.extend(names.map(|n| format!("{before}{{{}}}", n.name)));
         }
     }
     let upper = typed.to_uppercase();
-    let commands = COMMANDS.iter().filter(|c| !typed.is_empty() && c.to_uppercase().starts_with(&upper));
+    let commands =
+        COMMANDS.iter().filter(|c| !typed.is_empty() && c.to_uppercase().starts_with(&upper));
     out.extend(commands.map(|c| format!("{prompt}{c}")));
     out.retain(|c| c.trim_end() != line.trim_end() || c.len() > line.len());
     out
@@ -412,8 +431,16 @@ pub const ACTS: &[(char, Localized, &str)] = &[
     ('d', localized("fill the disk", "磁盘写满"), "fill-disk {}"),
     ('D', localized("make room on the disk", "磁盘又有空间"), "free-disk {}"),
     ('f', localized("CLUSTER FAILOVER", "手动故障转移（FAILOVER）"), "{}> CLUSTER FAILOVER"),
-    ('F', localized("CLUSTER FAILOVER FORCE", "强制故障转移（FORCE）"), "{}> CLUSTER FAILOVER FORCE"),
-    ('T', localized("CLUSTER FAILOVER TAKEOVER", "直接接管（TAKEOVER）"), "{}> CLUSTER FAILOVER TAKEOVER"),
+    (
+        'F',
+        localized("CLUSTER FAILOVER FORCE", "强制故障转移（FORCE）"),
+        "{}> CLUSTER FAILOVER FORCE",
+    ),
+    (
+        'T',
+        localized("CLUSTER FAILOVER TAKEOVER", "直接接管（TAKEOVER）"),
+        "{}> CLUSTER FAILOVER TAKEOVER",
+    ),
 ];
 
 #[cfg(test)]
@@ -439,15 +466,28 @@ mod tests {
             vec![Action::Command { node: node.into(), words }]
         };
         assert_eq!(does("CLUSTER INFO"), command("n3", &["CLUSTER", "INFO"]));
-        assert_eq!(does("7003> CLUSTER FAILOVER FORCE"), command("n4", &["CLUSTER", "FAILOVER", "FORCE"]));
+        assert_eq!(
+            does("7003> CLUSTER FAILOVER FORCE"),
+            command("n4", &["CLUSTER", "FAILOVER", "FORCE"])
+        );
         assert_eq!(does("n1> SET a \"b > c\""), command("n1", &["SET", "a", "b > c"]));
-        assert_eq!(does("kill n1 7001"), ["n1", "n2"].map(|n| Action::Kill { node: n.into() }).to_vec());
+        assert_eq!(
+            does("kill n1 7001"),
+            ["n1", "n2"].map(|n| Action::Kill { node: n.into() }).to_vec()
+        );
         assert_eq!(
             does("n1> CLUSTER MEET {n6.ip} {n6.port}"),
             command("n1", &["CLUSTER", "MEET", "127.0.0.1", "7005"])
         );
-        assert_eq!(does("SET {n1}:a {n1.id}"), command("n3", &["SET", "{n1}:a", "{n1.id}"]), "keys and IDs");
-        assert_eq!(does("clock n1 -5s"), [Action::ClockJump { node: "n1".into(), by_us: -5_000_000 }]);
+        assert_eq!(
+            does("SET {n1}:a {n1.id}"),
+            command("n3", &["SET", "{n1}:a", "{n1.id}"]),
+            "keys and IDs"
+        );
+        assert_eq!(
+            does("clock n1 -5s"),
+            [Action::ClockJump { node: "n1".into(), by_us: -5_000_000 }]
+        );
         let Action::Cut { from, to, both } = &does("cut n1")[0] else { panic!("a cut") };
         assert_eq!((from.len(), to.len(), *both), (1, 6, true), "the client is cut off too");
         let Action::RedisCli { words, .. } = &does("redis-cli --cluster check {n1}")[0] else {
@@ -458,8 +498,17 @@ mod tests {
             read("when n3 n1 pfail", &plan, 0, Lang::En),
             Ok(Request::When { believer: 2, about: 0, opinion: Some(Opinion::Suspected) })
         );
-        for bad in ["", "kill", "kill n9", "n9> PING", "busy n1", "busy n1 -3s", "cut", "when n1", "SET \"a"]
-        {
+        for bad in [
+            "",
+            "kill",
+            "kill n9",
+            "n9> PING",
+            "busy n1",
+            "busy n1 -3s",
+            "cut",
+            "when n1",
+            "SET \"a",
+        ] {
             for lang in [Lang::En, Lang::Zh] {
                 assert!(read(bad, &plan, 0, lang).is_err(), "{bad}");
             }
@@ -484,7 +533,10 @@ mod tests {
         assert_eq!(completions("kill n", &plan).len(), 6);
         assert_eq!(complete("7003> cluster failover f", &plan), "7003> CLUSTER FAILOVER FORCE ");
         assert_eq!(complete("redis-cli --cluster che", &plan), "redis-cli --cluster check {");
-        assert_eq!(complete("redis-cli --cluster check {n3", &plan), "redis-cli --cluster check {n3} ");
+        assert_eq!(
+            complete("redis-cli --cluster check {n3", &plan),
+            "redis-cli --cluster check {n3} "
+        );
         assert_eq!(complete("nothing like this", &plan), "nothing like this");
     }
 }

@@ -1,7 +1,8 @@
 //! L5: the parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
-//! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario file.
+//! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
+//!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
 //! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.

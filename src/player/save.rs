@@ -1,7 +1,7 @@
 //! Saves a branch as a scenario file that reproduces the run.
 //!
-//! Files that the scenario refers to are copied next to it, as they were when the run began. Existing files are never
-//! overwritten.
+//! Files that the scenario refers to are copied next to it, as they were when the run began.
+//! Existing files are never overwritten.
 
 #[doc(hidden)]
 pub use crate::deprecated::player::save::*;
@@ -18,8 +18,10 @@ use crate::trace::MODEL;
 use crate::world::plan::Action;
 
 const UNTRUE: Localized = localized("not true in this run:", "在这次运行中不成立：");
-const BROKEN: Localized =
-    localized("an invariant that this run violates:", "在任何运行中都应成立，在这次运行中却不成立：");
+const BROKEN: Localized = localized(
+    "an invariant that this run violates:",
+    "在任何运行中都应成立，在这次运行中却不成立：",
+);
 
 /// Everything needed to reproduce a run.
 pub struct Run<'a> {
@@ -30,8 +32,8 @@ pub struct Run<'a> {
     pub end: Dur,
 }
 
-/// Writes the scenario with the user's actions to a new file, and copies the files that it refers to. If anything fails, all
-/// new files are removed.
+/// Writes the scenario with the user's actions to a new file, and copies the files that it refers
+/// to. If anything fails, all new files are removed.
 ///
 /// # Errors
 /// Returns a message that explains what went wrong.
@@ -46,7 +48,9 @@ pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
     let dir = file.parent().unwrap_or(Path::new(""));
     // Don't create a missing folder, since the path may contain a typo.
     if !dir.as_os_str().is_empty() && !dir.is_dir() {
-        return Err(localized("There is no folder {0}.", "没有文件夹 {0}").with(lang, &[&dir.display()]));
+        return Err(
+            localized("There is no folder {0}.", "没有文件夹 {0}").with(lang, &[&dir.display()])
+        );
     }
     let mut created = Created::default();
     let text = with_copied_files(run, file, &mut created)?;
@@ -58,14 +62,16 @@ pub fn save(run: &Run<'_>, file: &Path, lang: Lang) -> Result<(), String> {
     Ok(())
 }
 
-/// Adds the user's actions, the seed, the end time and the model version to the text of the scenario, and comments out
-/// expectations that do not hold in this run. Paths in the scenario are relative to `dir`.
+/// Adds the user's actions, the seed, the end time and the model version to the text of the
+/// scenario, and comments out expectations that do not hold in this run. Paths in the scenario are
+/// relative to `dir`.
 ///
 /// # Errors
 /// Fails if the result is not a valid scenario.
 pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<String, String> {
     let unreadable = |e: Box<Diagnostics>| {
-        localized("The saved scenario would not be valid: {0}", "保存的场景无效：{0}").with(lang, &[&e])
+        localized("The saved scenario would not be valid: {0}", "保存的场景无效：{0}")
+            .with(lang, &[&e])
     };
     let read = |text: &str| scenario::parse(&run.source.name, text, dir).map_err(unreadable);
     let before = read(&text)?;
@@ -85,10 +91,11 @@ pub fn text_of(run: &Run<'_>, text: String, dir: &Path, lang: Lang) -> Result<St
     read(&text).map(|_| text)
 }
 
-/// Copies the files that the scenario refers to into the folder of `file`. Returns the scenario text, updated to refer to the
-/// copies.
+/// Copies the files that the scenario refers to into the folder of `file`. Returns the scenario
+/// text, updated to refer to the copies.
 fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Result<String, String> {
-    let names: Vec<String> = run.named.iter().map(|n| copy(n, file, created)).collect::<Result<_, _>>()?;
+    let names: Vec<String> =
+        run.named.iter().map(|n| copy(n, file, created)).collect::<Result<_, _>>()?;
     let mut text = run.source.text.clone();
     for (n, name) in run.named.iter().zip(names).rev().filter(|(n, name)| n.name != *name) {
         text.replace_range(n.place.clone(), &toml::Value::String(name).to_string());
@@ -96,7 +103,8 @@ fn with_copied_files(run: &Run<'_>, file: &Path, created: &mut Created) -> Resul
     Ok(text)
 }
 
-/// Copies a file next to the scenario and returns its new name. Reuses an existing file if its contents are identical.
+/// Copies a file next to the scenario and returns its new name. Reuses an existing file if its
+/// contents are identical.
 fn copy(n: &Named, file: &Path, created: &mut Created) -> Result<String, String> {
     let dir = file.parent().unwrap_or(Path::new(""));
     let own = Path::new(&n.name);
@@ -105,7 +113,8 @@ fn copy(n: &Named, file: &Path, created: &mut Created) -> Result<String, String>
     // Files outside the scenario's folder are copied into it.
     let is_inside = own.components().all(|c| matches!(c, Component::Normal(_) | Component::CurDir));
     let first = if is_inside { n.name.clone() } else { last.to_string() };
-    let others = (1..).map(|i| if i == 1 { format!("{stem}-{last}") } else { format!("{stem}-{i}-{last}") });
+    let others =
+        (1..).map(|i| if i == 1 { format!("{stem}-{last}") } else { format!("{stem}-{i}-{last}") });
     for name in std::iter::once(first).chain(others) {
         let path = dir.join(&name);
         if path.parent().is_some_and(|folder| created.folder(folder).is_err()) && name == n.name {
@@ -123,8 +132,8 @@ fn copy(n: &Named, file: &Path, created: &mut Created) -> Result<String, String>
     unreachable!("the names never run out")
 }
 
-/// The files and folders that were created so far. They are removed on drop, unless the list was cleared after a successful
-/// save.
+/// The files and folders that were created so far. They are removed on drop, unless the list was
+/// cleared after a successful save.
 #[derive(Default)]
 struct Created(Vec<PathBuf>);
 

@@ -14,7 +14,9 @@ pub fn line(action: &Action) -> String {
         Action::Start { node, wipe: false } => format!("start {node}"),
         Action::Start { node, wipe: true } => format!("start-empty {node}"),
         Action::Restart { node, .. } => format!("restart {node}"),
-        Action::Move { node, ip, .. } => format!("restart {node} at {}", crate::base::address::shown(*ip)),
+        Action::Move { node, ip, .. } => {
+            format!("restart {node} at {}", crate::base::address::shown(*ip))
+        }
         Action::Upgrade { node, version, .. } => format!("restart {node} as {version}"),
         Action::Terminate { node } => format!("stop {node}"),
         Action::Crash { node } => format!("power-loss {node}"),
@@ -30,7 +32,9 @@ pub fn line(action: &Action) -> String {
         Action::DiskFull { node, full: false } => format!("free-disk {node}"),
         Action::SlowDisk { node, extra } => format!("slow-disk {node} {}", extra),
         Action::Error { node, command, error } => {
-            format!("error {node} {command} {}", error.as_deref().unwrap_or_default()).trim_end().into()
+            format!("error {node} {command} {}", error.as_deref().unwrap_or_default())
+                .trim_end()
+                .into()
         }
         Action::Command { node, words } => format!("{node}> {}", scenario::command_line(words)),
         Action::RedisCli { words, .. } => format!("redis-cli {}", scenario::command_line(words)),
@@ -51,7 +55,8 @@ pub fn short(action: &Action) -> String {
     }
 }
 
-/// Names a branch after its first action, which happens `at` microseconds after the deployment was formed.
+/// Names a branch after its first action, which happens `at` microseconds after the deployment was
+/// formed.
 pub fn branch_name(first: &Action, at: i64, lang: Lang) -> String {
     localized("{0} at {1} s", "{0} 于 {1} s").with(lang, &[&short(first), &seconds(at, 3)])
 }
@@ -92,7 +97,8 @@ fn first_step_after(text: &str, at: Dur) -> Option<usize> {
             header = (bare == "[[step]]").then_some(place);
         } else if let (Some(begin), Some(rest)) = (header, bare.strip_prefix("at")) {
             let value = rest.trim_start().strip_prefix('=').map(str::trim);
-            let value = value.map(|v| v.split('#').next().unwrap_or("").trim().trim_matches(['"', '\'']));
+            let value =
+                value.map(|v| v.split('#').next().unwrap_or("").trim().trim_matches(['"', '\'']));
             if value.and_then(|v| Dur::parse(v).ok()).is_some_and(|t| t > at) {
                 return Some(begin);
             }
@@ -157,7 +163,10 @@ mod tests {
             Action::SlowDisk { node: s("n1"), extra: Dur::secs(3) },
             Action::Error { node: s("n1"), command: s("GET"), error: Some(s("LOADING \"now\"")) },
             Action::Error { node: s("n1"), command: s("GET"), error: None },
-            Action::Command { node: s("n1"), words: vec![s("SET"), s("a key"), s("\"quoted\" \\ text")] },
+            Action::Command {
+                node: s("n1"),
+                words: vec![s("SET"), s("a key"), s("\"quoted\" \\ text")],
+            },
             Action::RedisCli {
                 words: vec![s("--cluster"), s("check"), s("127.0.0.1:7000")],
                 answers: vec![s("yes")],
@@ -168,10 +177,12 @@ mod tests {
         let source = crate::scenario::source(file).expect("a scenario of the program");
         let actions: Vec<(Dur, Action)> =
             all.into_iter().enumerate().map(|(i, a)| (Dur(11_000_001 + i as u64), a)).collect();
-        let before = crate::scenario::parse("as it was", &source.text, &source.dir).expect("a scenario");
+        let before =
+            crate::scenario::parse("as it was", &source.text, &source.dir).expect("a scenario");
         let written = with_steps(&source.text, &before.plan, &actions);
         let read = crate::scenario::parse("saved", &written, &source.dir).expect("a scenario");
-        let steps: Vec<(Dur, Action)> = read.plan.steps.iter().map(|s| (s.at, s.action.clone())).collect();
+        let steps: Vec<(Dur, Action)> =
+            read.plan.steps.iter().map(|s| (s.at, s.action.clone())).collect();
         for action in &actions {
             assert!(steps.contains(action), "{action:?}");
         }

@@ -17,7 +17,8 @@ pub fn seconds(us: i64, decimals: usize) -> String {
     }
 }
 
-/// Formats a duration to about three significant digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`, `3 min 20 s`.
+/// Formats a duration to about three significant digits: `85 us`, `1.2 ms`, `340 ms`, `2.44 s`,
+/// `3 min 20 s`.
 pub fn about(d: Dur) -> String {
     d.rounded()
 }
@@ -41,7 +42,11 @@ pub(crate) fn padded(text: &str, columns: usize) -> String {
 pub fn speed((mul, div): (u64, u64)) -> String {
     if div == 1 {
         let n = mul.to_string();
-        if mul >= 1000 { format!("{},{}x", &n[..n.len() - 3], &n[n.len() - 3..]) } else { format!("{n}x") }
+        if mul >= 1000 {
+            format!("{},{}x", &n[..n.len() - 3], &n[n.len() - 3..])
+        } else {
+            format!("{n}x")
+        }
     } else {
         let digits = div.ilog10() as usize;
         let fraction = format!("{mul:0digits$}");

@@ -7,8 +7,10 @@ use crate::trace::{Event, Fact, HostId};
 use crate::world::{plan::Action, timeline::Timeline};
 
 const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有回答）");
-const STILL_RUNS: Localized =
-    localized("(still running: waiting for the server's reply)", "（还在运行：正在等待服务器回答）");
+const STILL_RUNS: Localized = localized(
+    "(still running: waiting for the server's reply)",
+    "（还在运行：正在等待服务器回答）",
+);
 
 /// Returns the console transcript up to the current time. The flag marks lines that the user typed.
 pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String)> {
@@ -20,8 +22,8 @@ pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String
         out.extend(refusal(timeline, *at, action, lang).map(|text| (*at, false, text)));
     }
     let mine = |t: SimTime| timeline.actions().iter().any(|(at, _)| *at == t);
-    // The trace event for a command already includes the reply, even if it is still in flight. The world's `replies` only lists
-    // those that have arrived.
+    // The trace event for a command already includes the reply, even if it is still in flight. The
+    // world's `replies` only lists those that have arrived.
     let replies = &timeline.world().replies;
     let answered = |e: &Event, reply: &str| {
         replies.iter().find(|r| r.0 >= e.at && r.1 == e.host && r.2 == reply).map(|r| r.0)
@@ -32,7 +34,8 @@ pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String
                 None => out.push((e.at, false, NO_ANSWER.get(lang).into())),
                 Some(at) => {
                     out.extend(reply.lines().map(|l| (e.at, false, l.to_string())));
-                    // redis: redis-cli prints how long a reply took if it was half a second or more.
+                    // redis: redis-cli prints how long a reply took if it was half a second or
+                    // more.
                     let took = at.since(e.at).0 / 10_000;
                     let slow = (took >= 50).then(|| format!("({}.{:02}s)", took / 100, took % 100));
                     out.extend(slow.map(|text| (e.at, false, text)));
@@ -59,8 +62,9 @@ fn hanging(timeline: &Timeline) -> impl Iterator<Item = SimTime> {
     })
 }
 
-/// Returns the console's text for a command to a node that was down: redis-cli's "Connection refused", or "(no answer yet)"
-/// if the node's machine had crashed. `None` if the node received the command.
+/// Returns the console's text for a command to a node that was down: redis-cli's "Connection
+/// refused", or "(no answer yet)" if the node's machine had crashed. `None` if the node received
+/// the command.
 fn refusal(timeline: &Timeline, at: SimTime, action: &Action, lang: Lang) -> Option<String> {
     let Action::Command { node, .. } = action else { return None };
     let i = timeline.world().plan.nodes.iter().position(|n| n.name == *node)?;

@@ -1,11 +1,13 @@
-//! Translations of terms defined in other modules, such as process states, event topics and failover phases.
+//! Translations of terms defined in other modules, such as process states, event topics and
+//! failover phases.
 
 use crate::base::{Localized, localized};
 use crate::check::ledger::Cause;
 use crate::trace::text::Topic;
 use crate::world::probe::view::{HealthLevel, Process};
 
-/// Template that marks text from the scenario as possibly outdated, because the user has changed the run.
+/// Template that marks text from the scenario as possibly outdated, because the user has changed
+/// the run.
 pub const UNCHANGED: Localized = localized("In the original run: {0}", "在原来的运行中：{0}");
 
 pub const fn health(level: HealthLevel) -> Localized {

@@ -10,31 +10,35 @@ use crate::resp::Value;
 /// Controls which clients may connect and which users they may authenticate as.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Access {
-    /// Whether `protected-mode` is set explicitly. Its default value is ignored, because it would prevent a scenario's hosts
-    /// from connecting to each other.
+    /// Whether `protected-mode` is set explicitly. Its default value is ignored, because it would
+    /// prevent a scenario's hosts from connecting to each other.
     pub protected: bool,
-    /// Whether the configuration defines ACL users that are not in `users`. Any unknown user is then accepted.
+    /// Whether the configuration defines ACL users that are not in `users`. Any unknown user is
+    /// then accepted.
     pub has_more_users: bool,
     pub users: Users,
 }
 
 pub const NOAUTH: &str = "NOAUTH Authentication required.";
-pub const HELLO_NOAUTH: &str = "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO \
-     AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same \
-     time";
+pub const HELLO_NOAUTH: &str = "NOAUTH HELLO must be called with the client already \
+                                authenticated, otherwise the HELLO AUTH <user> <pass> option can \
+                                be used to authenticate the client and select the RESP protocol \
+                                version at the same time";
 const WRONGPASS: &str = "WRONGPASS invalid username-password pair or user is disabled.";
-const NO_PASSWORD: &str = "ERR AUTH <password> called without any password configured for the default user. Are you \
-     sure your configuration is correct?";
-const DENIED: &str = "DENIED Redis is running in protected mode because protected mode is enabled and no password is \
-     set for the default user. In this mode connections are only accepted from the loopback interface. If you want to \
-     connect from external computers to Redis you may adopt one of the following solutions: 1) Just disable protected \
-     mode sending the command 'CONFIG SET protected-mode no' from the loopback interface by connecting to Redis from \
-     the same host the server is running, however MAKE SURE Redis is not publicly accessible from internet if you do \
-     so. Use CONFIG REWRITE to make this change permanent. 2) Alternatively you can just disable the protected mode by \
-     editing the Redis configuration file, and setting the protected mode option to 'no', and then restarting the \
-     server. 3) If you started the server manually just for testing, restart it with the '--protected-mode no' option. \
-     4) Setup a an authentication password for the default user. NOTE: You only need to do one of the above things in \
-     order for the server to start accepting connections from the outside.";
+const NO_PASSWORD: &str = "ERR AUTH <password> called without any password configured for the \
+                           default user. Are you sure your configuration is correct?";
+const DENIED: &str = "DENIED Redis is running in protected mode because protected mode is enabled and no password \
+     is set for the default user. In this mode connections are only accepted from the loopback \
+     interface. If you want to connect from external computers to Redis you may adopt one of the \
+     following solutions: 1) Just disable protected mode sending the command 'CONFIG SET \
+     protected-mode no' from the loopback interface by connecting to Redis from the same host the \
+     server is running, however MAKE SURE Redis is not publicly accessible from internet if you \
+     do so. Use CONFIG REWRITE to make this change permanent. 2) Alternatively you can just \
+     disable the protected mode by editing the Redis configuration file, and setting the \
+     protected mode option to 'no', and then restarting the server. 3) If you started the server \
+     manually just for testing, restart it with the '--protected-mode no' option. 4) Setup a an \
+     authentication password for the default user. NOTE: You only need to do one of the above \
+     things in order for the server to start accepting connections from the outside.";
 
 impl Access {
     /// Extracts the access control settings from the lines of a configuration file.
@@ -44,7 +48,8 @@ impl Access {
         Access { protected, has_more_users, users: Users::default() }
     }
 
-    /// Returns whether protected mode rejects a client connecting from `from` to the server address `at`.
+    /// Returns whether protected mode rejects a client connecting from `from` to the server address
+    /// `at`.
     ///
     /// redis: networking.c clientAcceptHandler, islocalClient @7.0.15
     fn denies(&self, conf: &Config, at: Ipv4Addr, from: Ipv4Addr) -> bool {
@@ -52,13 +57,20 @@ impl Access {
         !local && self.protected && conf.protected_mode && conf.requirepass.is_empty()
     }
 
-    /// Returns whether a new client can skip AUTH. `trusted` clients always can, unless protected mode rejects them.
-    pub fn is_authenticated(&self, conf: &Config, at: Ipv4Addr, from: Ipv4Addr, trusted: bool) -> bool {
+    /// Returns whether a new client can skip AUTH. `trusted` clients always can, unless protected
+    /// mode rejects them.
+    pub fn is_authenticated(
+        &self,
+        conf: &Config,
+        at: Ipv4Addr,
+        from: Ipv4Addr,
+        trusted: bool,
+    ) -> bool {
         (trusted || self.users.is_open(conf)) && !self.denies(conf, at, from)
     }
 
-    /// Returns the error for a command from an unauthenticated client, and whether to close the connection. Returns `None`
-    /// if the command is allowed.
+    /// Returns the error for a command from an unauthenticated client, and whether to close the
+    /// connection. Returns `None` if the command is allowed.
     ///
     /// redis: networking.c clientAcceptHandler, server.c processCommand @7.0.15
     /// deviates: protected mode rejects the first command; Redis rejects the connection.
@@ -72,7 +84,8 @@ impl Access {
         if self.denies(conf, at, from) {
             return Some((Value::error(DENIED), true));
         }
-        let open = self.users.is_open(conf) || matches!(command, "auth" | "hello" | "quit" | "reset");
+        let open =
+            self.users.is_open(conf) || matches!(command, "auth" | "hello" | "quit" | "reset");
         (!open).then(|| (Value::error(NOAUTH), false))
     }
 
@@ -97,7 +110,8 @@ impl Access {
 pub fn is_loopback_only(conf: &Config) -> bool {
     let local = |address: &String| {
         let address = address.strip_prefix('-').unwrap_or(address);
-        address == "localhost" || address.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
+        address == "localhost"
+            || address.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
     };
     !conf.bind.is_empty() && conf.bind.iter().all(local)
 }

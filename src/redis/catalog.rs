@@ -14,8 +14,8 @@ use crate::resp::{Value, glob_match};
 pub use self::metadata::Metadata;
 
 /// ACL categories, in Redis's order. redis: acl.c ACLCommandCategories @7.0.15
-const CATEGORIES: &str = "keyspace read write set sortedset list hash string bitmap pubsub admin fast slow \
-                          blocking dangerous connection transaction scripting";
+const CATEGORIES: &str = "keyspace read write set sortedset list hash string bitmap pubsub admin \
+                          fast slow blocking dangerous connection transaction scripting";
 
 /// The command table entry for one server or sentinel command.
 #[derive(Clone, Debug, Default)]
@@ -90,8 +90,12 @@ impl Catalog {
         let wanted: &dyn Fn(&&Entry) -> bool = match words[..] {
             [] => &|_| true,
             [b"filterby", b"module", _] => &|_| false,
-            [b"filterby", b"aclcat", name] => &move |e| e.categories().any(|own| own.as_bytes() == name),
-            [b"filterby", b"pattern", pattern] => &move |e| glob_match(pattern, e.name.as_bytes(), true),
+            [b"filterby", b"aclcat", name] => {
+                &move |e| e.categories().any(|own| own.as_bytes() == name)
+            }
+            [b"filterby", b"pattern", pattern] => {
+                &move |e| glob_match(pattern, e.name.as_bytes(), true)
+            }
             _ => return refuse("syntax error"),
         };
         let all = self.entries(release);
@@ -122,7 +126,11 @@ impl Catalog {
         let one = |(at, flags): (usize, &'static str)| match with_flags {
             true => Value::Array(vec![
                 Value::bulk(&words[at]),
-                key_flags(if flags.contains('V') { actual_flags(&entry.name, words) } else { flags }),
+                key_flags(if flags.contains('V') {
+                    actual_flags(&entry.name, words)
+                } else {
+                    flags
+                }),
             ]),
             false => Value::bulk(&words[at]),
         };
@@ -131,7 +139,8 @@ impl Catalog {
 }
 
 impl Entry {
-    /// Adapts the entry's arity and subcommands to `release`. Returns `None` if that release lacks the command.
+    /// Adapts the entry's arity and subcommands to `release`. Returns `None` if that release lacks
+    /// the command.
     fn in_release(mut self, release: Release) -> Option<Entry> {
         if !release.has(self.metadata.since) {
             return None;
@@ -142,8 +151,9 @@ impl Entry {
     }
 
     fn sub(&self, name: &[u8]) -> Option<Entry> {
-        let own =
-            |e: &&Entry| e.name.split('|').nth(1).is_some_and(|n| n.as_bytes().eq_ignore_ascii_case(name));
+        let own = |e: &&Entry| {
+            e.name.split('|').nth(1).is_some_and(|n| n.as_bytes().eq_ignore_ascii_case(name))
+        };
         self.subs.iter().find(own).cloned()
     }
 
@@ -173,7 +183,9 @@ impl Entry {
     /// deviates: key specifications have no notes.
     fn info(&self, release: Release) -> Value {
         let movable = self.keys.iter().any(KeySpec::is_movable);
-        let has = |&(bit, name): &(u32, &str)| self.props & bit != 0 || (name == "movablekeys" && movable);
+        let has = |&(bit, name): &(u32, &str)| {
+            self.props & bit != 0 || (name == "movablekeys" && movable)
+        };
         let tip = |mark: &str| match mark.split_at(1) {
             ("~", what) => Some(format!("nondeterministic_{what}")),
             (">", policy) => Some(format!("request_policy:{policy}")),
@@ -181,8 +193,11 @@ impl Entry {
             _ => None,
         };
         let (first, last, step) = key_range(self.keys);
-        let mut flags = prop::NAMES.iter().filter(|n| has(n)).map(|(_, name)| name.to_string()).collect();
-        changes::apply(&self.name, release, &mut flags, |word| !word.starts_with('@') && !is_tip(word));
+        let mut flags =
+            prop::NAMES.iter().filter(|n| has(n)).map(|(_, name)| name.to_string()).collect();
+        changes::apply(&self.name, release, &mut flags, |word| {
+            !word.starts_with('@') && !is_tip(word)
+        });
         let mut categories = self.categories().map(|c| format!("@{c}")).collect();
         changes::apply(&self.name, release, &mut categories, |word| word.starts_with('@'));
         let mut tips = self.metadata.marks().filter_map(tip).collect();
@@ -239,12 +254,14 @@ fn is_tip(word: &str) -> bool {
     word.contains(':') || word.starts_with("nondeterministic")
 }
 
-/// Resolves the key flags for commands whose flags depend on their options (marked `V` in the catalog).
+/// Resolves the key flags for commands whose flags depend on their options (marked `V` in the
+/// catalog).
 ///
 /// redis: db.c setGetKeys, bitfieldGetKeys @7.0.15
 pub(super) fn actual_flags(name: &str, words: &[Bytes]) -> &'static str {
-    let any =
-        |from: usize, wanted: &str| words[from..].iter().any(|w| w.eq_ignore_ascii_case(wanted.as_bytes()));
+    let any = |from: usize, wanted: &str| {
+        words[from..].iter().any(|w| w.eq_ignore_ascii_case(wanted.as_bytes()))
+    };
     match name {
         "bitfield" if !any(2, "set") && !any(2, "incrby") => "rA",
         "set" if !any(3, "get") => "oU",
@@ -260,7 +277,9 @@ fn key_flags(letters: &str) -> Value {
 /// redis: addReplyCommandKeySpecs @7.0.15
 fn key_spec(spec: &KeySpec) -> Value {
     let number = |name, n: i32| (name, Value::Int(n.into()));
-    let part = |kind, fields| Value::fields([("type", Value::bulk(kind)), ("spec", Value::fields(fields))]);
+    let part = |kind, fields| {
+        Value::fields([("type", Value::bulk(kind)), ("spec", Value::fields(fields))])
+    };
     let begin = match spec.begin {
         Begin::Index(index) => part("index", vec![number("index", index)]),
         Begin::Keyword(word, from) => {
@@ -270,23 +289,28 @@ fn key_spec(spec: &KeySpec) -> Value {
     };
     let find = match spec.find {
         _ if spec.begin == Begin::Unknown => part("unknown", Vec::new()),
-        Find::Counted => {
-            part("keynum", vec![number("keynumidx", 0), number("firstkey", 1), number("keystep", 1)])
-        }
-        Find::Range { last, step } => {
-            part("range", vec![number("lastkey", last), number("keystep", step), number("limit", 0)])
-        }
+        Find::Counted => part(
+            "keynum",
+            vec![number("keynumidx", 0), number("firstkey", 1), number("keystep", 1)],
+        ),
+        Find::Range { last, step } => part(
+            "range",
+            vec![number("lastkey", last), number("keystep", step), number("limit", 0)],
+        ),
     };
     Value::fields([("flags", key_flags(spec.flags)), ("begin_search", begin), ("find_keys", find)])
 }
 
-/// Returns the first key, last key and step that COMMAND INFO shows. Keys that do not fit into this one range are left out.
+/// Returns the first key, last key and step that COMMAND INFO shows. Keys that do not fit into this
+/// one range are left out.
 ///
 /// redis: populateCommandLegacyRangeSpec @7.0.15
 fn key_range(specs: &[KeySpec]) -> (i32, i32, i32) {
     let mut range = (0, 0, 0);
     for spec in specs {
-        let (Begin::Index(index), Find::Range { last, step }) = (spec.begin, spec.find) else { continue };
+        let (Begin::Index(index), Find::Range { last, step }) = (spec.begin, spec.find) else {
+            continue;
+        };
         let last = if last < 0 { last } else { index + last };
         match range {
             (0, ..) => range = (index, last, step),
@@ -314,7 +338,11 @@ mod tests {
         let [old, new] = ["7.2.0", "7.2.1"].map(|number| info("redis", number, "config|rewrite"));
         assert!(!old("request_policy:all_nodes") && new("request_policy:all_nodes"));
         let wait = info("valkey", "8.0.0", "wait");
-        assert!(wait("@blocking") && !wait("noscript") && info("valkey", "9.1.0", "exec")("skip_commandlog"));
+        assert!(
+            wait("@blocking")
+                && !wait("noscript")
+                && info("valkey", "9.1.0", "exec")("skip_commandlog")
+        );
     }
 
     #[test]
@@ -339,6 +367,9 @@ mod tests {
             assert_eq!(ask(line).as_deref(), Some(answer), "{line}");
         }
         let migrate = r#"MIGRATE h 1 "" 0 9 KEYS a b"#.replace("\"\"", "");
-        assert!(ask(&migrate).is_some_and(|a| a.starts_with(r#"1) 1) "a""#) && a.contains(r#"2) 1) "b""#)));
+        assert!(
+            ask(&migrate)
+                .is_some_and(|a| a.starts_with(r#"1) 1) "a""#) && a.contains(r#"2) 1) "b""#))
+        );
     }
 }

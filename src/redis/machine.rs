@@ -1,14 +1,19 @@
-//! Processing times of a host: how long its CPU and its disk take to handle keys, bytes and requests.
+//! Processing times of a host: how long its CPU and its disk take to handle keys, bytes and
+//! requests.
 //!
 //! The defaults were measured with redis-server 7.0.15 on two cores of an AMD Zen 4:
 //!
-//! - Dumps: CPU time of SAVE, DEBUG RELOAD and FLUSHALL with 100,000 to 500,000 keys of 10, 100 and 1,000 random bytes, which
-//!   compress worst. The value is the shortest of many runs, because other work on the machine only adds time.
+//! - Dumps: CPU time of SAVE, DEBUG RELOAD and FLUSHALL with 100,000 to 500,000 keys of 10, 100 and
+//!   1,000 random bytes, which compress worst. The value is the shortest of many runs, because
+//!   other work on the machine only adds time.
 //! - Fork: on a virtual machine with pages of 4 KiB.
-//! - MIGRATE: timestamps of the packets while 1,000 slots were resharded, with 1, 10 and 20 keys in each MIGRATE.
+//! - MIGRATE: timestamps of the packets while 1,000 slots were resharded, with 1, 10 and 20 keys in
+//!   each MIGRATE.
 //! - redis-cli: its CPU time divided by the number of its requests.
-//! - Replacing a file: the time of CLUSTER SAVECONFIG on an SSD, compared with a memory file system.
-//! - Slots: INFO commandstats after DELSLOTSRANGE (362 us) and ADDSLOTSRANGE (48 us) of 5,461 slots.
+//! - Replacing a file: the time of CLUSTER SAVECONFIG on an SSD, compared with a memory file
+//!   system.
+//! - Slots: INFO commandstats after DELSLOTSRANGE (362 us) and ADDSLOTSRANGE (48 us) of 5,461
+//!   slots.
 
 use crate::base::Dur;
 
@@ -48,17 +53,20 @@ pub struct Machine {
     pub info_ns: u64,
     /// Time to free the memory of a key.
     pub flush_key_ns: u64,
-    /// Time to unassign a slot, including the scan for its shard channels. redis: clusterDelSlot @7.0.15
+    /// Time to unassign a slot, including the scan for its shard channels. redis:
+    /// clusterDelSlot @7.0.15
     pub lose_slot_ns: u64,
     /// Time to assign a slot to an owner.
     pub gain_slot_ns: u64,
-    /// Speed of copying from a file or pipe to a socket, or from a socket to a file, in bytes per second.
+    /// Speed of copying from a file or pipe to a socket, or from a socket to a file, in bytes per
+    /// second.
     pub copy_rate: u64,
     /// Disk throughput in bytes per second, 0 for no limit.
     pub disk_rate: u64,
     /// Time to fdatasync a small file.
     pub fsync: Dur,
-    /// Extra time needed to replace a small file and sync its directory, compared with overwriting it in place.
+    /// Extra time needed to replace a small file and sync its directory, compared with overwriting
+    /// it in place.
     pub replace: Dur,
 }
 
@@ -110,7 +118,8 @@ impl Machine {
     pub fn fork(&self, bytes: u64) -> Dur {
         FORK_START + Dur(bytes / 1000 * self.fork_per_gb.0 / 1_000_000)
     }
-    /// Time for a child process to write a dump. If `to_disk` is set, this includes an fsync of the file.
+    /// Time for a child process to write a dump. If `to_disk` is set, this includes an fsync of the
+    /// file.
     pub fn dump(&self, keys: u64, bytes: u64, to_disk: bool) -> Dur {
         let work = CHILD_START + Dur((keys * self.dump_key_ns + bytes * self.dump_byte_ns) / 1000);
         if to_disk { work.max(self.disk_time(bytes)) + self.fsync } else { work }
@@ -132,7 +141,8 @@ impl Machine {
     pub fn flush(&self, keys: u64) -> Dur {
         Dur(keys * self.flush_key_ns / 1000)
     }
-    /// Returns the time taken to update the slot table when `lost` slots are unassigned and `gained` slots are assigned.
+    /// Returns the time taken to update the slot table when `lost` slots are unassigned and
+    /// `gained` slots are assigned.
     pub fn slots(&self, lost: u32, gained: u32) -> Dur {
         Dur((u64::from(lost) * self.lose_slot_ns + u64::from(gained) * self.gain_slot_ns) / 1000)
     }

@@ -1,21 +1,20 @@
 //! The simulated programs as pure state machines: Redis, Sentinel, redis-cli and clients.
 //!
-//! | module | |
-//! | --- | --- |
-//! | [`bus`] | the cluster bus: failure detection, elections, slots |
-//! | [`repl`] | replication |
-//! | [`sentinel`] | Redis Sentinel |
-//! | [`rules`] | the differences between versions of Redis and Valkey |
-//! | [`server`], [`data`], [`tools`] | event loop and commands; the dataset; redis-cli and clients |
+//! - [`bus`]: the cluster bus: failure detection, elections, slots
+//! - [`repl`]: replication
+//! - [`sentinel`]: Redis Sentinel
+//! - [`rules`]: the differences between versions of Redis and Valkey
+//! - [`server`], [`data`], [`tools`]: event loop and commands; the dataset; redis-cli and clients
 //!
-//! A program receives an [`Input`], changes its state and returns [`Effect`]s through its context [`Cx`]. It knows only the
-//! clock of its host and what it received in messages, never true time or the state of another host.
+//! A program receives an [`Input`], changes its state and returns [`Effect`]s through its context
+//! [`Cx`]. It knows only the clock of its host and what it received in messages, never true time or
+//! the state of another host.
 //!
-//! In a turn of the event loop a program handles all pending inputs (sockets before timers), then runs `before_sleep`. Then its
-//! effects are applied in order.
+//! In a turn of the event loop a program handles all pending inputs (sockets before timers), then
+//! runs `before_sleep`. Then its effects are applied in order.
 //!
-//! This module is public only for tests and may change with any release. Programs that use the library should use
-//! [`world`](crate::world).
+//! This module is public only for tests and may change with any release. Programs that use the
+//! library should use [`world`](crate::world).
 
 pub mod access;
 pub mod bus;
@@ -86,12 +85,17 @@ impl std::fmt::Display for Addr {
 }
 
 impl Addr {
-    /// Formats the address as `ip:port`, or `[ip]:port` for IPv6, as in CLIENT LIST and replica names.
+    /// Formats the address as `ip:port`, or `[ip]:port` for IPv6, as in CLIENT LIST and replica
+    /// names.
     ///
     /// redis: anet.c anetFormatAddr, sentinel.c announceSentinelAddrAndPort @7.0.15
     pub fn bracketed(self) -> String {
         let ip = address::shown(self.ip);
-        if ip.contains(':') { format!("[{ip}]:{}", self.port) } else { format!("{ip}:{}", self.port) }
+        if ip.contains(':') {
+            format!("[{ip}]:{}", self.port)
+        } else {
+            format!("{ip}:{}", self.port)
+        }
     }
 }
 
@@ -113,8 +117,8 @@ pub enum Message {
     Published(Command),
     /// A run of commands from the replication stream.
     Stream(Stretch),
-    /// An empty line sent as a keepalive during a full synchronisation. Masters send it to waiting replicas, and replicas send
-    /// it to their master while loading.
+    /// An empty line sent as a keepalive during a full synchronisation. Masters send it to waiting
+    /// replicas, and replicas send it to their master while loading.
     Newline,
     /// A part of a full synchronisation.
     Bulk(Arc<repl::BulkPart>),
@@ -128,7 +132,9 @@ impl Message {
             Message::Bus(p) => p.wire_len(),
             Message::Request(words) | Message::Published(words) => words.wire_len() as u32,
             Message::Reply(v) => v.encoded_len(crate::resp::Protocol::Resp2) as u32,
-            Message::Stream(s) => s.iter().map(|(_, command)| command.wire_len()).sum::<u64>() as u32,
+            Message::Stream(s) => {
+                s.iter().map(|(_, command)| command.wire_len()).sum::<u64>() as u32
+            }
             Message::Newline => 1,
             Message::Bulk(part) => part.len,
         }
@@ -195,7 +201,8 @@ pub enum Effect {
     /// redis: replicationSetupSlaveForFullResync @7.0.15
     Write(ConnId, Message, FactId),
     Arm(Timer, Dur),
-    /// Like `Arm`, but the countdown starts once everything sent on these connections has left the host.
+    /// Like `Arm`, but the countdown starts once everything sent on these connections has left the
+    /// host.
     ArmWhenSent(Timer, Dur, Vec<ConnId>),
     /// A background thread syncs a file, then the timer fires.
     Fsync(Timer),
@@ -205,20 +212,21 @@ pub enum Effect {
     Persist(DiskWrite),
     /// Blocks the event loop for this duration before the current turn's messages are sent.
     Busy(Dur),
-    /// Ends this turn of the event loop. Later effects belong to the next turn, so their messages are written separately.
+    /// Ends this turn of the event loop. Later effects belong to the next turn, so their messages
+    /// are written separately.
     NextTurn,
-    /// Like `NextTurn`, but first blocks the event loop for the time spent processing this turn's inputs, which delays the
-    /// turn's messages.
+    /// Like `NextTurn`, but first blocks the event loop for the time spent processing this turn's
+    /// inputs, which delays the turn's messages.
     NextRound(Dur),
     Exit(i32),
-    /// Notifies the world that the program recorded this event while a scenario step was waiting for one. Has no effect on the
-    /// program.
+    /// Notifies the world that the program recorded this event while a scenario step was waiting
+    /// for one. Has no effect on the program.
     Recorded(FactId),
 }
 
 impl Effect {
-    /// Returns whether this effect can delay the turn's messages. That includes recorded events, because a scenario step may be
-    /// waiting for one.
+    /// Returns whether this effect can delay the turn's messages. That includes recorded events,
+    /// because a scenario step may be waiting for one.
     pub fn takes_time(&self) -> bool {
         matches!(
             self,
@@ -242,11 +250,14 @@ pub enum DiskWrite {
     Rdb(Option<Arc<Rdb>>),
     /// Replaces the append-only file.
     Aof(Box<AofImage>),
-    /// Appends to the append-only file. Carries the file's new contents and its new length in bytes.
+    /// Appends to the append-only file. Carries the file's new contents and its new length in
+    /// bytes.
     AofWritten(Held, u64),
-    /// The bytes appended to the append-only file. Only sent if the simulator also writes real files.
+    /// The bytes appended to the append-only file. Only sent if the simulator also writes real
+    /// files.
     AofCommands(Vec<u8>),
-    /// An fsync of the append-only file has completed. Carries the contents and the length in bytes now on disk.
+    /// An fsync of the append-only file has completed. Carries the contents and the length in bytes
+    /// now on disk.
     AofSynced(Held, u64),
     /// The configuration written by CONFIG REWRITE.
     Conf(Arc<crate::params::Config>),
@@ -268,7 +279,8 @@ pub enum File {
 #[derive(Clone, Debug)]
 pub struct Rdb {
     pub data: Arc<Databases>,
-    /// The replication id and offset of the data, and the database selected in the replication stream.
+    /// The replication id and offset of the data, and the database selected in the replication
+    /// stream.
     pub repl: Option<(ReplId, i64, u32)>,
 }
 
@@ -276,7 +288,8 @@ pub struct Rdb {
 #[derive(Clone, Debug)]
 pub enum Held {
     Data(Arc<Databases>),
-    /// A reference to the running process's dataset as of an earlier point. Valid only while that process is running.
+    /// A reference to the running process's dataset as of an earlier point. Valid only while that
+    /// process is running.
     Then(Moment),
 }
 
@@ -287,7 +300,8 @@ impl Default for Held {
 }
 
 impl Held {
-    /// Returns the point in the dataset's history that this refers to, or `None` if this is a copy of the data.
+    /// Returns the point in the dataset's history that this refers to, or `None` if this is a copy
+    /// of the data.
     pub fn then(&self) -> Option<Moment> {
         if let Held::Then(moment) = *self { Some(moment) } else { None }
     }
@@ -315,12 +329,14 @@ pub struct AofImage {
     pub sequence: u64,
     /// The incremental file's sequence number, or 0 if there is no incremental file.
     pub incremental: u64,
-    /// The replication offset at the start of the incremental file, and at its end if the server was shut down.
+    /// The replication offset at the start of the incremental file, and at its end if the server
+    /// was shut down.
     pub offsets: (i64, Option<i64>),
 }
 
 impl AofImage {
-    /// Replaces references to earlier states of `db` with copies of these states. Must be called before the process ends.
+    /// Replaces references to earlier states of `db` with copies of these states. Must be called
+    /// before the process ends.
     pub fn settle(&mut self, db: &Databases) {
         self.written.settle(db);
         self.synced.settle(db);
@@ -336,9 +352,11 @@ pub struct Disk {
     pub nodes_conf: Option<NodesFile>,
     pub rdb: Option<Arc<Rdb>>,
     pub aof: Option<Box<AofImage>>,
-    /// The configuration file written by CONFIG REWRITE. If `None`, the process starts with the plan's configuration.
+    /// The configuration file written by CONFIG REWRITE. If `None`, the process starts with the
+    /// plan's configuration.
     pub conf: Option<Arc<crate::params::Config>>,
-    /// The configuration file that a sentinel saved. If there is none, the sentinel starts with the one in the plan.
+    /// The configuration file that a sentinel saved. If there is none, the sentinel starts with the
+    /// one in the plan.
     pub sentinel_conf: Option<Arc<crate::params::SentinelConf>>,
 }
 
@@ -365,7 +383,8 @@ pub struct Cx<'a> {
     pub boot: u32,
     pub names: &'a mut Registry,
     pub trace: &'a mut Trace,
-    /// The trace event that caused the current input or, if events have been emitted since, the latest of those.
+    /// The trace event that caused the current input or, if events have been emitted since, the
+    /// latest of those.
     pub cause: FactId,
     /// The rules of the version that the program simulates.
     pub rules: &'a rules::Rules,
@@ -410,12 +429,17 @@ impl Cx<'_> {
         self.rules.version.release()
     }
 
-    /// Returns a separate random stream for the purpose `what`, seeded from a name such as `n3 boot 2 gossip`.
+    /// Returns a separate random stream for the purpose `what`, seeded from a name such as
+    /// `n3 boot 2 gossip`.
     pub fn stream(&self, what: &str) -> Rng {
-        Rng::named(self.seed, &format!("{} boot {} {what}", self.names.host_name(self.host), self.boot))
+        Rng::named(
+            self.seed,
+            &format!("{} boot {} {what}", self.names.host_name(self.host), self.boot),
+        )
     }
 
-    /// Records an event and makes it the cause of any further events and effects of the current input.
+    /// Records an event and makes it the cause of any further events and effects of the current
+    /// input.
     pub fn emit(&mut self, fact: Fact) -> FactId {
         let cause = self.cause;
         let id = self.emit_because(fact, cause);
@@ -433,7 +457,8 @@ impl Cx<'_> {
         self.trace.emit(Event { at: self.at, clock, host: self.host, cause, fact })
     }
 
-    /// Notifies the world of the next event to be recorded, if a scenario step is waiting for an event.
+    /// Notifies the world of the next event to be recorded, if a scenario step is waiting for an
+    /// event.
     fn report_next_event(&mut self) {
         if self.names.reports_events {
             self.out.push(Effect::Recorded(FactId(self.trace.events.len() as u32)));
@@ -471,7 +496,8 @@ impl Cx<'_> {
         self.out.push(Effect::Busy(time));
     }
 
-    /// Blocks the event loop for `time`, and advances the timestamps of subsequent log lines accordingly.
+    /// Blocks the event loop for `time`, and advances the timestamps of subsequent log lines
+    /// accordingly.
     pub fn work(&mut self, time: Dur) {
         self.spent += time;
         self.busy(time);

@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub struct PubSub {
     tables: [BTreeMap<Bytes, Vec<ConnId>>; 3],
-    /// Subscriptions of each client: one list for each [`Table`], in the order in which the client subscribed.
+    /// Subscriptions of each client: one list for each [`Table`], in the order in which the client
+    /// subscribed.
     clients: BTreeMap<ConnId, [Vec<Bytes>; 3]>,
 }
 
@@ -47,15 +48,16 @@ impl Table {
     }
 }
 
-/// Returns the error for a command that a subscribed RESP2 client may not send, or `None` if the command is allowed.
+/// Returns the error for a command that a subscribed RESP2 client may not send, or `None` if the
+/// command is allowed.
 ///
 /// redis: processCommand @7.0.15
 pub fn subscriber_error(full_name: &str) -> Option<Value> {
     let subscribes = full_name.ends_with("subscribe");
     (!subscribes && !["ping", "quit", "reset"].contains(&full_name)).then(|| {
         Value::error(format!(
-            "ERR Can't execute '{full_name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are \
-             allowed in this context"
+            "ERR Can't execute '{full_name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / \
+             QUIT / RESET are allowed in this context"
         ))
     })
 }
@@ -72,7 +74,8 @@ impl PubSub {
     pub fn counts(&self, conn: ConnId) -> [usize; 3] {
         self.clients.get(&conn).map_or([0; 3], |own| own.each_ref().map(Vec::len))
     }
-    /// Returns the number of channels, patterns or shard channels that have subscribers, as in INFO.
+    /// Returns the number of channels, patterns or shard channels that have subscribers, as in
+    /// INFO.
     pub fn total(&self, which: Table) -> usize {
         self.tables[which as usize].len()
     }
@@ -85,8 +88,8 @@ impl PubSub {
         self.tables[which as usize].get(name).map_or(0, Vec::len)
     }
 
-    /// Returns the subscription count reported in replies to SUBSCRIBE and related commands. Shard channels are counted
-    /// separately from channels and patterns.
+    /// Returns the subscription count reported in replies to SUBSCRIBE and related commands. Shard
+    /// channels are counted separately from channels and patterns.
     fn count(&self, conn: ConnId, which: Table) -> i64 {
         let [channels, patterns, shards] = self.counts(conn);
         if which == Table::Shards { shards as i64 } else { (channels + patterns) as i64 }
@@ -121,12 +124,14 @@ impl PubSub {
         }
     }
 
-    /// Removes all subscriptions to shard channels for which `gone` returns true, because this shard lost their slots.
+    /// Removes all subscriptions to shard channels for which `gone` returns true, because this
+    /// shard lost their slots.
     ///
     /// redis: removeChannelsInSlot, pubsubShardUnsubscribeAllClients @7.0.15
     pub fn close_shards(&mut self, cx: &mut Cx<'_>, gone: impl Fn(&[u8]) -> bool) {
         let shards = self.tables[Table::Shards as usize].iter().filter(|(name, _)| gone(name));
-        let closed = shards.flat_map(|(name, conns)| conns.iter().map(|&conn| (conn, name.clone())));
+        let closed =
+            shards.flat_map(|(name, conns)| conns.iter().map(|&conn| (conn, name.clone())));
         for (conn, name) in closed.collect::<Vec<_>>() {
             self.unsubscribe(cx, conn, Table::Shards, &[name]);
         }
@@ -156,8 +161,8 @@ impl PubSub {
         }
     }
 
-    /// Sends a message to the subscribers of the channel and of all patterns that match it. Returns the number of messages
-    /// sent.
+    /// Sends a message to the subscribers of the channel and of all patterns that match it. Returns
+    /// the number of messages sent.
     ///
     /// redis: pubsubPublishMessageInternal @7.0.15
     pub fn publish(
@@ -181,7 +186,10 @@ impl PubSub {
         }
         for (pattern, conns) in &self.tables[Table::Patterns as usize] {
             if glob_match(pattern, channel, false) {
-                tell(conns, [b"pmessage".into(), pattern.clone(), channel.clone(), message.clone()].into());
+                tell(
+                    conns,
+                    [b"pmessage".into(), pattern.clone(), channel.clone(), message.clone()].into(),
+                );
             }
         }
         receivers

@@ -1,7 +1,8 @@
-//! Interned node ids, endpoints, profiles and slot sets, with small handles that are cheap to compare. Also holds host names and
-//! addresses.
+//! Interned node ids, endpoints, profiles and slot sets, with small handles that are cheap to
+//! compare. Also holds host names and addresses.
 //!
-//! Interning does not leak knowledge between nodes: two nodes hold the same handle only if they received the same bytes.
+//! Interning does not leak knowledge between nodes: two nodes hold the same handle only if they
+//! received the same bytes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -37,7 +38,8 @@ impl EndpointId {
     pub const NOWHERE: EndpointId = EndpointId(0);
 }
 
-/// An address as announced on the cluster bus. `ip` is `None` where Redis would use an empty string.
+/// An address as announced on the cluster bus. `ip` is `None` where Redis would use an empty
+/// string.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Endpoint {
     pub ip: Option<Ipv4Addr>,
@@ -45,8 +47,8 @@ pub struct Endpoint {
     pub cport: u16,
 }
 
-/// What gossip says about a node, apart from the time of its last PONG. Most nodes say the same about a node, so they share one
-/// profile.
+/// What gossip says about a node, apart from the time of its last PONG. Most nodes say the same
+/// about a node, so they share one profile.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Profile {
     pub node: NodeId,
@@ -68,8 +70,9 @@ impl NodeName {
         Hex::parse(text).filter(|_| is_id(text)).map(NodeName)
     }
 
-    /// Converts between a shard's id and the id of its first master. Real shard ids are random, but here the two share their
-    /// first eight digits, so that shards sort in the same order as their first masters.
+    /// Converts between a shard's id and the id of its first master. Real shard ids are random, but
+    /// here the two share their first eight digits, so that shards sort in the same order as their
+    /// first masters.
     #[must_use]
     pub fn of_shard(mut self) -> NodeName {
         self.0[4..].iter_mut().for_each(|byte| *byte = !*byte);
@@ -105,16 +108,18 @@ pub struct Registry {
     aliases: Vec<(String, HostId)>,
     /// Hosts whose names currently fail to resolve.
     lost: BTreeSet<HostId>,
-    /// How long it takes for a name lookup to fail while the host is down. `None` if such names still resolve.
+    /// How long it takes for a name lookup to fail while the host is down. `None` if such names
+    /// still resolve.
     pub(crate) lost_lookup: Option<Dur>,
-    /// Whether programs report their events to the world, which is needed when a scenario step is waiting for one.
+    /// Whether programs report their events to the world, which is needed when a scenario step is
+    /// waiting for one.
     pub(crate) reports_events: bool,
     /// For each node id, the host that last used it.
     owner: Vec<Option<HostId>>,
     /// The release of each process that does not run the default one, keyed by host and process id.
     releases: BTreeMap<(HostId, u32), Release>,
-    /// Each node's shard as of its last nodes.conf save, identified by the shard's first master. [`NodeName::of_shard`]
-    /// converts that master's id to the shard id.
+    /// Each node's shard as of its last nodes.conf save, identified by the shard's first master.
+    /// [`NodeName::of_shard`] converts that master's id to the shard id.
     shards: BTreeMap<NodeId, NodeId>,
 }
 
@@ -228,14 +233,18 @@ impl Registry {
     }
     /// Returns the hosts with this name.
     fn called<'a>(&'a self, name: &'a str) -> impl Iterator<Item = HostId> + 'a {
-        let aliases = self.aliases.iter().filter(move |(alias, _)| alias.eq_ignore_ascii_case(name));
+        let aliases =
+            self.aliases.iter().filter(move |(alias, _)| alias.eq_ignore_ascii_case(name));
         self.find_host(name).into_iter().chain(aliases.map(|(_, id)| *id))
     }
-    /// Returns how long a lookup of this name takes to fail if its host is down. `None` if it resolves or is unknown.
+    /// Returns how long a lookup of this name takes to fail if its host is down. `None` if it
+    /// resolves or is unknown.
     pub(crate) fn lost_lookup(&self, name: &str) -> Option<Dur> {
-        self.lost_lookup.filter(|_| self.resolve(name).is_none() && self.called(name).next().is_some())
+        self.lost_lookup
+            .filter(|_| self.resolve(name).is_none() && self.called(name).next().is_some())
     }
-    /// Records whether the host is down. While it is, its names do not resolve, unless `lost_lookup` is `None`.
+    /// Records whether the host is down. While it is, its names do not resolve, unless
+    /// `lost_lookup` is `None`.
     pub(crate) fn set_lost(&mut self, host: HostId, lost: bool) {
         if lost && self.lost_lookup.is_some() {
             self.lost.insert(host);
@@ -243,7 +252,8 @@ impl Registry {
             self.lost.remove(&host);
         }
     }
-    /// Resolves `ip` to the host's real address if it is a placeholder for a host name. Otherwise returns it unchanged.
+    /// Resolves `ip` to the host's real address if it is a placeholder for a host name. Otherwise
+    /// returns it unchanged.
     #[inline]
     pub fn located(&self, ip: Ipv4Addr) -> Ipv4Addr {
         address::name(ip).and_then(|name| self.resolve(&name)).unwrap_or(ip)
@@ -278,7 +288,8 @@ impl Registry {
     pub fn owner(&self, node: NodeId) -> Option<HostId> {
         self.owner.get(node.0 as usize).copied().flatten()
     }
-    /// Returns a readable name for a node: its host's name or, if the host is unknown, the first eight digits of the node id.
+    /// Returns a readable name for a node: its host's name or, if the host is unknown, the first
+    /// eight digits of the node id.
     pub fn nick(&self, node: NodeId) -> String {
         match self.owner(node) {
             Some(h) => self.host_name(h).to_string(),

@@ -1,10 +1,12 @@
-//! Finds the simulated version for a release such as 7.2.4, and detects the version in pasted output.
+//! Finds the simulated version for a release such as 7.2.4, and detects the version in pasted
+//! output.
 
 use super::rules::Version;
 pub use crate::base::Release;
 
 impl Release {
-    /// Returns the simulated version for this release, or `None` if it predates Redis 6.2 or Valkey 7.2.
+    /// Returns the simulated version for this release, or `None` if it predates Redis 6.2 or Valkey
+    /// 7.2.
     pub fn version(self) -> Option<Version> {
         let first = if self.valkey { [7, 2, 0] } else { [6, 2, 0] };
         (self.number >= first).then_some(Version(self))
@@ -12,7 +14,8 @@ impl Release {
 }
 
 impl Version {
-    /// Detects the version from pasted output, using the version number in INFO or details that only newer versions print.
+    /// Detects the version from pasted output, using the version number in INFO or details that
+    /// only newer versions print.
     pub fn detect(text: &str) -> Option<Version> {
         let number = |field: &str| text.lines().find_map(|line| line.trim().strip_prefix(field));
         let version = |server, number| Release::of(Some(server), number).and_then(Release::version);
@@ -23,7 +26,11 @@ impl Version {
             return Some(found);
         }
         let has = |word: &str| text.contains(word);
-        if has("valkey") { Some(Version::VALKEY_80) } else { has("shard-id=").then_some(Version::REDIS_72) }
+        if has("valkey") {
+            Some(Version::VALKEY_80)
+        } else {
+            has("shard-id=").then_some(Version::REDIS_72)
+        }
     }
 }
 
@@ -47,7 +54,11 @@ mod tests {
     #[test]
     fn finds_the_version_of_a_server() {
         for (line, name, version) in [
-            ("Redis server v=6.2.5 sha=00000000:0 malloc=jemalloc-5.1.0", "Redis 6.2.5", Some("redis-6.2.5")),
+            (
+                "Redis server v=6.2.5 sha=00000000:0 malloc=jemalloc-5.1.0",
+                "Redis 6.2.5",
+                Some("redis-6.2.5"),
+            ),
             ("Valkey server v=7.2.13 sha=00000000:0", "Valkey 7.2.13", Some("valkey-7.2.13")),
             ("Valkey server v=10.0.0-rc1 sha=0", "Valkey 10.0.0", Some("valkey-10.0.0")),
             ("Redis server v=5.0.7 sha=00000000:0", "Redis 5.0.7", None),

@@ -12,7 +12,8 @@ use crate::resp::command_len;
 pub struct Command(Arc<HeaderSlice<u64, [Bytes]>>);
 
 impl Command {
-    /// Returns the length in bytes, which is the same on the wire, in the replication stream and in an append-only file.
+    /// Returns the length in bytes, which is the same on the wire, in the replication stream and in
+    /// an append-only file.
     pub fn wire_len(&self) -> u64 {
         self.0.header
     }

@@ -1,8 +1,9 @@
-//! Scripted tests of individual protocol steps. A script feeds inputs to one program and gives the expected output of each.
+//! Scripted tests of individual protocol steps. A script feeds inputs to one program and gives the
+//! expected output of each.
 //!
-//! A script consists of blocks separated by empty lines. A block has one or more inputs, a `----` line and the expected output.
-//! The program keeps its state between blocks. Run `SLOTSCOPE_BLESS=1 cargo test --lib steps` to update the expected output,
-//! then review the diff.
+//! A script consists of blocks separated by empty lines. A block has one or more inputs, a `----`
+//! line and the expected output. The program keeps its state between blocks. Run
+//! `SLOTSCOPE_BLESS=1 cargo test --lib steps` to update the expected output, then review the diff.
 
 use std::{net::Ipv4Addr, path::Path};
 
@@ -32,7 +33,8 @@ pub struct Rig {
 }
 
 impl Rig {
-    /// Creates a rig with these hosts, whose addresses start at 10.0.0.1. The tested program runs on the first host.
+    /// Creates a rig with these hosts, whose addresses start at 10.0.0.1. The tested program runs
+    /// on the first host.
     pub fn new(hosts: &[&str]) -> Rig {
         let mut names = Registry::default();
         for (i, name) in hosts.iter().enumerate() {
@@ -84,7 +86,8 @@ impl Rig {
         format!("{}.{}s", tenths / 10, tenths % 10)
     }
 
-    /// Returns the trace events since the last call, formatted by `line`. Skips events for which `line` returns `None`.
+    /// Returns the trace events since the last call, formatted by `line`. Skips events for which
+    /// `line` returns `None`.
     pub fn news(&mut self, line: impl Fn(&Event, &Registry) -> Option<String>) -> Vec<String> {
         let new = &self.trace.events[self.reported..];
         self.reported = self.trace.events.len();
@@ -97,7 +100,8 @@ pub fn address(host: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 0, 0, host as u8 + 1)
 }
 
-/// Runs the script at this path, relative to `src/redis`. `step` executes one input and returns its output lines.
+/// Runs the script at this path, relative to `src/redis`. `step` executes one input and returns its
+/// output lines.
 pub fn play(script: &str, mut step: impl FnMut(&str) -> Vec<String>) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/redis").join(script);
     let text = std::fs::read_to_string(&path).expect("the script is there");
@@ -109,7 +113,10 @@ pub fn play(script: &str, mut step: impl FnMut(&str) -> Vec<String>) {
         let outcome: Vec<String> = steps.flat_map(&mut step).collect();
         let outcome = if outcome.is_empty() { "nothing".to_string() } else { outcome.join("\n") };
         let now = format!("{inputs}\n----\n{outcome}");
-        assert!(bless || now == block, "{script} expects\n\n{block}\n\nbut the output is\n\n{now}\n");
+        assert!(
+            bless || now == block,
+            "{script} expects\n\n{block}\n\nbut the output is\n\n{now}\n"
+        );
         seen.push(now);
     }
     if bless {

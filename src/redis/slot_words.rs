@@ -1,6 +1,7 @@
 //! A cache for CLUSTER ADDSLOTS commands, which have an argument for each slot.
 //!
-//! Every trial of an experiment creates its cluster with the same few commands, so building and parsing them again would be slow.
+//! Every trial of an experiment creates its cluster with the same few commands, so building and
+//! parsing them again would be slow.
 
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 

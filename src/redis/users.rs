@@ -13,14 +13,14 @@ use crate::resp::{Value, glob_match};
 /// The user for clients that authenticate without a user name.
 pub const DEFAULT: &str = "default";
 
-const BAD_HASH: &str =
-    "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
+const BAD_HASH: &str = "The password hash must be exactly 64 characters and contain only \
+                        lowercase hexadecimal characters";
 
 /// All users, including the default one.
 ///
 /// redis: acl.c ACLSetUser @7.0.15
-/// deviates: `requirepass` is an additional password of the default user. After a change of permissions, EXEC still runs the
-/// queued commands.
+/// deviates: `requirepass` is an additional password of the default user. After a change of
+/// permissions, EXEC still runs the queued commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Users {
     all: Arc<BTreeMap<Arc<str>, User>>,
@@ -36,8 +36,8 @@ struct User {
     /// SHA-256 hashes in hexadecimal.
     passwords: BTreeSet<String>,
     permissions: Permissions,
-    /// Extra permission sets, written in parentheses in ACL rules. A command must be allowed by one of these or by
-    /// `permissions`.
+    /// Extra permission sets, written in parentheses in ACL rules. A command must be allowed by one
+    /// of these or by `permissions`.
     selectors: Vec<Permissions>,
 }
 
@@ -45,7 +45,8 @@ struct User {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Permissions {
     commands: Commands,
-    /// The command rules since the last `+@all` or `-@all`, deduplicated. `-@all` itself is omitted.
+    /// The command rules since the last `+@all` or `-@all`, deduplicated. `-@all` itself is
+    /// omitted.
     rules: Vec<String>,
     /// Key patterns, each with its access flags: `R` for read and `W` for write.
     keys: Vec<(String, Bytes)>,
@@ -65,8 +66,8 @@ impl Default for Commands {
     }
 }
 
-/// Why a user is not allowed to run a command. If selectors deny it for different reasons, the variant declared last takes
-/// precedence.
+/// Why a user is not allowed to run a command. If selectors deny it for different reasons, the
+/// variant declared last takes precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Denial {
     Command,
@@ -97,12 +98,14 @@ impl Users {
         self.all.keys().map(|name| &**name)
     }
 
-    /// Returns the shared name of the user called `name`, or `None` if the user is unknown or is the default user.
+    /// Returns the shared name of the user called `name`, or `None` if the user is unknown or is
+    /// the default user.
     pub fn named(&self, name: &[u8]) -> Option<Arc<str>> {
         self.all.keys().find(|known| known.as_bytes() == name && &***known != DEFAULT).cloned()
     }
 
-    /// Returns whether the user is enabled and the password is correct, or `None` if there is no such user.
+    /// Returns whether the user is enabled and the password is correct, or `None` if there is no
+    /// such user.
     ///
     /// redis: acl.c ACLCheckUserCredentials @7.0.15
     pub fn accepts(&self, conf: &Config, name: &[u8], password: &[u8]) -> Option<bool> {
@@ -110,12 +113,13 @@ impl Users {
         let required = conf.requirepass.as_bytes();
         let is_required = name == DEFAULT.as_bytes() && !required.is_empty();
         let any = user.any_password && !is_required;
-        let matches = is_required && password == required || user.passwords.contains(&hash(password));
+        let matches =
+            is_required && password == required || user.passwords.contains(&hash(password));
         Some(user.on && (any || matches))
     }
 
-    /// Returns why the user is not allowed to run a command, or `None` if it is allowed. `command` is the command's full name,
-    /// and `keys` holds the position and flags of each key.
+    /// Returns why the user is not allowed to run a command, or `None` if it is allowed. `command`
+    /// is the command's full name, and `keys` holds the position and flags of each key.
     ///
     /// redis: acl.c ACLCheckAllUserCommandPerm @7.0.15
     pub fn denial(
@@ -141,7 +145,8 @@ impl Users {
         }
         let mut user = self.all.get(name).cloned().unwrap_or_default();
         for rule in joined(rules)? {
-            user.apply(&rule).map_err(|why| format!("Error in ACL SETUSER modifier '{rule}': {why}"))?;
+            user.apply(&rule)
+                .map_err(|why| format!("Error in ACL SETUSER modifier '{rule}': {why}"))?;
         }
         Arc::make_mut(&mut self.all).insert(name.into(), user);
         self.limited = self.all.values().any(|user| !user.permissions.is_unlimited());
@@ -151,11 +156,12 @@ impl Users {
     /// Returns the reply to ACL GETUSER.
     ///
     /// redis: acl.c aclCommand @7.0.15
-    /// deviates: every version replies with the 7.0 fields, and lists command rules as they were given, as 7.2 does.
+    /// deviates: every version replies with the 7.0 fields, and lists command rules as they were
+    /// given, as 7.2 does.
     pub(crate) fn describe(&self, name: &str, conf: &Config, release: Release) -> Value {
         let Some(user) = self.all.get(name) else { return Value::Nil };
-        let required =
-            (name == DEFAULT && !conf.requirepass.is_empty()).then(|| hash(conf.requirepass.as_bytes()));
+        let required = (name == DEFAULT && !conf.requirepass.is_empty())
+            .then(|| hash(conf.requirepass.as_bytes()));
         let flags = [
             Some(if user.on { "on" } else { "off" }),
             (user.any_password && required.is_none()).then_some("nopass"),
@@ -163,8 +169,11 @@ impl Users {
         ];
         let flags = Value::Set(flags.into_iter().flatten().map(Value::bulk).collect());
         let passwords = Value::bulks(required.iter().chain(&user.passwords));
-        let selectors = Value::Array(user.selectors.iter().map(|s| Value::fields(s.describe())).collect());
-        let own = [("flags", flags), ("passwords", passwords)].into_iter().chain(user.permissions.describe());
+        let selectors =
+            Value::Array(user.selectors.iter().map(|s| Value::fields(s.describe())).collect());
+        let own = [("flags", flags), ("passwords", passwords)]
+            .into_iter()
+            .chain(user.permissions.describe());
         Value::fields(own.chain([("selectors", selectors)]))
     }
 
@@ -213,8 +222,8 @@ impl User {
             ("sanitize-payload" | "skip-sanitize-payload", _) => {}
             ("clearselectors", _) => self.selectors.clear(),
             (_, Some((sign @ (">" | "#" | "<" | "!"), password))) => {
-                let is_hash =
-                    password.len() == 64 && password.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
+                let is_hash = password.len() == 64
+                    && password.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
                 let hashed = match sign {
                     ">" | "<" => hash(password.as_bytes()),
                     _ if is_hash => password.into(),
@@ -224,12 +233,17 @@ impl User {
                     self.any_password = false;
                     self.passwords.insert(hashed);
                 } else if !self.passwords.remove(&hashed) {
-                    return Err("The password you are trying to remove from the user does not exist".into());
+                    return Err("The password you are trying to remove from the user does not \
+                                exist"
+                        .into());
                 }
             }
             (_, Some(("(", rules))) => {
                 let mut selector = Permissions::default();
-                rules.trim_end_matches(')').split_whitespace().try_for_each(|rule| selector.apply(rule))?;
+                rules
+                    .trim_end_matches(')')
+                    .split_whitespace()
+                    .try_for_each(|rule| selector.apply(rule))?;
                 self.selectors.push(selector);
             }
             _ => self.permissions.apply(rule)?,
@@ -253,8 +267,8 @@ impl Permissions {
     fn apply(&mut self, rule: &str) -> Result<(), String> {
         let useless = |what: &str, reset: &str, kind: &str| {
             Err(format!(
-                "Adding a pattern after the * pattern (or the '{what}' flag) is not valid and does not have any effect. \
-                 Try '{reset}' to start with an empty list of {kind}"
+                "Adding a pattern after the * pattern (or the '{what}' flag) is not valid and \
+                 does not have any effect. Try '{reset}' to start with an empty list of {kind}"
             ))
         };
         let lower = rule.to_ascii_lowercase();
@@ -284,7 +298,8 @@ impl Permissions {
             }
             (_, Some(("&", pattern))) => self.channels.push(pattern.into()),
             (_, Some((sign @ ("+" | "-"), _))) => {
-                let names = commands(&lower[1..]).ok_or("Unknown command or category name in ACL")?;
+                let names =
+                    commands(&lower[1..]).ok_or("Unknown command or category name in ACL")?;
                 self.rules.retain(|old| old[1..] != lower[1..]);
                 self.rules.push(lower.clone());
                 if sign == "-" && self.commands == Commands::All {
@@ -309,8 +324,12 @@ impl Permissions {
         let may_use = |&(at, flags): &(usize, &str)| {
             let reads = flags.contains('A');
             let writes = flags.contains(['U', 'I', 'D']);
-            let allows = |access: &str| (!reads || access.contains('R')) && (!writes || access.contains('W'));
-            self.keys.iter().any(|(access, pattern)| allows(access) && glob_match(pattern, &words[at], false))
+            let allows = |access: &str| {
+                (!reads || access.contains('R')) && (!writes || access.contains('W'))
+            };
+            self.keys
+                .iter()
+                .any(|(access, pattern)| allows(access) && glob_match(pattern, &words[at], false))
         };
         if let Some(&(at, _)) = keys.iter().find(|key| !key.1.contains('N') && !may_use(key)) {
             return Some(Denial::Key(at));
@@ -331,7 +350,8 @@ impl Permissions {
 
     /// Returns the ACL GETUSER fields that describe these permissions.
     fn describe(&self) -> [(&'static str, Value); 3] {
-        let none = self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
+        let none =
+            self.rules.first().is_none_or(|rule| rule != "+@all").then(|| "-@all".to_string());
         let keys = self.keys.iter().map(|(access, pattern)| match access.len() {
             1 => format!("%{access}~{}", shown(pattern)),
             _ => format!("~{}", shown(pattern)),
@@ -340,7 +360,10 @@ impl Permissions {
         [
             ("commands", line(none.into_iter().chain(self.rules.clone()).collect())),
             ("keys", line(keys.collect())),
-            ("channels", line(self.channels.iter().map(|pattern| format!("&{}", shown(pattern))).collect())),
+            (
+                "channels",
+                line(self.channels.iter().map(|pattern| format!("&{}", shown(pattern))).collect()),
+            ),
         ]
     }
 }
@@ -361,11 +384,14 @@ impl Denial {
             Denial::Key(_) if new => "No permissions to access a key".into(),
             Denial::Key(_) => format!("this user {no} access one of the keys used as arguments"),
             Denial::Channel(_) if new => "No permissions to access a channel".into(),
-            Denial::Channel(_) => format!("this user {no} access one of the channels used as arguments"),
+            Denial::Channel(_) => {
+                format!("this user {no} access one of the channels used as arguments")
+            }
         }
     }
 
-    /// Returns the error message for a denied command inside a script. redis: script.c scriptVerifyACL @7.0.15
+    /// Returns the error message for a denied command inside a script. redis: script.c
+    /// scriptVerifyACL @7.0.15
     pub fn in_script(self, user: &str, command: &str, release: Release) -> String {
         if release.has("Redis 7.2") {
             return format!("ACL failure in script: {}", self.text(user, command, release));
@@ -379,7 +405,8 @@ impl Denial {
     }
 }
 
-/// Merges each parenthesised selector into a single argument. redis: acl.c ACLMergeSelectorArguments @7.0.15
+/// Merges each parenthesised selector into a single argument. redis: acl.c
+/// ACLMergeSelectorArguments @7.0.15
 fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
     let mut all: Vec<String> = Vec::new();
     for rule in rules.iter().map(|rule| shown(rule)) {
@@ -395,8 +422,9 @@ fn joined(rules: &[Bytes]) -> Result<Vec<String>, String> {
     Err(format!("Unmatched parenthesis in acl selector starting at '{first}'."))
 }
 
-/// Expands a rule to full command names. The rule can be a category such as `@read`, a command (including its subcommands) or a
-/// single subcommand. Returns `None` if Redis does not know the name.
+/// Expands a rule to full command names. The rule can be a category such as `@read`, a command
+/// (including its subcommands) or a single subcommand. Returns `None` if Redis does not know the
+/// name.
 fn commands(rule: &str) -> Option<BTreeSet<String>> {
     let mut names = BTreeSet::new();
     for entry in [CATALOG, OF_SENTINEL].iter().flat_map(|catalog| (catalog.all)()) {
@@ -433,7 +461,10 @@ mod tests {
         assert_eq!(set(&mut users, "ann", ">a +@all ~*"), Ok(()));
         assert_eq!(auth(&users, &conf, "ann", "a"), Some(false), "ann is disabled");
         assert_eq!(set(&mut users, "ann", "on"), Ok(()));
-        assert_eq!(["a", "b"].map(|word| auth(&users, &conf, "ann", word)), [Some(true), Some(false)]);
+        assert_eq!(
+            ["a", "b"].map(|word| auth(&users, &conf, "ann", word)),
+            [Some(true), Some(false)]
+        );
         let wrong = "Error in ACL SETUSER modifier 'what': Syntax error";
         assert_eq!(set(&mut users, "ann", "off what"), Err(wrong.into()));
         assert_eq!(auth(&users, &conf, "ann", "a"), Some(true), "an invalid rule changes nothing");
@@ -460,7 +491,9 @@ mod tests {
             [Some(true), Some(false)]
         );
         assert!(
-            users.load("user ann on\nann on").is_err_and(|why| why.starts_with("2: should start with user"))
+            users
+                .load("user ann on\nann on")
+                .is_err_and(|why| why.starts_with("2: should start with user"))
         );
     }
 }

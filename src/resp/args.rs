@@ -4,8 +4,9 @@ use std::borrow::Cow;
 
 use super::value::decimal_len;
 
-/// Returns the length in bytes of a request encoded as a RESP array of bulk strings. This is also how far the command advances
-/// the replication offset. redis: replication.c replicationFeedSlaves, aof.c catAppendOnlyGenericCommand @7.0.15
+/// Returns the length in bytes of a request encoded as a RESP array of bulk strings. This is also
+/// how far the command advances the replication offset. redis: replication.c replicationFeedSlaves,
+/// aof.c catAppendOnlyGenericCommand @7.0.15
 pub fn command_len<W: AsRef<[u8]>>(words: &[W]) -> usize {
     let bulk = |word: &W| {
         let len = word.as_ref().len();
@@ -45,11 +46,13 @@ pub struct Unbalanced {
     pub at: usize,
 }
 
-/// Splits a line into words, following the quoting rules of redis-cli, inline requests and redis.conf.
+/// Splits a line into words, following the quoting rules of redis-cli, inline requests and
+/// redis.conf.
 ///
-/// Words are separated by whitespace. Double quotes support `\n \r \t \b \a \xHH` and a backslash before any other byte. Single
-/// quotes support only `\'`. A quote can open mid-word, but a closing quote must be followed by whitespace or the end of the
-/// line. A NUL byte ends the line. redis: sds.c sdssplitargs @7.0.15
+/// Words are separated by whitespace. Double quotes support `\n \r \t \b \a \xHH` and a backslash
+/// before any other byte. Single quotes support only `\'`. A quote can open mid-word, but a closing
+/// quote must be followed by whitespace or the end of the line. A NUL byte ends the line. redis:
+/// sds.c sdssplitargs @7.0.15
 pub fn split_args(line: impl AsRef<[u8]>) -> Result<Vec<Vec<u8>>, Unbalanced> {
     Ok(split_words(line.as_ref())?.into_iter().map(|word| word.bytes).collect())
 }
@@ -75,7 +78,8 @@ pub fn split_words(line: &[u8]) -> Result<Vec<Word>, Unbalanced> {
     }
 }
 
-/// Puts a word in double quotes and escapes unprintable bytes, so that [`split_args`] can read it back.
+/// Puts a word in double quotes and escapes unprintable bytes, so that [`split_args`] can read it
+/// back.
 ///
 /// redis: sds.c sdscatrepr @7.0.15
 pub fn quote(bytes: &[u8]) -> String {
@@ -99,23 +103,30 @@ pub fn quote(bytes: &[u8]) -> String {
 
 /// Quotes a word only if it needs quotes on a command line.
 pub fn quote_if_odd(word: &[u8]) -> String {
-    let plain = !word.is_empty() && word.iter().all(|b| b.is_ascii_graphic() && !b"\"'\\".contains(b));
+    let plain =
+        !word.is_empty() && word.iter().all(|b| b.is_ascii_graphic() && !b"\"'\\".contains(b));
     if plain { String::from_utf8_lossy(word).into_owned() } else { quote(word) }
 }
 
 /// Quotes a word only if it needs quotes in a configuration file.
 pub fn quote_if_needed(word: &str) -> Cow<'_, str> {
     let is_plain = |b: u8| b.is_ascii_graphic() && b != b'"' && b != b'\'';
-    if !word.is_empty() && word.bytes().all(is_plain) { word.into() } else { quote(word.as_bytes()).into() }
+    if !word.is_empty() && word.bytes().all(is_plain) {
+        word.into()
+    } else {
+        quote(word.as_bytes()).into()
+    }
 }
 
-/// Returns whether `text` matches a glob pattern (`* ? [a-z] [^a] \x`). Runs in O(`pattern.len() * text.len()`) time.
+/// Returns whether `text` matches a glob pattern (`* ? [a-z] [^a] \x`). Runs in
+/// O(`pattern.len() * text.len()`) time.
 ///
 /// redis: util.c stringmatchlen @7.0.15
 pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
     let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
     let (mut p, mut t) = (0, 0);
-    // Backtracking point for the last `*`: the pattern position after the star, and the end of the text it has matched so far.
+    // Backtracking point for the last `*`: the pattern position after the star, and the end of the
+    // text it has matched so far.
     let mut star: Option<(usize, usize)> = None;
     while t < text.len() {
         let step = match pattern.get(p) {
@@ -130,12 +141,16 @@ pub fn glob_match(pattern: &[u8], text: &[u8], ignore_case: bool) -> bool {
                 let (matched, next) = class_match(&pattern[p + 1..], text[t], ignore_case);
                 matched.then_some(p + 1 + next)
             }
-            Some(b'\\') if p + 1 < pattern.len() => (fold(pattern[p + 1]) == fold(text[t])).then_some(p + 2),
+            Some(b'\\') if p + 1 < pattern.len() => {
+                (fold(pattern[p + 1]) == fold(text[t])).then_some(p + 2)
+            }
             Some(&byte) => (fold(byte) == fold(text[t])).then_some(p + 1),
         };
         match (step, star) {
             (Some(next), _) => (p, t) = (next, t + 1),
-            (None, Some((resume, taken))) => (star, p, t) = (Some((resume, taken + 1)), resume, taken + 1),
+            (None, Some((resume, taken))) => {
+                (star, p, t) = (Some((resume, taken + 1)), resume, taken + 1)
+            }
             (None, None) => return false,
         }
     }
@@ -169,12 +184,14 @@ fn quoted(line: &[u8], open: usize, quote: u8, bytes: &mut Vec<u8>) -> Result<us
     }
 }
 
-/// Decodes a double-quoted string's escape sequence, given the text after the backslash. Returns the byte and the escape's
-/// length.
+/// Decodes a double-quoted string's escape sequence, given the text after the backslash. Returns
+/// the byte and the escape's length.
 pub(crate) fn escaped(after: &[u8]) -> (u8, usize) {
     let hex = |i: usize| after.get(i).and_then(|&b| (b as char).to_digit(16));
     match after.first() {
-        Some(b'x') => hex(1).zip(hex(2)).map_or((b'x', 1), |(high, low)| ((high * 16 + low) as u8, 3)),
+        Some(b'x') => {
+            hex(1).zip(hex(2)).map_or((b'x', 1), |(high, low)| ((high * 16 + low) as u8, 3))
+        }
         Some(b'n') => (b'\n', 1),
         Some(b'r') => (b'\r', 1),
         Some(b't') => (b'\t', 1),
@@ -185,7 +202,8 @@ pub(crate) fn escaped(after: &[u8]) -> (u8, usize) {
     }
 }
 
-/// Matches one byte against a character class, given the text after `[`. Also returns the length of the class, including `]`.
+/// Matches one byte against a character class, given the text after `[`. Also returns the length of
+/// the class, including `]`.
 fn class_match(class: &[u8], byte: u8, ignore_case: bool) -> (bool, usize) {
     let fold = |byte: u8| if ignore_case { byte.to_ascii_lowercase() } else { byte };
     let negated = class.first() == Some(&b'^');
@@ -219,7 +237,11 @@ mod tests {
     use super::*;
 
     fn words(line: &str) -> Vec<String> {
-        split_args(line).unwrap().into_iter().map(|w| String::from_utf8_lossy(&w).into_owned()).collect()
+        split_args(line)
+            .unwrap()
+            .into_iter()
+            .map(|w| String::from_utf8_lossy(&w).into_owned())
+            .collect()
     }
 
     #[test]
@@ -274,7 +296,11 @@ mod tests {
             ("*-replica-*", "cluster-replica-no-failover", true),
         ];
         for &(pattern, text, want) in cases {
-            assert_eq!(glob_match(pattern.as_bytes(), text.as_bytes(), true), want, "{pattern} {text}");
+            assert_eq!(
+                glob_match(pattern.as_bytes(), text.as_bytes(), true),
+                want,
+                "{pattern} {text}"
+            );
         }
     }
 }

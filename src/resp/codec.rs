@@ -1,14 +1,17 @@
-//! Incremental RESP parsers for requests (server side) and replies (client side). Both enforce size limits and never panic.
+//! Incremental RESP parsers for requests (server side) and replies (client side). Both enforce size
+//! limits and never panic.
 
 use super::{args::split_args, value::Value};
 
-/// Maximum length of an inline request or a length header. redis: server.h PROTO_INLINE_MAX_SIZE @7.0.15
+/// Maximum length of an inline request or a length header. redis: server.h
+/// PROTO_INLINE_MAX_SIZE @7.0.15
 const MAX_LINE: usize = 64 * 1024;
 
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
 
-/// A protocol error in a request. The server sends it as an error reply and then closes the connection.
+/// A protocol error in a request. The server sends it as an error reply and then closes the
+/// connection.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("Protocol error: {0}")]
 pub struct ProtocolError(pub String);
@@ -26,7 +29,8 @@ pub struct RequestLimits {
     pub max_bulk: u64,
     /// Maximum number of unread bytes: `client-query-buffer-limit`.
     pub max_buffer: usize,
-    /// Whether the client has yet to authenticate. Until it does, requests are limited to 10 arguments of 16,384 bytes each.
+    /// Whether the client has yet to authenticate. Until it does, requests are limited to 10
+    /// arguments of 16,384 bytes each.
     pub must_authenticate: bool,
 }
 
@@ -60,8 +64,8 @@ impl RequestReader {
         self.limits = limits;
     }
 
-    /// Buffers received bytes. Returns false if the buffer limit is exceeded, in which case Redis closes the connection without
-    /// a reply. After a protocol error, input is discarded.
+    /// Buffers received bytes. Returns false if the buffer limit is exceeded, in which case Redis
+    /// closes the connection without a reply. After a protocol error, input is discarded.
     pub fn feed(&mut self, bytes: &[u8]) -> bool {
         if self.failed {
             return true;
@@ -70,8 +74,8 @@ impl RequestReader {
         self.buffer.rest().len() <= self.limits.max_buffer
     }
 
-    /// Returns the next complete request, if any. An empty line or array yields an empty list. Redis ignores such requests, but
-    /// treats them as keepalives if they come from a replica.
+    /// Returns the next complete request, if any. An empty line or array yields an empty list.
+    /// Redis ignores such requests, but treats them as keepalives if they come from a replica.
     pub fn next_request(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
         let result = match self.buffer.rest().first() {
             _ if self.failed => return Ok(None),
@@ -96,12 +100,16 @@ impl RequestReader {
     }
 
     fn array(&mut self) -> Result<Option<Vec<Vec<u8>>>, ProtocolError> {
-        let Some(line) = self.buffer.count_line("too big mbulk count string")? else { return Ok(None) };
+        let Some(line) = self.buffer.count_line("too big mbulk count string")? else {
+            return Ok(None);
+        };
         let count = integer(&line[1..]).filter(|&count| count <= i64::from(i32::MAX));
         let taken = line.len() + 2;
         match count {
             None => return fail("invalid multibulk length"),
-            Some(11..) if self.limits.must_authenticate => return fail("unauthenticated multibulk length"),
+            Some(11..) if self.limits.must_authenticate => {
+                return fail("unauthenticated multibulk length");
+            }
             Some(count) => {
                 self.buffer.skip(taken);
                 self.words_left = count.max(0) as u64;
@@ -177,7 +185,8 @@ impl Default for ReplyReader {
 }
 
 impl ReplyReader {
-    /// Creates a reader that rejects strings of more than `max_len` bytes and lists of more than `max_len` items.
+    /// Creates a reader that rejects strings of more than `max_len` bytes and lists of more than
+    /// `max_len` items.
     pub fn new(max_len: usize) -> Self {
         ReplyReader { buffer: Buffer::default(), max_len, open: Vec::new(), string: None }
     }
@@ -201,7 +210,8 @@ impl ReplyReader {
         Ok(None)
     }
 
-    /// Reads the next scalar or empty list, opening any lists that start before it. Returns `None` if more input is needed.
+    /// Reads the next scalar or empty list, opening any lists that start before it. Returns `None`
+    /// if more input is needed.
     fn leaf(&mut self) -> Result<Option<Value>, ProtocolError> {
         loop {
             if let Some((kind, len)) = self.string {
@@ -218,7 +228,9 @@ impl ReplyReader {
                 self.string = None;
                 return Ok(Some(value));
             }
-            let Some(line) = self.buffer.count_line("too big line in a reply")? else { return Ok(None) };
+            let Some(line) = self.buffer.count_line("too big line in a reply")? else {
+                return Ok(None);
+            };
             let (Some(&kind), taken) = (line.first(), line.len() + 2) else {
                 return fail("an empty line where a reply begins");
             };
@@ -269,7 +281,8 @@ impl ReplyReader {
     }
 }
 
-/// The receive buffer. Consumed bytes are discarded in batches to keep parsing linear in the input size.
+/// The receive buffer. Consumed bytes are discarded in batches to keep parsing linear in the input
+/// size.
 #[derive(Clone, Debug, Default)]
 struct Buffer {
     bytes: Vec<u8>,
@@ -296,7 +309,8 @@ impl Buffer {
         self.scanned = 0;
     }
 
-    /// Returns the line before the next `\r`. Returns `None` until the byte after the `\r` has arrived.
+    /// Returns the line before the next `\r`. Returns `None` until the byte after the `\r` has
+    /// arrived.
     fn count_line(&mut self, too_big: &str) -> Result<Option<&[u8]>, ProtocolError> {
         let len = self.rest().len();
         match find_c(&self.rest()[self.scanned..], b'\r').map(|end| end + self.scanned) {
@@ -318,7 +332,8 @@ fn find_c(bytes: &[u8], wanted: u8) -> Option<usize> {
     bytes.iter().position(|&b| b == wanted || b == 0).filter(|&i| bytes[i] == wanted)
 }
 
-/// Parses a 64-bit integer in canonical form, without a plus sign or leading zeros. redis: util.c string2ll @7.0.15
+/// Parses a 64-bit integer in canonical form, without a plus sign or leading zeros. redis: util.c
+/// string2ll @7.0.15
 #[inline]
 pub fn integer(text: &[u8]) -> Option<i64> {
     let digits = text.strip_prefix(b"-").unwrap_or(text);
@@ -408,7 +423,8 @@ mod tests {
 
     #[test]
     fn reads_requests_in_pieces_of_any_size() {
-        let bytes = b"*2\r\n$3\r\nGET\r\n$2\r\nk\n\r\nPING \"a b\"\r\n\n*0\r\n*1\r\n$0\r\n\r\n*-5\r\n";
+        let bytes =
+            b"*2\r\n$3\r\nGET\r\n$2\r\nk\n\r\nPING \"a b\"\r\n\n*0\r\n*1\r\n$0\r\n\r\n*-5\r\n";
         let want: Vec<Vec<Vec<u8>>> = vec![
             vec![b"GET".to_vec(), b"k\n".to_vec()],
             vec![b"PING".to_vec(), b"a b".to_vec()],
@@ -437,7 +453,8 @@ mod tests {
         assert_eq!(error(&long), "Protocol error: too big mbulk count string");
         let long = [b"*1\r\n$".to_vec(), vec![b'1'; 65537]].concat();
         assert_eq!(error(&long), "Protocol error: too big bulk count string");
-        let mut reader = RequestReader::new(RequestLimits { must_authenticate: true, ..Default::default() });
+        let mut reader =
+            RequestReader::new(RequestLimits { must_authenticate: true, ..Default::default() });
         reader.feed(b"*11\r\n");
         assert_eq!(reader.next_request().unwrap_err().0, "unauthenticated multibulk length");
         assert_eq!(reader.next_request(), Ok(None), "nothing is read after an error");
@@ -445,9 +462,16 @@ mod tests {
 
     #[test]
     fn refuses_broken_replies() {
-        for bytes in
-            ["?\r\n", "$x\r\n", ":1x\r\n", "$1\r\nabc", "=2\r\nab\r\n", "%99999999\r\n", "\r\n", "#y\r\n"]
-        {
+        for bytes in [
+            "?\r\n",
+            "$x\r\n",
+            ":1x\r\n",
+            "$1\r\nabc",
+            "=2\r\nab\r\n",
+            "%99999999\r\n",
+            "\r\n",
+            "#y\r\n",
+        ] {
             assert!(replies(bytes.as_bytes(), 1).is_err(), "{bytes:?}");
         }
         assert!(replies("*1\r\n".repeat(65).as_bytes(), 7).unwrap_err().contains("too deep"));
@@ -503,7 +527,8 @@ mod tests {
             prop_assert_eq!(requests(&bytes, piece), Ok(vec![words]));
         }
 
-        /// Mutated input never causes a panic, and whether it is accepted does not depend on how it is chunked.
+        /// Mutated input never causes a panic, and whether it is accepted does not depend on how it
+        /// is chunked.
         #[test]
         fn mutated_bytes_never_panic(
             value in any_value(),

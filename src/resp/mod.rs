@@ -1,7 +1,7 @@
 //! L1: RESP, the protocol between clients and servers.
 //!
-//! Values and their encoding in RESP2 and RESP3, requests, the quoting rules of command lines, and the output format of
-//! `redis-cli`. Start with [`Value`], then [`command_len`] and [`split_args`].
+//! Values and their encoding in RESP2 and RESP3, requests, the quoting rules of command lines, and
+//! the output format of `redis-cli`. Start with [`Value`], then [`command_len`] and [`split_args`].
 //!
 //! ```
 //! use slotscope::resp::{ReplyReader, Value, encode_command, split_args};
@@ -23,14 +23,15 @@ mod value;
 
 pub(crate) use args::escaped;
 pub use args::{
-    Unbalanced, Word, command_len, encode_command, glob_match, quote, quote_if_needed, quote_if_odd,
-    split_args, split_words,
+    Unbalanced, Word, command_len, encode_command, glob_match, quote, quote_if_needed,
+    quote_if_odd, split_args, split_words,
 };
 pub(crate) use codec::integer;
 pub use codec::{ProtocolError, ReplyReader, RequestLimits, RequestReader};
 pub use value::{Protocol, Value};
 
-/// Tests against recorded output of redis-server and redis-cli 7.0.15. Each character in the recordings represents one byte.
+/// Tests against recorded output of redis-server and redis-cli 7.0.15. Each character in the
+/// recordings represents one byte.
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -44,7 +45,8 @@ mod tests {
         text.chars().map(|c| c as u8).collect()
     }
 
-    /// Each row has the bytes sent and the server's protocol error, which is empty if there was none.
+    /// Each row has the bytes sent and the server's protocol error, which is empty if there was
+    /// none.
     #[test]
     fn broken_requests_get_the_errors_of_a_recorded_server() {
         let cases: Vec<(String, String)> = recorded("requests.json");
@@ -62,7 +64,8 @@ mod tests {
         }
     }
 
-    /// Each row has the RESP version, the command, the encoded reply, and redis-cli's TTY and non-TTY output.
+    /// Each row has the RESP version, the command, the encoded reply, and redis-cli's TTY and
+    /// non-TTY output.
     #[test]
     fn replies_print_like_those_of_a_recorded_redis_cli() {
         let cases: Vec<(u8, String, String, String, String)> = recorded("cli_replies.json");

@@ -4,8 +4,8 @@ use std::{borrow::Cow, fmt};
 
 use super::args::quote;
 
-/// A RESP reply. RESP2 has no maps, sets, verbatim strings, doubles, booleans or pushes, so these are converted for RESP2
-/// clients as they are in Redis.
+/// A RESP reply. RESP2 has no maps, sets, verbatim strings, doubles, booleans or pushes, so these
+/// are converted for RESP2 clients as they are in Redis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
     /// `+OK`: a short single-line string.
@@ -144,9 +144,14 @@ impl Value {
         let list = |items: Vec<Value>| items.into_iter().map(Value::into_resp2).collect();
         match self {
             Value::Map(pairs) => Value::Array(
-                pairs.into_iter().flat_map(|(key, value)| [key.into_resp2(), value.into_resp2()]).collect(),
+                pairs
+                    .into_iter()
+                    .flat_map(|(key, value)| [key.into_resp2(), value.into_resp2()])
+                    .collect(),
             ),
-            Value::Array(items) | Value::Set(items) | Value::Push(items) => Value::Array(list(items)),
+            Value::Array(items) | Value::Set(items) | Value::Push(items) => {
+                Value::Array(list(items))
+            }
             Value::Verbatim { text, .. } => Value::Bulk(text),
             Value::Double(text) => Value::Bulk(text.into_bytes()),
             Value::Bool(yes) => Value::Int(yes.into()),
@@ -154,7 +159,8 @@ impl Value {
         }
     }
 
-    /// Formats the value as redis-cli does when its output is not a terminal, but without the final newline.
+    /// Formats the value as redis-cli does when its output is not a terminal, but without the final
+    /// newline.
     ///
     /// redis: redis-cli.c cliFormatReplyRaw @7.0.15
     pub fn to_raw(&self) -> Vec<u8> {
@@ -164,7 +170,8 @@ impl Value {
             Value::Bool(yes) => if *yes { "(true)" } else { "(false)" }.into(),
             Value::Int(number) => number.to_string().into(),
             Value::Map(pairs) => {
-                let lines = pairs.iter().map(|(key, value)| [key.to_raw(), value.to_raw()].join(&b' '));
+                let lines =
+                    pairs.iter().map(|(key, value)| [key.to_raw(), value.to_raw()].join(&b' '));
                 lines.collect::<Vec<_>>().join(&b'\n')
             }
             _ => match self.as_array() {
@@ -266,10 +273,12 @@ impl Value {
     /// redis: redis-cli.c cliIsMultilineValueTTY @7.0.15
     fn is_multiline(&self) -> bool {
         match self {
-            Value::Map(pairs) => pairs.len() > 1 || pairs.iter().any(|(_, value)| value.is_multiline()),
-            _ => {
-                self.as_array().is_some_and(|items| items.len() > 1 || items.iter().any(Value::is_multiline))
+            Value::Map(pairs) => {
+                pairs.len() > 1 || pairs.iter().any(|(_, value)| value.is_multiline())
             }
+            _ => self
+                .as_array()
+                .is_some_and(|items| items.len() > 1 || items.iter().any(Value::is_multiline)),
         }
     }
 }
@@ -329,7 +338,8 @@ fn bulk(out: &mut impl Sink, bytes: &[u8]) {
     out.put(b"\r\n");
 }
 
-/// Writes a single-line reply. Embedded line breaks are replaced with spaces, because they would terminate the reply early.
+/// Writes a single-line reply. Embedded line breaks are replaced with spaces, because they would
+/// terminate the reply early.
 ///
 /// redis: networking.c addReplyErrorSdsEx @7.0.15
 fn line(out: &mut impl Sink, kind: u8, text: &[u8]) {
@@ -373,7 +383,10 @@ mod tests {
             wire(&map, Protocol::Resp2),
             "*4\r\n$1\r\na\r\n:-12\r\n$1\r\nb\r\n*3\r\n$-1\r\n*-1\r\n:1\r\n"
         );
-        assert_eq!(wire(&map, Protocol::Resp3), "%2\r\n$1\r\na\r\n:-12\r\n$1\r\nb\r\n*3\r\n_\r\n_\r\n#t\r\n");
+        assert_eq!(
+            wire(&map, Protocol::Resp3),
+            "%2\r\n$1\r\na\r\n:-12\r\n$1\r\nb\r\n*3\r\n_\r\n_\r\n#t\r\n"
+        );
         assert_eq!(wire(&map, Protocol::Resp2), wire(&map.clone().into_resp2(), Protocol::Resp2));
         assert_eq!(wire(&Value::text("hi"), Protocol::Resp2), "$2\r\nhi\r\n");
         assert_eq!(wire(&Value::text("hi"), Protocol::Resp3), "=6\r\ntxt:hi\r\n");
@@ -393,7 +406,10 @@ mod tests {
         assert_eq!(shown(Value::Nil), "(nil)");
         assert_eq!(shown(Value::Array(vec![])), "(empty array)");
         let mut nested = vec![Value::bulk("x"); 9];
-        nested.push(Value::Array(vec![Value::Int(1), Value::Array(vec![Value::bulk("y"), Value::Nil])]));
+        nested.push(Value::Array(vec![
+            Value::Int(1),
+            Value::Array(vec![Value::bulk("y"), Value::Nil]),
+        ]));
         let text = shown(Value::Array(nested));
         let last: Vec<&str> = text.lines().skip(8).collect();
         assert_eq!(last, [" 9) \"x\"", "10) 1) (integer) 1", "    2) 1) \"y\"", "       2) (nil)"]);

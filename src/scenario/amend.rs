@@ -1,5 +1,6 @@
-//! Updates a scenario's expectations after the user has changed the run, for example by adding a fault in the player. Expectations that
-//! no longer hold are replaced, and the changes are marked in the file.
+//! Updates a scenario's expectations after the user has changed the run, for example by adding a
+//! fault in the player. Expectations that no longer hold are replaced, and the changes are marked
+//! in the file.
 
 use std::{ops::Range, path::Path};
 
@@ -18,16 +19,22 @@ pub struct Remarks {
     pub untrue: Localized,
     /// The comment placed above the list of invariants that the run violates.
     pub broken: Localized,
-    /// The time at which the run diverges from the narration, and the template used to flag all captions from then on.
+    /// The time at which the run diverges from the narration, and the template used to flag all
+    /// captions from then on.
     pub other_run: Option<(Dur, Localized)>,
 }
 
-/// Returns the scenario's text with its expectations updated to match the run. Each failing expectation is commented out and, if
-/// possible, followed by a passing one of the same kind.
+/// Returns the scenario's text with its expectations updated to match the run. Each failing
+/// expectation is commented out and, if possible, followed by a passing one of the same kind.
 ///
 /// # Errors
 /// Fails if the text is not a valid scenario.
-pub fn amended(name: &str, text: &str, dir: &Path, remarks: &Remarks) -> Result<String, Box<Diagnostics>> {
+pub fn amended(
+    name: &str,
+    text: &str,
+    dir: &Path,
+    remarks: &Remarks,
+) -> Result<String, Box<Diagnostics>> {
     let s = parse(name, text, dir)?;
     let (untrue, findings) = check::untrue(&s.plan, &s.script, s.seed);
     let Ok(tree) = DeTable::parse(text) else { return Ok(text.to_string()) };
@@ -36,7 +43,9 @@ pub fn amended(name: &str, text: &str, dir: &Path, remarks: &Remarks) -> Result<
     let mut edits = Vec::new();
     if let Some((from, mark)) = remarks.other_run {
         let told = list(tree.get("lesson").and_then(|lesson| lesson.get_ref().get("say")));
-        for told in steps.into_iter().chain(told).flat_map(|all| all.iter()).map(|told| told.get_ref()) {
+        for told in
+            steps.into_iter().chain(told).flat_map(|all| all.iter()).map(|told| told.get_ref())
+        {
             let at = told.get("at").and_then(|at| Dur::parse(at.get_ref().as_str()?).ok());
             if at.is_some_and(|at| at >= from) {
                 let texts = [told.get("say"), told.get("text")].into_iter().flatten();
@@ -48,7 +57,8 @@ pub fn amended(name: &str, text: &str, dir: &Path, remarks: &Remarks) -> Result<
         let Some(expect) = step.get_ref().get("expect") else { continue };
         let line = line_of(text, expect.span().start);
         let of_step = s.script.expectations.iter().enumerate().filter(|(_, e)| e.line == line);
-        let now = |(i, e): (usize, &Expectation)| match untrue.iter().find(|(wrong, _)| *wrong == i) {
+        let now = |(i, e): (usize, &Expectation)| match untrue.iter().find(|(wrong, _)| *wrong == i)
+        {
             Some((_, instead)) => (expectation(&e.expect).0, true, instead.clone()),
             None => (expectation(&e.expect).0, false, Some(e.expect.clone())),
         };
@@ -96,8 +106,8 @@ fn mark_text(told: &Spanned<DeValue<'_>>, lang: Lang, mark: Localized, edits: &m
     }
 }
 
-/// An expectation's key, whether it failed, and the expectation to write. That is the original if it passed, or else a passing
-/// replacement of the same kind, if one exists.
+/// An expectation's key, whether it failed, and the expectation to write. That is the original if
+/// it passed, or else a passing replacement of the same kind, if one exists.
 type Now = (&'static str, bool, Option<Expect>);
 
 type Edit = (Range<usize>, String);
@@ -110,21 +120,29 @@ fn amend_step(
     remark: &str,
     edits: &mut Vec<Edit>,
 ) {
-    let (Some(of_step), Some(table)) = (step.get_ref().as_table(), expect.get_ref().as_table()) else {
+    let (Some(of_step), Some(table)) = (step.get_ref().as_table(), expect.get_ref().as_table())
+    else {
         return;
     };
     let begin = expect.span().start;
     let in_braces = text[begin..].starts_with('{');
     if in_braces
-        && !text[..begin].rsplit('\n').next().is_some_and(|line| line.trim_start().starts_with("expect"))
+        && !text[..begin]
+            .rsplit('\n')
+            .next()
+            .is_some_and(|line| line.trim_start().starts_with("expect"))
     {
-        // The whole step is on one line, so the old expectations can't be kept as a comment. Remove them.
+        // The whole step is on one line, so the old expectations can't be kept as a comment. Remove
+        // them.
         return edits.push((expect.span(), "{}".into()));
     }
     let goes = |key: &str| in_braces || now.iter().any(|(of, wrong, _)| *of == key && *wrong);
-    let gone =
-        table.iter().filter(|(key, _)| goes(key.get_ref())).flat_map(|(k, v)| lines(text, k.span(), v));
-    let mut old: Vec<_> = if in_braces { vec![whole_lines(text, &expect.span())] } else { gone.collect() };
+    let gone = table
+        .iter()
+        .filter(|(key, _)| goes(key.get_ref()))
+        .flat_map(|(k, v)| lines(text, k.span(), v));
+    let mut old: Vec<_> =
+        if in_braces { vec![whole_lines(text, &expect.span())] } else { gone.collect() };
     old.sort_by_key(|place| place.start);
     // Merge adjacent lines, so that they are commented out together under one remark.
     old.dedup_by(|next, last| {
@@ -133,7 +151,9 @@ fn amend_step(
         together
     });
     let mut new: Vec<(&'static str, String)> = Vec::new();
-    for instead in now.iter().filter(|(key, ..)| goes(key)).filter_map(|(.., instead)| instead.as_ref()) {
+    for instead in
+        now.iter().filter(|(key, ..)| goes(key)).filter_map(|(.., instead)| instead.as_ref())
+    {
         let (key, value) = expectation(instead);
         if goes(key) || !table.contains_key(key) {
             add(&mut new, key, value);
@@ -156,9 +176,12 @@ fn amend_step(
     }
 }
 
-/// Adds an expectation. If `key` already holds a table of nodes, the new node is merged into it. Any other existing value wins.
+/// Adds an expectation. If `key` already holds a table of nodes, the new node is merged into it.
+/// Any other existing value wins.
 fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) {
-    let Some((_, before)) = all.iter_mut().find(|(k, _)| *k == key) else { return all.push((key, value)) };
+    let Some((_, before)) = all.iter_mut().find(|(k, _)| *k == key) else {
+        return all.push((key, value));
+    };
     let inside = |table: &str| Some(table.strip_prefix("{ ")?.strip_suffix(" }")?.to_string());
     if let (Some(a), Some(b)) = (inside(before), inside(&value))
         && let Some((name, _)) = b.split_once(" = ")
@@ -168,10 +191,13 @@ fn add(all: &mut Vec<(&'static str, String)>, key: &'static str, value: String) 
     }
 }
 
-/// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be contiguous.
+/// Returns the lines that a key and its value occupy. With dotted keys, a table's lines need not be
+/// contiguous.
 fn lines(text: &str, key: Range<usize>, value: &Spanned<DeValue<'_>>) -> Vec<Range<usize>> {
     match value.get_ref().as_table().filter(|_| !text[value.span().start..].starts_with('{')) {
-        Some(table) => table.iter().flat_map(|(key, value)| lines(text, key.span(), value)).collect(),
+        Some(table) => {
+            table.iter().flat_map(|(key, value)| lines(text, key.span(), value)).collect()
+        }
         None => vec![whole_lines(text, &(key.start..value.span().end))],
     }
 }
@@ -182,7 +208,9 @@ fn whole_lines(text: &str, place: &Range<usize>) -> Range<usize> {
 }
 
 fn as_comment(remark: &str, lines: &str) -> String {
-    let lines = lines.lines().map(|line| if line.is_empty() { "#\n".into() } else { format!("# {line}\n") });
+    let lines = lines
+        .lines()
+        .map(|line| if line.is_empty() { "#\n".into() } else { format!("# {line}\n") });
     format!("# {remark}\n{}", lines.collect::<String>())
 }
 
@@ -200,8 +228,9 @@ mod tests {
     };
 
     /// A scenario in which n1 is killed and its replica takes over.
-    const BEGIN: &str = "title = \"t\"\nend = \"12s\"\n[cluster]\nform = \"nodes.conf\"\n\
-         config = { cluster-node-timeout = 1000 }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+    const BEGIN: &str = "title = \"t\"\nend = \"12s\"\n[cluster]\nform = \"nodes.conf\"\nconfig = \
+                         { cluster-node-timeout = 1000 }\n[[step]]\nat = \"1s\"\ndo.kill = \
+                         \"n1\"\n";
 
     fn amend(steps: &str) -> String {
         let text = format!("{BEGIN}{steps}");
@@ -214,23 +243,25 @@ mod tests {
 
     #[test]
     fn comments_out_failed_expectations_and_adds_valid_ones() {
-        let so =
-            "[[step]]\nat = \"10s\"\nexpect.role = { n2 = \"master\" } # as ever\nexpect.agreement = true\n";
+        let so = "[[step]]\nat = \"10s\"\nexpect.role = { n2 = \"master\" } # as \
+                  ever\nexpect.agreement = true\n";
         assert_eq!(amend(so), so);
         assert_eq!(
             amend(
-                "[[step]]\nat = \"10s\"\nexpect.agreement = true\nexpect.role = { n1 = \"master\", n2 = \"master\" }\n"
+                "[[step]]\nat = \"10s\"\nexpect.agreement = true\nexpect.role = { n1 = \
+                 \"master\", n2 = \"master\" }\n"
             ),
-            "[[step]]\nat = \"10s\"\nexpect.agreement = true\n# not so:\n\
-             # expect.role = { n1 = \"master\", n2 = \"master\" }\nexpect.role = { n1 = \"down\", n2 = \"master\" }\n"
+            "[[step]]\nat = \"10s\"\nexpect.agreement = true\n# not so:\n# expect.role = { n1 = \
+             \"master\", n2 = \"master\" }\nexpect.role = { n1 = \"down\", n2 = \"master\" }\n"
         );
         assert_eq!(
             amend(
-                "[[step]]\nat = \"10s\"\nexpect.no-failover = \"any\"\nexpect.happened = {\n  what = \"pfail\", times = 0 }\n"
+                "[[step]]\nat = \"10s\"\nexpect.no-failover = \"any\"\nexpect.happened = {\n  \
+                 what = \"pfail\", times = 0 }\n"
             ),
-            "[[step]]\nat = \"10s\"\n# not so:\n# expect.no-failover = \"any\"\n# expect.happened = {\n\
-             #   what = \"pfail\", times = 0 }\nexpect.failover = { of = \"n1\" }\n\
-             expect.happened = { what = \"pfail\" }\n"
+            "[[step]]\nat = \"10s\"\n# not so:\n# expect.no-failover = \"any\"\n# expect.happened \
+             = {\n#   what = \"pfail\", times = 0 }\nexpect.failover = { of = \"n1\" \
+             }\nexpect.happened = { what = \"pfail\" }\n"
         );
     }
 
@@ -239,11 +270,15 @@ mod tests {
         let order = "[{ what = \"promoted\" }, { what = \"killed\" }]";
         for (steps, left) in [
             (
-                format!("[[step]]\nat = \"10s\"\nexpect = {{ agreement = true, order = {order} }}\n"),
+                format!(
+                    "[[step]]\nat = \"10s\"\nexpect = {{ agreement = true, order = {order} }}\n"
+                ),
                 "expect.agreement = true\n",
             ),
             (
-                format!("[[step]]\nat = \"10s\"\n[step.expect]\norder = {order}\nlink.n4 = \"up\"\n"),
+                format!(
+                    "[[step]]\nat = \"10s\"\n[step.expect]\norder = {order}\nlink.n4 = \"up\"\n"
+                ),
                 "link = { n4 = \"down\" }\n",
             ),
             (
@@ -252,7 +287,8 @@ mod tests {
             ),
             (
                 format!(
-                    "[[step]]\nat = \"10s\"\nexpect.order = {order}\n[[step]]\nat = \"11s\"\nsay = \"x\"\n"
+                    "[[step]]\nat = \"10s\"\nexpect.order = {order}\n[[step]]\nat = \"11s\"\nsay \
+                     = \"x\"\n"
                 ),
                 "[[step]]\nat = \"11s\"\nsay = \"Before: x\"\n",
             ),

@@ -9,7 +9,8 @@ use crate::files::{acts, printable};
 
 /// Maximum number of errors to report.
 pub const MAX_PROBLEMS: usize = 50;
-/// Maximum number of characters shown per source line. Longer lines are trimmed to the part around the error.
+/// Maximum number of characters shown per source line. Longer lines are trimmed to the part around
+/// the error.
 const SCREEN: usize = 120;
 
 /// An error in a scenario.
@@ -26,7 +27,8 @@ pub struct Problem {
 
 /// All errors in a scenario, in source order. Never empty.
 ///
-/// `Display` prints plain text with a caret under each error. [`Diagnostics::fancy`] is for terminals.
+/// `Display` prints plain text with a caret under each error. [`Diagnostics::fancy`] is for
+/// terminals.
 #[derive(Clone, Debug)]
 pub struct Diagnostics {
     /// The name and contents of the scenario file and of each file it refers to.
@@ -38,19 +40,26 @@ impl std::error::Error for Diagnostics {}
 
 impl Diagnostics {
     /// Creates an error that applies to a whole file.
-    pub(super) fn whole_file(name: &str, message: impl Into<String>, help: Option<&str>) -> Diagnostics {
-        let problem = Problem { source: 0, span: 0..0, message: message.into(), help: help.map(Into::into) };
+    pub(super) fn whole_file(
+        name: &str,
+        message: impl Into<String>,
+        help: Option<&str>,
+    ) -> Diagnostics {
+        let problem =
+            Problem { source: 0, span: 0..0, message: message.into(), help: help.map(Into::into) };
         Diagnostics { sources: vec![(name.into(), "".into())], problems: vec![problem] }
     }
 
-    /// Formats the errors for a terminal, with marked source lines and optional colour. `width` is in columns.
+    /// Formats the errors for a terminal, with marked source lines and optional colour. `width` is
+    /// in columns.
     pub fn fancy(&self, colour: bool, width: usize) -> String {
         let renderer = if colour { Renderer::styled() } else { Renderer::plain() };
         let renderer = renderer.decor_style(DecorStyle::Unicode).term_width(width.max(40));
         let mut out = String::new();
         for p in &self.problems {
             let (name, text) = &self.sources[p.source];
-            // If there is no source text or the line is very long, fall back to the plain format, which truncates long lines.
+            // If there is no source text or the line is very long, fall back to the plain format,
+            // which truncates long lines.
             if text.is_empty() || Place::of(text, &p.span).too_wide {
                 let _ = writeln!(out, "{}\n", Plain(self, p));
                 continue;
@@ -118,7 +127,8 @@ impl Place {
     }
 }
 
-/// Replaces control characters with spaces, so that the terminal does not interpret them. Byte offsets are preserved.
+/// Replaces control characters with spaces, so that the terminal does not interpret them. Byte
+/// offsets are preserved.
 fn calm(text: &str) -> Cow<'_, str> {
     if !text.contains(acts) {
         return Cow::Borrowed(text);

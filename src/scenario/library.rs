@@ -13,8 +13,8 @@ macro_rules! files {
     };
 }
 
-/// All files in `scenarios/` except `oracle/`, `verify/` and shell scripts: the scenarios in menu order, and the files they
-/// refer to.
+/// All files in `scenarios/` except `oracle/`, `verify/` and shell scripts: the scenarios in menu
+/// order, and the files they refer to.
 const FILES: &[(&str, &str)] = files! {
     "lessons":
         "01-one-node.toml" "02-architecture.toml" "03-config.toml" "04-create.toml" "05-by-hand.toml"
@@ -79,9 +79,11 @@ pub fn has(path: &str) -> bool {
     path.starts_with("@/")
 }
 
-/// Resolves `name` to a built-in scenario's path. Accepts the path without `@/`, the file stem or a lesson number.
+/// Resolves `name` to a built-in scenario's path. Accepts the path without `@/`, the file stem or a
+/// lesson number.
 pub fn find(name: &str) -> Option<String> {
-    let number: Option<u32> = name.parse().ok().filter(|_| name.bytes().all(|b| b.is_ascii_digit()));
+    let number: Option<u32> =
+        name.parse().ok().filter(|_| name.bytes().all(|b| b.is_ascii_digit()));
     let name = name.strip_suffix(".toml").unwrap_or(name);
     paths().find(|path| {
         let inside = inside(path);
@@ -93,7 +95,8 @@ pub fn find(name: &str) -> Option<String> {
 
 /// Returns the name of the built-in scenario that is most similar to `name`.
 pub(crate) fn nearest(name: &str) -> Option<String> {
-    let file = |path: &str| path.rsplit('/').next().unwrap_or(path).trim_end_matches(".toml").to_string();
+    let file =
+        |path: &str| path.rsplit('/').next().unwrap_or(path).trim_end_matches(".toml").to_string();
     let names: Vec<String> = paths().map(|path| file(&path)).collect();
     crate::params::nearest(&file(name), names.iter().map(String::as_str)).map(str::to_string)
 }
@@ -121,7 +124,8 @@ pub fn lessons() -> Vec<(String, Scenario)> {
 /// Returns the scenarios in a folder.
 fn below(folder: &str) -> Vec<(String, Scenario)> {
     let all = paths().filter(|path| inside(path).starts_with(folder));
-    all.filter_map(|path| Some((inside(&path).to_string(), super::load(Path::new(&path)).ok()?))).collect()
+    all.filter_map(|path| Some((inside(&path).to_string(), super::load(Path::new(&path)).ok()?)))
+        .collect()
 }
 
 /// Strips `@/` and the extension from the path of a scenario.
@@ -132,8 +136,9 @@ pub fn inside(path: &str) -> &str {
 /// Returns the text of a built-in file.
 pub(super) fn text(path: &Path) -> Option<&'static str> {
     let inside = path.strip_prefix("@").ok()?;
-    let parts =
-        inside.components().map(|c| if let Component::Normal(part) = c { part.to_str() } else { None });
+    let parts = inside
+        .components()
+        .map(|c| if let Component::Normal(part) = c { part.to_str() } else { None });
     let wanted = parts.collect::<Option<Vec<&str>>>()?.join("/");
     FILES.iter().find(|(path, _)| *path == wanted).map(|(_, text)| *text)
 }
@@ -159,7 +164,8 @@ mod tests {
     fn the_program_contains_all_scenario_files() {
         let mut found = Vec::new();
         files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios"), "", &mut found);
-        // Scenarios that compare against real servers are always loaded from disk, and shell scripts are not scenarios.
+        // Scenarios that compare against real servers are always loaded from disk, and shell
+        // scripts are not scenarios.
         found.retain(|path| {
             !path.starts_with("oracle/") && !path.starts_with("verify/") && !path.ends_with(".sh")
         });

@@ -1,4 +1,5 @@
-//! Converts a parsed scenario to a plan and a script. Collects all errors, and returns a plan only if there are none.
+//! Converts a parsed scenario to a plan and a script. Collects all errors, and returns a plan only
+//! if there are none.
 
 mod clients;
 mod deploy;
@@ -35,7 +36,8 @@ pub const MAX_STEPS: usize = 10_000;
 const TAIL: Dur = Dur::secs(10);
 /// Default length of a run without steps.
 const IDLE: Dur = Dur::secs(30);
-/// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the epoch.
+/// Default wall clock at the start of a run: 2026-01-01 00:00:00 UTC, in microseconds since the
+/// epoch.
 pub(super) const EPOCH_US: u64 = 1_767_225_600_000_000;
 
 pub(super) fn scenario(
@@ -78,10 +80,11 @@ struct Lower {
     asked: Vec<strange::Asked>,
     /// Number of configuration files read for nodes.
     files: usize,
-    /// Whether invalid parts of the file were skipped. If so, missing keys are not reported, because they may be in those
-    /// parts.
+    /// Whether invalid parts of the file were skipped. If so, missing keys are not reported,
+    /// because they may be in those parts.
     lenient: bool,
-    /// Whether the invalid parts of the file that were skipped might have defined node or client names.
+    /// Whether the invalid parts of the file that were skipped might have defined node or client
+    /// names.
     names_unsure: bool,
     nodes: Vec<NodeSpec>,
     /// Nodes whose configuration file could not be read. Checks that depend on it are skipped.
@@ -115,7 +118,11 @@ impl Lower {
             (None, Some(r)) => self.replication(r.get_ref(), &nodes),
             (Some(c), None) => self.deployment(c, &nodes),
             (None, None) => {
-                self.missing(0..0, "there is no [cluster] table", "add for example: [cluster] masters = 3");
+                self.missing(
+                    0..0,
+                    "there is no [cluster] table",
+                    "add for example: [cluster] masters = 3",
+                );
                 self.deployment(&schema::Cluster::default(), &nodes)
             }
         };
@@ -146,8 +153,9 @@ impl Lower {
         let unix = self.number(&file.unix_time, 0..=253_402_300_799, "unix time");
         let breaks = self.breaks(&file.breaks);
         let oracle = file.oracle.as_ref().and_then(|o| self.oracle(o));
-        let formations =
-            cluster.as_ref().and_then(|c| self.number(&c.formations, 0..=64, "number of formations"));
+        let formations = cluster
+            .as_ref()
+            .and_then(|c| self.number(&c.formations, 0..=64, "number of formations"));
         if !self.problems.is_empty() {
             return None;
         }
@@ -167,7 +175,8 @@ impl Lower {
         if plan.has_random_pairs() {
             let names = |i: usize| &plan.nodes[i].name;
             self.notes.push(format!(
-                "which master a replica follows depends on the seed. With form = \"nodes.conf\" in [cluster], {} always follows {}",
+                "which master a replica follows depends on the seed. With form = \"nodes.conf\" \
+                 in [cluster], {} always follows {}",
                 names(self.masters),
                 names(0)
             ));
@@ -197,7 +206,9 @@ impl Lower {
                 let help = "leave it out: a lesson is called by its own title";
                 self.wrong(t.span(), "there are two titles", help);
             }
-            (None, None) => self.missing(0..0, "the scenario has no title", "begin with: title = \"...\""),
+            (None, None) => {
+                self.missing(0..0, "the scenario has no title", "begin with: title = \"...\"")
+            }
         }
         String::new()
     }
@@ -224,8 +235,8 @@ impl Lower {
     }
 
     fn oracle(&mut self, o: &schema::Oracle) -> Option<Oracle> {
-        const NAMES: &str = "S1, S2, S3, S4, S5, S6, S7, S8, S9, S10, S11, T1, T2, T3, T4, T5, T6, T7, T8, T9, T10, \
-                             R1handshake, R1lag, R1cut, R1full";
+        const NAMES: &str = "S1, S2, S3, S4, S5, S6, S7, S8, S9, S10, S11, T1, T2, T3, T4, T5, \
+                             T6, T7, T8, T9, T10, R1handshake, R1lag, R1cut, R1full";
         let help = "add for example: scenario = \"S1\"";
         let name = self.need(&o.scenario, 0..0, "[oracle] does not say which scenario", help)?;
         if !NAMES.split(", ").any(|known| known == name.get_ref()) {
@@ -235,7 +246,7 @@ impl Lower {
         Some(Oracle { scenario: name.get_ref().clone(), variants: o.variants.clone() })
     }
 
-    // ---- errors -----------------------------------------------------------------------------------
+    // ---- errors ---------------------------------------------------------------------------------
 
     /// Reports an error. `help` suggests how to fix it, and may be empty.
     fn wrong(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {
@@ -246,7 +257,12 @@ impl Lower {
     }
 
     /// Reports an error for a value and returns `None`.
-    fn reject<T>(&mut self, span: Range<usize>, message: impl Into<String>, help: &str) -> Option<T> {
+    fn reject<T>(
+        &mut self,
+        span: Range<usize>,
+        message: impl Into<String>,
+        help: &str,
+    ) -> Option<T> {
         self.wrong(span, message, help);
         None
     }
@@ -287,7 +303,7 @@ impl Lower {
         self.reject(n.span(), format!("{} is no {what}", n.get_ref()), &help)
     }
 
-    // ---- names ------------------------------------------------------------------------------------
+    // ---- names ----------------------------------------------------------------------------------
 
     /// Reports an unknown name, unless its definition may have been skipped.
     fn unknown_name(&mut self, name: &Spanned<String>, what: &str, known: &[String]) {
@@ -301,7 +317,9 @@ impl Lower {
         let word = name.get_ref();
         let help = match known.as_slice() {
             [] => format!("there is no {what}"),
-            [first, .., last] if known.len() > 12 && nearest(word, known.iter().copied()).is_none() => {
+            [first, .., last]
+                if known.len() > 12 && nearest(word, known.iter().copied()).is_none() =>
+            {
                 format!("there are {first} to {last} ({} of them)", known.len())
             }
             _ => suggestion(word, &known),
@@ -349,25 +367,42 @@ impl Lower {
         name.get_ref().clone()
     }
 
-    /// Returns the node name for a key that takes exactly one. Reports an error if none or several are given.
-    fn one_node(&mut self, words: Option<&Words>, place: &Range<usize>, what: &str) -> Option<String> {
+    /// Returns the node name for a key that takes exactly one. Reports an error if none or several
+    /// are given.
+    fn one_node(
+        &mut self,
+        words: Option<&Words>,
+        place: &Range<usize>,
+        what: &str,
+    ) -> Option<String> {
         match words.map(|w| w.0.as_slice()) {
             None | Some([]) => {
-                self.missing(place.clone(), format!("{what} does not say which node"), "add: node = \"n1\"");
+                self.missing(
+                    place.clone(),
+                    format!("{what} does not say which node"),
+                    "add: node = \"n1\"",
+                );
                 None
             }
             Some([one]) => Some(self.node(one)),
-            Some([_, second, ..]) => self.reject(second.span(), format!("{what} takes one node"), ""),
+            Some([_, second, ..]) => {
+                self.reject(second.span(), format!("{what} takes one node"), "")
+            }
         }
     }
 
-    /// Expands names, `n1..n9`, `all`, `host:h1`, `rack:r1` and `zone:a` to nodes and, if `with_clients` is set, clients. The result is
-    /// deduplicated and in deployment order.
+    /// Expands names, `n1..n9`, `all`, `host:h1`, `rack:r1` and `zone:a` to nodes and, if
+    /// `with_clients` is set, clients. The result is deduplicated and in deployment order.
     fn group(&mut self, words: &Words, with_clients: bool) -> Vec<String> {
         if words.0.is_empty() {
-            self.wrong(0..0, "a list of nodes is empty", "name at least one node, or leave the key out");
+            self.wrong(
+                0..0,
+                "a list of nodes is empty",
+                "name at least one node, or leave the key out",
+            );
         }
-        let picked: Vec<String> = words.0.iter().flat_map(|word| self.members(word, with_clients)).collect();
+        let picked: Vec<String> =
+            words.0.iter().flat_map(|word| self.members(word, with_clients)).collect();
         let mut known = self.names();
         known.retain(|name| picked.contains(name));
         known
@@ -386,9 +421,13 @@ impl Lower {
             };
             let nodes = self.nodes.iter().map(|n| (n.name.clone(), of(&n.place)));
             let clients = self.clients.iter().map(|c| (c.name.clone(), of(&c.place)));
-            let all: Vec<(String, Option<String>)> = nodes.chain(clients.filter(|_| with_clients)).collect();
-            let found: Vec<String> =
-                all.iter().filter(|(_, p)| p.as_deref() == Some(name)).map(|(n, _)| n.clone()).collect();
+            let all: Vec<(String, Option<String>)> =
+                nodes.chain(clients.filter(|_| with_clients)).collect();
+            let found: Vec<String> = all
+                .iter()
+                .filter(|(_, p)| p.as_deref() == Some(name))
+                .map(|(n, _)| n.clone())
+                .collect();
             if found.is_empty() {
                 let mut known: Vec<String> =
                     all.into_iter().filter_map(|(_, p)| p).map(|p| format!("{kind}:{p}")).collect();
@@ -406,8 +445,11 @@ impl Lower {
                 return self.nodes[first..=last].iter().map(|n| n.name.clone()).collect();
             }
         }
-        let (known, what) =
-            if with_clients { (self.names(), "node or client") } else { (self.node_names(), "node") };
+        let (known, what) = if with_clients {
+            (self.names(), "node or client")
+        } else {
+            (self.node_names(), "node")
+        };
         if !known.iter().any(|k| k == text) {
             self.unknown_name(word, what, &known);
             return Vec::new();

@@ -8,9 +8,9 @@ use crate::world::net::NetModel;
 /// Returns the reference page for the scenario file format, as Markdown.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Scenario files\n\n\
-         A scenario is a TOML file. All errors are reported together, with their positions and suggestions.\n\
-         Durations have a unit: `250us`, `20ms`, `1.5s`, `10m`, `2h`. This page is generated from the program.\n",
+        "# Scenario files\n\nA scenario is a TOML file. All errors are reported together, with \
+         their positions and suggestions.\nDurations have a unit: `250us`, `20ms`, `1.5s`, `10m`, \
+         `2h`. This page is generated from the program.\n",
     );
     for table in TABLES {
         let title = match table.name {
@@ -29,27 +29,40 @@ pub fn reference_markdown() -> String {
         });
         for k in table.keys {
             let default = if defaults { format!(" {} |", k.default) } else { String::new() };
-            out.push_str(&format!("| `{}` | {} |{default} {} |\n", k.name.as_str(), k.takes, k.doc));
+            out.push_str(&format!(
+                "| `{}` | {} |{default} {} |\n",
+                k.name.as_str(),
+                k.takes,
+                k.doc
+            ));
         }
     }
     out.push_str("\n## Network presets\n\nOne-way latencies: median, 99th percentile.\n\n");
     out.push_str(
-        "| preset | within a zone | between zones | loss per million | bandwidth per connection, bytes/s |\n",
+        "| preset | within a zone | between zones | loss per million | bandwidth per connection, \
+         bytes/s |\n",
     );
     out.push_str("| --- | --- | --- | --- | --- |\n");
     for p in NetModel::PRESETS {
         let bandwidth = if p.bandwidth == 0 { "unlimited".into() } else { p.bandwidth.to_string() };
-        let [within, between] = [p.latency, p.latency_zones].map(|l| format!("{}, {}", l.p50(), l.p99()));
-        out.push_str(&format!("| `{}` | {within} | {between} | {} | {bandwidth} |\n", p.preset, p.loss_ppm));
+        let [within, between] =
+            [p.latency, p.latency_zones].map(|l| format!("{}, {}", l.p50(), l.p99()));
+        out.push_str(&format!(
+            "| `{}` | {within} | {between} | {} | {bandwidth} |\n",
+            p.preset, p.loss_ppm
+        ));
     }
     out.push_str(
-        "\n## Client libraries\n\nValues of `library` in `[[client]]`, with their default rules.\n\n",
+        "\n## Client libraries\n\nValues of `library` in `[[client]]`, with their default \
+         rules.\n\n",
     );
     out.push_str("| library | source | behaviour |\n| --- | --- | --- |\n");
     for r in Rules::ALL {
         out.push_str(&format!("| `{}` | {} | {} |\n", r.name, r.source, r.doc));
     }
-    out.push_str("\nFor `sentinel-writer`:\n\n| library | source | behaviour |\n| --- | --- | --- |\n");
+    out.push_str(
+        "\nFor `sentinel-writer`:\n\n| library | source | behaviour |\n| --- | --- | --- |\n",
+    );
     for (name, preset) in Preset::ASKING {
         let (source, doc) = preset.doc();
         out.push_str(&format!("| `{name}` | {source} | {doc} |\n"));
@@ -59,11 +72,17 @@ pub fn reference_markdown() -> String {
     for c in Cause::ALL {
         out.push_str(&format!("| `{}` | {} |\n", c.name(), c.remedy()));
     }
-    out.push_str("\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`.\n\n| event | description |\n| --- | --- |\n");
+    out.push_str(
+        "\n## Events\n\nValues of `what` in `after`, `expect.happened` and `expect.order`.\n\n| \
+         event | description |\n| --- | --- |\n",
+    );
     for h in HAPPENINGS {
         out.push_str(&format!("| `{}` | {} |\n", h.name, h.doc));
     }
-    out.push_str("\n## Invariants\n\nThese are checked in every run.\n\n| invariant | must hold | description |\n| --- | --- | --- |\n");
+    out.push_str(
+        "\n## Invariants\n\nThese are checked in every run.\n\n| invariant | must hold | \
+         description |\n| --- | --- | --- |\n",
+    );
     for i in INVARIANTS {
         out.push_str(&format!("| `{}` | {} | {} |\n", i.name, i.kind.name(), i.doc));
     }

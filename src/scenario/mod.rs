@@ -1,12 +1,14 @@
-//! L5: scenario files. Converts TOML to a valid plan, or reports all errors with positions and suggestions.
+//! L5: scenario files. Converts TOML to a valid plan, or reports all errors with positions and
+//! suggestions.
 //!
-//! [`load`] reads a scenario and its redis.conf files, and [`parse`] reads a text. `read` parses TOML into the types of `schema`, which
-//! declares all keys. `lower` converts these to a plan. [`write`](fn@write) does the reverse. Start with [`Scenario`], then `schema`.
+//! [`load`] reads a scenario and its redis.conf files, and [`parse`] reads a text. `read` parses
+//! TOML into the types of `schema`, which declares all keys. `lower` converts these to a plan.
+//! [`write`](fn@write) does the reverse. Start with [`Scenario`], then `schema`.
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::scenario::{parse, write};
 //! use slotscope::trace::Level;
+//! use std::path::Path;
 //!
 //! let text = r#"
 //! title = "A master dies"
@@ -23,11 +25,13 @@
 //! at = "5s"
 //! expect.failover = { of = "n1", by = "n4" }
 //! "#;
-//! let scenario = parse("mine", text, Path::new("")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+//! let scenario =
+//!     parse("mine", text, Path::new("")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
 //! assert!(scenario.run(1, Level::Headline).ok());
 //! assert!(write(&scenario).expect("it can be written").contains("[[step]]"));
 //!
-//! let mistakes = parse("mine", &text.replace("masters", "master"), Path::new("")).expect_err("no such key");
+//! let mistakes = parse("mine", &text.replace("masters", "master"), Path::new(""))
+//!     .expect_err("no such key");
 //! assert!(mistakes.to_string().contains("did you mean `masters`"));
 //! ```
 
@@ -114,8 +118,8 @@ impl Scenario {
         self.plan.text_in(&self.title, lang)
     }
 
-    /// Returns the trace level needed to explain a run of this scenario. Explaining a sentinel's decisions requires
-    /// [`Level::Notice`].
+    /// Returns the trace level needed to explain a run of this scenario. Explaining a sentinel's
+    /// decisions requires [`Level::Notice`].
     pub fn explained_at(&self) -> Level {
         if self.plan.has_sentinels() { Level::Notice } else { Level::Headline }
     }
@@ -123,8 +127,10 @@ impl Scenario {
     /// Returns a warning if the run was saved with a different version of the simulation model.
     pub(crate) fn warning(&self, lang: Lang) -> Option<String> {
         let text = localized(
-            "Slotscope's model differs from when this run was saved (now {0}, then {1}), so the same seed may give a different run",
-            "Slotscope 的模型与保存这次运行时不同（现在是 {0}，当时是 {1}），同一个种子可能得到不同的运行",
+            "Slotscope's model differs from when this run was saved (now {0}, then {1}), so the \
+             same seed may give a different run",
+            "Slotscope 的模型与保存这次运行时不同（现在是 {0}，当时是 \
+             {1}），同一个种子可能得到不同的运行",
         );
         self.model.filter(|saved| *saved != MODEL).map(|saved| text.with(lang, &[&MODEL, &saved]))
     }
@@ -166,7 +172,8 @@ pub struct Source {
     pub dir: PathBuf,
 }
 
-/// Reads a scenario file, falling back to the built-in scenario of that name if the file does not exist.
+/// Reads a scenario file, falling back to the built-in scenario of that name if the file does not
+/// exist.
 ///
 /// # Errors
 /// Fails if the file cannot be read, is too large, or is not text.
@@ -183,7 +190,9 @@ fn read_source(path: &Path) -> Result<(Source, Vec<String>), Box<Diagnostics>> {
     if let Some(name) = name.filter(|name| known.is_none() && !library::has(name)) {
         let is_number = name.bytes().all(|b| b.is_ascii_digit());
         let help = match nearest_file(path).or_else(|| library::nearest(name)) {
-            _ if is_number => Some(format!("the lessons have the numbers 1 to {}", library::count())),
+            _ if is_number => {
+                Some(format!("the lessons have the numbers 1 to {}", library::count()))
+            }
             near => near.map(|near| format!("did you mean `{near}`?")),
         };
         let message = "no file or built-in scenario has this name";
@@ -204,8 +213,10 @@ fn nearest_file(path: &Path) -> Option<String> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     let entries = std::fs::read_dir(folder.unwrap_or(Path::new("."))).ok()?.flatten();
     let files = entries.filter(|entry| entry.path().is_file());
-    let names: Vec<String> = files.filter_map(|entry| entry.file_name().into_string().ok()).collect();
-    let near = crate::params::nearest(path.file_name()?.to_str()?, names.iter().map(String::as_str))?;
+    let names: Vec<String> =
+        files.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    let near =
+        crate::params::nearest(path.file_name()?.to_str()?, names.iter().map(String::as_str))?;
     Some(path.with_file_name(near).display().to_string())
 }
 
@@ -214,7 +225,8 @@ fn read_as(shown: &str, encoding: &str) -> String {
     format!("{shown}: read as {encoding}; if its words look wrong, save it as UTF-8")
 }
 
-/// Parses the text of a scenario. `name` is used in messages, and relative paths are resolved against `dir`.
+/// Parses the text of a scenario. `name` is used in messages, and relative paths are resolved
+/// against `dir`.
 ///
 /// # Errors
 /// Returns all errors with their positions.
@@ -229,7 +241,8 @@ pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnos
     Ok(scenario)
 }
 
-/// Reads a text file from the disk or from [`library`]. The error message does not contain the path.
+/// Reads a text file from the disk or from [`library`]. The error message does not contain the
+/// path.
 fn read_text(path: &Path, limit: u64) -> Result<files::Text, String> {
     match library::text(path) {
         Some(text) => Ok(files::Text { text: text.into(), encoding: None }),
@@ -250,7 +263,8 @@ mod tests {
     #[test]
     fn a_title_is_one_text_or_one_per_language() {
         let read = |title: &str| {
-            let rest = "[cluster]\nmasters = 3\n[[step]]\nat = \"1s\"\nsay = { en = \"yes\", zh = \"是\" }\n";
+            let rest = "[cluster]\nmasters = 3\n[[step]]\nat = \"1s\"\nsay = { en = \"yes\", zh = \
+                        \"是\" }\n";
             parse("t", &format!("{title}\n{rest}"), Path::new(""))
         };
         let titles = |s: &Scenario| {

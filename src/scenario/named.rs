@@ -1,4 +1,5 @@
-//! The files that a scenario refers to. These files and the scenario's text together determine a run.
+//! The files that a scenario refers to. These files and the scenario's text together determine a
+//! run.
 
 use std::ops::Range;
 
@@ -18,7 +19,8 @@ pub struct Named {
     pub text: String,
 }
 
-/// Reads the redis.conf files, sentinel.conf files and recorded sessions that a scenario refers to, in order of appearance.
+/// Reads the redis.conf files, sentinel.conf files and recorded sessions that a scenario refers to,
+/// in order of appearance.
 ///
 /// # Errors
 /// Fails if any of them cannot be read.
@@ -32,15 +34,21 @@ pub fn named(scenario: &Source) -> Result<Vec<Named>, Box<Diagnostics>> {
     let one = |name: Spanned<String>| -> Result<Named, Box<Diagnostics>> {
         let path = scenario.dir.join(name.get_ref());
         let text = source(&path)?.text;
-        let text = follow_includes(&path, text, &mut |path| Ok(read_text(path, MAX_BYTES)?.text)).text;
+        let text =
+            follow_includes(&path, text, &mut |path| Ok(read_text(path, MAX_BYTES)?.text)).text;
         Ok(Named { place: name.span(), name: name.into_inner(), text })
     };
-    let mut all: Vec<Named> =
-        lists.into_iter().flatten().flat_map(Spanned::into_inner).map(one).collect::<Result<_, _>>()?;
+    let mut all: Vec<Named> = lists
+        .into_iter()
+        .flatten()
+        .flat_map(Spanned::into_inner)
+        .map(one)
+        .collect::<Result<_, _>>()?;
     for name in file.client.into_iter().filter_map(|c| c.into_inner().session) {
         let path = scenario.dir.join(name.get_ref());
-        let text = read_text(&path, MAX_SESSION_BYTES)
-            .map_err(|wrong| Box::new(Diagnostics::whole_file(&path.display().to_string(), wrong, None)))?;
+        let text = read_text(&path, MAX_SESSION_BYTES).map_err(|wrong| {
+            Box::new(Diagnostics::whole_file(&path.display().to_string(), wrong, None))
+        })?;
         all.push(Named { place: name.span(), name: name.into_inner(), text: text.text });
     }
     all.sort_by_key(|n| n.place.start);
@@ -61,15 +69,23 @@ mod tests {
             std::fs::write(dir.path().join(name), format!("# {name}\n")).expect("written");
         }
         let found = |text: &str| {
-            let s = Source { name: "t".into(), shown: "t".into(), text: text.into(), dir: dir.path().into() };
+            let s = Source {
+                name: "t".into(),
+                shown: "t".into(),
+                text: text.into(),
+                dir: dir.path().into(),
+            };
             let all = named(&s).unwrap_or_else(|e| panic!("{e}"));
             all.iter().for_each(|n| assert_eq!(n.text, format!("# {}\n", n.name)));
             all.into_iter().map(|n| text[n.place].to_string()).collect::<Vec<_>>()
         };
-        let both =
-            "[sentinel]\nconf-files = ['s.conf']\n[replication]\nconf-files = [\n  \"a\\u0020b.conf\",\n]\n";
+        let both = "[sentinel]\nconf-files = ['s.conf']\n[replication]\nconf-files = [\n  \
+                    \"a\\u0020b.conf\",\n]\n";
         assert_eq!(found(both), ["'s.conf'", "\"a\\u0020b.conf\""]);
-        assert_eq!(found("cluster.conf-files = [\"c.conf\", \"c.conf\"]"), ["\"c.conf\"", "\"c.conf\""]);
+        assert_eq!(
+            found("cluster.conf-files = [\"c.conf\", \"c.conf\"]"),
+            ["\"c.conf\"", "\"c.conf\""]
+        );
         assert_eq!(found("[cluster]\nmasters = 3"), [""; 0]);
         let absent = Source {
             text: "cluster.conf-files = [\"x.conf\"]".into(),

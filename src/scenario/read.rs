@@ -1,4 +1,5 @@
-//! Parses a scenario's text into the `schema` types. Invalid parts are reported and skipped, so that one pass finds all syntax errors.
+//! Parses a scenario's text into the `schema` types. Invalid parts are reported and skipped, so
+//! that one pass finds all syntax errors.
 
 use std::ops::Range;
 
@@ -30,15 +31,17 @@ pub(super) fn read_into<T: FromValue>(field: &mut T, value: &Value<'_>, r: &mut 
 pub(super) struct Read {
     pub file: File,
     pub problems: Vec<Problem>,
-    /// Top-level keys that contain errors, such as `cluster` or `step`. Their invalid parts were skipped.
+    /// Top-level keys that contain errors, such as `cluster` or `step`. Their invalid parts were
+    /// skipped.
     pub cut: Vec<String>,
-    /// Whether the result is worth validating further. False after a TOML syntax error, or if there are already too many
-    /// errors.
+    /// Whether the result is worth validating further. False after a TOML syntax error, or if there
+    /// are already too many errors.
     pub usable: bool,
 }
 
-/// Strips copy-and-paste debris, such as a shell prompt or a Markdown fence, and returns a note if anything was removed. Valid TOML is
-/// left alone, because its strings may contain text that looks like a prompt.
+/// Strips copy-and-paste debris, such as a shell prompt or a Markdown fence, and returns a note if
+/// anything was removed. Valid TOML is left alone, because its strings may contain text that looks
+/// like a prompt.
 pub(super) fn without_paste(text: String) -> (String, Option<String>) {
     let pasted = clean(&text);
     let mistakes = |text: &str| DeTable::parse_recoverable(text).1.len();
@@ -67,9 +70,11 @@ pub(super) fn read(text: &str) -> Read {
     Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable }
 }
 
-/// Detects a configuration file passed as a scenario. Returns its kind and the scenario key used to refer to such files.
+/// Detects a configuration file passed as a scenario. Returns its kind and the scenario key used to
+/// refer to such files.
 fn conf_kind(text: &str) -> Option<(&'static str, &'static str)> {
-    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let lines =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let mut names = Vec::new();
     for line in lines {
         let mut words = line.split_whitespace();
@@ -111,18 +116,24 @@ impl Reader {
             DeValue::Boolean(b) => (format!("boolean `{b}`"), None),
             DeValue::Datetime(t) => (format!("date `{t}`"), None),
             DeValue::Array(_) => ("a list".to_string(), None),
-            DeValue::Table(_) if wanted == "a list" => {
-                ("a table".to_string(), Some("each of several tables has two brackets: [[step]], not [step]"))
-            }
+            DeValue::Table(_) if wanted == "a list" => (
+                "a table".to_string(),
+                Some("each of several tables has two brackets: [[step]], not [step]"),
+            ),
             DeValue::Table(_) => ("a table".to_string(), None),
         };
-        self.wrong(value.span(), format!("{found} where {wanted} is wanted"), help.map(str::to_string));
+        self.wrong(
+            value.span(),
+            format!("{found} where {wanted} is wanted"),
+            help.map(str::to_string),
+        );
         None
     }
 
     /// Reports an unknown word, and suggests a similar one or lists all allowed words.
     fn unknown(&mut self, what: &str, word: &str, span: Range<usize>, known: &[&str]) {
-        let near = nearest(word, known.iter().copied()).map(|near| format!("did you mean `{near}`?"));
+        let near =
+            nearest(word, known.iter().copied()).map(|near| format!("did you mean `{near}`?"));
         let help = near.unwrap_or_else(|| format!("known here: {}", known.join(", ")));
         self.wrong(span, format!("unknown {what} `{word}`"), Some(help));
     }
@@ -166,7 +177,10 @@ impl Reader {
         each: &mut dyn FnMut(usize, &Value<'_>, &mut Reader),
     ) -> Option<()> {
         let known: Vec<&str> = keys.iter().map(|k| k.name.as_str()).collect();
-        self.entries(value, &mut |key, value, r| match known.iter().position(|name| name == key.get_ref()) {
+        self.entries(value, &mut |key, value, r| match known
+            .iter()
+            .position(|name| name == key.get_ref())
+        {
             Some(number) => each(number, value, r),
             None => r.unknown("key", key.get_ref(), key.span(), &known),
         })
@@ -205,7 +219,11 @@ impl<T: FromValue> FromValue for Vec<T> {
 
 impl FromValue for String {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        value.get_ref().as_str().map(str::to_string).or_else(|| r.unwanted(value, "a string in quotes"))
+        value
+            .get_ref()
+            .as_str()
+            .map(str::to_string)
+            .or_else(|| r.unwanted(value, "a string in quotes"))
     }
 }
 
@@ -217,7 +235,9 @@ impl FromValue for bool {
 
 impl FromValue for i64 {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
-        let DeValue::Integer(n) = value.get_ref() else { return r.unwanted(value, "a whole number") };
+        let DeValue::Integer(n) = value.get_ref() else {
+            return r.unwanted(value, "a whole number");
+        };
         let number = i64::from_str_radix(n.as_str(), n.radix()).ok();
         if number.is_none() {
             r.wrong(value.span(), "the number is too large", None);
@@ -248,7 +268,8 @@ mod tests {
 
     #[test]
     fn reads_a_pasted_scenario() {
-        let text = "title = \"one\"\n[cluster]\nmasters = 3\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n";
+        let text =
+            "title = \"one\"\n[cluster]\nmasters = 3\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n";
         let read = |text: &str| parse("one", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let want = read(text);
         let quoted: String = text.lines().map(|l| format!("> {l}\n")).collect();
@@ -264,7 +285,11 @@ mod tests {
         // Prompts inside strings are left alone, and errors keep their original line numbers.
         let kept = text.replace("\"one\"", "\"\"\"\n$ redis-cli\n\"\"\"");
         assert!(read(&kept).notes.is_empty());
-        let wrong = parse("one", &format!("```\n{}```\n", text.replace("masters", "mastres")), Path::new(""));
+        let wrong = parse(
+            "one",
+            &format!("```\n{}```\n", text.replace("masters", "mastres")),
+            Path::new(""),
+        );
         assert!(wrong.unwrap_err().to_string().contains("one:4:1"));
     }
 }

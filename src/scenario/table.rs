@@ -1,5 +1,6 @@
-//! Macros that declare the tables of scenario files. Each key has a field, a value type, a default and a description. The
-//! parser, the reference page and the suggestions in error messages are derived from these declarations.
+//! Macros that declare the tables of scenario files. Each key has a field, a value type, a default
+//! and a description. The parser, the reference page and the suggestions in error messages are
+//! derived from these declarations.
 
 /// A key of a table in a scenario file.
 pub(super) struct Key {
@@ -10,7 +11,12 @@ pub(super) struct Key {
     pub doc: &'static str,
 }
 
-pub(super) const fn key(rust: &str, takes: &'static str, default: &'static str, doc: &'static str) -> Key {
+pub(super) const fn key(
+    rust: &str,
+    takes: &'static str,
+    default: &'static str,
+    doc: &'static str,
+) -> Key {
     Key { name: Name::of(rust), takes, default, doc }
 }
 
@@ -22,7 +28,8 @@ pub(super) struct Table {
     pub keys: &'static [Key],
 }
 
-/// The name of a key, derived from a field or variant: `replicas-per-master` for `replicas_per_master`, `start-empty` for `StartEmpty`.
+/// The name of a key, derived from a field or variant: `replicas-per-master` for
+/// `replicas_per_master`, `start-empty` for `StartEmpty`.
 #[derive(Clone, Copy)]
 pub(super) struct Name {
     text: [u8; 24],
@@ -55,7 +62,8 @@ impl Name {
     }
 }
 
-/// Declares a table: `Type = "[name]", "Description."; field: Type = "value type", "default", "Description."; ...`
+/// Declares a table: `Type = "[name]", "Description."; field: Type = "value type", "default",
+/// "Description."; ...`
 macro_rules! table {
     (
         $table:ident = $name:literal, $about:literal;
@@ -91,8 +99,8 @@ macro_rules! table {
     };
 }
 
-/// Declares a table that takes exactly one of several keys: `Type = "name", "Description."; Variant(Type) = "value type", "Description.";
-/// ...`
+/// Declares a table that takes exactly one of several keys: `Type = "name", "Description.";
+/// Variant(Type) = "value type", "Description."; ...`
 macro_rules! one_of {
     (
         $table:ident = $name:literal, $about:literal;

@@ -4,19 +4,28 @@
 pub(super) fn loss_ppm(text: &str) -> Result<u32, String> {
     let bad = || format!("`{text}` is not a loss: write for example \"0.1%\" or \"500ppm\"");
     let t = text.trim();
-    let (number, places) =
-        t.strip_suffix("ppm").map(|n| (n, 0)).or(t.strip_suffix('%').map(|n| (n, 4))).ok_or_else(bad)?;
+    let (number, places) = t
+        .strip_suffix("ppm")
+        .map(|n| (n, 0))
+        .or(t.strip_suffix('%').map(|n| (n, 4)))
+        .ok_or_else(bad)?;
     let ppm = decimal(number.trim(), places).ok_or_else(bad)?;
     if ppm > 500_000 {
-        return Err(format!("`{text}` is more than half of all packets: no connection survives that"));
+        return Err(format!(
+            "`{text}` is more than half of all packets: no connection survives that"
+        ));
     }
     Ok(ppm as u32)
 }
 
-/// Parses a bandwidth such as `100Mbit`, `10 MB` or `unlimited`. Returns bytes per second, or 0 for unlimited.
+/// Parses a bandwidth such as `100Mbit`, `10 MB` or `unlimited`. Returns bytes per second, or 0 for
+/// unlimited.
 pub(super) fn bandwidth(text: &str) -> Result<u64, String> {
-    let bad =
-        || format!("`{text}` is not a bandwidth: write for example \"100Mbit\", \"10MB\" or \"unlimited\"");
+    let bad = || {
+        format!(
+            "`{text}` is not a bandwidth: write for example \"100Mbit\", \"10MB\" or \"unlimited\""
+        )
+    };
     let t = text.trim().trim_end_matches("/s");
     if t == "unlimited" {
         return Ok(0);
@@ -40,7 +49,8 @@ pub(super) fn bandwidth(text: &str) -> Result<u64, String> {
     Ok(bytes)
 }
 
-/// Parses a decimal number and scales it by 10^`places`. Returns `None` if it has more than `places` decimal places.
+/// Parses a decimal number and scales it by 10^`places`. Returns `None` if it has more than
+/// `places` decimal places.
 fn decimal(text: &str, places: usize) -> Option<u64> {
     let (whole, frac) = text.split_once('.').unwrap_or((text, ""));
     let digits = |t: &str| t.bytes().all(|b| b.is_ascii_digit());
@@ -59,7 +69,9 @@ mod tests {
         assert_eq!(loss_ppm("0.1%"), Ok(1000));
         assert_eq!(loss_ppm("12.5 %"), Ok(125_000));
         assert_eq!(loss_ppm("7ppm"), Ok(7));
-        for bad in ["", "1", "-1%", "0.00001%", "51%", "99999999999999999999%", ".5%", "1.2.3%", "ppm"] {
+        for bad in
+            ["", "1", "-1%", "0.00001%", "51%", "99999999999999999999%", ".5%", "1.2.3%", "ppm"]
+        {
             assert!(loss_ppm(bad).is_err(), "{bad}");
         }
         assert_eq!(bandwidth("100Mbit"), Ok(12_500_000));

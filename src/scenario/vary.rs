@@ -1,9 +1,11 @@
 //! Overrides scenario keys for `--set` and `--sweep`.
 //!
-//! A key is `seed`, `end` or `title`, a redis.conf directive (which goes into `config` in `[cluster]` or `[replication]`), a
-//! key of `[sentinel]`, `[cluster]`, `[replication]` or `[network]`, a version rule, or a dotted path such as `client.rate`. In
-//! a list of tables, the next path segment selects one table by `name` or index; if it is omitted, all of them are changed. A
-//! path such as `node.n4.version` works even if the scenario has no `[[node]]` table for n4.
+//! A key is `seed`, `end` or `title`, a redis.conf directive (which goes into `config` in
+//! `[cluster]` or `[replication]`), a key of `[sentinel]`, `[cluster]`, `[replication]` or
+//! `[network]`, a version rule, or a dotted path such as `client.rate`. In a list of tables, the
+//! next path segment selects one table by `name` or index; if it is omitted, all of them are
+//! changed. A path such as `node.n4.version` works even if the scenario has no `[[node]]` table for
+//! n4.
 
 use std::{path::Path, str::FromStr};
 
@@ -28,7 +30,9 @@ impl FromStr for Setting {
             Some((key, value)) if !key.trim().is_empty() => {
                 Ok(Setting { key: key.trim().into(), value: value.trim().into() })
             }
-            _ => Err(format!("`{text}` is not KEY=VALUE; write for example cluster-node-timeout=5000")),
+            _ => Err(format!(
+                "`{text}` is not KEY=VALUE; write for example cluster-node-timeout=5000"
+            )),
         }
     }
 }
@@ -61,7 +65,8 @@ pub fn varied_text(name: &str, text: &str, settings: &[Setting]) -> Result<Strin
     for s in settings {
         let mut path = path_of(&s.key, &file).map_err(|why| format!("--set {s}: {why}"))?;
         let last = path.pop().ok_or_else(|| format!("`{s}` has no key"))?;
-        set(&mut file, &path, last, &value_of(&s.value)).map_err(|why| format!("--set {s}: {why}"))?;
+        set(&mut file, &path, last, &value_of(&s.value))
+            .map_err(|why| format!("--set {s}: {why}"))?;
     }
     toml::to_string(&file).map_err(|e| format!("{name}: {e}"))
 }
@@ -157,7 +162,10 @@ fn describe(file: &mut Table, name: &str) {
         || keys_of("node").any(|key| key == name)
         || nodes.iter().any(|node| node.get("name").and_then(Value::as_str) == Some(name));
     if !known {
-        nodes.push(Value::Table(Table::from_iter([("name".to_string(), Value::String(name.into()))])));
+        nodes.push(Value::Table(Table::from_iter([(
+            "name".to_string(),
+            Value::String(name.into()),
+        )])));
     }
 }
 
@@ -171,14 +179,17 @@ fn set_in_list(
     let named = |item: &Value, i: usize, word: &str| {
         item.get("name").and_then(Value::as_str) == Some(word) || word.parse() == Ok(i)
     };
-    let one = path.first().filter(|word| items.iter().enumerate().any(|(i, item)| named(item, i, word)));
+    let one =
+        path.first().filter(|word| items.iter().enumerate().any(|(i, item)| named(item, i, word)));
     let rest = if one.is_some() { &path[1..] } else { path };
     let mut done = false;
     for (i, item) in items.iter_mut().enumerate() {
         if one.is_some_and(|word| !named(item, i, word)) {
             continue;
         }
-        let Value::Table(inner) = item else { return Err(format!("`{list}` is not a list of tables")) };
+        let Value::Table(inner) = item else {
+            return Err(format!("`{list}` is not a list of tables"));
+        };
         set(inner, rest, last, value)?;
         done = true;
     }
@@ -212,7 +223,8 @@ rate = 10
     #[test]
     fn sets_directives_and_keys_in_tables_and_lists() {
         let s =
-            varied(&["cluster-node-timeout=3000", "masters=4", "loss=1%", "replicas-per-master=2"]).unwrap();
+            varied(&["cluster-node-timeout=3000", "masters=4", "loss=1%", "replicas-per-master=2"])
+                .unwrap();
         assert_eq!(s.plan.nodes.len(), 12);
         assert!(s.plan.nodes.iter().all(|n| n.conf.cluster_node_timeout == 3000));
         assert_eq!(s.plan.network.loss_ppm, 10_000);
@@ -227,14 +239,18 @@ rate = 10
         let rules = |settings: &[&str]| varied(settings).unwrap().plan.nodes[5].rules.clone();
         assert_eq!(*rules(&["version=valkey-9.1"]), Rules::of(Version::VALKEY_91));
         let one = rules(&["vote.once-per-2nt=no", "version=redis-7.4"]);
-        assert_eq!((one.version, one.cluster.vote_once_per_two_timeouts), (Version::REDIS_74, false));
+        assert_eq!(
+            (one.version, one.cluster.vote_once_per_two_timeouts),
+            (Version::REDIS_74, false)
+        );
         assert!(varied(&["version=valkey-9"]).unwrap_err().contains("did you mean `valkey-9.0`?"));
         assert!(varied(&["election.delay=soon"]).unwrap_err().contains("takes `fixed`, `scaled`"));
     }
 
     #[test]
     fn sets_versions_and_rules_of_individual_nodes() {
-        let nodes = varied(&["node.n4.version=valkey-9.1", "node.n5.vote.once-per-2nt=no"]).unwrap().plan;
+        let nodes =
+            varied(&["node.n4.version=valkey-9.1", "node.n5.vote.once-per-2nt=no"]).unwrap().plan;
         let seen = |i: usize| {
             (nodes.nodes[i].rules.version, nodes.nodes[i].rules.cluster.vote_once_per_two_timeouts)
         };
@@ -251,7 +267,10 @@ rate = 10
         assert_eq!(watched(&set("down-after-milliseconds=777")).down_after_ms, 777);
         assert_eq!(watched(&set("quorum=3")).quorum, 3);
         assert_eq!(set("replicas=4").plan.nodes.len(), 8);
-        assert_eq!(set("repl-diskless-sync-delay=1").plan.nodes[0].conf.repl_diskless_sync_delay, 1);
+        assert_eq!(
+            set("repl-diskless-sync-delay=1").plan.nodes[0].conf.repl_diskless_sync_delay,
+            1
+        );
     }
 
     #[test]

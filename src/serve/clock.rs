@@ -4,7 +4,8 @@ use std::time::{Duration, Instant};
 
 use crate::base::{Dur, SimTime};
 
-/// If simulated time falls further behind real time than this, the machine was probably suspended, and the gap is skipped.
+/// If simulated time falls further behind real time than this, the machine was probably suspended,
+/// and the gap is skipped.
 const SUSPENDED: Dur = Dur::secs(5);
 
 /// Speed of simulated time.
@@ -12,7 +13,8 @@ const SUSPENDED: Dur = Dur::secs(5);
 pub enum Pace {
     /// A multiple of real time, in thousandths. Zero stops the clock.
     Thousandths(u64),
-    /// Runs in real time, but fast-forwards while clients are waiting for replies and none of them is sending requests.
+    /// Runs in real time, but fast-forwards while clients are waiting for replies and none of them
+    /// is sending requests.
     Leap,
 }
 
@@ -24,15 +26,19 @@ impl Pace {
     /// # Errors
     /// Fails if the word is none of these, or the factor is too large.
     pub fn read(word: &str) -> Result<Pace, String> {
-        let wrong = || format!("unknown speed `{word}`: use real, leap, stop, or a factor such as 10 or 0.5");
+        let wrong = || {
+            format!("unknown speed `{word}`: use real, leap, stop, or a factor such as 10 or 0.5")
+        };
         match word {
             "real" => return Ok(Pace::REAL),
             "leap" => return Ok(Pace::Leap),
             "stop" => return Ok(Pace::Thousandths(0)),
             _ => {}
         }
-        let (whole, part) =
-            word.trim_start_matches('x').split_once('.').unwrap_or((word.trim_start_matches('x'), ""));
+        let (whole, part) = word
+            .trim_start_matches('x')
+            .split_once('.')
+            .unwrap_or((word.trim_start_matches('x'), ""));
         let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
         if !digits(whole) || !digits(part) || whole.len() + part.len() == 0 || part.len() > 3 {
             return Err(wrong());
@@ -72,12 +78,13 @@ impl Clock {
         *self = Clock::new(pace.unwrap_or(self.pace), now);
     }
 
-    /// Returns the simulated time that corresponds to the current real time. `now` is the time that the simulation has
-    /// reached. If the simulation is too far behind, the clock restarts at `now`.
+    /// Returns the simulated time that corresponds to the current real time. `now` is the time that
+    /// the simulation has reached. If the simulation is too far behind, the clock restarts at
+    /// `now`.
     pub fn due(&mut self, now: SimTime) -> SimTime {
         let passed = self.real.elapsed().as_micros() as u64;
-        let due =
-            self.simulated + Dur((u128::from(passed) * u128::from(self.pace.thousandths()) / 1000) as u64);
+        let due = self.simulated
+            + Dur((u128::from(passed) * u128::from(self.pace.thousandths()) / 1000) as u64);
         let suspended = Dur(SUSPENDED.0 * self.pace.thousandths().max(1000) / 1000);
         if due.since(now) > suspended {
             self.set(None, now);
@@ -86,10 +93,12 @@ impl Clock {
         due
     }
 
-    /// Returns the real time remaining until simulated time reaches `until`, or `None` if the clock is stopped.
+    /// Returns the real time remaining until simulated time reaches `until`, or `None` if the clock
+    /// is stopped.
     pub fn left(&self, until: SimTime) -> Option<Duration> {
         let thousandths = self.pace.thousandths();
-        let whole = (u128::from(until.since(self.simulated).0) * 1000).checked_div(thousandths.into())?;
+        let whole =
+            (u128::from(until.since(self.simulated).0) * 1000).checked_div(thousandths.into())?;
         Some(Duration::from_micros(whole as u64).saturating_sub(self.real.elapsed()))
     }
 }

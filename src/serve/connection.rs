@@ -17,7 +17,8 @@ const MAX_UNSENT: usize = 256 << 20;
 /// Maximum number of bytes per read.
 pub const READ_SIZE: usize = 64 << 10;
 
-/// The kind of an unanswered request. HELLO and RESET are tracked because their replies change the protocol version.
+/// The kind of an unanswered request. HELLO and RESET are tracked because their replies change the
+/// protocol version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Request {
     Plain,
@@ -59,8 +60,8 @@ pub struct Connection {
     closing: bool,
     /// Whether the client can use CLIENT MAINT_NOTIFICATIONS.
     has_notifications: bool,
-    /// The `moving-endpoint-type` passed to CLIENT MAINT_NOTIFICATIONS ON, or an empty string if it was omitted. `None` if
-    /// maintenance notifications are off.
+    /// The `moving-endpoint-type` passed to CLIENT MAINT_NOTIFICATIONS ON, or an empty string if it
+    /// was omitted. `None` if maintenance notifications are off.
     pub moving_endpoint: Option<String>,
 }
 
@@ -93,8 +94,8 @@ impl Connection {
     pub fn has_unanswered(&self) -> bool {
         !self.unanswered.is_empty()
     }
-    /// Returns whether more requests can be read now. Reading pauses while a command is deferred, or while there are too many
-    /// unanswered requests or unsent reply bytes.
+    /// Returns whether more requests can be read now. Reading pauses while a command is deferred,
+    /// or while there are too many unanswered requests or unsent reply bytes.
     pub fn can_read(&self) -> bool {
         (self.readable || self.unread)
             && self.deferred.is_none()
@@ -103,8 +104,8 @@ impl Connection {
             && self.unanswered.len() < MOST_REQUESTS
     }
 
-    /// Reads from the socket into the shared `buffer`. Returns false if the connection has closed, or must be closed because
-    /// the client exceeded the input limit.
+    /// Reads from the socket into the shared `buffer`. Returns false if the connection has closed,
+    /// or must be closed because the client exceeded the input limit.
     pub fn read(&mut self, buffer: &mut [u8]) -> bool {
         if !self.readable {
             return true;
@@ -124,7 +125,8 @@ impl Connection {
         }
     }
 
-    /// Returns the next complete request for the node. A simulator command is deferred, along with all input that follows it.
+    /// Returns the next complete request for the node. A simulator command is deferred, along with
+    /// all input that follows it.
     pub fn next_request(&mut self) -> Option<Vec<Vec<u8>>> {
         while self.deferred.is_none() {
             let words = match self.reader.next_request() {
@@ -140,13 +142,16 @@ impl Connection {
             };
             let Some(name) = words.first() else { continue };
             if name.eq_ignore_ascii_case(b"post") || name.eq_ignore_ascii_case(b"host:") {
-                // Looks like HTTP, possibly a cross-site request from a browser. Redis drops such connections too.
+                // Looks like HTTP, possibly a cross-site request from a browser. Redis drops such
+                // connections too.
                 self.close_after_flush();
                 return None;
             }
             let notifications = self.has_notifications
                 && name.eq_ignore_ascii_case(b"client")
-                && words.get(1).is_some_and(|word| word.eq_ignore_ascii_case(b"maint_notifications"));
+                && words
+                    .get(1)
+                    .is_some_and(|word| word.eq_ignore_ascii_case(b"maint_notifications"));
             if self.node.is_none() || name.eq_ignore_ascii_case(b"slotscope") || notifications {
                 self.deferred = Some(Deferred::Command(words));
                 return None;
@@ -182,7 +187,8 @@ impl Connection {
         }
     }
 
-    /// Queues a message from the node to the client, and tracks protocol version and subscription changes.
+    /// Queues a message from the node to the client, and tracks protocol version and subscription
+    /// changes.
     pub fn receive(&mut self, message: Message) {
         match message {
             Message::Reply(ref value @ Value::Push(ref parts)) => {
@@ -220,10 +226,11 @@ impl Connection {
         value.encode(self.protocol, &mut self.out);
     }
 
-    /// Queues a notification about planned maintenance. Returns false if the client has not enabled such notifications,
-    /// or uses RESP2.
+    /// Queues a notification about planned maintenance. Returns false if the client has not enabled
+    /// such notifications, or uses RESP2.
     pub fn notify(&mut self, message: &[Value]) -> bool {
-        let Some(endpoint) = self.moving_endpoint.as_ref().filter(|_| self.protocol == Protocol::Resp3)
+        let Some(endpoint) =
+            self.moving_endpoint.as_ref().filter(|_| self.protocol == Protocol::Resp3)
         else {
             return false;
         };
@@ -240,7 +247,8 @@ impl Connection {
         self.closing = true;
     }
 
-    /// Writes queued replies to the socket. Returns false if the connection is closed or must be closed now.
+    /// Writes queued replies to the socket. Returns false if the connection is closed or must be
+    /// closed now.
     pub fn flush(&mut self) -> bool {
         while self.sent < self.out.len() {
             match self.stream.write(&self.out[self.sent..]) {

@@ -1,4 +1,5 @@
-//! Commands to the simulator itself. Clients send them to the control port or, prefixed with `SLOTSCOPE`, to any node.
+//! Commands to the simulator itself. Clients send them to the control port or, prefixed with
+//! `SLOTSCOPE`, to any node.
 
 use std::path::Path;
 
@@ -16,8 +17,8 @@ pub struct Step {
     pub until: SimTime,
 }
 
-/// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands are shared with the player's
-/// console.
+/// Commands specific to `slotscope serve`, as (name, arguments, description). All other commands
+/// are shared with the player's console.
 const OWN: [(&str, &str, &str); 8] = [
     ("nodes", "", "list the nodes: name, address, role and state of the process"),
     ("time", "", "simulated seconds since the deployment was formed"),
@@ -30,7 +31,8 @@ const OWN: [(&str, &str, &str); 8] = [
     (
         "push",
         "NODE MESSAGE [FIELD...]",
-        "send a message of planned maintenance, such as `push n1 MOVING 15 n2`, to clients that asked for it",
+        "send a message of planned maintenance, such as `push n1 MOVING 15 n2`, to clients that \
+         asked for it",
     ),
     ("events", "[N]", "list the last N events"),
     ("digest", "", "hash of all events so far; equal runs have the same digest"),
@@ -38,7 +40,8 @@ const OWN: [(&str, &str, &str); 8] = [
 ];
 
 impl Server {
-    /// Runs a control command and returns the reply, or `None` if the reply was already sent or will be sent later.
+    /// Runs a control command and returns the reply, or `None` if the reply was already sent or
+    /// will be sent later.
     pub(super) fn control_command(
         &mut self,
         connection: u32,
@@ -47,7 +50,8 @@ impl Server {
     ) -> Option<Value> {
         let own = node.is_some() || words[0].eq_ignore_ascii_case(b"slotscope");
         let words = &words[usize::from(own)..];
-        let lines: Vec<String> = words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
+        let lines: Vec<String> =
+            words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
         let Some(verb) = lines.first().map(|w| w.to_lowercase()) else { return Some(self.help()) };
         let rest = &lines[1..];
         let done = match (verb.as_str(), rest) {
@@ -93,11 +97,15 @@ impl Server {
             }
             ("save", [file]) => {
                 let end = self.world.now().since(self.formed);
-                self.record.save(&self.source, self.seed, end, Path::new(file)).map(|()| Value::ok())
+                self.record
+                    .save(&self.source, self.seed, end, Path::new(file))
+                    .map(|()| Value::ok())
             }
             _ => match OWN.iter().find(|(own, ..)| *own == verb) {
                 Some((_, form, _)) => Err(format!("usage: {verb} {form}")),
-                None if self.programs.is_some() && ["start", "restart"].contains(&verb.as_str()) => {
+                None if self.programs.is_some()
+                    && ["start", "restart"].contains(&verb.as_str()) =>
+                {
                     Err("this node is a process: start redis-server again".into())
                 }
                 None => self.line(node.unwrap_or(0), words, &verb),
@@ -128,7 +136,8 @@ impl Server {
         if let Some(known) = known {
             line[0] = verb.to_string();
             let plan = &self.world.plan;
-            let named = line.get(1).is_some_and(|word| plan.nodes.iter().any(|n| n.is_called_by(word)));
+            let named =
+                line.get(1).is_some_and(|word| plan.nodes.iter().any(|n| n.is_called_by(word)));
             if known.form.starts_with("NODE") && !named {
                 // Without a node name, the command applies to the node that received it.
                 line.insert(1, plan.nodes[node].name.clone());
@@ -136,9 +145,12 @@ impl Server {
         }
         let line = line.join(" ");
         match console::read(&line, &self.world.plan, node, Lang::En)? {
-            Request::Do(actions) => Ok(actions.into_iter().fold(Value::ok(), |_, action| self.act(action))),
+            Request::Do(actions) => {
+                Ok(actions.into_iter().fold(Value::ok(), |_, action| self.act(action)))
+            }
             _ => Err(format!(
-                "`{verb}` only works in the player: save the session and open it with `slotscope play`"
+                "`{verb}` only works in the player: save the session and open it with `slotscope \
+                 play`"
             )),
         }
     }
@@ -169,7 +181,8 @@ impl Server {
 
     fn help(&self) -> Value {
         let own = OWN.iter().map(|(word, form, what)| format!("{word} {form}: {what}"));
-        let verbs = VERBS.iter().filter(|v| !OWN.iter().any(|(own, ..)| *own == v.word) && v.is_fault());
+        let verbs =
+            VERBS.iter().filter(|v| !OWN.iter().any(|(own, ..)| *own == v.word) && v.is_fault());
         let faults = verbs.map(|v| format!("{} {}: {}", v.word, v.form, v.what.get(Lang::En)));
         Value::Array(own.chain(faults).map(|line| text(&line.replace(" :", ":"))).collect())
     }
@@ -195,7 +208,10 @@ impl Server {
         let line = |e: &crate::trace::Event| {
             let at = seconds(e.at.since(self.formed));
             let host = self.world.names.host_name(e.host);
-            text(&format!("{at} {host} {}", crate::trace::text::headline(&e.fact, &self.world.names)))
+            text(&format!(
+                "{at} {host} {}",
+                crate::trace::text::headline(&e.fact, &self.world.names)
+            ))
         };
         Value::Array(last.iter().map(line).collect())
     }

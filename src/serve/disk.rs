@@ -1,5 +1,5 @@
-//! Maps a simulated node's disk to a real folder. The files use Redis's formats, so real servers and simulated nodes can read
-//! each other's files.
+//! Maps a simulated node's disk to a real folder. The files use Redis's formats, so real servers
+//! and simulated nodes can read each other's files.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -41,7 +41,8 @@ impl Folder {
         if conf.cluster_enabled {
             let path = folder.at(&conf.cluster_config_file);
             if let Some(text) = read(&path)?.filter(|text| !text.is_empty()) {
-                let image = NodesImage::read(&text, names).map_err(|e| format!("{}: {e}", path.display()))?;
+                let image = NodesImage::read(&text, names)
+                    .map_err(|e| format!("{}: {e}", path.display()))?;
                 disk.nodes_conf = Some(NodesFile::Image(Arc::new(image)));
             }
         }
@@ -68,11 +69,13 @@ impl Folder {
         }
     }
 
-    /// Returns whether `words` is a SENTINEL SET command that names a missing or non-executable script.
+    /// Returns whether `words` is a SENTINEL SET command that names a missing or non-executable
+    /// script.
     pub fn lacks_script(&self, words: &[Bytes]) -> bool {
         let is = |word: &Bytes, name: &str| word.eq_ignore_ascii_case(name.as_bytes());
-        let names_script =
-            |pair: &[Bytes]| is(&pair[0], "notification-script") || is(&pair[0], "client-reconfig-script");
+        let names_script = |pair: &[Bytes]| {
+            is(&pair[0], "notification-script") || is(&pair[0], "client-reconfig-script")
+        };
         let lacks = |pair: &[Bytes]| {
             names_script(pair) && !can_be_executed(&self.at(&String::from_utf8_lossy(&pair[1])))
         };
@@ -110,28 +113,34 @@ impl Folder {
             file.set_len(whole).map_err(|e| wrong(&e))?;
         }
         if let Some(last) = self.manifest.commands.last() {
-            let file = File::options().append(true).open(dir.join(&last.file)).map_err(|e| wrong(&e))?;
+            let file =
+                File::options().append(true).open(dir.join(&last.file)).map_err(|e| wrong(&e))?;
             self.commands = Some(file);
         }
         Ok(Some(Box::new(image)))
     }
 
-    /// Applies one of the node's disk writes to the folder. `now` is the node's clock in Unix seconds.
+    /// Applies one of the node's disk writes to the folder. `now` is the node's clock in Unix
+    /// seconds.
     ///
     /// # Errors
     /// Fails if the file cannot be written.
     pub fn keep(&mut self, write: DiskWrite, names: &Registry, now: u64) -> Result<(), String> {
         match write {
-            DiskWrite::NodesConf { file, .. } => {
-                write_soon(&self.at(&self.conf.cluster_config_file), file.image().text(names).as_bytes())
-            }
+            DiskWrite::NodesConf { file, .. } => write_soon(
+                &self.at(&self.conf.cluster_config_file),
+                file.image().text(names).as_bytes(),
+            ),
             DiskWrite::Rdb(None) => {
                 let _ = fs::remove_file(self.at(&self.conf.dbfilename));
                 Ok(())
             }
             DiskWrite::Rdb(Some(rdb)) => {
                 let used = rdb.data.total().1;
-                write_soon(&self.at(&self.conf.dbfilename), &RdbFile::new((*rdb).clone(), now, used).write())
+                write_soon(
+                    &self.at(&self.conf.dbfilename),
+                    &RdbFile::new((*rdb).clone(), now, used).write(),
+                )
             }
             DiskWrite::Aof(image) => self.begin_aof(&image, now),
             DiskWrite::AofCommands(bytes) => match &mut self.commands {
@@ -144,7 +153,8 @@ impl Folder {
         }
     }
 
-    /// Writes a new base file, starts a new incremental file, or both, and removes the files that they replace.
+    /// Writes a new base file, starts a new incremental file, or both, and removes the files that
+    /// they replace.
     fn begin_aof(&mut self, image: &AofImage, now: u64) -> Result<(), String> {
         let (dir, name) = (self.aof_folder(), self.conf.appendfilename.clone());
         let wrong = |e: std::io::Error| format!("{}: {e}", dir.display());
@@ -164,8 +174,12 @@ impl Folder {
             write_soon(&dir.join(&base.file), &dump.write())?;
         }
         self.commands = None;
-        self.commands =
-            list.commands.last().map(|last| File::create(dir.join(&last.file))).transpose().map_err(wrong)?;
+        self.commands = list
+            .commands
+            .last()
+            .map(|last| File::create(dir.join(&last.file)))
+            .transpose()
+            .map_err(wrong)?;
         write_soon(&dir.join(file_name(&name)), list.text().as_bytes())?;
         let old = std::mem::replace(&mut self.manifest, list);
         let new = &self.manifest;
@@ -212,8 +226,9 @@ mod tests {
         let file = dir.path().join("redis.conf");
         let mut conf = Config::default();
         conf.dir = dir.path().to_string_lossy().into();
-        let (folder, _) = Folder::open(Some(file.clone()), Arc::new(conf.clone()), &mut Registry::default())
-            .expect("no files");
+        let (folder, _) =
+            Folder::open(Some(file.clone()), Arc::new(conf.clone()), &mut Registry::default())
+                .expect("no files");
         assert_eq!(folder.refused(&conf), Refused::default());
         fs::create_dir(&file).expect("a folder");
         conf.dbfilename = "redis.conf".into();

@@ -1,5 +1,5 @@
-//! A node's listening socket. It is closed while the process is down, and drops packets while the node is cut off from the
-//! network.
+//! A node's listening socket. It is closed while the process is down, and drops packets while the
+//! node is cut off from the network.
 
 use std::{io, net::SocketAddr};
 
@@ -24,7 +24,8 @@ pub struct Listener {
     token: Token,
     state: Reachability,
     listener: Option<TcpListener>,
-    /// A dummy connection that fills a silent listener's accept queue, so that the kernel drops further connection attempts.
+    /// A dummy connection that fills a silent listener's accept queue, so that the kernel drops
+    /// further connection attempts.
     filler: Option<TcpStream>,
 }
 
@@ -39,7 +40,8 @@ impl Listener {
     /// # Errors
     /// The address is in use or not available.
     pub fn free(at: SocketAddr, token: Token) -> io::Result<Listener> {
-        let family = if at.is_ipv4() { net::AddressFamily::INET } else { net::AddressFamily::INET6 };
+        let family =
+            if at.is_ipv4() { net::AddressFamily::INET } else { net::AddressFamily::INET6 };
         let socket = net::socket(family, net::SocketType::STREAM, None)?;
         net::sockopt::set_socket_reuseaddr(&socket, true)?;
         net::bind(&socket, &at)?;
@@ -56,7 +58,8 @@ impl Listener {
         Ok(listener)
     }
 
-    /// Returns the listener's address. If it was bound to port 0, this includes the port that was assigned.
+    /// Returns the listener's address. If it was bound to port 0, this includes the port that was
+    /// assigned.
     pub fn address(&self) -> SocketAddr {
         self.listener.as_ref().and_then(|l| l.local_addr().ok()).unwrap_or(self.at)
     }
@@ -111,7 +114,10 @@ mod tests {
     fn a_free_address_is_checked_without_accepting_connections() {
         let other = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
         let at = other.local_addr().expect("its address");
-        assert_eq!(Listener::free(at, Token(0)).expect_err("it is used").kind(), io::ErrorKind::AddrInUse);
+        assert_eq!(
+            Listener::free(at, Token(0)).expect_err("it is used").kind(),
+            io::ErrorKind::AddrInUse
+        );
         drop(other);
         let listener = Listener::free(at, Token(0)).expect("it is free");
         assert_eq!(listener.state, Reachability::Refuses);

@@ -1,5 +1,6 @@
-//! Notifications about planned maintenance, such as `MOVING`. Redis Cloud and Redis Enterprise send these to client libraries,
-//! but open-source servers do not, so they are generated here rather than by the simulated nodes.
+//! Notifications about planned maintenance, such as `MOVING`. Redis Cloud and Redis Enterprise send
+//! these to client libraries, but open-source servers do not, so they are generated here rather
+//! than by the simulated nodes.
 
 use std::collections::BTreeMap;
 
@@ -14,20 +15,26 @@ use crate::trace::{Fact, HostId};
 pub struct Maintenance {
     /// Sequence number of the last notification.
     sequence: i64,
-    /// For each node, the slots it owns as a master and the slots it is migrating. A dead node keeps its entry.
+    /// For each node, the slots it owns as a master and the slots it is migrating. A dead node
+    /// keeps its entry.
     slots: BTreeMap<HostId, (SlotSet, SlotSet)>,
     /// Number of trace events processed so far.
     read: usize,
 }
 
 impl Server {
-    /// Lets clients use CLIENT MAINT_NOTIFICATIONS to subscribe to messages about planned maintenance.
+    /// Lets clients use CLIENT MAINT_NOTIFICATIONS to subscribe to messages about planned
+    /// maintenance.
     pub(crate) fn announce_maintenance(&mut self) {
         self.maintenance = Some(Maintenance::default());
     }
 
     /// CLIENT MAINT_NOTIFICATIONS ON|OFF \[moving-endpoint-type TYPE\]
-    pub(super) fn set_notifications(&mut self, connection: u32, words: &[String]) -> Result<Value, String> {
+    pub(super) fn set_notifications(
+        &mut self,
+        connection: u32,
+        words: &[String],
+    ) -> Result<Value, String> {
         let on = match words {
             [on, ..] if on.eq_ignore_ascii_case("on") => true,
             [off] if off.eq_ignore_ascii_case("off") => false,
@@ -44,9 +51,14 @@ impl Server {
         Ok(Value::ok())
     }
 
-    /// Implements `push NODE MESSAGE [FIELD...]`, which sends a maintenance notification to a node's clients. Returns the
-    /// number of recipients.
-    pub(super) fn push(&mut self, node: &str, name: &str, fields: &[String]) -> Result<Value, String> {
+    /// Implements `push NODE MESSAGE [FIELD...]`, which sends a maintenance notification to a
+    /// node's clients. Returns the number of recipients.
+    pub(super) fn push(
+        &mut self,
+        node: &str,
+        name: &str,
+        fields: &[String],
+    ) -> Result<Value, String> {
         let nodes = &self.world.plan.nodes;
         let find = |word: &str| nodes.iter().position(|node| node.is_called_by(word));
         let to = find(node).ok_or_else(|| format!("there is no node `{node}`"))?;
@@ -62,9 +74,9 @@ impl Server {
         let mut values = Vec::new();
         for (kind, word) in wanted.split_whitespace().zip(fields) {
             values.push(match kind {
-                "SECONDS" => {
-                    Value::Int(word.parse().map_err(|_| format!("`{word}` is not a number of seconds"))?)
-                }
+                "SECONDS" => Value::Int(
+                    word.parse().map_err(|_| format!("`{word}` is not a number of seconds"))?,
+                ),
                 "SLOTS" => text(word),
                 _ => text(&find(word).map_or(word.clone(), |node| nodes[node].addr().to_string())),
             });
@@ -76,20 +88,21 @@ impl Server {
             values = vec![Value::Array(vec![Value::Array(values)])];
         }
         if self.maintenance.is_none() {
-            return Err(
-                "no client can ask for such messages: start `slotscope serve` with --maintenance".into()
-            );
+            return Err("no client can ask for such messages: start `slotscope serve` with \
+                        --maintenance"
+                .into());
         }
         Ok(Value::Int(self.notify(Some(to), &name, values)))
     }
 
-    /// Sends a maintenance notification to the clients of one node, or of all nodes. Skips clients that use RESP2 or have not
-    /// enabled notifications. Returns the number of recipients.
+    /// Sends a maintenance notification to the clients of one node, or of all nodes. Skips clients
+    /// that use RESP2 or have not enabled notifications. Returns the number of recipients.
     fn notify(&mut self, node: Option<usize>, name: &str, fields: Vec<Value>) -> i64 {
         let Some(maintenance) = &mut self.maintenance else { return 0 };
         maintenance.sequence += 1;
         let message = [vec![text(name), Value::Int(maintenance.sequence)], fields].concat();
-        let is_told = |c: &Connection| c.node.is_some() && node.is_none_or(|node| c.node == Some(node));
+        let is_told =
+            |c: &Connection| c.node.is_some() && node.is_none_or(|node| c.node == Some(node));
         let mut told = 0;
         for (&number, connection) in self.connections.iter_mut().filter(|(_, c)| is_told(c)) {
             if connection.notify(&message) {
@@ -100,7 +113,8 @@ impl Server {
         told
     }
 
-    /// Notifies clients about slots that are about to move, and about slots that have moved off a master that is still running.
+    /// Notifies clients about slots that are about to move, and about slots that have moved off a
+    /// master that is still running.
     pub(super) fn announce_moves(&mut self) {
         let Some(known) = &mut self.maintenance else { return };
         let mut leaving = Vec::new();
@@ -119,17 +133,25 @@ impl Server {
             if !new.is_empty() {
                 leaving.push((host, new.to_string()));
             }
-            known.slots.insert(host, (self.world.claimed(host).cloned().unwrap_or(SlotSet::EMPTY), open));
+            known
+                .slots
+                .insert(host, (self.world.claimed(host).cloned().unwrap_or(SlotSet::EMPTY), open));
         }
         let mut moved = Vec::new();
         for (to, (slots, _)) in &known.slots {
             let gained = before.get(to).map_or(SlotSet::EMPTY, |(old, _)| slots.without(old));
-            for (from, (old, _)) in before.iter().filter(|(from, _)| *from != to && !gained.is_empty()) {
+            for (from, (old, _)) in
+                before.iter().filter(|(from, _)| *from != to && !gained.is_empty())
+            {
                 let mut taken = gained.clone();
                 taken.keep_all(old);
                 if !taken.is_empty() && self.world.bus(*from).is_some() {
                     let at = |host: &HostId| self.world.plan.nodes[host.index()].addr().to_string();
-                    moved.push(Value::bulks([at(from), at(to), taken.to_string().replace(' ', ",")]));
+                    moved.push(Value::bulks([
+                        at(from),
+                        at(to),
+                        taken.to_string().replace(' ', ","),
+                    ]));
                 }
             }
         }

@@ -1,11 +1,13 @@
-//! L6: real clients. The nodes of a simulated deployment listen on real sockets, and a control port accepts commands that inject
-//! faults and set the clock.
+//! L6: real clients. The nodes of a simulated deployment listen on real sockets, and a control port
+//! accepts commands that inject faults and set the clock.
 //!
-//! Socket input is injected at a simulation time when no other event is scheduled, and is recorded so that a session can be
-//! saved as a scenario. Everything runs on one thread, in the `Server::round` event loop.
+//! Socket input is injected at a simulation time when no other event is scheduled, and is recorded
+//! so that a session can be saved as a scenario. Everything runs on one thread, in the
+//! `Server::round` event loop.
 //!
-//! With `programs`, each node is a process on this machine, and nodes can join and leave. `universe` lets these processes find
-//! the deployment, and `disk` maps their folders to simulated disks.
+//! With `programs`, each node is a process on this machine, and nodes can join and leave.
+//! `universe` lets these processes find the deployment, and `disk` maps their folders to simulated
+//! disks.
 
 mod client;
 mod clock;
@@ -52,7 +54,8 @@ const SLICE: Duration = Duration::from_millis(5);
 const IDLE: Duration = Duration::from_millis(20);
 /// How often to check for signals and stopped processes.
 const CHECK: Duration = Duration::from_millis(50);
-/// In `leap` mode, simulated time skips ahead once clients waiting for replies have all been silent for this long.
+/// In `leap` mode, simulated time skips ahead once clients waiting for replies have all been silent
+/// for this long.
 const QUIET: Duration = Duration::from_millis(2);
 /// Maximum number of open connections. Any beyond this are closed immediately.
 pub const MAX_CONNECTIONS: usize = 10_000;
@@ -106,7 +109,8 @@ pub struct Server {
     source: Source,
     seed: u64,
     summary: Summary,
-    /// The `redis-server` and `redis-sentinel` processes attached as nodes. `None` if this deployment does not accept any.
+    /// The `redis-server` and `redis-sentinel` processes attached as nodes. `None` if this
+    /// deployment does not accept any.
     programs: Option<Programs>,
     /// Set if clients can turn on maintenance notifications with CLIENT MAINT_NOTIFICATIONS.
     maintenance: Option<Maintenance>,
@@ -127,9 +131,9 @@ impl Server {
         let mut world = World::new(Arc::new(plan), options.seed, Level::Notice);
         let outside = HostId::new(world.plan.nodes.len() + world.plan.clients.len() - 1);
         if !world.run_until_formed() {
-            return Err(
-                "the deployment does not form. `slotscope run` with the same scenario shows why".into()
-            );
+            return Err("the deployment does not form. `slotscope run` with the same scenario \
+                        shows why"
+                .into());
         }
         if let Some(outside) = world.outside(outside) {
             outside.listen();
@@ -142,14 +146,17 @@ impl Server {
                 listeners.push(Listener::closed(at, Token(i)));
                 continue;
             }
-            let listener =
-                Listener::open(at, Token(i), poll.registry()).map_err(|e| bind_error(&node.name, at, &e))?;
+            let listener = Listener::open(at, Token(i), poll.registry())
+                .map_err(|e| bind_error(&node.name, at, &e))?;
             listeners.push(listener);
         }
         let at = SocketAddr::new(Ipv4Addr::LOCALHOST.into(), options.control);
         let control = Listener::open(at, Token(listeners.len()), poll.registry());
         listeners.push(control.map_err(|e| {
-            format!("{}; choose another one with --control PORT", bind_error("the control port", at, &e))
+            format!(
+                "{}; choose another one with --control PORT",
+                bind_error("the control port", at, &e)
+            )
         })?);
         let now = world.now();
         Ok(Server {
@@ -184,7 +191,8 @@ impl Server {
         self.listeners.last().map_or(0, |listener| listener.address().port())
     }
 
-    /// Serves clients until `stop` is set or, with `while_used`, until no program has used the deployment for a while.
+    /// Serves clients until `stop` is set or, with `while_used`, until no program has used the
+    /// deployment for a while.
     ///
     /// # Errors
     /// Fails if the sockets cannot be polled.
@@ -196,12 +204,14 @@ impl Server {
         Ok(self.summary)
     }
 
-    /// Runs one event loop iteration. Waits for socket activity or the next simulated event, then processes input and sends
-    /// replies.
+    /// Runs one event loop iteration. Waits for socket activity or the next simulated event, then
+    /// processes input and sends replies.
     fn round(&mut self, events: &mut Events) -> Result<(), String> {
         let timeout = self.poll_timeout();
         match self.poll.poll(events, Some(timeout)) {
-            Err(e) if e.kind() != io::ErrorKind::Interrupted => return Err(format!("sockets: {e}")),
+            Err(e) if e.kind() != io::ErrorKind::Interrupted => {
+                return Err(format!("sockets: {e}"));
+            }
             _ => {}
         }
         let mut ready = Vec::new();
@@ -267,8 +277,8 @@ impl Server {
         }
     }
 
-    /// Reads requests from all connections that are within their limits. Like Redis, starts with the `ready` connections, in
-    /// the order that the kernel reported them.
+    /// Reads requests from all connections that are within their limits. Like Redis, starts with
+    /// the `ready` connections, in the order that the kernel reported them.
     fn read(&mut self, ready: &[u32]) {
         let mut gone = Vec::new();
         for &number in ready.iter().chain(&self.pending) {
@@ -288,13 +298,17 @@ impl Server {
                 if !by_sentinel && command::lookup(&words[0]).is_none() {
                     count(&mut self.summary.unknown, &words[0]);
                 }
-                self.inputs.push((number, ClientAction::Send(words.into_iter().map(Into::into).collect())));
+                self.inputs.push((
+                    number,
+                    ClientAction::Send(words.into_iter().map(Into::into).collect()),
+                ));
             }
         }
         gone.into_iter().for_each(|number| self.disconnect(number));
     }
 
-    /// Removes a closed connection. If it was connected to a node, also closes it in the simulation.
+    /// Removes a closed connection. If it was connected to a node, also closes it in the
+    /// simulation.
     fn disconnect(&mut self, number: u32) {
         let connection = self.connections.remove(&number);
         self.pending.remove(&number);
@@ -306,14 +320,16 @@ impl Server {
         }
     }
 
-    /// Advances the simulation to just before the next time at which input can be injected, and returns that time.
+    /// Advances the simulation to just before the next time at which input can be injected, and
+    /// returns that time.
     fn next_moment(&mut self) -> SimTime {
         let due = self.clock.due(self.world.now());
         self.world.free_moment(due)
     }
 
-    /// Delivers in-flight loopback traffic between nodes. A real kernel delivers it during the write call, so a client that
-    /// writes to a master and then reads from a replica cannot overtake it. Slow links keep their delay.
+    /// Delivers in-flight loopback traffic between nodes. A real kernel delivers it during the
+    /// write call, so a client that writes to a master and then reads from a replica cannot
+    /// overtake it. Slow links keep their delay.
     fn await_loopback(&mut self) {
         let limit = self.clock.due(self.world.now()) + AHEAD;
         let links = self.world.net.conns.iter().filter(|conn| !conn.is_bus() && !conn.is_real());
@@ -343,11 +359,13 @@ impl Server {
 
     // ---- time -----------------------------------------------------------------------------------
 
-    /// Runs the simulation until it catches up with the clock or reaches the target time of a `step` command.
+    /// Runs the simulation until it catches up with the clock or reaches the target time of a
+    /// `step` command.
     fn advance(&mut self) {
         let begin = Instant::now();
         let wanted = self.steps.iter().map(|step| step.until).min();
-        let all_wait = !self.waiting.is_empty() && self.pending.is_empty() && self.active.elapsed() >= QUIET;
+        let all_wait =
+            !self.waiting.is_empty() && self.pending.is_empty() && self.active.elapsed() >= QUIET;
         let leaps = wanted.is_none() && all_wait && self.clock.pace() == Pace::Leap;
         let due = match wanted {
             Some(until) => until,
@@ -356,7 +374,9 @@ impl Server {
         };
         while let Some(next) = self.world.next_time().filter(|&next| next <= due) {
             let until = due.min(next + Dur::ms(1));
-            if leaps && self.world.run_until_output(self.outside, 1, until) || begin.elapsed() > SLICE {
+            if leaps && self.world.run_until_output(self.outside, 1, until)
+                || begin.elapsed() > SLICE
+            {
                 break;
             }
             self.world.run_until(until);
@@ -372,7 +392,8 @@ impl Server {
 
     // ---- output ---------------------------------------------------------------------------------
 
-    /// Queues replies from the simulation, and runs deferred control commands once all earlier requests have been answered.
+    /// Queues replies from the simulation, and runs deferred control commands once all earlier
+    /// requests have been answered.
     fn collect_replies(&mut self) {
         for (number, what) in self.world.take_output(self.outside) {
             let Some(connection) = self.connections.get_mut(&number) else { continue };
@@ -390,7 +411,8 @@ impl Server {
     fn send(&mut self) {
         for number in std::mem::take(&mut self.pending) {
             let Some(connection) = self.connections.get_mut(&number) else { continue };
-            // A client waiting on `step` still gets its reply, even if its node has since closed the connection.
+            // A client waiting on `step` still gets its reply, even if its node has since closed
+            // the connection.
             let steps = self.steps.iter().any(|step| step.connection == number);
             if !connection.flush() && !steps {
                 self.disconnect(number);
@@ -424,7 +446,9 @@ impl Server {
                     Some(node) if !self.is_authorised(number, node) => Some(Value::error(NOAUTH)),
                     _ => self.control_command(number, node, &words),
                 };
-                if let (Some(answer), Some(connection)) = (answer, self.connections.get_mut(&number)) {
+                if let (Some(answer), Some(connection)) =
+                    (answer, self.connections.get_mut(&number))
+                {
                     connection.send(&answer);
                 }
             }
@@ -432,8 +456,8 @@ impl Server {
         }
     }
 
-    /// Returns whether the connection may send control commands through the node's port. If the node has a password,
-    /// the client must have authenticated.
+    /// Returns whether the connection may send control commands through the node's port. If the
+    /// node has a password, the client must have authenticated.
     fn is_authorised(&mut self, connection: u32, node: usize) -> bool {
         let conn = self.world.outside(self.outside).and_then(|outside| outside.conn(connection));
         let server = self.world.server(HostId::new(node));
@@ -442,7 +466,8 @@ impl Server {
         conf.requirepass.is_empty() || client.is_some_and(|client| client.authenticated)
     }
 
-    /// Opens or closes node ports to reflect nodes that have started, stopped or been cut off from the network.
+    /// Opens or closes node ports to reflect nodes that have started, stopped or been cut off from
+    /// the network.
     fn update_listeners(&mut self) {
         if self.world.trace.events.len() == self.seen {
             return;
@@ -451,9 +476,11 @@ impl Server {
         if self.seen > MANY_FACTS {
             self.world.trace.level = Level::Headline;
         }
-        for (i, listener) in self.listeners.iter_mut().enumerate().take(self.world.plan.nodes.len()) {
+        for (i, listener) in self.listeners.iter_mut().enumerate().take(self.world.plan.nodes.len())
+        {
             let host = HostId::new(i);
-            let lost = self.world.net.is_cut(self.outside, host) || self.world.net.is_cut(host, self.outside);
+            let lost = self.world.net.is_cut(self.outside, host)
+                || self.world.net.is_cut(host, self.outside);
             let state = match self.world.hosts[host].power {
                 Power::Off => Reachability::Silent,
                 _ if lost => Reachability::Silent,
@@ -468,14 +495,15 @@ impl Server {
     }
 }
 
-/// Adds the client that represents all real clients. It gets a unique name, because a saved session already contains such a
-/// client.
+/// Adds the client that represents all real clients. It gets a unique name, because a saved session
+/// already contains such a client.
 fn with_outside(mut plan: Plan) -> Plan {
     let ip = plan.nodes.first().map_or(Ipv4Addr::LOCALHOST, |n| n.ip);
     let spec = ClientSpec::Outside(Arc::default());
     let names = (2..).map(|i| format!("{OUTSIDE}-{i}"));
     let is_free = |name: &String| {
-        !plan.clients.iter().any(|c| c.name == *name) && !plan.nodes.iter().any(|n| n.is_called(name))
+        !plan.clients.iter().any(|c| c.name == *name)
+            && !plan.nodes.iter().any(|n| n.is_called(name))
     };
     let name = std::iter::once(OUTSIDE.to_string()).chain(names).find(is_free).unwrap_or_default();
     plan.clients.push(ClientPlan { name, ip, place: Place::default(), spec });
@@ -497,7 +525,8 @@ fn check_sockets(conf: &Config) -> Result<(), String> {
     Ok(())
 }
 
-/// Rejects nodes that cannot listen as configured, or that other machines could reach without a password.
+/// Rejects nodes that cannot listen as configured, or that other machines could reach without a
+/// password.
 fn check_addresses(plan: &Plan) -> Result<(), String> {
     for node in &plan.nodes {
         check_sockets(&node.conf).map_err(|why| format!("{}: {why}", node.name))?;
@@ -509,8 +538,8 @@ fn check_addresses(plan: &Plan) -> Result<(), String> {
         }
         if !node.ip.is_loopback() && node.conf.requirepass.is_empty() {
             return Err(format!(
-                "{} would be reachable at {} without a password: set one (config = {{ requirepass = \"...\" }}), or leave \
-                 out its address",
+                "{} would be reachable at {} without a password: set one (config = {{ requirepass \
+                 = \"...\" }}), or leave out its address",
                 node.name, node.ip
             ));
         }

@@ -1,9 +1,11 @@
-//! Simulated nodes backed by real processes on this machine: the `redis-server` and `redis-sentinel` shims from `slotscope
-//! serve --install-shims`. Each process holds a connection to the control port. Pausing the process pauses its node, and ending
-//! it kills the node. Conversely, the process exits if its node goes down.
+//! Simulated nodes backed by real processes on this machine: the `redis-server` and
+//! `redis-sentinel` shims from `slotscope serve --install-shims`. Each process holds a connection
+//! to the control port. Pausing the process pauses its node, and ending it kills the node.
+//! Conversely, the process exits if its node goes down.
 //!
-//! A program sends `join SECRET PID FOLDER sentinel|server FILE TEXT VERSION`. It receives `+OK` when its node starts, then its
-//! log lines, and finally its exit code, or -9 if the node was killed or crashed.
+//! A program sends `join SECRET PID FOLDER sentinel|server FILE TEXT VERSION`. It receives `+OK`
+//! when its node starts, then its log lines, and finally its exit code, or -9 if the node was
+//! killed or crashed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -70,11 +72,16 @@ struct JoinRequest<'a> {
 }
 
 impl Server {
-    /// Starts an empty deployment that programs can join. They discover it through the folder `dir`.
+    /// Starts an empty deployment that programs can join. They discover it through the folder
+    /// `dir`.
     ///
     /// # Errors
     /// Same as [`Server::open`]. Also fails if another deployment is using the folder.
-    pub fn for_programs(dir: &std::path::Path, while_used: bool, options: Options) -> Result<Server, String> {
+    pub fn for_programs(
+        dir: &std::path::Path,
+        while_used: bool,
+        options: Options,
+    ) -> Result<Server, String> {
         let mut claim = Claim::new(dir)?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         // Hosts cannot be added later, so preallocate spare ones.
@@ -132,17 +139,23 @@ impl Server {
         let listener = Listener::free((node.ip, node.conf.port).into(), Token(place));
         self.listeners[place] = listener.map_err(|e| {
             let port = node.conf.port;
-            format!("Warning: Could not create server TCP listening socket {}:{port}: bind: {e}", node.ip)
+            format!(
+                "Warning: Could not create server TCP listening socket {}:{port}: bind: {e}",
+                node.ip
+            )
         })?;
         let at = self.next_moment();
         self.world.run_until(at);
         let host = HostId::new(place);
-        // Set the release now, because the startup event is logged before the simulated process can set it.
+        // Set the release now, because the startup event is logged before the simulated process can
+        // set it.
         self.world.names.set_release(host, asks.pid, asks.version.release());
         self.world.join(host, node, asks.pid);
         self.seen = 0;
         if let Some(programs) = &mut self.programs {
-            programs.running.insert(connection, Program { host, pid: asks.pid, folder, stopped: false });
+            programs
+                .running
+                .insert(connection, Program { host, pid: asks.pid, folder, stopped: false });
         }
         Ok(Value::ok())
     }
@@ -158,7 +171,8 @@ impl Server {
         let letter = if asks.sentinel { 's' } else { 'n' };
         let conf = Arc::new(conf);
         let file = Some(PathBuf::from(asks.file)).filter(|file| !file.as_os_str().is_empty());
-        let access = Access { users: read_users(&conf, &read.settings)?, ..Access::of(&read.settings) };
+        let access =
+            Access { users: read_users(&conf, &read.settings)?, ..Access::of(&read.settings) };
         let (folder, disk) = Folder::open(file, conf.clone(), &mut self.world.names)?;
         let node = NodeSpec {
             ip,
@@ -171,11 +185,13 @@ impl Server {
         Ok((node, folder))
     }
 
-    /// Picks a host for a node, in order of preference: the host that last had its address, an unused host, or one whose node
-    /// is down.
+    /// Picks a host for a node, in order of preference: the host that last had its address, an
+    /// unused host, or one whose node is down.
     fn find_host(&self, node: &NodeSpec) -> Result<usize, String> {
         let nodes = &self.world.plan.nodes;
-        let runs = |i: usize| matches!(self.world.hosts[HostId::new(i)].power, Power::Up | Power::Starting);
+        let runs = |i: usize| {
+            matches!(self.world.hosts[HostId::new(i)].power, Power::Up | Power::Starting)
+        };
         if let Some(i) = nodes.iter().position(|n| !n.name.is_empty() && n.addr() == node.addr()) {
             return match runs(i) {
                 true => Err(format!("{} already uses {}", nodes[i].name, node.addr())),
@@ -184,18 +200,22 @@ impl Server {
         }
         let free = nodes.iter().position(|n| n.name.is_empty());
         let free = free.or_else(|| (0..nodes.len()).find(|&i| !runs(i)));
-        free.ok_or_else(|| format!("{MOST_PROGRAMS} programs are running already, which is the maximum"))
+        free.ok_or_else(|| {
+            format!("{MOST_PROGRAMS} programs are running already, which is the maximum")
+        })
     }
 
     /// If the closed connection belonged to a program, records that its process has exited.
     pub(super) fn program_disconnected(&mut self, connection: u32) {
-        if let Some(programs) = self.programs.as_mut().filter(|p| p.running.contains_key(&connection)) {
+        if let Some(programs) =
+            self.programs.as_mut().filter(|p| p.running.contains_key(&connection))
+        {
             programs.gone.push(connection);
         }
     }
 
-    /// Terminates the node of a program that received SIGTERM or SIGINT. Returns false if the connection does not belong to
-    /// a program.
+    /// Terminates the node of a program that received SIGTERM or SIGINT. Returns false if the
+    /// connection does not belong to a program.
     pub(super) fn terminate(&mut self, connection: u32) -> bool {
         let host = self.programs.as_ref().and_then(|p| p.running.get(&connection)).map(|p| p.host);
         let Some(host) = host else { return false };
@@ -204,8 +224,8 @@ impl Server {
         true
     }
 
-    /// Pauses, resumes or kills each node to match the state of its real process. Then writes the nodes' files and logs, and
-    /// tells the processes of dead nodes to exit.
+    /// Pauses, resumes or kills each node to match the state of its real process. Then writes the
+    /// nodes' files and logs, and tells the processes of dead nodes to exit.
     pub(super) fn sync_programs(&mut self) {
         let Some(mut programs) = self.programs.take() else { return };
         if programs.checked.elapsed() >= CHECK {
@@ -214,7 +234,11 @@ impl Server {
                 let stopped = is_stopped(program.pid);
                 if std::mem::replace(&mut program.stopped, stopped) != stopped {
                     let node = self.world.names.host_name(program.host).into();
-                    self.act(if stopped { Action::Pause { node } } else { Action::Resume { node } });
+                    self.act(if stopped {
+                        Action::Pause { node }
+                    } else {
+                        Action::Resume { node }
+                    });
                 }
             }
         }
@@ -234,11 +258,14 @@ impl Server {
         self.programs = Some(programs);
     }
 
-    /// For each program that is about to receive requests, checks which of its files cannot be written or executed.
+    /// For each program that is about to receive requests, checks which of its files cannot be
+    /// written or executed.
     pub(super) fn check_files(&mut self, inputs: &[(u32, ClientAction)]) {
         let Some(programs) = &self.programs else { return };
-        let asked: BTreeSet<usize> =
-            inputs.iter().filter_map(|(connection, _)| self.connections.get(connection)?.node).collect();
+        let asked: BTreeSet<usize> = inputs
+            .iter()
+            .filter_map(|(connection, _)| self.connections.get(connection)?.node)
+            .collect();
         for program in programs.running.values().filter(|p| asked.contains(&p.host.index())) {
             let conf = self.world.server(program.host).map(|server| server.conf.clone());
             let mut refused = program.folder.refused(conf.as_ref().unwrap_or(&program.folder.conf));
@@ -259,7 +286,9 @@ impl Server {
 impl Programs {
     fn write_files(&mut self, server: &mut Server) {
         for (host, write) in server.world.written() {
-            let Some((&connection, program)) = self.running.iter_mut().find(|(_, p)| p.host == host) else {
+            let Some((&connection, program)) =
+                self.running.iter_mut().find(|(_, p)| p.host == host)
+            else {
                 continue;
             };
             if let Some(node) = server.world.server(host) {
@@ -279,7 +308,8 @@ impl Programs {
             let mut lines = Vec::new();
             self.logger.lines(events, i, &server.world.names, &mut lines);
             let (host, fact) = (events[i].host, &events[i].fact);
-            let Some((&connection, program)) = self.running.iter().find(|(_, p)| p.host == host) else {
+            let Some((&connection, program)) = self.running.iter().find(|(_, p)| p.host == host)
+            else {
                 continue;
             };
             let least = program.folder.conf.loglevel;
@@ -303,14 +333,17 @@ impl Programs {
 /// Parses a program's configuration.
 ///
 /// # Errors
-/// Returns all parse errors, one per line. If there are none, reports the first directive that `serve` does not support.
+/// Returns all parse errors, one per line. If there are none, reports the first directive that
+/// `serve` does not support.
 pub fn read_conf(sentinel: bool, name: &str, text: &str) -> Result<ConfFile, String> {
     let read = if sentinel { parse_sentinel_conf(name, text) } else { parse_conf(name, text) };
-    let read = read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))?;
+    let read =
+        read.map_err(|errors| errors.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n"))?;
     check_sockets(&read.config).map(|()| read)
 }
 
-/// Reads the ACL users in the configuration and in its `aclfile`. redis: acl.c ACLLoadUsersAtStartup @7.0.15
+/// Reads the ACL users in the configuration and in its `aclfile`. redis: acl.c
+/// ACLLoadUsersAtStartup @7.0.15
 fn read_users(conf: &Config, settings: &[Setting]) -> Result<Users, String> {
     let mut users = Users::default();
     for setting in settings.iter().filter(|setting| setting.name == "user") {

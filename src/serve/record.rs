@@ -1,4 +1,5 @@
-//! Records the input of real clients, so that a session can be saved as a scenario and run again without sockets.
+//! Records the input of real clients, so that a session can be saved as a scenario and run again
+//! without sockets.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -40,11 +41,16 @@ impl Record {
         };
         self.bytes += inputs.iter().map(|(_, what)| size(what)).sum::<u64>();
         if self.is_full() {
-            // An incomplete recording would not reproduce the run, so discard it. The session can no longer be saved.
+            // An incomplete recording would not reproduce the run, so discard it. The session can
+            // no longer be saved.
             self.inputs = Vec::new();
             return;
         }
-        let timed = |(conn, what): &(u32, ClientAction)| TimedAction { at, conn: *conn, what: what.clone() };
+        let timed = |(conn, what): &(u32, ClientAction)| TimedAction {
+            at,
+            conn: *conn,
+            what: what.clone(),
+        };
         self.inputs.extend(inputs.iter().map(timed));
     }
 
@@ -52,8 +58,8 @@ impl Record {
         self.bytes > MAX_RECORD
     }
 
-    /// Writes the scenario to `file`, and the real clients' input to a second file next to it. Only overwrites files that
-    /// Slotscope itself saved.
+    /// Writes the scenario to `file`, and the real clients' input to a second file next to it. Only
+    /// overwrites files that Slotscope itself saved.
     ///
     /// # Errors
     /// Fails if the session is too long or a file cannot be written.
@@ -72,7 +78,8 @@ impl Record {
             let value = toml::Value::String(name.clone()).to_string();
             let (before, client) = (source.text.trim_end(), &self.client);
             source.text = format!(
-                "{before}\n\n[[client]]\nkind = \"outside\"\nname = \"{client}\"\nsession = {value}\n"
+                "{before}\n\n[[client]]\nkind = \"outside\"\nname = \"{client}\"\nsession = \
+                 {value}\n"
             );
             let end = source.text.len() - 1;
             let place = end - value.len()..end;
@@ -88,8 +95,9 @@ impl Record {
     }
 }
 
-/// Moves a previously saved scenario and its session file out of the way, and returns their old and new paths. Files that
-/// Slotscope did not save are left in place, so that saving fails rather than overwriting them.
+/// Moves a previously saved scenario and its session file out of the way, and returns their old and
+/// new paths. Files that Slotscope did not save are left in place, so that saving fails rather than
+/// overwriting them.
 fn set_aside(file: &Path) -> Vec<(PathBuf, PathBuf)> {
     let table = fs::read_to_string(file).ok().and_then(|text| text.parse::<toml::Table>().ok());
     if table.is_none_or(|table| !table.contains_key("model")) {
@@ -116,13 +124,14 @@ mod tests {
     use crate::world::World;
     use crate::world::plan::{Plan, Step};
 
-    const TEXT: &str = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \"nodes.conf\"\n\
-        config = { cluster-node-timeout = 1000 }\n";
+    const TEXT: &str = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \
+                        \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }\n";
 
     #[test]
     fn replaying_a_session_gives_the_same_run() {
-        let plan =
-            super::super::with_outside((*parse("t", TEXT, Path::new("")).expect("a scenario").plan).clone());
+        let plan = super::super::with_outside(
+            (*parse("t", TEXT, Path::new("")).expect("a scenario").plan).clone(),
+        );
         let mut live = World::new(Arc::new(plan.clone()), 7, Level::Headline);
         assert!(live.run_until_formed());
         let (formed, outside) = (live.now(), live.host(OUTSIDE).expect("it is there"));
@@ -139,7 +148,9 @@ mod tests {
             }
             let ask = |words: &[&str]| ClientAction::Send(request(words));
             let inputs = match i % 10 {
-                0 => vec![(i as u32 + 1, ClientAction::Open(plan.nodes[i as usize / 10 % 6].addr()))],
+                0 => {
+                    vec![(i as u32 + 1, ClientAction::Open(plan.nodes[i as usize / 10 % 6].addr()))]
+                }
                 9 => vec![(i as u32 / 10 * 10 + 1, ClientAction::Close)],
                 _ => vec![(i as u32 / 10 * 10 + 1, ask(&["SET", &i.to_string(), "x"])); 3],
             };

@@ -1,5 +1,5 @@
-//! Lets all of a user's simulated `redis-server` programs share one deployment. They discover it through an address file in a
-//! shared folder.
+//! Lets all of a user's simulated `redis-server` programs share one deployment. They discover it
+//! through an address file in a shared folder.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 use crate::files::lock_within;
 
-/// The file that holds the control port and the secret. The deployment keeps it locked while running.
+/// The file that holds the control port and the secret. The deployment keeps it locked while
+/// running.
 const ADDRESS: &str = "address";
 /// The lock file that a program holds while starting a deployment.
 const START: &str = "start";
@@ -18,14 +19,17 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address {
     pub port: u16,
-    /// The secret that a program must present to join. It is stored in a file that only the user can read.
+    /// The secret that a program must present to join. It is stored in a file that only the user
+    /// can read.
     pub word: String,
 }
 
-/// Returns the folder for the user's deployment: `SLOTSCOPE_UNIVERSE` if set, otherwise `universe` next to the lesson progress
-/// file.
+/// Returns the folder for the user's deployment: `SLOTSCOPE_UNIVERSE` if set, otherwise `universe`
+/// next to the lesson progress file.
 pub fn folder(named: Option<PathBuf>, lessons: Option<PathBuf>) -> Option<PathBuf> {
-    named.filter(|p| !p.as_os_str().is_empty()).or_else(|| Some(lessons?.parent()?.join("universe")))
+    named
+        .filter(|p| !p.as_os_str().is_empty())
+        .or_else(|| Some(lessons?.parent()?.join("universe")))
 }
 
 /// A running deployment's exclusive lock on its folder. Dropping it erases the published address.
@@ -74,7 +78,10 @@ pub fn find(dir: &Path, start: &mut dyn FnMut() -> io::Result<()>) -> Result<Add
     let start_lock = private(&dir.join(START)).map_err(fail)?;
     let begin = Instant::now();
     if !lock_within(&start_lock, TIMEOUT) {
-        return Err(format!("{}: timed out while another program starts a deployment", dir.display()));
+        return Err(format!(
+            "{}: timed out while another program starts a deployment",
+            dir.display()
+        ));
     }
     let mut started = false;
     while begin.elapsed() < TIMEOUT {

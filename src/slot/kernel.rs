@@ -5,10 +5,12 @@ use std::{error::Error, fmt};
 
 use super::portable;
 
-/// An implementation of slot hashing. All kernels give the same results. [`kernels`] lists those that this processor supports.
+/// An implementation of slot hashing. All kernels give the same results. [`kernels`] lists those
+/// that this processor supports.
 #[derive(Clone, Copy)]
 pub struct Kernel {
-    /// A short name: `portable`, `pclmul`, `avx2`, `avx512bw`, `vpclmul`, `avx512`, `zen4`, `pmull`.
+    /// A short name: `portable`, `pclmul`, `avx2`, `avx512bw`, `vpclmul`, `avx512`, `zen4`,
+    /// `pmull`.
     pub name: &'static str,
     /// One-line description of the kernel's requirements and method.
     pub about: &'static str,
@@ -41,8 +43,12 @@ impl Kernel {
 }
 
 /// The kernel that runs on every machine.
-pub const PORTABLE: Kernel =
-    Kernel::new("portable", "safe code, 8 KiB of tables, any machine", portable::slot, slots_portable);
+pub const PORTABLE: Kernel = Kernel::new(
+    "portable",
+    "safe code, 8 KiB of tables, any machine",
+    portable::slot,
+    slots_portable,
+);
 
 fn slots_portable(keys: &Keys<'_>, out: &mut [u16]) {
     for (slot, key) in out.iter_mut().zip(keys.iter()) {
@@ -78,8 +84,9 @@ pub(super) const ANYWHERE: Choice = Choice { kernel: PORTABLE, needs: Vec::new, 
 /// 1-based index of the fastest kernel on this machine, or zero if it has not been determined yet.
 static CHOSEN: AtomicU8 = AtomicU8::new(0);
 
-/// Single-key hash functions, indexed by [`CHOSEN`]. A table look-up with a predictable indirect call is cheaper than comparing and
-/// branching. The table has eight entries so that the compiler can omit the bounds check.
+/// Single-key hash functions, indexed by [`CHOSEN`]. A table look-up with a predictable indirect
+/// call is cheaper than comparing and branching. The table has eight entries so that the compiler
+/// can omit the bounds check.
 static SINGLE: [fn(&[u8]) -> u16; 8] = {
     let mut all: [fn(&[u8]) -> u16; 8] = [|key| choose().kernel.slot(key); 8];
     let mut i = 0;
@@ -104,13 +111,14 @@ fn chosen() -> &'static Choice {
     }
 }
 
-/// Returns the kernels that this processor supports, from the slowest to the fastest. The first one is always `portable`, and
-/// [`key_slot`](super::key_slot) uses the last one.
+/// Returns the kernels that this processor supports, from the slowest to the fastest. The first one
+/// is always `portable`, and [`key_slot`](super::key_slot) uses the last one.
 pub fn kernels() -> Vec<Kernel> {
     CHOICES.iter().filter(|choice| choice.can_run()).map(|choice| choice.kernel).collect()
 }
 
-/// Returns all processor features that kernels use. The flag tells whether this processor has the feature.
+/// Returns all processor features that kernels use. The flag tells whether this processor has the
+/// feature.
 ///
 /// ```
 /// for (name, here) in slotscope::slot::features() {
@@ -135,21 +143,24 @@ pub fn key_slot(key: &[u8]) -> u16 {
     SINGLE[usize::from(CHOSEN.load(Ordering::Relaxed)) % SINGLE.len()](key)
 }
 
-/// Writes the hash slots of the keys to `out`, in order. Stops at the end of `out` and returns the number of slots written.
+/// Writes the hash slots of the keys to `out`, in order. Stops at the end of `out` and returns the
+/// number of slots written.
 ///
-/// This is several times as fast as a loop over [`key_slot`], especially for keys of up to 16 bytes.
+/// This is several times as fast as a loop over [`key_slot`], especially for keys of up to 16
+/// bytes.
 pub fn key_slots(keys: &Keys<'_>, out: &mut [u16]) -> usize {
     chosen().kernel.slots(keys, out)
 }
 
-/// Returns whether `start <= end <= len` holds for every key. There is no early exit, so that the compiler can vectorise the loop.
+/// Returns whether `start <= end <= len` holds for every key. There is no early exit, so that the
+/// compiler can vectorise the loop.
 #[inline(always)]
 pub(super) fn in_bounds(starts: &[u32], ends: &[u32], len: u32) -> bool {
     !starts.iter().zip(ends).fold(false, |wrong, (&s, &e)| wrong | (s > e) | (e > len))
 }
 
-/// A batch of keys in one buffer. Key `i` is `bytes[starts[i]..ends[i]]`. The constructors check that all ranges are inside `bytes`,
-/// so the kernels don't have to.
+/// A batch of keys in one buffer. Key `i` is `bytes[starts[i]..ends[i]]`. The constructors check
+/// that all ranges are inside `bytes`, so the kernels don't have to.
 #[derive(Clone, Copy)]
 pub struct Keys<'a> {
     bytes: &'a [u8],
@@ -174,7 +185,9 @@ impl fmt::Display for BadOffsets {
             BadOffsets::NoOffsets => {
                 f.write_str("packed keys need one offset more than there are keys, so at least one")
             }
-            BadOffsets::Uneven { starts, ends } => write!(f, "{starts} starts but {ends} ends of keys"),
+            BadOffsets::Uneven { starts, ends } => {
+                write!(f, "{starts} starts but {ends} ends of keys")
+            }
             BadOffsets::Range { index, start, end, len } => {
                 write!(f, "key {index} is said to be bytes {start} to {end} of {len}")
             }
@@ -186,17 +199,24 @@ impl<'a> Keys<'a> {
     /// Creates a batch of adjacent keys. Key `i` is `bytes[offsets[i]..offsets[i + 1]]`.
     ///
     /// # Errors
-    /// Fails if there are no offsets, if an offset is less than the previous one, or if one is past the end of `bytes`.
+    /// Fails if there are no offsets, if an offset is less than the previous one, or if one is past
+    /// the end of `bytes`.
     pub fn packed(bytes: &'a [u8], offsets: &'a [u32]) -> Result<Keys<'a>, BadOffsets> {
         let [starts @ .., _] = offsets else { return Err(BadOffsets::NoOffsets) };
         Keys::between(bytes, starts, &offsets[1..])
     }
 
-    /// Creates a batch of keys at arbitrary positions in `bytes`. Key `i` is `bytes[starts[i]..ends[i]]`.
+    /// Creates a batch of keys at arbitrary positions in `bytes`. Key `i` is
+    /// `bytes[starts[i]..ends[i]]`.
     ///
     /// # Errors
-    /// Fails if `starts` and `ends` differ in length, or if any key ends before it starts or extends past the end of `bytes`.
-    pub fn between(bytes: &'a [u8], starts: &'a [u32], ends: &'a [u32]) -> Result<Keys<'a>, BadOffsets> {
+    /// Fails if `starts` and `ends` differ in length, or if any key ends before it starts or
+    /// extends past the end of `bytes`.
+    pub fn between(
+        bytes: &'a [u8],
+        starts: &'a [u32],
+        ends: &'a [u32],
+    ) -> Result<Keys<'a>, BadOffsets> {
         if starts.len() != ends.len() {
             return Err(BadOffsets::Uneven { starts: starts.len(), ends: ends.len() });
         }
@@ -230,7 +250,8 @@ impl<'a> Keys<'a> {
         self.starts.iter().zip(self.ends).map(move |(&s, &e)| &bytes[s as usize..e as usize])
     }
 
-    /// Returns `(bytes, starts, ends)`. `starts` and `ends` have the same length, and `start <= end <= bytes.len()` for each pair.
+    /// Returns `(bytes, starts, ends)`. `starts` and `ends` have the same length, and
+    /// `start <= end <= bytes.len()` for each pair.
     pub fn parts(&self) -> (&'a [u8], &'a [u32], &'a [u32]) {
         (self.bytes, self.starts, self.ends)
     }

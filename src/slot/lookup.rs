@@ -1,12 +1,16 @@
-//! Batch hashing with in-register look-up tables, mainly for processors without wide carry-less multiplication.
+//! Batch hashing with in-register look-up tables, mainly for processors without wide carry-less
+//! multiplication.
 //!
-//! The last sixteen bytes of each key are loaded into a register, and the registers are transposed so that each holds one byte of every
-//! key. A shuffle instruction looks up a nibble in a 16-byte table, so each byte takes four look-ups (two nibbles times two CRC bytes),
-//! each covering as many keys as a register has bytes. Bytes before the start of a key are treated as zero, which does not affect the CRC.
-//! Longer keys take several rounds, front to back, with the running CRC XORed into the next two bytes.
+//! The last sixteen bytes of each key are loaded into a register, and the registers are transposed
+//! so that each holds one byte of every key. A shuffle instruction looks up a nibble in a 16-byte
+//! table, so each byte takes four look-ups (two nibbles times two CRC bytes), each covering as many
+//! keys as a register has bytes. Bytes before the start of a key are treated as zero, which does
+//! not affect the CRC. Longer keys take several rounds, front to back, with the running CRC XORed
+//! into the next two bytes.
 //!
-//! All keys take the same steps regardless of length and tag, which avoids mispredicted branches. Keys longer than [`LONGEST`] bytes
-//! without a tag near the start fall back to the single-key kernel.
+//! All keys take the same steps regardless of length and tag, which avoids mispredicted branches.
+//! Keys longer than [`LONGEST`] bytes without a tag near the start fall back to the single-key
+//! kernel.
 
 use std::mem::MaybeUninit;
 
@@ -18,8 +22,8 @@ pub(super) const LONGEST: usize = 64;
 /// Number of bytes of each key that one round processes.
 pub(super) const ROUND: usize = 16;
 
-/// Four look-up tables for each byte of a round. The first two give the low nibble's contribution to the low and high bytes of
-/// the CRC; the other two do the same for the high nibble.
+/// Four look-up tables for each byte of a round. The first two give the low nibble's contribution
+/// to the low and high bytes of the CRC; the other two do the same for the high nibble.
 pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
     let all = portable::tables();
     let mut parts = [[[0; 16]; 4]; ROUND];
@@ -36,8 +40,8 @@ pub(super) static PARTS: Lanes<[[u8; 16]; 4], ROUND> = Lanes({
     parts
 });
 
-/// Nibble masks. Entry `[i][n]` is `0x0F` if byte `i` is among the last `n + 1` bytes of a round (the key's bytes), and 0
-/// otherwise.
+/// Nibble masks. Entry `[i][n]` is `0x0F` if byte `i` is among the last `n + 1` bytes of a round
+/// (the key's bytes), and 0 otherwise.
 pub(super) static REACHED: Lanes<[u8; 16], ROUND> = Lanes({
     let mut all = [[0; 16]; ROUND];
     let mut i = 0;
@@ -50,7 +54,8 @@ pub(super) static REACHED: Lanes<[u8; 16], ROUND> = Lanes({
     all
 });
 
-/// Maximum number of key bytes copied to a padded buffer when it is unsafe to read the memory around them.
+/// Maximum number of key bytes copied to a padded buffer when it is unsafe to read the memory
+/// around them.
 const COPIED: usize = 64 * LONGEST;
 
 /// A copy of one group's keys, padded on both sides.
@@ -61,8 +66,8 @@ impl Copied {
         Copied(MaybeUninit::uninit())
     }
 
-    /// Copies `bytes[first..last]` and adds padding. Returns a base pointer that makes offsets into `bytes` valid for the copy,
-    /// or `None` if the range is too long.
+    /// Copies `bytes[first..last]` and adds padding. Returns a base pointer that makes offsets into
+    /// `bytes` valid for the copy, or `None` if the range is too long.
     #[inline(never)]
     pub(super) fn fill(&mut self, bytes: &[u8], first: usize, last: usize) -> Option<*const u8> {
         let keys = bytes.get(first..last).filter(|keys| keys.len() <= COPIED)?;
@@ -77,7 +82,8 @@ impl Copied {
     }
 }
 
-/// Interleaves sixteen rows. Each pass shifts one bit of every byte's row index into its column index, so four passes transpose the matrix.
+/// Interleaves sixteen rows. Each pass shifts one bit of every byte's row index into its column
+/// index, so four passes transpose the matrix.
 #[rustfmt::skip]
 macro_rules! turned {
     ($rows:expr) => {{
@@ -91,8 +97,8 @@ macro_rules! turned {
     }};
 }
 
-/// Generates the functions `slots`, `slots_with`, `group` and `crcs`, which hash `$keys` keys at a time. The surrounding
-/// module defines the vector instructions for registers of `$keys` bytes.
+/// Generates the functions `slots`, `slots_with`, `group` and `crcs`, which hash `$keys` keys at a
+/// time. The surrounding module defines the vector instructions for registers of `$keys` bytes.
 macro_rules! batch {
     ($keys:literal, $features:literal) => {
         #[target_feature(enable = $features)]
@@ -100,8 +106,8 @@ macro_rules! batch {
             slots_with(keys, out, |_, _, _, _| false, |key| slot_of_one(key));
         }
 
-        /// Like `slots`, but uses `one` for single keys. `short` is an optional fast path that returns whether it handled a
-        /// group.
+        /// Like `slots`, but uses `one` for single keys. `short` is an optional fast path that
+        /// returns whether it handled a group.
         #[target_feature(enable = $features)]
         pub(in super::super) fn slots_with(
             keys: &Keys<'_>,
@@ -138,8 +144,9 @@ macro_rules! batch {
             out_rest.copy_from_slice(&slots[..out_rest.len()]);
         }
 
-        /// Hashes a full group and returns whether it contains any tags. Pass the result to the next call as `tags_before`.
-        /// After a group with tags, the next one probably has tags too, so the quick scan for `{` is skipped.
+        /// Hashes a full group and returns whether it contains any tags. Pass the result to the
+        /// next call as `tags_before`. After a group with tags, the next one probably has tags too,
+        /// so the quick scan for `{` is skipped.
         #[inline]
         #[target_feature(enable = $features)]
         fn group(
@@ -150,7 +157,8 @@ macro_rules! batch {
             tags_before: bool,
             one: &impl Fn(&[u8]) -> u16,
         ) -> bool {
-            let mut hashed = Hashed { ends: *ends, lens: [0; $keys], long: 0, longest: 0, tags: false };
+            let mut hashed =
+                Hashed { ends: *ends, lens: [0; $keys], long: 0, longest: 0, tags: false };
             let (first, last) = survey(starts, ends, &mut hashed);
             // Prefetch the next group, because the hardware prefetcher would not load it in time.
             for at in (last..last + (last - first).min(LONGEST * $keys)).step_by(64) {
@@ -170,7 +178,8 @@ macro_rules! batch {
                 }
                 return tags_before;
             };
-            // SAFETY: all keys are readable at their offsets from `base`, with LONGEST more bytes on each side.
+            // SAFETY: all keys are readable at their offsets from `base`, with LONGEST more bytes
+            // on each side.
             unsafe {
                 if hashed.longest > LONGEST || tags_before || any_brace(base, first, last) {
                     find_tags(base, starts, ends, &mut hashed);
@@ -189,8 +198,8 @@ macro_rules! batch {
         /// Computes the slots of the keys from their hashed parts.
         ///
         /// # Safety
-        /// For each key `i`, the last `n` bytes before `base + hashed.ends[i]` must be readable, where `n` is
-        /// `hashed.longest` rounded up to a multiple of `ROUND`.
+        /// For each key `i`, the last `n` bytes before `base + hashed.ends[i]` must be readable,
+        /// where `n` is `hashed.longest` rounded up to a multiple of `ROUND`.
         #[inline]
         #[target_feature(enable = $features)]
         unsafe fn crcs(base: *const u8, hashed: &Hashed<$keys>, out: &mut [u16; $keys]) {
@@ -199,7 +208,8 @@ macro_rules! batch {
             let (mut low, mut high) = (zero(), zero());
             for round in (0..hashed.longest.div_ceil(ROUND)).rev() {
                 let behind = ROUND * round;
-                // Number of the key's bytes that this round processes, minus one. Negative if there are none.
+                // Number of the key's bytes that this round processes, minus one. Negative if there
+                // are none.
                 let reach = least(minus(lens, splat(behind as i8 + 1)), splat(ROUND as i8 - 1));
                 let (ends, reached, parts) = (anew(&hashed.ends), anew(&REACHED), anew(&PARTS));
                 let base = opaque(base.wrapping_sub(behind + ROUND));
@@ -229,8 +239,14 @@ macro_rules! batch {
                     let parts = &parts.0[i];
                     let reached = look_up(table(&reached.0[i]), reach);
                     let (lower, upper) = (and(row, reached), and(right::<4>(row), reached));
-                    low = xor(low, xor(look_up(table(&parts[0]), lower), look_up(table(&parts[2]), upper)));
-                    high = xor(high, xor(look_up(table(&parts[1]), lower), look_up(table(&parts[3]), upper)));
+                    low = xor(
+                        low,
+                        xor(look_up(table(&parts[0]), lower), look_up(table(&parts[2]), upper)),
+                    );
+                    high = xor(
+                        high,
+                        xor(look_up(table(&parts[1]), lower), look_up(table(&parts[3]), upper)),
+                    );
                 };
                 // Unrolled by hand, because a loop would spill the rows to memory.
                 add(0, xor(rows[0], before[0]));
@@ -256,13 +272,15 @@ macro_rules! batch {
     };
 }
 
-/// Prevents the compiler from treating the address as constant. Otherwise it would hoist all constant loads out of the loop and spill
-/// registers.
+/// Prevents the compiler from treating the address as constant. Otherwise it would hoist all
+/// constant loads out of the loop and spill registers.
 #[inline(always)]
 #[allow(clippy::pointers_in_nomem_asm_block)] // nothing is read or written there
 pub(super) fn opaque<T>(mut at: *const T) -> *const T {
     // SAFETY: this emits no instruction.
-    unsafe { std::arch::asm!("/* {0} */", inout(reg) at, options(nomem, nostack, preserves_flags)) };
+    unsafe {
+        std::arch::asm!("/* {0} */", inout(reg) at, options(nomem, nostack, preserves_flags))
+    };
     at
 }
 
@@ -278,7 +296,8 @@ pub(super) struct Hashed<const N: usize> {
     pub ends: [u32; N],
     /// The lengths of the hashed parts. Zero for keys that fall back to the single-key kernel.
     pub lens: [u8; N],
-    /// Bit mask of the keys that must be hashed one by one. Initially, these are all keys longer than [`LONGEST`].
+    /// Bit mask of the keys that must be hashed one by one. Initially, these are all keys longer
+    /// than [`LONGEST`].
     pub long: u64,
     /// The length of the longest hashed part.
     pub longest: usize,

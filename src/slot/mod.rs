@@ -1,6 +1,7 @@
 //! L1: hash slots of keys, and sets of slots.
 //!
-//! Start with [`key_slot`], then [`hash_tag`] and [`SlotSet`]. `pieces` and `lookup` explain how the fast kernels work.
+//! Start with [`key_slot`], then [`hash_tag`] and [`SlotSet`]. `pieces` and `lookup` explain how
+//! the fast kernels work.
 //!
 //! ```
 //! use slotscope::slot::{even_split, hash_tag, key_slot};

@@ -2,7 +2,8 @@
 
 use super::{Measure, SLOTS, SlotSet, Tally};
 
-/// Returns the slots that `redis-cli --cluster create` assigns to each master, given the number of masters.
+/// Returns the slots that `redis-cli --cluster create` assigns to each master, given the number of
+/// masters.
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
 pub fn even_split(masters: u16) -> Vec<SlotSet> {
@@ -50,7 +51,8 @@ impl MovePlan {
 /// How to select the slot that a master gives away next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// The heaviest slot whose move pushes neither master past the mean load, or else the lightest slot.
+    /// The heaviest slot whose move pushes neither master past the mean load, or else the lightest
+    /// slot.
     Any,
     /// Always the lowest slot, like `redis-cli --cluster reshard`.
     Lowest,
@@ -58,9 +60,9 @@ pub enum Choice {
 
 /// Plans moves that bring each master's load to within `permille` thousandths of the mean.
 ///
-/// Each step moves one slot from the most loaded to the least loaded master, and no slot moves twice. [`Choice::Any`] keeps the
-/// total load moved close to the minimum. Stops early if individual slots are so large that any further move would worsen the
-/// balance.
+/// Each step moves one slot from the most loaded to the least loaded master, and no slot moves
+/// twice. [`Choice::Any`] keeps the total load moved close to the minimum. Stops early if
+/// individual slots are so large that any further move would worsen the balance.
 pub fn plan_moves(
     tally: &Tally,
     masters: &[SlotSet],
@@ -86,8 +88,8 @@ pub fn plan_moves(
     let n = masters.len().max(1) as u64;
     let total: u64 = load.iter().sum();
     let mean = total / n;
-    let slack =
-        u64::try_from(u128::from(total) * u128::from(permille) / (1000 * u128::from(n))).unwrap_or(u64::MAX);
+    let slack = u64::try_from(u128::from(total) * u128::from(permille) / (1000 * u128::from(n)))
+        .unwrap_or(u64::MAX);
     let (low, high) = (mean.saturating_sub(slack), total.div_ceil(n).saturating_add(slack));
     let over: u64 = load.iter().map(|&l| l.saturating_sub(high)).sum();
     let under: u64 = load.iter().map(|&l| low.saturating_sub(l)).sum();
@@ -105,7 +107,9 @@ pub fn plan_moves(
         let wanted = (load[from] - mean.min(load[from])).min(mean.saturating_sub(load[to])).max(1);
         let pick = match choice {
             Choice::Lowest => 0,
-            Choice::Any => owned[from].partition_point(|(load, _)| *load <= wanted).saturating_sub(1),
+            Choice::Any => {
+                owned[from].partition_point(|(load, _)| *load <= wanted).saturating_sub(1)
+            }
         };
         let Some(&(_, slot)) = owned[from].get(pick) else { break };
         let weight = tally.slot(slot).by(measure);

@@ -1,12 +1,13 @@
-//! Table-driven CRC16/XMODEM in safe code that runs on every machine. The other kernels derive their constants from the same
-//! tables and polynomial.
+//! Table-driven CRC16/XMODEM in safe code that runs on every machine. The other kernels derive
+//! their constants from the same tables and polynomial.
 
 use super::{SLOTS, hash_tag, short::Short};
 
 /// The polynomial x^16 + x^12 + x^5 + 1, with the leading term implicit.
 pub(super) const POLY: u16 = 0x1021;
 
-/// Computes CRC16/XMODEM bit by bit. This is the reference implementation that all kernels are tested against.
+/// Computes CRC16/XMODEM bit by bit. This is the reference implementation that all kernels are
+/// tested against.
 ///
 /// redis: crc16.c crc16 @7.0.15
 pub fn crc16_bitwise(bytes: &[u8]) -> u16 {
@@ -23,8 +24,9 @@ pub fn crc16_bitwise(bytes: &[u8]) -> u16 {
 /// Number of bytes processed per step.
 const STRIDE: usize = 16;
 
-/// `TABLES[n][b]` is the CRC of the byte `b` followed by `n` zero bytes. The CRC is linear, so for up to 16 bytes it is the XOR of one entry
-/// per byte. These look-ups are independent of each other, and the 8 KiB fit into the L1 cache.
+/// `TABLES[n][b]` is the CRC of the byte `b` followed by `n` zero bytes. The CRC is linear, so for
+/// up to 16 bytes it is the XOR of one entry per byte. These look-ups are independent of each
+/// other, and the 8 KiB fit into the L1 cache.
 static TABLES: [[u16; 256]; STRIDE] = tables();
 
 pub(super) const fn tables() -> [[u16; 256]; STRIDE] {
@@ -47,7 +49,8 @@ pub(super) const fn tables() -> [[u16; 256]; STRIDE] {
     all
 }
 
-/// Returns the CRC of the low `BYTES` bytes of `word` in big-endian order, followed by `zeros` zero bytes.
+/// Returns the CRC of the low `BYTES` bytes of `word` in big-endian order, followed by `zeros` zero
+/// bytes.
 #[inline(always)]
 fn look_up<const BYTES: usize>(word: u64, zeros: usize) -> u16 {
     let mut sum = 0;
@@ -72,8 +75,8 @@ pub fn crc16(bytes: &[u8]) -> u16 {
     if let Some(short) = Short::of(bytes) {
         return look_up_short(short);
     }
-    // Process the first 1 to 16 bytes separately, so that only complete blocks remain. Then fold each block into the running
-    // CRC.
+    // Process the first 1 to 16 bytes separately, so that only complete blocks remain. Then fold
+    // each block into the running CRC.
     let Some(first) = bytes.first_chunk::<STRIDE>() else { return 0 };
     let head = (bytes.len() - 1) % STRIDE + 1;
     let look_up_block = |n: u128| look_up::<8>((n >> 64) as u64, 8) ^ look_up::<8>(n as u64, 0);

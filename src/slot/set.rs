@@ -1,4 +1,5 @@
-//! A set of hash slots, stored as a 2,048-byte bitmap like the one in the cluster bus packet header.
+//! A set of hash slots, stored as a 2,048-byte bitmap like the one in the cluster bus packet
+//! header.
 
 use std::{cmp::Ordering, fmt, ops::RangeInclusive};
 
@@ -116,7 +117,8 @@ impl SlotSet {
 impl Ord for SlotSet {
     /// Compares the bitmaps lexicographically, word by word.
     fn cmp(&self, other: &SlotSet) -> Ordering {
-        // Most sets are equal in most blocks, and testing for equality is much faster than ordering.
+        // Most sets are equal in most blocks, and testing for equality is much faster than
+        // ordering.
         let blocks = self.words.as_chunks::<32>().0.iter().zip(other.words.as_chunks::<32>().0);
         blocks.into_iter().find(|(a, b)| a != b).map_or(Ordering::Equal, |(a, b)| a.cmp(b))
     }

@@ -25,8 +25,9 @@ impl Short {
     /// Loads the hashed part of a key in two simple cases. Returns `None` in all others.
     ///
     /// - The key has up to 16 bytes and no `{`.
-    /// - The first `{` is one of the first eight bytes, at least eight bytes follow it, and the tag has one to eight bytes. These
-    ///   tags take the same path for all key lengths, because a branch on the length would often be mispredicted.
+    /// - The first `{` is one of the first eight bytes, at least eight bytes follow it, and the tag
+    ///   has one to eight bytes. These tags take the same path for all key lengths, because a
+    ///   branch on the length would often be mispredicted.
     #[inline(always)]
     pub(super) fn of_key(key: &[u8]) -> Option<Short> {
         let Some(first) = key.first_chunk() else {
@@ -44,13 +45,16 @@ impl Short {
             return None;
         }
         match two(key) {
-            Some(Short::Two(high, low)) if equal_bytes(low, b'{') == 0 => Some(Short::Two(high, low)),
+            Some(Short::Two(high, low)) if equal_bytes(low, b'{') == 0 => {
+                Some(Short::Two(high, low))
+            }
             _ => None,
         }
     }
 }
 
-/// Loads the bytes before the first `}`, if there are one to eight of them and `rest` has at least eight bytes.
+/// Loads the bytes before the first `}`, if there are one to eight of them and `rest` has at least
+/// eight bytes.
 #[inline(always)]
 fn tag(rest: &[u8]) -> Option<u64> {
     let first = rest.first_chunk()?;
@@ -62,7 +66,8 @@ fn tag(rest: &[u8]) -> Option<u64> {
     first.checked_shr(64 - (close.trailing_zeros() & !7))
 }
 
-/// Loads up to eight bytes using overlapping reads, which takes fewer branches than reading byte by byte.
+/// Loads up to eight bytes using overlapping reads, which takes fewer branches than reading byte by
+/// byte.
 #[inline(always)]
 pub(super) fn one(bytes: &[u8]) -> u64 {
     let len = bytes.len();
@@ -105,7 +110,8 @@ mod tests {
         let bytes: Vec<u8> = (1..=17).map(|i| i * 13).collect();
         for len in 0..=16 {
             assert_eq!(Short::of(&bytes[..len]).map(number), Some(slowly(&bytes[..len])));
-            // Try `{` and `}` at every position, including among filler bytes that differ from a brace by only one or two bits.
+            // Try `{` and `}` at every position, including among filler bytes that differ from a
+            // brace by only one or two bits.
             for filler in [b'x', b'|', b'z', b'~', 0xFB, 0xFD, 0] {
                 for (open, close) in (0..40).flat_map(|o| (0..40).map(move |c| (o, c))) {
                     let mut key = vec![filler; len + 24];

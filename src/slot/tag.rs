@@ -2,8 +2,8 @@
 
 use super::short;
 
-/// Returns the hashed part of the key: the text between the first `{` and the first `}` after it, or the whole key if a
-/// brace is missing or there is nothing between them.
+/// Returns the hashed part of the key: the text between the first `{` and the first `}` after it,
+/// or the whole key if a brace is missing or there is nothing between them.
 ///
 /// redis: cluster.c keyHashSlot @7.0.15
 #[inline]
@@ -23,7 +23,8 @@ pub enum TagRule {
     NoOpen,
     /// No `}` follows the first `{`, so the whole key is hashed.
     NoClose,
-    /// The first pair of braces is empty. Redis does not look for a second pair, so the whole key is hashed.
+    /// The first pair of braces is empty. Redis does not look for a second pair, so the whole key
+    /// is hashed.
     Empty,
     /// The bytes from `start` to `end` (exclusive) are hashed.
     Tag { start: usize, end: usize },
@@ -44,15 +45,16 @@ impl TagRule {
 const ONES: u64 = 0x0101_0101_0101_0101;
 const TOPS: u64 = 0x8080_8080_8080_8080;
 
-/// Finds the lowest byte of `word` that equals `byte`. The result's lowest set bit is the top bit of that byte, and any higher
-/// bits are unspecified. Returns 0 if there is no match.
+/// Finds the lowest byte of `word` that equals `byte`. The result's lowest set bit is the top bit
+/// of that byte, and any higher bits are unspecified. Returns 0 if there is no match.
 #[inline(always)]
 pub(super) fn equal_bytes(word: u64, byte: u8) -> u64 {
     let x = word ^ (ONES * u64::from(byte));
     x.wrapping_sub(ONES) & !x & TOPS
 }
 
-/// Number of bytes checked before the first branch, so that the compiler can vectorise the comparison.
+/// Number of bytes checked before the first branch, so that the compiler can vectorise the
+/// comparison.
 const STEP: usize = 32;
 
 /// Returns the index of the first occurrence of `byte`.
@@ -108,7 +110,8 @@ mod tests {
         }
     }
 
-    /// Checks `hash_tag` against a naive implementation, for every position of `{` and `}` in keys of up to 39 bytes.
+    /// Checks `hash_tag` against a naive implementation, for every position of `{` and `}` in keys
+    /// of up to 39 bytes.
     #[test]
     fn finds_braces_at_every_position() {
         fn slowly(key: &[u8]) -> &[u8] {

@@ -47,7 +47,8 @@ fn pack(keys: &[Vec<u8>]) -> (Vec<u8>, Vec<u32>) {
     (bytes, offsets)
 }
 
-/// CI sets SLOTSCOPE_KERNEL to the fastest kernel that the machine should support, so that no kernel is silently skipped.
+/// CI sets SLOTSCOPE_KERNEL to the fastest kernel that the machine should support, so that no
+/// kernel is silently skipped.
 #[test]
 fn selects_the_expected_kernel() {
     let fastest = kernels().last().map(|kernel| kernel.name);
@@ -65,7 +66,8 @@ fn hashes_all_keys_of_one_and_two_bytes() {
     same_as_the_definition(&keys);
 }
 
-/// Checks every kernel and the dispatching functions against the reference implementation, both per key and in a batch.
+/// Checks every kernel and the dispatching functions against the reference implementation, both per
+/// key and in a batch.
 fn same_as_the_definition(keys: &[Vec<u8>]) {
     let want: Vec<u16> = keys.iter().map(|k| definition(k)).collect();
     let (bytes, offsets) = pack(keys);
@@ -88,7 +90,8 @@ fn same_as_the_definition(keys: &[Vec<u8>]) {
 
 #[test]
 fn hashes_keys_of_all_lengths() {
-    let bytes: Vec<u8> = (0..2200u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8 | 0x80).collect();
+    let bytes: Vec<u8> =
+        (0..2200u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8 | 0x80).collect();
     for len in 0..=2100 {
         for at in [0, 1, len % 67] {
             let key = &bytes[at..at + len];
@@ -102,7 +105,9 @@ fn hashes_keys_of_all_lengths() {
 
 #[test]
 fn hashes_mixed_keys() {
-    for (seed, max_len) in [(1, 12), (2, 16), (3, 20), (4, 48), (5, 64), (6, 70), (7, 300), (8, 3000)] {
+    for (seed, max_len) in
+        [(1, 12), (2, 16), (3, 20), (4, 48), (5, 64), (6, 70), (7, 300), (8, 3000)]
+    {
         same_as_the_definition(&some_keys(seed, 2000, max_len));
     }
 }
@@ -229,9 +234,14 @@ fn refuses_wrong_offsets() {
     let range = |index, start, end| Some(BadOffsets::Range { index, start, end, len: 10 });
     assert_eq!(Keys::packed(&bytes, &[0, 5, 4]).err(), range(1, 5, 4));
     assert_eq!(Keys::packed(&bytes, &[0, 11]).err(), range(0, 0, 11));
-    assert_eq!(Keys::between(&bytes, &[0], &[]).err(), Some(BadOffsets::Uneven { starts: 1, ends: 0 }));
+    assert_eq!(
+        Keys::between(&bytes, &[0], &[]).err(),
+        Some(BadOffsets::Uneven { starts: 1, ends: 0 })
+    );
     assert!(Keys::packed(&bytes, &[10]).is_ok_and(|k| k.is_empty()));
-    assert!(Keys::packed(&bytes, &[10, 10]).is_ok_and(|k| k.get(0) == Some(b"") && k.get(1).is_none()));
+    assert!(
+        Keys::packed(&bytes, &[10, 10]).is_ok_and(|k| k.get(0) == Some(b"") && k.get(1).is_none())
+    );
 }
 
 mod any {

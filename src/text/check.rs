@@ -3,14 +3,15 @@
 use super::nodes::{NodeFlags, NodeLine, NodesText, flags, name, number, slots};
 use super::{Line, MAX_TEXT_ERRORS, TextError, lines};
 
-/// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar subcommand, which has lines
-/// that begin with `M: ` or `S: `.
+/// Returns whether the text looks like the output of `redis-cli --cluster check` or a similar
+/// subcommand, which has lines that begin with `M: ` or `S: `.
 pub fn is_check(text: impl AsRef<[u8]>) -> bool {
     String::from_utf8_lossy(text.as_ref()).lines().any(|l| head(&plain(l)).is_some())
 }
 
-/// Parses the node list in the output of `redis-cli --cluster check`. Epochs and times are set to 0, because the output omits
-/// them. If there are several lists, such as before and after a repair, the last one is used.
+/// Parses the node list in the output of `redis-cli --cluster check`. Epochs and times are set to
+/// 0, because the output omits them. If there are several lists, such as before and after a repair,
+/// the last one is used.
 ///
 /// redis: redis-cli.c clusterManagerNodeInfo @7.0.15
 ///
@@ -96,7 +97,9 @@ fn detail(line: &Line<'_>, n: &mut NodeLine) -> Result<(), TextError> {
         n.master = Some(name(line, id.trim_end())?);
     } else if let Some(rest) = text.strip_prefix("slots:") {
         let (list, rest) = rest.split_once(" (").unwrap_or((rest, ""));
-        for range in list.split(',').map(|r| r.trim_matches(['[', ']', ' '])).filter(|r| !r.is_empty()) {
+        for range in
+            list.split(',').map(|r| r.trim_matches(['[', ']', ' '])).filter(|r| !r.is_empty())
+        {
             n.slots.push(slots(line, range)?);
         }
         if let Some((_, words)) = rest.split_once("slots)") {
@@ -112,19 +115,15 @@ fn detail(line: &Line<'_>, n: &mut NodeLine) -> Result<(), TextError> {
 mod tests {
     use super::*;
 
-    const TEXT: &str = "127.0.0.1:7000 (aaaaaaaa...) -> 0 keys | 8192 slots | 1 slaves.\n\
-        \x1b[0m[OK] 0 keys in 2 masters.\n\
-        0.00 keys per slot on average.\n\
-        >>> Performing Cluster Check (using node 127.0.0.1:7000)\n\
-        M: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000\n   \
-           slots:[0-8190],[8191] (8192 slots) master\n   \
-           1 additional replica(s)\n\
-        \x1b[31;1mM: bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 127.0.0.1:7001\x1b[0m\n   \
-           slots:[8192-16383] (8192 slots) master\n\
-        S: cccccccccccccccccccccccccccccccccccccccc 127.0.0.1:7002\n   \
-           slots: (0 slots) slave,fail?\n   \
-           replicates aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n\
-        [OK] All nodes agree about slots configuration.\n";
+    const TEXT: &str = "127.0.0.1:7000 (aaaaaaaa...) -> 0 keys | 8192 slots | 1 slaves.\n\x1b[0m[OK] 0 keys in 2 \
+         masters.\n0.00 keys per slot on average.\n>>> Performing Cluster Check (using node \
+         127.0.0.1:7000)\nM: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 127.0.0.1:7000\n   \
+         slots:[0-8190],[8191] (8192 slots) master\n   1 additional replica(s)\n\x1b[31;1mM: \
+         bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 127.0.0.1:7001\x1b[0m\n   slots:[8192-16383] \
+         (8192 slots) master\nS: cccccccccccccccccccccccccccccccccccccccc 127.0.0.1:7002\n   \
+         slots: (0 slots) slave,fail?\n   replicates \
+         aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n[OK] All nodes agree about slots \
+         configuration.\n";
 
     #[test]
     fn converts_the_output_of_check() {

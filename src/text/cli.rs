@@ -6,9 +6,11 @@ use crate::resp::{Value, split_words};
 /// Maximum nesting depth.
 const MAX_DEPTH: usize = 64;
 
-/// Parses one reply that redis-cli printed on a terminal. This is the inverse of `Value`'s `Display`.
+/// Parses one reply that redis-cli printed on a terminal. This is the inverse of `Value`'s
+/// `Display`.
 ///
-/// With RESP2, redis-cli prints maps as arrays, so they are parsed as arrays. Unrecognised text is parsed as a status reply.
+/// With RESP2, redis-cli prints maps as arrays, so they are parsed as arrays. Unrecognised text is
+/// parsed as a status reply.
 ///
 /// redis: redis-cli.c cliFormatReplyTTY @7.0.15
 pub fn parse_cli(text: impl AsRef<[u8]>) -> Result<Value, TextError> {
@@ -31,7 +33,8 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Parses the value that starts at byte `column` of the current line, and advances to the line after it.
+    /// Parses the value that starts at byte `column` of the current line, and advances to the line
+    /// after it.
     fn value(&mut self, column: usize, depth: usize) -> Result<Value, TextError> {
         let line = self.lines[self.at];
         let text = line.text.get(column..).unwrap_or_default();
@@ -59,7 +62,8 @@ impl<'a> Reader<'a> {
             }
             let Some(line) = self.lines.get(self.at) else { break };
             let indent = line.text.bytes().take_while(|&b| b == b' ').count();
-            let Some(next) = line.text.get(column..).and_then(index).filter(|_| indent >= column) else {
+            let Some(next) = line.text.get(column..).and_then(index).filter(|_| indent >= column)
+            else {
                 break;
             };
             if next.width != first.width || next.mark != first.mark {
@@ -81,7 +85,9 @@ impl<'a> Reader<'a> {
     fn pair(&mut self, column: usize, depth: usize) -> Result<(Value, Value), TextError> {
         let line = self.lines[self.at];
         let text = line.text.get(column..).unwrap_or_default();
-        let Some(arrow) = find_arrow(text) else { return Err(line.error_at(text, "not 'key => value'")) };
+        let Some(arrow) = find_arrow(text) else {
+            return Err(line.error_at(text, "not 'key => value'"));
+        };
         let key = leaf(&line, &text[..arrow])?;
         let rest = &text[arrow + 4..];
         if rest.is_empty() {
@@ -189,7 +195,10 @@ mod tests {
     #[test]
     fn mistakes_have_places() {
         let error = parse_cli("1) \"a\"\n3) \"b\"\n").unwrap_err();
-        assert_eq!((error.line, error.column, error.message.as_str()), (2, 1, "expected item 2 here"));
+        assert_eq!(
+            (error.line, error.column, error.message.as_str()),
+            (2, 1, "expected item 2 here")
+        );
         let error = parse_cli("1) 1) (integer) x\n").unwrap_err();
         assert_eq!((error.line, error.column), (1, 17));
         assert!(parse_cli("OK\nOK").is_err());

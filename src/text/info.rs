@@ -7,7 +7,8 @@ use super::{TextError, lines};
 /// A section of INFO: its title and its `name:value` lines, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InfoSection {
-    /// The title after `#`. Empty for lines before the first title, and therefore for all of CLUSTER INFO.
+    /// The title after `#`. Empty for lines before the first title, and therefore for all of
+    /// CLUSTER INFO.
     pub title: String,
     pub fields: Vec<(String, String)>,
 }
@@ -25,7 +26,8 @@ pub struct ClusterInfo {
     pub size: u32,
     pub current_epoch: u64,
     pub my_epoch: u64,
-    /// Number of messages sent per type, in the order Redis lists them. Types with a count of zero are omitted.
+    /// Number of messages sent per type, in the order Redis lists them. Types with a count of zero
+    /// are omitted.
     pub sent: Vec<(String, u64)>,
     pub messages_sent: u64,
     pub received: Vec<(String, u64)>,
@@ -61,8 +63,9 @@ pub fn parse_info(text: impl AsRef<[u8]>) -> Result<Vec<InfoSection>, TextError>
 /// The last field of CLUSTER INFO, added in Redis 7.0.
 const SINCE_7: &str = "total_cluster_links_buffer_limit_exceeded";
 
-/// Parses CLUSTER INFO. Every Redis 7.0.15 field must be present and in order, except the last, which 6.2 lacks. Fields added
-/// in later versions are skipped. redis: cluster.c clusterCommand (INFO) @7.0.15
+/// Parses CLUSTER INFO. Every Redis 7.0.15 field must be present and in order, except the last,
+/// which 6.2 lacks. Fields added in later versions are skipped. redis: cluster.c clusterCommand
+/// (INFO) @7.0.15
 pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextError> {
     let mut found = ClusterInfo::default();
     let mut known = Vec::new();
@@ -74,7 +77,8 @@ pub fn parse_cluster_info(text: impl AsRef<[u8]>) -> Result<ClusterInfo, TextErr
             known.push(line);
         }
     }
-    // To find missing, repeated or misplaced fields, format the result and compare it with the input.
+    // To find missing, repeated or misplaced fields, format the result and compare it with the
+    // input.
     let written = found.to_string();
     let mut want = written.lines();
     for line in &known {
@@ -192,7 +196,9 @@ mod tests {
         assert_eq!(info.to_string(), INFO);
         assert_eq!((info.size, info.sent[1].1), (3, 50));
         let gone = INFO.replace("cluster_size:3\r\n", "");
-        assert!(parse_cluster_info(gone).unwrap_err().message.contains("expected 'cluster_size:0'"));
+        assert!(
+            parse_cluster_info(gone).unwrap_err().message.contains("expected 'cluster_size:0'")
+        );
         let error = parse_cluster_info("cluster_state:bad").unwrap_err();
         assert_eq!((error.line, error.column), (1, 15));
         assert!(parse_cluster_info("").is_err());
@@ -220,7 +226,10 @@ mod tests {
         let sections = parse_info(text).unwrap();
         assert_eq!(sections.len(), 2);
         assert_eq!(sections[0].get("role"), Some("master"));
-        assert_eq!(subfields(sections[0].get("slave0").unwrap()), [("ip", "::1"), ("port", "7001")]);
+        assert_eq!(
+            subfields(sections[0].get("slave0").unwrap()),
+            [("ip", "::1"), ("port", "7001")]
+        );
         assert_eq!(parse_info("x:1\nnonsense").unwrap_err().line, 2);
     }
 

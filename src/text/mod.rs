@@ -1,18 +1,23 @@
-//! L1: parsers for nodes.conf, INFO, the output of redis-cli, and the replies to CLUSTER NODES, INFO, SLOTS, SHARDS and
-//! LINKS.
+//! L1: parsers for nodes.conf, INFO, the output of redis-cli, and the replies to CLUSTER NODES,
+//! INFO, SLOTS, SHARDS and LINKS.
 //!
-//! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes through [`paste`] first.
-//! Start with [`parse_nodes`], then [`parse_cli`] and [`parse_shards`].
+//! They check only the syntax, and read texts of real and simulated servers alike. Pasted text goes
+//! through [`paste`] first. Start with [`parse_nodes`], then [`parse_cli`] and [`parse_shards`].
 //!
 //! ```
 //! use slotscope::text::{parse_info, parse_nodes};
 //!
 //! let id = "07c37dfeb235213a872192d90877d0cd55635b91";
-//! let line = format!("{id} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460 5462\n");
+//! let line =
+//!     format!("{id} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460 5462\n");
 //! let nodes = parse_nodes(&line).expect("CLUSTER NODES");
-//! assert_eq!(nodes.myself().expect("the node that wrote it").slots, [(0, 5460), (5462, 5462)]);
+//! assert_eq!(
+//!     nodes.myself().expect("the node that wrote it").slots,
+//!     [(0, 5460), (5462, 5462)]
+//! );
 //!
-//! let info = parse_info("# Replication\r\nrole:master\r\nconnected_slaves:1\r\n").expect("INFO");
+//! let info =
+//!     parse_info("# Replication\r\nrole:master\r\nconnected_slaves:1\r\n").expect("INFO");
 //! assert_eq!(info[0].get("connected_slaves"), Some("1"));
 //! ```
 
@@ -26,9 +31,12 @@ mod replies;
 pub use check::{is_check, parse_check};
 pub use cli::parse_cli;
 pub use info::{ClusterInfo, InfoSection, parse_cluster_info, parse_info, subfields};
-pub use nodes::{CORRUPTED, NodeFlags, NodeLine, NodeName, NodesText, NodesVars, OpenSlot, parse_nodes};
+pub use nodes::{
+    CORRUPTED, NodeFlags, NodeLine, NodeName, NodesText, NodesVars, OpenSlot, parse_nodes,
+};
 pub use replies::{
-    Endpoint, LinkRow, ReplyError, Shard, ShardNode, SlotsRow, parse_links, parse_shards, parse_slots,
+    Endpoint, LinkRow, ReplyError, Shard, ShardNode, SlotsRow, parse_links, parse_shards,
+    parse_slots,
 };
 
 use std::fmt;
@@ -125,11 +133,16 @@ fn lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
     if let Some(at) = text.iter().position(binary) {
         return Err(refuse(at, format!("not a text: it has the byte 0x{:02x}", text[at])));
     }
-    let text = std::str::from_utf8(text).map_err(|e| refuse(e.valid_up_to(), "not UTF-8".into()))?;
+    let text =
+        std::str::from_utf8(text).map_err(|e| refuse(e.valid_up_to(), "not UTF-8".into()))?;
     let mut start = 0;
     let mut lines = Vec::new();
     for (index, line) in text.split('\n').enumerate() {
-        lines.push(Line { number: index + 1, start, text: line.strip_suffix('\r').unwrap_or(line) });
+        lines.push(Line {
+            number: index + 1,
+            start,
+            text: line.strip_suffix('\r').unwrap_or(line),
+        });
         start += line.len() + 1;
     }
     Ok(lines)
@@ -149,7 +162,9 @@ mod tests {
         ] {
             assert_eq!(parse_nodes(&text).unwrap_err().len(), 1);
             assert!(
-                parse_info(&text).is_err() && parse_cli(&text).is_err() && parse_cluster_info(&text).is_err()
+                parse_info(&text).is_err()
+                    && parse_cli(&text).is_err()
+                    && parse_cluster_info(&text).is_err()
             );
         }
     }

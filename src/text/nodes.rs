@@ -45,7 +45,8 @@ pub struct NodeLine {
 }
 
 impl NodeLine {
-    /// Returns the client port and whether it uses TLS. A TLS-only node reports its port in an auxiliary field.
+    /// Returns the client port and whether it uses TLS. A TLS-only node reports its port in an
+    /// auxiliary field.
     pub fn client_port(&self) -> (u16, bool) {
         let tls = self.aux.iter().find_map(|aux| aux.strip_prefix("tls-port=")?.parse().ok());
         match (self.port, tls) {
@@ -71,18 +72,19 @@ pub struct NodesVars {
     pub last_vote_epoch: u64,
 }
 
-/// A parsed CLUSTER NODES reply or nodes.conf. Only nodes.conf has `vars`. `Display` formats it the way Redis does.
+/// A parsed CLUSTER NODES reply or nodes.conf. Only nodes.conf has `vars`. `Display` formats it the
+/// way Redis does.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodesText {
     pub nodes: Vec<NodeLine>,
     pub vars: Option<NodesVars>,
 }
 
-/// Parses CLUSTER NODES or a nodes.conf. Returns up to [`MAX_TEXT_ERRORS`] errors. Most of them would make redis-server log
-/// [`CORRUPTED`] or fail an assertion.
+/// Parses CLUSTER NODES or a nodes.conf. Returns up to [`MAX_TEXT_ERRORS`] errors. Most of them
+/// would make redis-server log [`CORRUPTED`] or fail an assertion.
 ///
-/// deviates: Redis parses numbers with atoi, which reads `70x` as 70, and ignores a range that ends before it begins; here
-/// both are errors. redis: cluster.c clusterLoadConfig @7.0.15
+/// deviates: Redis parses numbers with atoi, which reads `70x` as 70, and ignores a range that ends
+/// before it begins; here both are errors. redis: cluster.c clusterLoadConfig @7.0.15
 pub fn parse_nodes(text: impl AsRef<[u8]>) -> Result<NodesText, Vec<TextError>> {
     let lines = lines(text.as_ref()).map_err(|error| vec![error])?;
     let mut found = NodesText::default();
@@ -102,8 +104,8 @@ impl NodesText {
         self.nodes.iter().find(|node| node.name == name)
     }
 
-    /// Checks that redis-server would start with this nodes.conf. The error says why it would log [`CORRUPTED`] or fail an
-    /// assertion. redis: cluster.c clusterLoadConfig @7.0.15
+    /// Checks that redis-server would start with this nodes.conf. The error says why it would log
+    /// [`CORRUPTED`] or fail an assertion. redis: cluster.c clusterLoadConfig @7.0.15
     pub fn check_loadable(&self) -> Result<(), String> {
         match self.nodes.iter().filter(|node| node.flags.has(NodeFlags::MYSELF)).count() {
             0 => Err("no line has the flag 'myself'".into()),
@@ -117,7 +119,10 @@ impl NodeName {
     /// Parses 40 characters of `a-z0-9`. redis: cluster.c verifyClusterNodeId @7.0.15
     pub fn new(text: impl AsRef<[u8]>) -> Option<Self> {
         let bytes: [u8; 40] = text.as_ref().try_into().ok()?;
-        bytes.iter().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit()).then_some(NodeName(bytes))
+        bytes
+            .iter()
+            .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit())
+            .then_some(NodeName(bytes))
     }
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or_default()
@@ -201,7 +206,11 @@ impl fmt::Display for NodesText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.nodes.iter().try_for_each(|node| writeln!(f, "{node}"))?;
         let Some(vars) = self.vars else { return Ok(()) };
-        writeln!(f, "vars currentEpoch {} lastVoteEpoch {}", vars.current_epoch, vars.last_vote_epoch)
+        writeln!(
+            f,
+            "vars currentEpoch {} lastVoteEpoch {}",
+            vars.current_epoch, vars.last_vote_epoch
+        )
     }
 }
 
@@ -217,8 +226,8 @@ fn read_line(line: &Line<'_>, found: &mut NodesText) -> Result<(), TextError> {
     }
     if words.len() < 8 {
         let message = format!(
-            "{} fields where a node line has at least 8: name, address, flags, master, ping sent, pong \
-             received, epoch, link state, then slots",
+            "{} fields where a node line has at least 8: name, address, flags, master, ping sent, \
+             pong received, epoch, link state, then slots",
             words.len()
         );
         return Err(line.error_at(line.text.trim(), message));
@@ -289,7 +298,8 @@ fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextE
         return Err(line.error_at(word, "not an address: ip:port@bus-port"));
     };
     node.ip = ip.into();
-    let (port, cport) = ports.split_once('@').map_or((ports, None), |(port, cport)| (port, Some(cport)));
+    let (port, cport) =
+        ports.split_once('@').map_or((ports, None), |(port, cport)| (port, Some(cport)));
     node.port = number(line, port, "a port")?;
     node.cport = match cport {
         Some(cport) => number(line, cport, "a bus port")?,
@@ -302,7 +312,8 @@ fn address(line: &Line<'_>, word: &str, node: &mut NodeLine) -> Result<(), TextE
 pub(super) fn flags(line: &Line<'_>, word: &str) -> Result<NodeFlags, TextError> {
     let mut flags = NodeFlags::NONE;
     for part in word.split(',').filter(|part| !part.eq_ignore_ascii_case("noflags")) {
-        let Some(bit) = NodeFlags::NAMES.iter().position(|name| name.eq_ignore_ascii_case(part)) else {
+        let Some(bit) = NodeFlags::NAMES.iter().position(|name| name.eq_ignore_ascii_case(part))
+        else {
             let message = format!("not a flag: {} or noflags", NodeFlags::NAMES.join(", "));
             return Err(line.error_at(if part.is_empty() { word } else { part }, message));
         };
@@ -317,7 +328,9 @@ fn open_slot(line: &Line<'_>, word: &str) -> Result<OpenSlot, TextError> {
     let importing = parts.and_then(|parts| parts.split_once("-<-"));
     match (migrating, importing) {
         (Some((number, to)), _) => Ok(OpenSlot::Migrating(slot(line, number)?, name(line, to)?)),
-        (_, Some((number, from))) => Ok(OpenSlot::Importing(slot(line, number)?, name(line, from)?)),
+        (_, Some((number, from))) => {
+            Ok(OpenSlot::Importing(slot(line, number)?, name(line, from)?))
+        }
         _ => Err(line.error_at(word, "not an open slot: [slot->-name] or [slot-<-name]")),
     }
 }
@@ -344,7 +357,11 @@ pub(super) fn name(line: &Line<'_>, word: &str) -> Result<NodeName, TextError> {
     })
 }
 
-pub(super) fn number<T: std::str::FromStr>(line: &Line<'_>, word: &str, what: &str) -> Result<T, TextError> {
+pub(super) fn number<T: std::str::FromStr>(
+    line: &Line<'_>,
+    word: &str,
+    what: &str,
+) -> Result<T, TextError> {
     let digits = word.strip_prefix('-').unwrap_or(word);
     let plain = !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit());
     let value = if plain { word.parse().ok() } else { None };
@@ -363,11 +380,10 @@ mod tests {
 
     fn sample() -> String {
         format!(
-            "{A} 127.0.1.1:7000@17000,a.example myself,master - 0 1795427309000 1 connected 0-99 200 \
-             [5->-{B}] [300-<-{B}]\n\
-             {B} ::1:7001@17001 slave,fail?,nofailover {A} 1795427313370 0 1 disconnected\n\
-             {} :0@0 noflags - 0 0 0 disconnected\n\
-             vars currentEpoch 7 lastVoteEpoch 6\n",
+            "{A} 127.0.1.1:7000@17000,a.example myself,master - 0 1795427309000 1 connected 0-99 \
+             200 [5->-{B}] [300-<-{B}]\n{B} ::1:7001@17001 slave,fail?,nofailover {A} \
+             1795427313370 0 1 disconnected\n{} :0@0 noflags - 0 0 0 disconnected\nvars \
+             currentEpoch 7 lastVoteEpoch 6\n",
             "0".repeat(40)
         )
     }
@@ -392,7 +408,9 @@ mod tests {
     fn reads_lines_of_other_versions() {
         let old = format!("{A} 10.0.0.1:7000 master - 0 0 1 connected\n");
         assert_eq!(parse_nodes(old).unwrap().nodes[0].cport, 17000);
-        let new = format!("{A} 10.0.0.1:7000@17000,,tls-port=0,shard-id=x myself,master - 0 0 1 connected\n");
+        let new = format!(
+            "{A} 10.0.0.1:7000@17000,,tls-port=0,shard-id=x myself,master - 0 0 1 connected\n"
+        );
         let nodes = parse_nodes(&new).unwrap();
         assert_eq!(nodes.nodes[0].aux, ["tls-port=0", "shard-id=x"]);
         assert_eq!(nodes.to_string(), new);
@@ -401,13 +419,10 @@ mod tests {
     #[test]
     fn mistakes_have_places() {
         let text = format!(
-            "{A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-16384\n\
-             short line\n\
-             {A} 127.0.0.1:7000@17000 mastr - 0 0 1 connected\n\
-             {A} nowhere master - 0 0 1 connected\n\
-             {} 127.0.0.1:7000@17000 master - 0 0 1 connected\n\
-             {A} 127.0.0.1:7000@17000 master - 0 0 1 connected [5-{B}]\n\
-             vars currentEpoch\n",
+            "{A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-16384\nshort line\n{A} \
+             127.0.0.1:7000@17000 mastr - 0 0 1 connected\n{A} nowhere master - 0 0 1 \
+             connected\n{} 127.0.0.1:7000@17000 master - 0 0 1 connected\n{A} \
+             127.0.0.1:7000@17000 master - 0 0 1 connected [5-{B}]\nvars currentEpoch\n",
             &A[1..]
         );
         let errors = parse_nodes(&text).unwrap_err();
@@ -431,7 +446,10 @@ mod tests {
             "{shown}"
         );
         assert!(shown.ends_with(&format!("\n  | {}^^^^^", " ".repeat(60))), "{shown}");
-        assert_eq!(parse_nodes("").unwrap().check_loadable().unwrap_err(), "no line has the flag 'myself'");
+        assert_eq!(
+            parse_nodes("").unwrap().check_loadable().unwrap_err(),
+            "no line has the flag 'myself'"
+        );
         assert_eq!(parse_nodes(b"\0\0").unwrap_err().len(), 1);
         assert_eq!(parse_nodes(b"\xff\xfe").unwrap_err().len(), 1);
     }

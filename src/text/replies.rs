@@ -1,6 +1,7 @@
 //! Parses the replies to CLUSTER SLOTS, SHARDS and LINKS.
 //!
-//! Missing items and wrong types are errors. Unknown fields are assumed to come from later versions and are skipped.
+//! Missing items and wrong types are errors. Unknown fields are assumed to come from later versions
+//! and are skipped.
 
 use super::nodes::NodeName;
 use crate::resp::Value;
@@ -101,7 +102,11 @@ pub fn parse_shards(reply: &Value) -> Read<Vec<Shard>> {
         let (nodes, nodes_at) = fields.need("nodes")?;
         let nodes = each(nodes, &nodes_at, shard_node)?;
         let id = fields.maybe("id", owned)?;
-        Ok(Shard { id, slots: bounds.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(), nodes })
+        Ok(Shard {
+            id,
+            slots: bounds.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect(),
+            nodes,
+        })
     })
 }
 
@@ -132,8 +137,9 @@ fn endpoint(value: &Value, at: &str) -> Read<Endpoint> {
     let at_others = join(at, 4);
     let others = rest.first().map_or(Some(Vec::new()), Value::as_pairs);
     let Some(others) = others else { return wrong(&at_others, "not a map") };
-    let others =
-        others.into_iter().map(|(kind, other)| Ok((owned(kind, &at_others)?, owned(other, &at_others)?)));
+    let others = others
+        .into_iter()
+        .map(|(kind, other)| Ok((owned(kind, &at_others)?, owned(other, &at_others)?)));
     Ok(Endpoint {
         endpoint: optional(endpoint, &join(at, 1))?,
         port: int(port, &join(at, 2))?,
@@ -183,20 +189,30 @@ impl<'a> Fields<'a> {
         Some(self.pairs.remove(place).1)
     }
     fn need(&mut self, name: &str) -> Read<(&'a Value, String)> {
-        let Some(value) = self.take(name) else { return wrong(&self.at, format!("no field '{name}'")) };
+        let Some(value) = self.take(name) else {
+            return wrong(&self.at, format!("no field '{name}'"));
+        };
         Ok((value, join(&self.at, name)))
     }
     fn read<T>(&mut self, name: &str, read: impl FnOnce(&'a Value, &str) -> Read<T>) -> Read<T> {
         let (value, at) = self.need(name)?;
         read(value, &at)
     }
-    fn maybe<T>(&mut self, name: &str, read: impl FnOnce(&'a Value, &str) -> Read<T>) -> Read<Option<T>> {
+    fn maybe<T>(
+        &mut self,
+        name: &str,
+        read: impl FnOnce(&'a Value, &str) -> Read<T>,
+    ) -> Read<Option<T>> {
         let at = join(&self.at, name);
         self.take(name).map(|value| read(value, &at)).transpose()
     }
 }
 
-fn each<'a, T>(value: &'a Value, at: &str, read: impl Fn(&'a Value, &str) -> Read<T>) -> Read<Vec<T>> {
+fn each<'a, T>(
+    value: &'a Value,
+    at: &str,
+    read: impl Fn(&'a Value, &str) -> Read<T>,
+) -> Read<Vec<T>> {
     array(value, at)?.iter().enumerate().map(|(i, item)| read(item, &join(at, i + 1))).collect()
 }
 
@@ -220,7 +236,9 @@ fn name(value: &Value, at: &str) -> Read<NodeName> {
 
 fn text<'a>(value: &'a Value, at: &str) -> Read<&'a str> {
     match value {
-        Value::Bulk(_) | Value::Status(_) => value.as_str().map_or_else(|| wrong(at, "not UTF-8"), Ok),
+        Value::Bulk(_) | Value::Status(_) => {
+            value.as_str().map_or_else(|| wrong(at, "not UTF-8"), Ok)
+        }
         _ => wrong(at, "not a string"),
     }
 }
@@ -252,13 +270,21 @@ mod tests {
     #[test]
     fn mistakes_name_the_item() {
         let row = Value::Array(vec![Value::Int(0), Value::Int(16384)]);
-        assert_eq!(parse_slots(&Value::Array(vec![row])).unwrap_err().to_string(), "1.2: not a slot: 16384");
+        assert_eq!(
+            parse_slots(&Value::Array(vec![row])).unwrap_err().to_string(),
+            "1.2: not a slot: 16384"
+        );
         let link = Value::Map(vec![(Value::bulk("direction"), Value::bulk("up"))]);
         assert_eq!(parse_links(&Value::Array(vec![link])).unwrap_err().path, "1.direction");
         assert!(parse_shards(&Value::Nil).is_err());
-        let node = Value::Array(vec![Value::Nil, Value::Int(7000), Value::bulk(A), Value::Map(vec![])]);
-        let rows =
-            parse_slots(&Value::Array(vec![Value::Array(vec![Value::Int(0), Value::Int(9), node])])).unwrap();
+        let node =
+            Value::Array(vec![Value::Nil, Value::Int(7000), Value::bulk(A), Value::Map(vec![])]);
+        let rows = parse_slots(&Value::Array(vec![Value::Array(vec![
+            Value::Int(0),
+            Value::Int(9),
+            node,
+        ])]))
+        .unwrap();
         assert_eq!((rows[0].last, &rows[0].nodes[0].endpoint), (9, &None));
     }
 
@@ -266,19 +292,34 @@ mod tests {
     fn reads_replies_of_other_versions() {
         // In Redis 6.2, a node entry in CLUSTER SLOTS has only three fields.
         let six = format!(
-            "1) 1) (integer) 0\n   2) (integer) 9\n   3) 1) \"10.0.0.1\"\n      2) (integer) 7000\n      3) \"{A}\""
+            "1) 1) (integer) 0\n   2) (integer) 9\n   3) 1) \"10.0.0.1\"\n      2) (integer) \
+             7000\n      3) \"{A}\""
         );
         let rows = parse_slots(&parse_cli(six).unwrap()).unwrap();
         assert_eq!((rows[0].nodes[0].port, rows[0].nodes[0].others.len()), (7000, 0));
         // A Valkey 9.1 reply with an extra, unknown field.
         let text = |words: &[&str]| words.iter().copied().map(Value::bulk).collect::<Vec<_>>();
         let mut node = text(&["id", A, "ip", "10.0.0.1", "endpoint", "10.0.0.1", "role", "master"]);
-        node.extend(text(&["health", "online", "availability-zone", "az1", "colour", "blue", "port"]));
+        node.extend(text(&[
+            "health",
+            "online",
+            "availability-zone",
+            "az1",
+            "colour",
+            "blue",
+            "port",
+        ]));
         node.extend([Value::Int(7000), Value::bulk("replication-offset"), Value::Int(5)]);
         let slots = Value::Array(vec![Value::Int(0), Value::Int(9)]);
         let nodes = Value::Array(vec![Value::Array(node)]);
-        let shard =
-            [Value::bulk("slots"), slots, Value::bulk("nodes"), nodes, Value::bulk("id"), Value::bulk("s1")];
+        let shard = [
+            Value::bulk("slots"),
+            slots,
+            Value::bulk("nodes"),
+            nodes,
+            Value::bulk("id"),
+            Value::bulk("s1"),
+        ];
         let shards = parse_shards(&Value::Array(vec![Value::Array(shard.to_vec())])).unwrap();
         assert_eq!((shards[0].id.as_deref(), shards[0].slots[0]), (Some("s1"), (0, 9)));
         assert_eq!(shards[0].nodes[0].availability_zone.as_deref(), Some("az1"));
@@ -313,13 +354,19 @@ mod tests {
                     }
                     "INFO replication" => {
                         let sections = parse_info(body).unwrap();
-                        assert_eq!((sections.len(), sections[0].title.as_str()), (1, "Replication"));
+                        assert_eq!(
+                            (sections.len(), sections[0].title.as_str()),
+                            (1, "Replication")
+                        );
                         assert_eq!(sections[0].fields.len(), body.lines().count() - 1);
                         2
                     }
                     "CLUSTER SLOTS" => {
                         let rows = parse_slots(&cli()).unwrap();
-                        assert_eq!(rows.iter().map(|row| row.last - row.first + 1).sum::<u16>(), SLOTS);
+                        assert_eq!(
+                            rows.iter().map(|row| row.last - row.first + 1).sum::<u16>(),
+                            SLOTS
+                        );
                         3
                     }
                     "CLUSTER SHARDS" => {

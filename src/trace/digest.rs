@@ -1,10 +1,11 @@
-//! The digest of a run. It covers every dispatched event, recorded or not, so two runs have the same digest only if they did
-//! the same things in the same order at the same times. Intermediate digests ("rungs") narrow a mismatch down to 1,024 events.
+//! The digest of a run. It covers every dispatched event, recorded or not, so two runs have the
+//! same digest only if they did the same things in the same order at the same times. Intermediate
+//! digests ("rungs") narrow a mismatch down to 1,024 events.
 
 use crate::base::rng::mix;
 
-/// Version of the simulation model. Bump it whenever a change affects the results of runs. Otherwise `tests/lab/model.rs`
-/// fails, and prints the command that bumps it.
+/// Version of the simulation model. Bump it whenever a change affects the results of runs.
+/// Otherwise `tests/lab/model.rs` fails, and prints the command that bumps it.
 pub const MODEL: u32 = 9;
 
 /// Number of events between two intermediate digests.
@@ -50,7 +51,8 @@ impl Digest {
         mix(self.state ^ self.events)
     }
 
-    /// Returns the first intermediate digest that differs between two runs. The runs diverge within the 1,024 events before it.
+    /// Returns the first intermediate digest that differs between two runs. The runs diverge within
+    /// the 1,024 events before it.
     pub fn parted_before(&self, other: &Digest) -> Option<Rung> {
         let n = self.ladder.len().min(other.ladder.len());
         let i = (0..n).find(|&i| self.ladder[i] != other.ladder[i])?;

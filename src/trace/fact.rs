@@ -1,5 +1,5 @@
-//! Everything that can happen in a run or appear in a real server's log. The message texts are in `table`. "This node" always
-//! means the host on which the event occurred.
+//! Everything that can happen in a run or appear in a real server's log. The message texts are in
+//! `table`. "This node" always means the host on which the event occurred.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -119,12 +119,14 @@ pub enum FailoverKind {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub enum Fact {
     // ---- the world: faults, processes, the plan ------------------------------------------------
-    /// All nodes agree and all replicas are in sync. The times of the scenario's steps count from this event.
+    /// All nodes agree and all replicas are in sync. The times of the scenario's steps count from
+    /// this event.
     Formed,
-    /// The nodes are running but not connected (`form = "none"`). The scenario's step times are relative to this event.
+    /// The nodes are running but not connected (`form = "none"`). The scenario's step times are
+    /// relative to this event.
     Begun,
-    /// The process was launched. [`Fact::Ready`] follows once it has started up. `boot` is the launch count, or 0 if the log
-    /// starts after the launch.
+    /// The process was launched. [`Fact::Ready`] follows once it has started up. `boot` is the
+    /// launch count, or 0 if the log starts after the launch.
     Started { boot: u32, pid: u32 },
     /// The server is ready to accept connections.
     Ready { port: u16 },
@@ -132,7 +134,8 @@ pub enum Fact {
     Killed,
     /// The process exited by itself, after SHUTDOWN or a fatal error.
     Exited { code: i32 },
-    /// The host lost power, so its peers see neither a FIN nor an RST and their connections stay open.
+    /// The host lost power, so its peers see neither a FIN nor an RST and their connections stay
+    /// open.
     Crashed,
     /// The machine's address changed.
     Moved { ip: Ipv4Addr },
@@ -166,7 +169,8 @@ pub enum Fact {
     Loaded { keys: u64, ms: u64, source: &'static str },
     /// A cluster node found keys outside database 0 and refuses to start.
     KeysOutsideDb0,
-    /// This node holds keys in a slot it does not own. It claims the slot, or marks it as importing if another node owns it.
+    /// This node holds keys in a slot it does not own. It claims the slot, or marks it as importing
+    /// if another node owns it.
     SlotsTaken { slot: u16, owned_by_other: bool },
 
     // ---- links and membership ------------------------------------------------------------------
@@ -188,7 +192,8 @@ pub enum Fact {
     NodeDiscovered { node: NodeId, from: NodeId },
     /// This node removed another node from its table.
     NodeForgotten { node: NodeId },
-    /// A different node replied at this address, so this node dropped the link and forgot the address.
+    /// A different node replied at this address, so this node dropped the link and forgot the
+    /// address.
     WrongNode { node: NodeId, age_ms: u64, flags: u16 },
     /// The link to another node's bus port is up.
     LinkConnected { node: NodeId, ip: Ipv4Addr, cport: u16 },
@@ -200,7 +205,8 @@ pub enum Fact {
     LinkDropped { node: NodeId },
     /// Another node connected to this node's bus port.
     LinkAccepted { ip: Ipv4Addr, port: u16 },
-    /// This node sent its once-per-second PING, to whichever of five random nodes had the oldest PONG.
+    /// This node sent its once-per-second PING, to whichever of five random nodes had the oldest
+    /// PONG.
     Pinged { node: NodeId },
     /// A packet was sent. `kind` is its type on the bus, `len` its size in bytes.
     PacketSent { to: NodeId, kind: u16, len: u32 },
@@ -218,7 +224,8 @@ pub enum Fact {
     Reported { by: NodeId, node: NodeId },
     /// The master `by` reported the node as reachable again.
     ReportedBack { by: NodeId, node: NodeId },
-    /// A majority of masters agree that the node has failed. `reports` counts this node only if it is itself a master.
+    /// A majority of masters agree that the node has failed. `reports` counts this node only if it
+    /// is itself a master.
     FailQuorum { node: NodeId, reports: u32, needed: u32 },
     /// `from` announced that the node has failed.
     FailMessage { from: NodeId, node: NodeId },
@@ -230,8 +237,8 @@ pub enum Fact {
     FailCleared { node: NodeId, why: FailClearReason },
     /// `cluster_state` changed in this node's view.
     StateChanged { ok: bool },
-    /// The reason for `cluster_state:fail`: either this node cannot reach a majority of the masters, or a slot has no working
-    /// master. Occurs only in logs of real servers.
+    /// The reason for `cluster_state:fail`: either this node cannot reach a majority of the
+    /// masters, or a slot has no working master. Occurs only in logs of real servers.
     DownBecause { minority: bool },
 
     // ---- failover ------------------------------------------------------------------------------
@@ -244,12 +251,14 @@ pub enum Fact {
         #[serde(skip_serializing_if = "is_none")]
         shard_rank: u64,
     },
-    /// This replica's rank changed, which shifted its election time by `added_ms` (negative if earlier).
+    /// This replica's rank changed, which shifted its election time by `added_ms` (negative if
+    /// earlier).
     RankUpdated { rank: u32, added_ms: i64 },
-    /// The number of failed shards whose elections go first has changed, which shifted this election by `added_ms`.
+    /// The number of failed shards whose elections go first has changed, which shifted this
+    /// election by `added_ms`.
     ShardRankUpdated { rank: u32, added_ms: i64 },
-    /// All replicas of the failed master agree that this one has the newest data, so it starts its election without a delay.
-    /// Occurs only in logs of real servers.
+    /// All replicas of the failed master agree that this one has the newest data, so it starts its
+    /// election without a delay. Occurs only in logs of real servers.
     BestRanked,
     /// This replica abandoned its election and may schedule the next one immediately.
     ElectionReset { epoch: u64 },
@@ -266,13 +275,15 @@ pub enum Fact {
     VoteDenied { to: NodeId, why: DenyReason },
     /// This replica received a vote. `needed` is the number of votes required to win.
     VoteReceived { from: NodeId, votes: u32, needed: u32 },
-    /// The votes that this replica has received so far. Occurs only in logs of real servers, which do not name the voters.
+    /// The votes that this replica has received so far. Occurs only in logs of real servers, which
+    /// do not name the voters.
     VotesCounted { votes: u32, needed: u32 },
     /// This replica received a majority of the votes.
     ElectionWon { kind: FailoverKind },
     /// This node's configEpoch changed.
     EpochSet { epoch: u64, cause: EpochCause },
-    /// This replica cannot replace its failed master. Logged once per reason, then repeated at intervals.
+    /// This replica cannot replace its failed master. Logged once per reason, then repeated at
+    /// intervals.
     CantFailover { why: CantFailover },
     /// CLUSTER FAILOVER was accepted.
     ManualAccepted { forced: bool },
@@ -290,9 +301,11 @@ pub enum Fact {
     // ---- slots and roles -----------------------------------------------------------------------
     /// This replica became a master and took all slots of its old master.
     Promoted { from: NodeId },
-    /// A master that was failed over has rejoined as a replica of its successor. Occurs only in logs of real servers.
+    /// A master that was failed over has rejoined as a replica of its successor. Occurs only in
+    /// logs of real servers.
     ReplacedReturned { node: NodeId, by: NodeId, epoch: u64 },
-    /// This node or its master lost its last slots, so this node now replicates the node that took them over.
+    /// This node or its master lost its last slots, so this node now replicates the node that took
+    /// them over.
     Reconfigured { master: NodeId },
     /// This replica's master is itself a replica, so this node now follows its master's master.
     SubReplica { master: NodeId },
@@ -322,8 +335,8 @@ pub enum Fact {
     SlotMovePauses { to: NodeId },
     /// The target node has received all the data and takes over the slots with a new epoch.
     SlotMoveTaken { slots: Arc<str>, from: NodeId },
-    /// The old owner learned that `to` owns the slots. `ms` is how long writes were paused, and `keys` is the number of keys
-    /// that were migrated.
+    /// The old owner learned that `to` owns the slots. `ms` is how long writes were paused, and
+    /// `keys` is the number of keys that were migrated.
     SlotMoveDone { to: NodeId, ms: u64, keys: u32 },
     /// The migration failed, and the slots stay where they are.
     SlotMoveFailed { slots: Arc<str>, why: Arc<str> },
@@ -333,7 +346,8 @@ pub enum Fact {
     // ---- replication ---------------------------------------------------------------------------
     /// The replication link to the master broke.
     MasterLinkLost,
-    /// This replica cached its master's state after the link broke, so that it can attempt a partial resynchronisation.
+    /// This replica cached its master's state after the link broke, so that it can attempt a
+    /// partial resynchronisation.
     MasterCached,
     /// This replica is about to connect to its master.
     ConnectingToMaster { ip: Ipv4Addr, port: u16, again: bool },
@@ -380,7 +394,8 @@ pub enum Fact {
     ReplicaAsks { addr: Arc<str> },
     /// This master accepted a partial resynchronisation.
     ReplicaPartial { addr: Arc<str>, bytes: i64, offset: i64 },
-    /// This master refused a partial resynchronisation, so the replica needs a full resynchronisation.
+    /// This master refused a partial resynchronisation, so the replica needs a full
+    /// resynchronisation.
     ReplicaFull { addr: Arc<str>, why: Arc<str> },
     /// The transfer is delayed briefly so that other replicas can join it.
     ReplicaDelayed,
@@ -401,7 +416,8 @@ pub enum Fact {
     },
     /// A child process was forked.
     ChildForked { job: Job },
-    /// The child has written the whole dump to its pipe. `up` is the number of replicas still receiving.
+    /// The child has written the whole dump to its pipe. `up` is the number of replicas still
+    /// receiving.
     PipeDone { up: u32 },
     /// The dump for the replica has to wait because another child is running.
     BgsaveDelayed,
@@ -433,12 +449,13 @@ pub enum Fact {
     ReplicaofEnabled { ip: Ipv4Addr, port: u16, by: Arc<str> },
     /// An operator, a sentinel, or the old master's FAILOVER made this node a master.
     MasterModeEnabled { request: &'static str, by: Arc<str> },
-    /// FAILOVER: writes are paused until the given replica (or any replica, if none is given) has caught up.
+    /// FAILOVER: writes are paused until the given replica (or any replica, if none is given) has
+    /// caught up.
     FailoverRequested { to: Option<Arc<str>> },
     /// The target replica has caught up, so this node now replicates from it.
     FailoverSynced { to: Arc<str> },
-    /// FAILOVER with FORCE timed out, so this node now replicates from the target even though the target may not have caught
-    /// up.
+    /// FAILOVER with FORCE timed out, so this node now replicates from the target even though the
+    /// target may not have caught up.
     FailoverForced { to: Arc<str> },
     /// FAILOVER was aborted, and this node stays a master.
     FailoverAborted { to: Option<Arc<str>>, why: &'static str },
@@ -448,8 +465,8 @@ pub enum Fact {
     AlreadyFollowing,
     /// The cached master was discarded.
     CachedMasterDropped,
-    /// This former master turned its own replication state into a cached master, so that it can attempt a partial
-    /// resynchronisation.
+    /// This former master turned its own replication state into a cached master, so that it can
+    /// attempt a partial resynchronisation.
     CachedMasterMade,
 
     // ---- shutdown and saving -------------------------------------------------------------------
@@ -471,11 +488,13 @@ pub enum Fact {
     ShutdownFailed,
     /// An empty append-only file was created.
     AofCreated,
-    /// An AOF rewrite was triggered because the file has grown by `percent` per cent since the last one.
+    /// An AOF rewrite was triggered because the file has grown by `percent` per cent since the last
+    /// one.
     AofRewriteTriggered { percent: u64 },
     /// The AOF rewrite child exited.
     AofRewritten { ok: bool },
-    /// fsync is taking too long, so this node writes to the append-only file without waiting for it.
+    /// fsync is taking too long, so this node writes to the append-only file without waiting for
+    /// it.
     AofFsyncSlow,
     /// The append-only file could not be written. With `appendfsync always` the process exits.
     AofWriteFailed { always: bool },
@@ -516,7 +535,8 @@ pub enum Fact {
     // ---- clients -------------------------------------------------------------------------------
     /// This node accepted a client's write, for the first time or after it had refused others.
     WriteAccepted { by: HostId, slot: u16 },
-    /// A client's writes started to fail. Both clients and nodes record this, but nodes cannot identify the client in `by`.
+    /// A client's writes started to fail. Both clients and nodes record this, but nodes cannot
+    /// identify the client in `by`.
     WriteRefused { by: HostId, slot: u16, error: Arc<str> },
     /// A client's write was acknowledged. `version` counts the client's writes to this key.
     WriteAcked { by: HostId, key: u32, version: u32, slot: u16 },
@@ -533,7 +553,8 @@ pub enum Fact {
 }
 
 impl Fact {
-    /// Returns whether this fact marks time zero, from which the scenario's step times are measured.
+    /// Returns whether this fact marks time zero, from which the scenario's step times are
+    /// measured.
     pub fn is_time_zero(&self) -> bool {
         matches!(self, Fact::Formed | Fact::Begun)
     }

@@ -1,4 +1,5 @@
-//! The event names that scenarios use in expectations and steps. Each name matches one kind of fact in the trace.
+//! The event names that scenarios use in expectations and steps. Each name matches one kind of fact
+//! in the trace.
 
 use std::fmt;
 
@@ -8,7 +9,8 @@ use super::{EpochCause, Fact, HostId};
 /// A kind of event.
 pub struct Happening {
     pub name: &'static str,
-    /// A sentence that describes the event. `on` is the node where it happened, and `about` the other node involved.
+    /// A sentence that describes the event. `on` is the node where it happened, and `about` the
+    /// other node involved.
     pub doc: &'static str,
     /// Whether the event involves another node, which `about` can name.
     pub(crate) has_subject: bool,
@@ -126,7 +128,8 @@ pub fn happening(name: &str) -> Option<&'static Happening> {
     HAPPENINGS.iter().find(|h| h.name == name)
 }
 
-/// Matches events of one kind, optionally restricted to those on a given node or about a given node.
+/// Matches events of one kind, optionally restricted to those on a given node or about a given
+/// node.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Pattern {
     name: &'static str,

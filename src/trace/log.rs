@@ -1,11 +1,11 @@
 //! A process's log file as Redis writes it: `pid:R dd Mon yyyy HH:MM:SS.mmm L text`.
 //!
-//! [`Logger`] walks a trace and tracks the context for each line, such as the process id and the role. Messages that differ
-//! from those in 7.0.15 are in `wording`.
+//! [`Logger`] walks a trace and tracks the context for each line, such as the process id and the
+//! role. Messages that differ from those in 7.0.15 are in `wording`.
 //!
 //! redis: serverLogRaw @7.0.15
-//! deviates: memory figures and the amount of data that a child wrote are not modelled, so lines that only report those are
-//! missing; the time zone is UTC.
+//! deviates: memory figures and the amount of data that a child wrote are not modelled, so lines
+//! that only report those are missing; the time zone is UTC.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -17,7 +17,8 @@ use super::{Event, Fact, HostId, Job, LogLevel, wording::Writer};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLine {
     pub pid: u32,
-    /// `M` for a master, `S` for a replica, `X` for a sentinel, `C` for a child or a server that is starting.
+    /// `M` for a master, `S` for a replica, `X` for a sentinel, `C` for a child or a server that is
+    /// starting.
     pub role: char,
     /// The host's clock in microseconds since the Unix epoch, printed as UTC.
     pub clock: u64,
@@ -45,17 +46,24 @@ impl fmt::Display for Date {
         let (year, month, day) = civil(secs / 86_400);
         let s = secs % 86_400;
         let month = MONTHS[month as usize - 1];
-        write!(f, "{day:02} {month} {year} {:02}:{:02}:{:02}.{ms:03}", s / 3600, s / 60 % 60, s % 60)
+        write!(
+            f,
+            "{day:02} {month} {year} {:02}:{:02}:{:02}.{ms:03}",
+            s / 3600,
+            s / 60 % 60,
+            s % 60
+        )
     }
 }
 
-/// Converts days since 1 January 1970 to (year, month, day), with months from 1 to 12. Internally, years start in March so that
-/// the leap day comes last, and a 400-year era has 146,097 days.
+/// Converts days since 1 January 1970 to (year, month, day), with months from 1 to 12. Internally,
+/// years start in March so that the leap day comes last, and a 400-year era has 146,097 days.
 fn civil(days: u64) -> (u64, u64, u64) {
     let z = days + 719_468;
     let era = z / 146_097;
     let day_of_era = z % 146_097;
-    let year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
+    let year_of_era =
+        (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
     let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
     let from_march = (5 * day_of_year + 2) / 153;
     let day = day_of_year - (153 * from_march + 2) / 5 + 1;
@@ -63,7 +71,8 @@ fn civil(days: u64) -> (u64, u64, u64) {
     (year_of_era + era * 400 + u64::from(month <= 2), month, day)
 }
 
-/// Formats Unix seconds like C's `ctime`, in UTC and without the newline: `Mon Nov 23 09:49:26 2026`.
+/// Formats Unix seconds like C's `ctime`, in UTC and without the newline:
+/// `Mon Nov 23 09:49:26 2026`.
 pub fn ctime(secs: u64) -> String {
     const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     let day = DAYS[(secs / 86_400 % 7) as usize];
@@ -106,7 +115,10 @@ pub struct Logger {
 }
 
 /// Returns all log lines of a run, each paired with the event that produced it.
-pub(crate) fn all<'a>(events: &'a [Event], names: &impl Names) -> impl Iterator<Item = (&'a Event, LogLine)> {
+pub(crate) fn all<'a>(
+    events: &'a [Event],
+    names: &impl Names,
+) -> impl Iterator<Item = (&'a Event, LogLine)> {
     let mut logger = Logger::default();
     events.iter().enumerate().flat_map(move |(i, event)| {
         let mut lines = Vec::new();
@@ -117,10 +129,19 @@ pub(crate) fn all<'a>(events: &'a [Event], names: &impl Names) -> impl Iterator<
 
 impl Logger {
     /// Appends the lines that event `i` produces in the log of its host.
-    pub fn lines(&mut self, events: &[Event], i: usize, names: &impl Names, out: &mut Vec<LogLine>) {
+    pub fn lines(
+        &mut self,
+        events: &[Event],
+        i: usize,
+        names: &impl Names,
+        out: &mut Vec<LogLine>,
+    ) {
         let (e, begin) = (&events[i], out.len());
         self.lines_of_7_0(events, i, names, out);
-        let Some(p) = self.processes.get(&e.host).filter(|p| p.release != Release::default()) else { return };
+        let Some(p) = self.processes.get(&e.host).filter(|p| p.release != Release::default())
+        else {
+            return;
+        };
         if matches!(e.fact, Fact::Sentinel(_)) {
             return;
         }
@@ -135,7 +156,13 @@ impl Logger {
         }
     }
 
-    fn lines_of_7_0(&mut self, events: &[Event], i: usize, names: &impl Names, out: &mut Vec<LogLine>) {
+    fn lines_of_7_0(
+        &mut self,
+        events: &[Event],
+        i: usize,
+        names: &impl Names,
+        out: &mut Vec<LogLine>,
+    ) {
         use LogLevel::{Debug, Notice, Warning};
         let e = &events[i];
         let p = self.processes.entry(e.host).or_default();
@@ -145,9 +172,12 @@ impl Logger {
             }
             Fact::Ready { port } => p.port = Some(port),
             Fact::ElectionStarted { .. } => p.votes = 0,
-            Fact::VoteReceived { votes, needed, .. } => (p.votes, self.needed) = (votes, Some(needed)),
+            Fact::VoteReceived { votes, needed, .. } => {
+                (p.votes, self.needed) = (votes, Some(needed))
+            }
             Fact::FailQuorum { needed, .. } if needed > 0 => self.needed = Some(needed),
-            // Redis derives the role letter in its log from `masterhost`, which changes before these lines are logged.
+            // Redis derives the role letter in its log from `masterhost`, which changes before
+            // these lines are logged.
             Fact::CachedMasterMade | Fact::ConnectingToMaster { .. } => p.replica = true,
             Fact::Promoted { .. } | Fact::SecondaryReplid { .. } => p.replica = false,
             Fact::NodeConfigNew { .. } | Fact::NodeConfigLoaded { .. } => p.cluster = true,
@@ -166,7 +196,8 @@ impl Logger {
             out.push(LogLine { pid, role, clock: e.clock, level, text });
         };
         if let Fact::ChildForked { job } = e.fact {
-            // Process ids are synthetic. A child's pid falls between its parent's and the next host's.
+            // Process ids are synthetic. A child's pid falls between its parent's and the next
+            // host's.
             let child = pid + 50 + p.children % 50;
             let what = match job {
                 Job::Sockets => "Background RDB transfer",
@@ -180,7 +211,8 @@ impl Logger {
         if let Fact::Started { .. } = e.fact {
             put('C', level, text);
             let version = format!(
-                "Redis version={version}, bits=64, commit=00000000, modified=0, pid={pid}, just started"
+                "Redis version={version}, bits=64, commit=00000000, modified=0, pid={pid}, just \
+                 started"
             );
             put('C', Warning, version);
             put('C', Warning, "Configuration loaded".into());
@@ -190,7 +222,8 @@ impl Logger {
             p.stage = Stage::ClockTold;
             put(role, Notice, "monotonic clock: POSIX clock_gettime".into());
         }
-        if p.stage == Stage::ClockTold && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. }) {
+        if p.stage == Stage::ClockTold && matches!(e.fact, Fact::Ready { .. } | Fact::Loaded { .. })
+        {
             p.stage = Stage::ModeTold;
             let mode = if p.cluster { "cluster" } else { "standalone" };
             let port = events[i..].iter().filter(|l| l.host == e.host).find_map(|l| match l.fact {
@@ -206,11 +239,16 @@ impl Logger {
         match &e.fact {
             Fact::Loaded { keys, .. } => {
                 put(role, Notice, format!("Loading RDB produced by version {version}"));
-                put(role, Notice, format!("Done loading RDB, keys loaded: {keys}, keys expired: 0."));
+                put(
+                    role,
+                    Notice,
+                    format!("Done loading RDB, keys loaded: {keys}, keys expired: 0."),
+                );
             }
             Fact::ReplicaSynced { addr } if p.sockets => {
                 let next = "Waiting for REPLCONF ACK from slave to enable streaming";
-                let text = format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");
+                let text =
+                    format!("Streamed RDB transfer with replica {addr} succeeded (socket). {next}");
                 put(role, Notice, text);
             }
             _ => {}
@@ -225,9 +263,12 @@ impl Logger {
                 let text = "MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.";
                 put(role, Notice, text.into());
             }
-            Fact::SyncLoading => put(role, Notice, format!("Loading RDB produced by version {version}")),
+            Fact::SyncLoading => {
+                put(role, Notice, format!("Loading RDB produced by version {version}"))
+            }
             Fact::PacketReceived { from, kind, .. } if *kind <= 2 => {
-                let text = format!("{} packet received: {}", packet_kind(*kind), names.node_hex(*from));
+                let text =
+                    format!("{} packet received: {}", packet_kind(*kind), names.node_hex(*from));
                 put(role, Debug, text);
             }
             _ => {}

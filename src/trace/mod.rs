@@ -1,20 +1,26 @@
-//! L1: the record of a run. A [`Fact`] is something that can happen, an [`Event`] is a fact with its time, host and
-//! cause, and a [`Trace`] is the list of events of a run plus its digest.
+//! L1: the record of a run. A [`Fact`] is something that can happen, an [`Event`] is a fact with
+//! its time, host and cause, and a [`Trace`] is the list of events of a run plus its digest.
 //!
-//! Logs, screens, checks, statistics and the book all read the trace and nothing else. Facts carry ids and numbers,
-//! never references to protocol state.
+//! Logs, screens, checks, statistics and the book all read the trace and nothing else. Facts carry
+//! ids and numbers, never references to protocol state.
 //!
-//! Start with [`Fact`], then [`Trace::emit`]. [`text`] describes facts in words, [`log`] prints them as Redis log
-//! lines, and [`ndjson`] writes them for other programs.
+//! Start with [`Fact`], then [`Trace::emit`]. [`text`] describes facts in words, [`log`] prints
+//! them as Redis log lines, and [`ndjson`] writes them for other programs.
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::trace::text::headline;
 //! use slotscope::trace::{Fact, Level};
+//! use std::path::Path;
 //!
-//! let scenario = slotscope::scenario::load(Path::new("cluster/chapter-cluster")).expect("a scenario");
+//! let scenario = slotscope::scenario::load(Path::new("cluster/chapter-cluster"))
+//!     .expect("a scenario");
 //! let world = scenario.run(1, Level::Headline).world;
-//! let won = world.trace.events.iter().find(|e| matches!(e.fact, Fact::ElectionWon { .. })).expect("a winner");
+//! let won = world
+//!     .trace
+//!     .events
+//!     .iter()
+//!     .find(|e| matches!(e.fact, Fact::ElectionWon { .. }))
+//!     .expect("a winner");
 //! assert!(headline(&won.fact, &world.names).contains("wins the election"));
 //! assert!(won.at > world.trace.time_zero());
 //! ```
@@ -112,8 +118,8 @@ impl Trace {
         level <= self.level
     }
 
-    /// Records the event and returns its id. If its level is filtered out, returns its cause instead, so that causal chains
-    /// stay intact in a coarse trace.
+    /// Records the event and returns its id. If its level is filtered out, returns its cause
+    /// instead, so that causal chains stay intact in a coarse trace.
     pub fn emit(&mut self, event: Event) -> FactId {
         if !self.keeps(event.fact.level()) {
             return event.cause;
@@ -122,8 +128,8 @@ impl Trace {
         FactId(self.events.len() as u32 - 1)
     }
 
-    /// Returns time zero, from which the scenario's step times are measured, or `SimTime::ZERO` if the trace does not contain
-    /// it.
+    /// Returns time zero, from which the scenario's step times are measured, or `SimTime::ZERO` if
+    /// the trace does not contain it.
     pub fn time_zero(&self) -> SimTime {
         self.events.iter().find(|e| e.fact.is_time_zero()).map_or(SimTime::ZERO, |e| e.at)
     }

@@ -1,16 +1,15 @@
 //! A trace for other programs: one JSON object per event, one event per line, in order.
 //!
-//! | key | value |
-//! | --- | --- |
-//! | `time_us` | true time in microseconds since the deployment was formed; negative before |
-//! | `host` | the name of the host; `world` for events without one |
-//! | `fact` | the name of the fact, as in the list of facts |
-//! | ... | the fields of the fact |
-//! | `cause` | the line number, from 0, of the event that caused this one; missing if none is recorded |
+//! - `time_us`: true time in microseconds since the deployment was formed; negative before
+//! - `host`: the name of the host; `world` for events without one
+//! - `fact`: the name of the fact, as in the list of facts
+//! - ...: the fields of the fact
+//! - `cause`: the line number, from 0, of the event that caused this one; missing if none is
+//!   recorded
 //!
-//! A node is given by the name of its host, or by its 40 hex digits if it has no host. Null means no node. Durations are in
-//! microseconds unless the field's name ends in another unit. Replication ids are 40 hex digits. Enum variants with
-//! data are objects with one key, the variant's name.
+//! A node is given by the name of its host, or by its 40 hex digits if it has no host. Null means
+//! no node. Durations are in microseconds unless the field's name ends in another unit. Replication
+//! ids are 40 hex digits. Enum variants with data are objects with one key, the variant's name.
 
 use std::io::{self, Write};
 
@@ -20,7 +19,8 @@ use serde_json::Value;
 use super::{Event, FactId, HostId, NodeId, Trace, text::Names};
 use crate::base::{Dur, SimTime, address};
 
-/// Key of the temporary object that wraps an id until it is replaced with a name. No real field name starts with `$`.
+/// Key of the temporary object that wraps an id until it is replaced with a name. No real field
+/// name starts with `$`.
 const NODE: &str = "$node";
 const HOST: &str = "$host";
 
@@ -59,11 +59,12 @@ impl<N: Names> Serialize for Line<'_, N> {
         let mut map = s.serialize_map(None)?;
         map.serialize_entry("time_us", &(e.at.0 as i64 - self.formed.0 as i64))?;
         map.serialize_entry("host", names.host(e.host))?;
-        let (fact, fields) = match serde_json::to_value(&e.fact).map_err(serde::ser::Error::custom)? {
-            Value::Object(choice) => choice.into_iter().next().unwrap_or_default(),
-            Value::String(name) => (name, Value::Null),
-            other => (other.to_string(), Value::Null),
-        };
+        let (fact, fields) =
+            match serde_json::to_value(&e.fact).map_err(serde::ser::Error::custom)? {
+                Value::Object(choice) => choice.into_iter().next().unwrap_or_default(),
+                Value::String(name) => (name, Value::Null),
+                other => (other.to_string(), Value::Null),
+            };
         map.serialize_entry("fact", &fact)?;
         if let Value::Object(fields) = fields {
             for (key, value) in fields {
@@ -77,8 +78,8 @@ impl<N: Names> Serialize for Line<'_, N> {
     }
 }
 
-/// Replaces tagged ids with names, 20-byte arrays with hex strings, and placeholder addresses with the real IPv6 address or
-/// host name.
+/// Replaces tagged ids with names, 20-byte arrays with hex strings, and placeholder addresses with
+/// the real IPv6 address or host name.
 fn named(value: Value, names: &impl Names) -> Value {
     match value {
         Value::Object(mut map) => {
@@ -92,10 +93,13 @@ fn named(value: Value, names: &impl Names) -> Value {
             map.values_mut().for_each(|v| *v = named(v.take(), names));
             Value::Object(map)
         }
-        Value::Array(bytes) if bytes.len() == 20 => {
-            bytes.iter().map(|b| format!("{:02x}", b.as_u64().unwrap_or(0))).collect::<String>().into()
-        }
-        // IPv6 addresses and host names are stored as placeholders, which are IPv4 addresses in 240.0.0.0/4.
+        Value::Array(bytes) if bytes.len() == 20 => bytes
+            .iter()
+            .map(|b| format!("{:02x}", b.as_u64().unwrap_or(0)))
+            .collect::<String>()
+            .into(),
+        // IPv6 addresses and host names are stored as placeholders, which are IPv4 addresses in
+        // 240.0.0.0/4.
         Value::String(text) if text.starts_with("2") => match text.parse() {
             Ok(ip) => address::shown(ip).into(),
             Err(_) => text.into(),

@@ -49,7 +49,8 @@ pub struct Subject {
     pub group: Arc<str>,
     /// The address of the monitored master.
     pub master: Place,
-    /// The host as written in the event, if it is not an IPv4 address. In that case, the IP in `at` is unset.
+    /// The host as written in the event, if it is not an IPv4 address. In that case, the IP in `at`
+    /// is unset.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<Arc<str>>,
 }
@@ -146,8 +147,8 @@ macro_rules! kinds {
             pub fn topic(self) -> Topic {
                 match self { $(Kind::$name => Topic::$topic,)* }
             }
-            /// Returns the template for describing the event in words. `{0}` is the instance, `{1}` the monitored master, `{2}` the detail,
-            /// `{3}` a role.
+            /// Returns the template for describing the event in words. `{0}` is the instance, `{1}`
+            /// the monitored master, `{2}` the detail, `{3}` a role.
             fn localized(self) -> Localized {
                 match self { $(Kind::$name => localized($en, $zh),)* }
             }
@@ -237,8 +238,8 @@ kinds! {
 }
 
 impl Kind {
-    /// Returns whether the published message starts with the instance that the event is about. If not, the instance appears
-    /// only in the trace.
+    /// Returns whether the published message starts with the instance that the event is about. If
+    /// not, the instance appears only in the trace.
     fn names_instance(self) -> bool {
         use Kind::*;
         !matches!(self, NewEpoch | Vote | Switch | Tilt | TiltOver)
@@ -280,8 +281,8 @@ impl SentinelEvent {
     }
 }
 
-/// Returns the name of the host with this id, or the first 8 digits of the id if the host is unknown. Any other text, such
-/// as an address, is returned unchanged.
+/// Returns the name of the host with this id, or the first 8 digits of the id if the host is
+/// unknown. Any other text, such as an address, is returned unchanged.
 pub(super) fn called(id: &str, names: &dyn Names) -> String {
     let short = || if is_id(id) { id[..8].to_string() } else { id.to_string() };
     names.called_by(id).unwrap_or_else(short)
@@ -296,7 +297,9 @@ impl SentinelEvent {
     pub(super) fn localized(&self, names: &dyn Names, lang: Lang) -> String {
         let group = self.group().unwrap_or("?");
         let about = self.about.as_ref().map_or_else(String::new, |s| match s.kind {
-            Watched::Sentinel => localized("sentinel {0}", "哨兵 {0}").with(lang, &[&called(&s.name, names)]),
+            Watched::Sentinel => {
+                localized("sentinel {0}", "哨兵 {0}").with(lang, &[&called(&s.name, names)])
+            }
             Watched::Master => localized("master {0} at {1}:{2}", "主节点 {0}（{1}:{2}）")
                 .with(lang, &[&group, &s.host(), &s.at.port]),
             Watched::Slave => localized("replica {0}", "从节点 {0}").with(lang, &[&s.name]),
@@ -313,7 +316,9 @@ impl SentinelEvent {
 impl SentinelNote {
     pub fn topic(&self) -> Topic {
         match self {
-            SentinelNote::Running { .. } | SentinelNote::Id(_) | SentinelNote::Saved => Topic::Process,
+            SentinelNote::Running { .. } | SentinelNote::Id(_) | SentinelNote::Saved => {
+                Topic::Process
+            }
             SentinelNote::Manual { .. } | SentinelNote::WillCrash { .. } | SentinelNote::Crash => {
                 Topic::Action
             }
@@ -370,7 +375,8 @@ pub enum SentinelNote {
     Saved,
     /// Another sentinel reported in its reply which leader it voted for.
     VoteHeard { by: Arc<str>, leader: Arc<str>, epoch: u64 },
-    /// The last failover attempt was too recent, so the next cannot start before `until` (Unix seconds).
+    /// The last failover attempt was too recent, so the next cannot start before `until` (Unix
+    /// seconds).
     Delay { group: Arc<str>, until: u64 },
     /// SENTINEL FAILOVER was accepted.
     Manual { group: Arc<str> },
@@ -378,8 +384,8 @@ pub enum SentinelNote {
     WillCrash { after_promotion: bool },
     /// The sentinel crashes, as SENTINEL SIMULATE-FAILURE requested.
     Crash,
-    /// A host name could not be resolved. The lookup may have blocked the sentinel for seconds. Occurs only in logs of real
-    /// sentinels.
+    /// A host name could not be resolved. The lookup may have blocked the sentinel for seconds.
+    /// Occurs only in logs of real sentinels.
     Unresolved {
         /// The name that could not be resolved.
         host: Arc<str>,
@@ -406,19 +412,24 @@ impl SentinelNote {
                 return (LogLevel::Notice, "Sentinel new configuration saved on disk".into());
             }
             SentinelNote::Id(id) => format!("Sentinel ID is {id}"),
-            SentinelNote::VoteHeard { by, leader, epoch } => format!("{by} voted for {leader} {epoch}"),
+            SentinelNote::VoteHeard { by, leader, epoch } => {
+                format!("{by} voted for {leader} {epoch}")
+            }
             SentinelNote::Delay { until, .. } => {
                 let at = super::log::ctime(*until);
                 format!("Next failover delay: I will not start a failover before {at}")
             }
-            SentinelNote::Manual { group } => format!("Executing user requested FAILOVER of '{group}'"),
+            SentinelNote::Manual { group } => {
+                format!("Executing user requested FAILOVER of '{group}'")
+            }
             SentinelNote::WillCrash { after_promotion: false } => {
-                "Failure simulation: this Sentinel will crash after being successfully elected as failover \
-                 leader"
+                "Failure simulation: this Sentinel will crash after being successfully elected as \
+                 failover leader"
                     .into()
             }
             SentinelNote::WillCrash { after_promotion: true } => {
-                "Failure simulation: this Sentinel will crash after promoting the selected replica to master"
+                "Failure simulation: this Sentinel will crash after promoting the selected replica \
+                 to master"
                     .into()
             }
             SentinelNote::Crash => "Sentinel CRASH because of SENTINEL simulate-failure".into(),
@@ -431,7 +442,8 @@ impl SentinelNote {
     }
 }
 
-/// Formats the message that is published on the event's channel. redis: sentinel.c sentinelEvent @7.0.15
+/// Formats the message that is published on the event's channel. redis: sentinel.c
+/// sentinelEvent @7.0.15
 impl fmt::Display for SentinelEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let named = self.event.names_instance();
@@ -504,8 +516,8 @@ mod tests {
             ),
             (
                 line(Kind::RoleUnexpected, Watched::Slave, Detail::Role { master: true }),
-                "-role-change slave 127.0.2.3:24002 127.0.2.3 24002 @ mymaster 127.0.2.1 24000 new reported \
-                 role is master",
+                "-role-change slave 127.0.2.3:24002 127.0.2.3 24002 @ mymaster 127.0.2.1 24000 \
+                 new reported role is master",
             ),
             (line(Kind::NewEpoch, Watched::Master, Detail::Epoch(1)), "+new-epoch 1"),
             (
@@ -518,8 +530,8 @@ mod tests {
             ),
             (
                 line(Kind::ConfigUpdate, Watched::Sentinel, Detail::None),
-                "+config-update-from sentinel e44075a541b780c9d339669f50f334aff0a965c6 127.0.2.12 24011 @ \
-                 mymaster 127.0.2.1 24000",
+                "+config-update-from sentinel e44075a541b780c9d339669f50f334aff0a965c6 127.0.2.12 \
+                 24011 @ mymaster 127.0.2.1 24000",
             ),
         ];
         for (ours, recorded) in cases {

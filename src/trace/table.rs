@@ -1,16 +1,20 @@
-//! One row per fact: the trace level that records it, its topic, the line that Redis logs, and a sentence in English and
-//! Chinese. The sentence follows the name of the host, as in "n3 votes for n5".
+//! One row per fact: the trace level that records it, its topic, the line that Redis logs, and a
+//! sentence in English and Chinese. The sentence follows the name of the host, as in "n3 votes for
+//! n5".
 //!
 //! redis: the `serverLog` calls of cluster.c, replication.c, rdb.c and server.c @7.0.15
 
 use std::fmt::Display;
 
-use super::text::{Topic, brief, cannot_log, cannot_said, denied_in, denied_log, packet_kind, short};
+use super::text::{
+    Topic, brief, cannot_log, cannot_said, denied_in, denied_log, packet_kind, short,
+};
 use super::{EpochCause, Fact, FailClearReason, FailoverKind, HostId, Job, Level, LogLevel, Names};
 use crate::base::{Dur, Hex, Lang, Localized, address::shown, localized};
 
-/// Declares the fact table. Each row is `Pattern => Level Topic, log Severity "log line" [arguments], "sentence", "句子"
-/// [arguments];` Omit `log` for facts that Redis does not log, or use `log_by` to compute both the severity and the line.
+/// Declares the fact table. Each row is `Pattern => Level Topic, log Severity "log line"
+/// [arguments], "sentence", "句子" [arguments];` Omit `log` for facts that Redis does not log, or
+/// use `log_by` to compute both the severity and the line.
 macro_rules! facts {
     ($names:ident, $lang:ident; $(
         $pattern:pat $(if $when:expr)? => $level:ident $topic:ident,
@@ -74,7 +78,8 @@ macro_rules! facts {
 type Count = [Localized; 2];
 const KEYS: Count = [localized("{0} key", "{0} 个键"), localized("{0} keys", "{0} 个键")];
 const SLOTS: Count = [localized("{0} slot", "{0} 个槽"), localized("{0} slots", "{0} 个槽")];
-const REPLICAS: Count = [localized("{0} replica", "{0} 个从节点"), localized("{0} replicas", "{0} 个从节点")];
+const REPLICAS: Count =
+    [localized("{0} replica", "{0} 个从节点"), localized("{0} replicas", "{0} 个从节点")];
 
 fn count(n: impl Into<u64>, of: Count, lang: Lang) -> String {
     let n = n.into();
@@ -90,7 +95,11 @@ fn apart(time: &Dur) -> String {
 
 /// Describes the task that blocks a process.
 fn busy_with(what: &str, lang: Lang) -> String {
-    if what == "slow command" { localized("slow command", "慢命令").get(lang).into() } else { what.into() }
+    if what == "slow command" {
+        localized("slow command", "慢命令").get(lang).into()
+    } else {
+        what.into()
+    }
 }
 
 /// Returns the name of a child process's job, as Redis logs it when the child exits.
@@ -100,7 +109,8 @@ fn saving(sockets: bool) -> &'static str {
 
 fn refused_by_master(error: &str) -> (LogLevel, String) {
     if error.starts_with("NOMASTERLINK") || error.starts_with("LOADING") {
-        let text = format!("Master is currently unable to PSYNC but should be in the future: -{error}");
+        let text =
+            format!("Master is currently unable to PSYNC but should be in the future: -{error}");
         (LogLevel::Notice, text)
     } else if error.starts_with("ERR") {
         let text = format!("Master does not support PSYNC or is in error state (reply: -{error})");
@@ -681,7 +691,8 @@ facts! { names, lang;
     ConfigRewritten => Notice Process, log Warning "CONFIG REWRITE executed with success.",
         "rewrites its configuration file", "重写自己的配置文件";
 
-    // ---- clients. Both ends record the outcome of a write, but a node does not know which client sent it.
+    // ---- clients
+    // Both ends record the outcome of a write, but a node does not know which client sent it.
     WriteAccepted { by: HostId(u32::MAX), slot } => Headline Client,
         "accepts a write to slot {0}", "接受对槽 {0} 的写入" [slot];
     WriteAccepted { slot, .. } => Headline Client,
@@ -727,10 +738,14 @@ mod tests {
 
     #[test]
     fn a_fact_has_a_sentence_in_each_language_and_a_line_in_the_log() {
-        let sentences =
-            |fact: &Fact| (headline_in(fact, &Plain, Lang::En), headline_in(fact, &Plain, Lang::Zh));
+        let sentences = |fact: &Fact| {
+            (headline_in(fact, &Plain, Lang::En), headline_in(fact, &Plain, Lang::Zh))
+        };
         let granted = Fact::VoteGranted { to: NodeId(4), epoch: 7 };
-        assert_eq!(sentences(&granted), ("votes for n4 in epoch 7".into(), "在纪元 7 投票给 n4".into()));
+        assert_eq!(
+            sentences(&granted),
+            ("votes for n4 in epoch 7".into(), "在纪元 7 投票给 n4".into())
+        );
         let log = format!("Failover auth granted to {} for epoch 7", "4".repeat(40));
         assert_eq!(log_line(&granted, &Plain), Some((LogLevel::Warning, log)));
         let denied = Fact::VoteDenied { to: NodeId(7), why: DenyReason::AlreadyVoted { epoch: 7 } };

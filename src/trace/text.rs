@@ -1,5 +1,5 @@
-//! Describes trace events in words. [`log_line`] returns the line that Redis logs for an event, and [`headline`] a sentence
-//! for the user. The texts are in `table`.
+//! Describes trace events in words. [`log_line`] returns the line that Redis logs for an event, and
+//! [`headline`] a sentence for the user. The texts are in `table`.
 //!
 //! `log` combines the lines into a complete log file, with the lines that Redis prints around them.
 
@@ -134,20 +134,20 @@ pub const PACKET_KINDS: [&str; 11] = [
     "publishshard",
 ];
 
-/// Returns a packet type's name as shown in CLUSTER INFO. Also covers `auth-nack`, which exists only in Valkey's development
-/// branch.
+/// Returns a packet type's name as shown in CLUSTER INFO. Also covers `auth-nack`, which exists
+/// only in Valkey's development branch.
 pub fn packet_kind(kind: u16) -> &'static str {
     PACKET_KINDS.iter().chain(&["auth-nack"]).nth(kind.into()).unwrap_or(&"unknown")
 }
 
-/// Returns the level and text of Redis's log line, or `None` if Redis logs nothing. If Redis logs several lines, this is
-/// the main one, and `log` adds the others.
+/// Returns the level and text of Redis's log line, or `None` if Redis logs nothing. If Redis logs
+/// several lines, this is the main one, and `log` adds the others.
 pub fn log_line(fact: &Fact, names: &impl Names) -> Option<(LogLevel, String)> {
     fact.logged(names)
 }
 
-/// Returns a short description of the fact, phrased to follow the host's name, as in "n3 votes for n5 in epoch 7". Facts
-/// without a host (`HostId(u32::MAX)`) get a complete sentence.
+/// Returns a short description of the fact, phrased to follow the host's name, as in "n3 votes for
+/// n5 in epoch 7". Facts without a host (`HostId(u32::MAX)`) get a complete sentence.
 pub fn headline(fact: &Fact, names: &impl Names) -> String {
     fact.localized(names, Lang::En)
 }
@@ -181,8 +181,8 @@ pub(super) fn denied_log(why: &DenyReason) -> String {
 pub(super) fn cannot_log(why: CantFailover) -> &'static str {
     match why {
         CantFailover::DataAge => {
-            "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' \
-             configuration option."
+            "Disconnected from master for longer than allowed. Please check the \
+             'cluster-replica-validity-factor' configuration option."
         }
         CantFailover::WaitingDelay => "Waiting the delay before I can start a new failover.",
         CantFailover::Expired => "Failover attempt expired.",
@@ -225,13 +225,17 @@ pub fn cannot(why: CantFailover) -> &'static str {
 pub fn cannot_said(why: CantFailover) -> Localized {
     match why {
         CantFailover::DataAge => localized(
-            "its data is too old: it was cut off from its master for longer than cluster-replica-validity-factor \
-             allows",
+            "its data is too old: it was cut off from its master for longer than \
+             cluster-replica-validity-factor allows",
             "数据太旧：与主节点断开的时间超过了 cluster-replica-validity-factor 允许的长度",
         ),
-        CantFailover::WaitingDelay => localized("its election delay is not over", "选举前的等待时间还没有过"),
+        CantFailover::WaitingDelay => {
+            localized("its election delay is not over", "选举前的等待时间还没有过")
+        }
         CantFailover::Expired => localized("its attempt has expired", "这次尝试已过期"),
-        CantFailover::WaitingVotes => localized("a majority of votes is still missing", "还没有得到多数票"),
+        CantFailover::WaitingVotes => {
+            localized("a majority of votes is still missing", "还没有得到多数票")
+        }
     }
 }
 

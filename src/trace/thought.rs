@@ -1,4 +1,5 @@
-//! The reasons behind a sentinel's decisions. Real sentinels do not log them, but they are needed to explain failovers.
+//! The reasons behind a sentinel's decisions. Real sentinels do not log them, but they are needed
+//! to explain failovers.
 
 use std::sync::Arc;
 
@@ -15,7 +16,8 @@ pub enum DownWhy {
     Silent,
     /// The instance is monitored as a master but reports itself as a replica.
     SaysReplica,
-    /// The master restarted, and has not replied PONG to a PING within master-reboot-down-after-period.
+    /// The master restarted, and has not replied PONG to a PING within
+    /// master-reboot-down-after-period.
     Rebooted,
 }
 
@@ -67,16 +69,32 @@ pub struct Eligible {
 /// The reasoning behind one of a sentinel's decisions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum SentinelThought {
-    /// The instance is now considered down, because the condition `why` has held for longer than `limit_ms`.
+    /// The instance is now considered down, because the condition `why` has held for longer than
+    /// `limit_ms`.
     Down { about: Subject, for_ms: i64, limit_ms: i64, why: DownWhy },
-    /// The other sentinels' reports that the master is down. Together with this sentinel's own opinion, they meet the quorum.
+    /// The other sentinels' reports that the master is down. Together with this sentinel's own
+    /// opinion, they meet the quorum.
     Opinions { group: Arc<str>, yes: Vec<Opinion> },
-    /// The sentinel is requesting votes, and needs `needed` out of `voters`. The election times out after `start_in_ms` (a
-    /// random delay) plus `election_ms`.
-    Candidate { group: Arc<str>, epoch: u64, voters: u32, needed: u32, start_in_ms: i64, election_ms: i64 },
+    /// The sentinel is requesting votes, and needs `needed` out of `voters`. The election times out
+    /// after `start_in_ms` (a random delay) plus `election_ms`.
+    Candidate {
+        group: Arc<str>,
+        epoch: u64,
+        voters: u32,
+        needed: u32,
+        start_in_ms: i64,
+        election_ms: i64,
+    },
     /// The sentinel was asked for its vote but had already voted.
-    VoteKept { group: Arc<str>, by: Arc<str>, epoch: u64, given: Option<Arc<str>>, given_epoch: u64 },
-    /// The sentinel voted for another sentinel, so it will not start a failover of its own for `ms` milliseconds.
+    VoteKept {
+        group: Arc<str>,
+        by: Arc<str>,
+        epoch: u64,
+        given: Option<Arc<str>>,
+        given_epoch: u64,
+    },
+    /// The sentinel voted for another sentinel, so it will not start a failover of its own for `ms`
+    /// milliseconds.
     HoldsBack { group: Arc<str>, ms: i64 },
     /// The candidate replicas that the sentinel considered for promotion.
     Choice { group: Arc<str>, replicas: Vec<Eligible> },
@@ -102,7 +120,9 @@ impl DownWhy {
         match self {
             DownWhy::Silent => localized("has not answered", "没有回答"),
             DownWhy::SaysReplica => localized("has said it is a replica", "自称是从节点"),
-            DownWhy::Rebooted => localized("has been restarted and not answered", "重启过，没有回答"),
+            DownWhy::Rebooted => {
+                localized("has been restarted and not answered", "重启过，没有回答")
+            }
         }
     }
 }

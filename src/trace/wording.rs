@@ -1,14 +1,17 @@
-//! Log messages in releases other than Redis 7.0.15. [`LINES`] lists the reworded lines, [`WORDS`] the global word
-//! replacements, and [`LEVELS`] the lines whose log level changed. Sentinel events are the same in all releases.
+//! Log messages in releases other than Redis 7.0.15. [`LINES`] lists the reworded lines, [`WORDS`]
+//! the global word replacements, and [`LEVELS`] the lines whose log level changed. Sentinel events
+//! are the same in all releases.
 //!
-//! The messages come from the source of Redis 7.2.6, 7.4.1 and Valkey 8.0.1, and from Valkey 9.1.2 logs. Details that only
-//! newer servers add to a line, such as who requested a failover or the epoch of a denied vote, are omitted.
+//! The messages come from the source of Redis 7.2.6, 7.4.1 and Valkey 8.0.1, and from Valkey 9.1.2
+//! logs. Details that only newer servers add to a line, such as who requested a failover or the
+//! epoch of a denied vote, are omitted.
 
 use super::{CantFailover, Fact, LogLevel, Names, NodeId, log::LogLine, read::is_id};
 use crate::base::{Release, address::shown};
 
-/// Declares changed log lines: `"first release with the change" { "start of the line in 7.0.15" => "new start"; ... }`. The
-/// first matching row applies. `@` is a node id, `#` a node id with the node's name, and `$` the shard of the last node.
+/// Declares changed log lines: `"first release with the change" { "start of the line in 7.0.15" =>
+/// "new start"; ... }`. The first matching row applies. `@` is a node id, `#` a node id with the
+/// node's name, and `$` the shard of the last node.
 macro_rules! lines {
     ($($since:literal { $($old:literal => $new:literal;)* })*) => {
         const LINES: &[(&str, &[(&str, &str)])] = &[$(($since, &[$(($old, $new),)*]),)*];
@@ -67,7 +70,8 @@ const WORDS: &[(&str, &str, &str)] = &[
     ("Valkey 8.0", "> reqEpoch", "> reqConfigEpoch"),
 ];
 
-/// Log level changes, as (first release with the change, line prefix in 7.0.15, new level). The first matching row applies.
+/// Log level changes, as (first release with the change, line prefix in 7.0.15, new level). The
+/// first matching row applies.
 const LEVELS: &[(&str, &str, LogLevel)] = &[
     ("Valkey 9.0", "Node @ reported", LogLevel::Verbose),
     ("Valkey 8.0", "Node @ reported", LogLevel::Notice),
@@ -75,7 +79,8 @@ const LEVELS: &[(&str, &str, LogLevel)] = &[
     ("Valkey 8.0", "WARNING: configEpoch collision", LogLevel::Notice),
 ];
 
-/// Prefixes of the log lines that are still warnings in Redis 7.2, which demoted all other warnings to notices.
+/// Prefixes of the log lines that are still warnings in Redis 7.2, which demoted all other warnings
+/// to notices.
 const WARNINGS: &[&str] = &[
     "Background ",
     "Client ",
@@ -108,7 +113,8 @@ pub(super) struct Writer<'a, N> {
 }
 
 impl<N: Names> Writer<'_, N> {
-    /// Returns this release's log line for the event, if it is more detailed than the one in 7.0.15.
+    /// Returns this release's log line for the event, if it is more detailed than the one in
+    /// 7.0.15.
     fn own(&self, fact: &Fact) -> Option<String> {
         match fact {
             Fact::ElectionScheduled { delay_ms, rank, offset, shard_rank }
@@ -117,38 +123,47 @@ impl<N: Names> Writer<'_, N> {
                 let ranks = format!("rank #{rank}, primary rank #{shard_rank}, offset {offset}");
                 Some(format!("Start of election delayed for {delay_ms} milliseconds ({ranks})."))
             }
-            Fact::ElectionStarted { epoch, config_epoch } if self.release.has("Valkey 8.0") => Some(format!(
-                "Starting a failover election for epoch {epoch}, node config epoch is {config_epoch}"
-            )),
+            Fact::ElectionStarted { epoch, config_epoch } if self.release.has("Valkey 8.0") => {
+                Some(format!(
+                    "Starting a failover election for epoch {epoch}, node config epoch is \
+                     {config_epoch}"
+                ))
+            }
             _ => None,
         }
     }
 
-    /// Rewrites a 7.0.15 log line in this release's wording. Returns false if this release does not log the line.
+    /// Rewrites a 7.0.15 log line in this release's wording. Returns false if this release does not
+    /// log the line.
     pub fn reword(&self, fact: &Fact, line: &mut LogLine) -> bool {
-        // Since Valkey 8.1, voting masters no longer log that a node is possibly failing. Instead, they check whether a
-        // majority agrees.
+        // Since Valkey 8.1, voting masters no longer log that a node is possibly failing. Instead,
+        // they check whether a majority agrees.
         if self.is_master && self.release.has("Valkey 8.1") && line.text.starts_with("*** NODE") {
             return false;
         }
-        let of_then =
-            |row: &&(&str, &str, LogLevel)| self.release.has(row.0) && after(row.1, &line.text).is_some();
+        let of_then = |row: &&(&str, &str, LogLevel)| {
+            self.release.has(row.0) && after(row.1, &line.text).is_some()
+        };
         let is_trouble = || WARNINGS.iter().any(|begin| line.text.starts_with(begin));
         if let Some((_, _, level)) = LEVELS.iter().find(of_then) {
             line.level = *level;
-        } else if line.level == LogLevel::Warning && self.release.has("Redis 7.2") && !is_trouble() {
+        } else if line.level == LogLevel::Warning && self.release.has("Redis 7.2") && !is_trouble()
+        {
             line.level = LogLevel::Notice;
         }
-        let rows = LINES.iter().filter(|(since, _)| self.release.has(since)).flat_map(|(_, rows)| *rows);
+        let rows =
+            LINES.iter().filter(|(since, _)| self.release.has(since)).flat_map(|(_, rows)| *rows);
         let mut rows = rows.filter_map(|(old, new)| self.replaced(&line.text, old, new));
         if let Some(text) = self.own(fact).or_else(|| rows.next()) {
             line.text = text;
         }
-        // Don't replace words in a client's name (after ` from '`) or a master's name (after ` of '`).
+        // Don't replace words in a client's name (after ` from '`) or a master's name (after
+        // ` of '`).
         let name = line.text.find(" from '").or_else(|| line.text.find(" of '"));
         let (ours, theirs) = line.text.split_at(name.unwrap_or(line.text.len()));
         let words = WORDS.iter().filter(|(since, ..)| self.release.has(since));
-        line.text = words.fold(ours.to_string(), |text, (_, old, new)| text.replace(old, new)) + theirs;
+        line.text =
+            words.fold(ours.to_string(), |text, (_, old, new)| text.replace(old, new)) + theirs;
         true
     }
 
@@ -171,8 +186,9 @@ impl<N: Names> Writer<'_, N> {
         Some(out + rest)
     }
 
-    /// Returns what newer servers print in parentheses after a node id, which is normally the node's name. Simulated nodes have
-    /// no names, so this is empty or, since Valkey 9.1, the node's address.
+    /// Returns what newer servers print in parentheses after a node id, which is normally the
+    /// node's name. Simulated nodes have no names, so this is empty or, since Valkey 9.1, the
+    /// node's address.
     fn name(&self, id: &str) -> String {
         let known = self.names.node_of(id).filter(|_| self.release.has("Valkey 9.1"));
         let address = known.and_then(|node| {
@@ -183,20 +199,27 @@ impl<N: Names> Writer<'_, N> {
     }
 
     fn shard(&self, id: &str) -> String {
-        self.names.node_of(id).and_then(|node| self.names.shard_hex(node)).unwrap_or_else(|| "0".repeat(40))
+        self.names
+            .node_of(id)
+            .and_then(|node| self.names.shard_hex(node))
+            .unwrap_or_else(|| "0".repeat(40))
     }
 
-    /// Returns the extra line, if any, that this release logs but 7.0.15 does not. `votes` is (received, needed), if known.
+    /// Returns the extra line, if any, that this release logs but 7.0.15 does not. `votes` is
+    /// (received, needed), if known.
     pub fn adds(&self, fact: &Fact, votes: Option<(u32, u32)>) -> Option<String> {
         match *fact {
             Fact::Promoted { from } if self.release.has("Valkey 8.1") => {
                 let id = self.names.node_hex(from);
                 let (shard, name) = (self.shard(&id), self.name(&id));
                 Some(format!(
-                    "Setting myself to primary in shard {shard} after failover; my old primary is {id} ({name})"
+                    "Setting myself to primary in shard {shard} after failover; my old primary is \
+                     {id} ({name})"
                 ))
             }
-            Fact::CantFailover { why: CantFailover::WaitingVotes } if self.release.has("Redis 7.2") => {
+            Fact::CantFailover { why: CantFailover::WaitingVotes }
+                if self.release.has("Redis 7.2") =>
+            {
                 let (got, needed) = votes?;
                 Some(format!("Needed quorum: {needed}. Number of votes received so far: {got}"))
             }
@@ -205,8 +228,8 @@ impl<N: Names> Writer<'_, N> {
     }
 }
 
-/// Matches the start of `text` against `phrase`, in which each `@` is a placeholder for a node id. Returns the ids and the rest
-/// of the text.
+/// Matches the start of `text` against `phrase`, in which each `@` is a placeholder for a node id.
+/// Returns the ids and the rest of the text.
 fn after<'a>(phrase: &str, text: &'a str) -> Option<(Vec<&'a str>, &'a str)> {
     let mut parts = phrase.split('@');
     let (mut ids, mut rest) = (Vec::new(), text.strip_prefix(parts.next()?)?);
@@ -256,12 +279,14 @@ mod tests {
         }
     }
 
-    /// Returns the log lines of a replica during a failover, without timestamps and with one-digit ids.
+    /// Returns the log lines of a replica during a failover, without timestamps and with one-digit
+    /// ids.
     fn logged(server: &str, number: &str) -> Vec<String> {
         let names = Few(Release::of(Some(server), number).expect("a release"));
         let (one, two) = (NodeId(1), NodeId(2));
         let start = |host: u32| {
-            [Fact::Started { boot: 1, pid: 7 }, Fact::Ready { port: 7000 }].map(|fact| (HostId(host), fact))
+            [Fact::Started { boot: 1, pid: 7 }, Fact::Ready { port: 7000 }]
+                .map(|fact| (HostId(host), fact))
         };
         let facts = [
             Fact::CachedMasterMade,
@@ -287,23 +312,33 @@ mod tests {
         let short = |text: String| {
             "123f".chars().fold(text, |t, c| t.replace(&c.to_string().repeat(40), &c.to_string()))
         };
-        let lines: Vec<String> =
-            lines.iter().map(|line| short(format!("{} {}", line.level.mark(), line.text))).collect();
-        let begin = lines.iter().rposition(|line| line.contains("starting")).expect("the last start");
-        lines[begin..].iter().filter(|line| !line.contains("Configuration loaded")).cloned().collect()
+        let lines: Vec<String> = lines
+            .iter()
+            .map(|line| short(format!("{} {}", line.level.mark(), line.text)))
+            .collect();
+        let begin =
+            lines.iter().rposition(|line| line.contains("starting")).expect("the last start");
+        lines[begin..]
+            .iter()
+            .filter(|line| !line.contains("Configuration loaded"))
+            .cloned()
+            .collect()
     }
 
     #[test]
     fn only_valkey_8_logs_failure_reports_as_notices() {
-        let marks = [("redis", "8.2.3"), ("valkey", "8.1.0"), ("valkey", "9.0.0")].map(|(server, number)| {
-            let names = Few(Release::of(Some(server), number).expect("a release"));
-            let writer = Writer { release: names.0, is_master: true, names: &names, port_of: &|_| None };
-            let fact = Fact::Reported { by: NodeId(1), node: NodeId(2) };
-            let (level, text) = crate::trace::text::log_line(&fact, &names).expect("a line");
-            let mut line = LogLine { pid: 1, role: 'M', clock: 0, level, text };
-            writer.reword(&fact, &mut line);
-            line.level
-        });
+        let marks = [("redis", "8.2.3"), ("valkey", "8.1.0"), ("valkey", "9.0.0")].map(
+            |(server, number)| {
+                let names = Few(Release::of(Some(server), number).expect("a release"));
+                let writer =
+                    Writer { release: names.0, is_master: true, names: &names, port_of: &|_| None };
+                let fact = Fact::Reported { by: NodeId(1), node: NodeId(2) };
+                let (level, text) = crate::trace::text::log_line(&fact, &names).expect("a line");
+                let mut line = LogLine { pid: 1, role: 'M', clock: 0, level, text };
+                writer.reword(&fact, &mut line);
+                line.level
+            },
+        );
         assert_eq!(marks, [LogLevel::Verbose, LogLevel::Notice, LogLevel::Verbose]);
     }
 
@@ -311,48 +346,38 @@ mod tests {
     fn each_release_has_its_own_words() {
         assert_eq!(
             logged("redis", "7.4.1").join("\n"),
-            "* oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo\n\
-             * Redis version=7.4.1, bits=64, commit=00000000, modified=0, pid=7, just started\n\
-             * monotonic clock: POSIX clock_gettime\n\
-             * Running mode=standalone, port=7000.\n\
-             * Server initialized\n\
-             * Ready to accept connections tcp\n\
-             * Before turning into a replica, using my own master parameters to synthesize a cached master: I may be \
-             able to synchronize with the new master with just a partial transfer.\n\
-             . *** NODE 1 possibly failing\n\
-             * FAIL message received from 2 () about 1 ()\n\
-             # Cluster state changed: fail\n\
-             * Start of election delayed for 50 milliseconds (rank #0, offset 9).\n\
-             * Starting a failover election for epoch 7.\n\
-             * Currently unable to failover: Waiting for votes, but majority still not reached.\n\
-             * Needed quorum: 2. Number of votes received so far: 1\n\
-             * Failover election won: I'm the new master.\n\
-             # Failover auth denied to 2 (): its master is up\n\
-             * Clear FAIL state for node 1 ():replica is reachable again.\n\
-             * Configuration change detected. Reconfiguring myself as a replica of 2 ()"
+            "* oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo\n* Redis version=7.4.1, bits=64, \
+             commit=00000000, modified=0, pid=7, just started\n* monotonic clock: POSIX \
+             clock_gettime\n* Running mode=standalone, port=7000.\n* Server initialized\n* Ready \
+             to accept connections tcp\n* Before turning into a replica, using my own master \
+             parameters to synthesize a cached master: I may be able to synchronize with the new \
+             master with just a partial transfer.\n. *** NODE 1 possibly failing\n* FAIL message \
+             received from 2 () about 1 ()\n# Cluster state changed: fail\n* Start of election \
+             delayed for 50 milliseconds (rank #0, offset 9).\n* Starting a failover election for \
+             epoch 7.\n* Currently unable to failover: Waiting for votes, but majority still not \
+             reached.\n* Needed quorum: 2. Number of votes received so far: 1\n* Failover \
+             election won: I'm the new master.\n# Failover auth denied to 2 (): its master is \
+             up\n* Clear FAIL state for node 1 ():replica is reachable again.\n* Configuration \
+             change detected. Reconfiguring myself as a replica of 2 ()"
         );
         assert_eq!(
             logged("valkey", "9.1.2").join("\n"),
-            "* oO0OoO0OoO0Oo Valkey is starting oO0OoO0OoO0Oo\n\
-             * Valkey version=9.1.2, bits=64, commit=00000000, modified=0, pid=7, just started\n\
-             * monotonic clock: POSIX clock_gettime\n\
-             * Running mode=standalone, port=7000.\n\
-             * Server initialized\n\
-             * Ready to accept connections tcp\n\
-             * Before turning into a replica, using my own primary parameters to synthesize a cached primary: I may \
-             be able to synchronize with the new primary with just a partial transfer.\n\
-             * NODE 1 (10.0.0.1:7000) possibly failing.\n\
-             * FAIL message received from 2 (10.0.0.2:7000) about 1 (10.0.0.1:7000)\n\
-             # Cluster state changed: fail\n\
-             * Start of election delayed for 50 milliseconds (rank #0, primary rank #2, offset 9).\n\
-             * Starting a failover election for epoch 7, node config epoch is 3\n\
-             * Currently unable to failover: Waiting for votes, but majority still not reached.\n\
-             * Needed quorum: 2. Number of votes received so far: 1\n\
-             * Failover election won: I'm the new primary.\n\
-             * Setting myself to primary in shard f after failover; my old primary is 1 (10.0.0.1:7000)\n\
-             # Failover auth denied to 2 (10.0.0.2:7000): its primary is up\n\
-             * Clear FAIL state for node 1 (10.0.0.1:7000): replica is reachable again.\n\
-             * Configuration change detected. Reconfiguring myself as a replica of node 2 (10.0.0.2:7000) in shard f"
+            "* oO0OoO0OoO0Oo Valkey is starting oO0OoO0OoO0Oo\n* Valkey version=9.1.2, bits=64, \
+             commit=00000000, modified=0, pid=7, just started\n* monotonic clock: POSIX \
+             clock_gettime\n* Running mode=standalone, port=7000.\n* Server initialized\n* Ready \
+             to accept connections tcp\n* Before turning into a replica, using my own primary \
+             parameters to synthesize a cached primary: I may be able to synchronize with the new \
+             primary with just a partial transfer.\n* NODE 1 (10.0.0.1:7000) possibly failing.\n* \
+             FAIL message received from 2 (10.0.0.2:7000) about 1 (10.0.0.1:7000)\n# Cluster \
+             state changed: fail\n* Start of election delayed for 50 milliseconds (rank #0, \
+             primary rank #2, offset 9).\n* Starting a failover election for epoch 7, node config \
+             epoch is 3\n* Currently unable to failover: Waiting for votes, but majority still \
+             not reached.\n* Needed quorum: 2. Number of votes received so far: 1\n* Failover \
+             election won: I'm the new primary.\n* Setting myself to primary in shard f after \
+             failover; my old primary is 1 (10.0.0.1:7000)\n# Failover auth denied to 2 \
+             (10.0.0.2:7000): its primary is up\n* Clear FAIL state for node 1 (10.0.0.1:7000): \
+             replica is reachable again.\n* Configuration change detected. Reconfiguring myself \
+             as a replica of node 2 (10.0.0.2:7000) in shard f"
         );
     }
 }

@@ -10,7 +10,8 @@ use ratatui::{Terminal, buffer::Buffer};
 use super::{Model, Msg, update, view};
 use crate::base::{Dur, SimTime};
 
-/// Events to process per call to [`update`]. This can be large, because recording is not interactive.
+/// Events to process per call to [`update`]. This can be large, because recording is not
+/// interactive.
 const SLICE: u64 = 100_000;
 
 /// The time range to record, and the playback speed.
@@ -38,7 +39,8 @@ impl Recording {
     }
 }
 
-/// Records the model's playback. Returns `None` if the recording would exceed [`MAX_FRAMES`] frames.
+/// Records the model's playback. Returns `None` if the recording would exceed [`MAX_FRAMES`]
+/// frames.
 pub fn cast(m: &mut Model, r: Recording) -> Option<String> {
     if r.pictures() > MAX_FRAMES {
         return None;

@@ -1,5 +1,5 @@
-//! The home screen. It shows a running cluster to experiment with, and suggests the learner's next lesson or, after a failover,
-//! the failover lesson.
+//! The home screen. It shows a running cluster to experiment with, and suggests the learner's next
+//! lesson or, after a failover, the failover lesson.
 
 use super::model::{Model, scene::Scene};
 use super::picker::Entry;

@@ -1,4 +1,5 @@
-//! The player's key bindings. Key dispatch, the footer, the help screen and the book's key reference all use [`KEYMAP`].
+//! The player's key bindings. Key dispatch, the footer, the help screen and the book's key
+//! reference all use [`KEYMAP`].
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -129,7 +130,8 @@ impl Group {
             Group::Program => localized("Program", "程序"),
         }
     }
-    /// Returns whether the group's keys are view-only, changing neither the current time nor the run.
+    /// Returns whether the group's keys are view-only, changing neither the current time nor the
+    /// run.
     pub fn looks(self) -> bool {
         matches!(self, Group::Look | Group::Panels | Group::Log | Group::Program)
     }
@@ -141,7 +143,8 @@ pub struct Key(pub KeyCode, pub KeyModifiers);
 
 impl Key {
     fn of(event: KeyEvent) -> Key {
-        let held = event.modifiers & (KeyModifiers::SHIFT | KeyModifiers::CONTROL | KeyModifiers::ALT);
+        let held =
+            event.modifiers & (KeyModifiers::SHIFT | KeyModifiers::CONTROL | KeyModifiers::ALT);
         match event.code {
             KeyCode::Char(_) | KeyCode::BackTab => Key(event.code, held - KeyModifiers::SHIFT),
             code => Key(code, held),
@@ -197,8 +200,9 @@ pub struct Binding {
 const SHIFT: KeyModifiers = KeyModifiers::SHIFT;
 const CTRL: KeyModifiers = KeyModifiers::CONTROL;
 
-/// Declares [`KEYMAP`]. Each row gives an action, its keys and a description, followed by a priority and a short label if the
-/// action appears in the footer. A key is a character, a [`KeyCode`], or a combination such as `(CTRL 'c')`.
+/// Declares [`KEYMAP`]. Each row gives an action, its keys and a description, followed by a
+/// priority and a short label if the action appears in the footer. A key is a character, a
+/// [`KeyCode`], or a combination such as `(CTRL 'c')`.
 macro_rules! keymap {
     ($($group:ident {
         $($action:ident $(($ms:literal))? [$($key:tt)+] $help:expr $(, footer $rank:literal $short:expr)?;)+
@@ -376,9 +380,9 @@ impl Binding {
 /// Returns the book's key reference page as Markdown.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Keys of the player\n\n\
-         The mouse works, too. Click the chart to go to that time, or a node, an event, a slot or a panel\n\
-         to select it. The wheel scrolls events and panels, and zooms the chart.\n",
+        "# Keys of the player\n\nThe mouse works, too. Click the chart to go to that time, or a \
+         node, an event, a slot or a panel\nto select it. The wheel scrolls events and panels, \
+         and zooms the chart.\n",
     );
     for group in Group::ALL {
         out.push_str(&format!("\n## {}\n\n| key | action |\n| --- | --- |\n", group.title().en));

@@ -9,7 +9,8 @@ use crate::world::probe::view::Observer;
 
 /// Minimum size of the screen, in columns and rows.
 pub const SMALLEST: (u16, u16) = (60, 18);
-/// Minimum number of rows that the lesson panel leaves for the player: enough for the nodes, the lanes and a few events.
+/// Minimum number of rows that the lesson panel leaves for the player: enough for the nodes, the
+/// lanes and a few events.
 pub const LEAST_ROWS: u16 = 12;
 
 /// A column of the node table.
@@ -81,7 +82,8 @@ pub struct Areas {
     pub first_event: usize,
     pub inspector: Rect,
     pub footer: Rect,
-    /// Areas of the cluster picture. If it is shown, it replaces the slots, the nodes and the chart.
+    /// Areas of the cluster picture. If it is shown, it replaces the slots, the nodes and the
+    /// chart.
     pub(crate) picture: Option<Picture>,
 }
 
@@ -92,7 +94,8 @@ pub(crate) struct Picture {
     pub columns: Vec<(Rect, Vec<Rect>, Rect)>,
     /// Whether nodes have borders.
     pub boxed: bool,
-    /// The middle row of each gap between rows of nodes. If there is only one row of nodes, the gap is below it.
+    /// The middle row of each gap between rows of nodes. If there is only one row of nodes, the gap
+    /// is below it.
     pub gaps: Vec<u16>,
     /// The legend row for the bars. Its height is zero if there are no bars or it doesn't fit.
     pub label: Rect,
@@ -122,12 +125,14 @@ impl Areas {
 
 /// Minimum screen width for showing a panel next to the event list.
 const WIDE: u16 = 140;
-/// Below this screen height, opening any panel other than the event list hides the slots, nodes and chart.
+/// Below this screen height, opening any panel other than the event list hides the slots, nodes and
+/// chart.
 const LOW: u16 = 34;
 
 /// Maximum width of the cluster picture.
 const PAGE: u16 = 156;
-/// Number of rows above the picture for text that explains the situation. Lessons omit them and use their own captions.
+/// Number of rows above the picture for text that explains the situation. Lessons omit them and use
+/// their own captions.
 const GUIDE: u16 = 3;
 /// Number of steps in a failover.
 const STEPS: u16 = 6;
@@ -138,7 +143,8 @@ const PANEL: u16 = 10;
 /// Minimum screen width for showing the event list next to the failover steps.
 const BESIDE: u16 = 110;
 
-/// Returns the layout for the cluster picture, or `None` if the picture is turned off or doesn't fit.
+/// Returns the layout for the cluster picture, or `None` if the picture is turned off or doesn't
+/// fit.
 fn picture(m: &Model) -> Option<Areas> {
     if !m.wants_picture() {
         return None;
@@ -149,8 +155,8 @@ fn picture(m: &Model) -> Option<Areas> {
     let has_panel = m.panel != Panel::Events;
     let deep = m.shards.iter().map(|s| s.nodes.len()).max().unwrap_or(1) as u16;
     let gaps = (deep - 1).max(1);
-    // At minimum, the picture needs a row for each node in the largest shard, one for each gap between them, one for the
-    // heading and one for client writes.
+    // At minimum, the picture needs a row for each node in the largest shard, one for each gap
+    // between them, one for the heading and one for client writes.
     let writes = u16::from(m.has_writers());
     let room = h.checked_sub(2 + guide)?.checked_sub(deep + gaps + 1 + writes)?;
     let lower = match has_panel {
@@ -166,8 +172,8 @@ fn picture(m: &Model) -> Option<Areas> {
     if column < 9 {
         return None;
     }
-    // Hand out the spare rows in priority order, which is the order of the calls below. Any left over go to the area under the
-    // picture.
+    // Hand out the spare rows in priority order, which is the order of the calls below. Any left
+    // over go to the area under the picture.
     let mut take = |each: u16, rows: u16| {
         let n = (spare / each).min(rows);
         spare -= n * each;
@@ -191,8 +197,11 @@ fn picture(m: &Model) -> Option<Areas> {
     let bottom = first + deep * node + gaps * gap;
     let columns = m.shards.iter().enumerate().map(|(i, s)| {
         let at = Rect { x: page.x + i as u16 * (column + 2), width: column, y: top, height: 1 };
-        let nodes =
-            (0..s.nodes.len() as u16).map(|row| Rect { y: first + row * (node + gap), height: node, ..at });
+        let nodes = (0..s.nodes.len() as u16).map(|row| Rect {
+            y: first + row * (node + gap),
+            height: node,
+            ..at
+        });
         (at, nodes.collect(), Rect { y: bottom, height: bars, ..at })
     });
     let below = bottom + bars + label + air;
@@ -207,12 +216,14 @@ fn picture(m: &Model) -> Option<Areas> {
         }
         _ => {
             let used = lower.min(rest.height);
-            let log = Rect { y: below + used + 1, height: rest.height.saturating_sub(used + 1), ..rest };
+            let log =
+                Rect { y: below + used + 1, height: rest.height.saturating_sub(used + 1), ..rest };
             (Rect { height: used, ..rest }, if log.height > 2 { log } else { none })
         }
     };
     let log_title = Rect { height: log.height.min(1), ..log };
-    let log_rows = Rect { y: log.y + log_title.height, height: log.height - log_title.height, ..log };
+    let log_rows =
+        Rect { y: log.y + log_title.height, height: log.height - log_title.height, ..log };
     Some(Areas {
         header: Rect { height: 1, ..screen },
         voice: Rect { y: 1, height: guide, ..page },
@@ -229,7 +240,8 @@ fn picture(m: &Model) -> Option<Areas> {
         log_rows,
         panel_rows: None,
         tabs: if has_panel { tabs(m, log_title) } else { Vec::new() },
-        // End the list at the current event, so that later ones don't give away the result of a vote that is still on screen.
+        // End the list at the current event, so that later ones don't give away the result of a
+        // vote that is still on screen.
         first_event: (m.current_row() + 1).saturating_sub(usize::from(log_rows.height)),
         inspector: none,
         footer: Rect { y: h - 1, height: 1, ..screen },
@@ -243,7 +255,8 @@ fn picture(m: &Model) -> Option<Areas> {
     })
 }
 
-/// Returns the screen layout: the cluster picture if it is turned on and fits, otherwise the tables.
+/// Returns the screen layout: the cluster picture if it is turned on and fits, otherwise the
+/// tables.
 pub fn areas(m: &Model) -> Areas {
     picture(m).unwrap_or_else(|| tables(m))
 }
@@ -285,8 +298,8 @@ fn tables(m: &Model) -> Areas {
     let upper = if alone { 0 } else { u16::from(cluster) + slot_rows + 2 + phase_rows };
     let fixed = 1 + voice_rows + upper + 1 + inspector_rows + 1;
     let room = h.saturating_sub(fixed);
-    // Reserve a third of the space for the event list, and at least three rows (one on a very short screen). The list also gets
-    // any rows that the nodes don't need.
+    // Reserve a third of the space for the event list, and at least three rows (one on a very short
+    // screen). The list also gets any rows that the nodes don't need.
     let events = if low { 1 } else { (room / 3).max(3) };
     let node_count = if alone { 0 } else { wanted.min(room.saturating_sub(events).max(1)) };
     let log_count = room.saturating_sub(node_count);
@@ -308,14 +321,20 @@ fn tables(m: &Model) -> Areas {
     let columns = columns(m, w);
     let table = (columns.iter().map(|(_, w)| w + 1).sum::<u16>() + 1).min(w);
     let left = |r: Rect| Rect { width: table, ..r };
-    let chart =
-        Rect { x: table, y: head.y, width: w.saturating_sub(table + 1), height: head.height + rows.height };
+    let chart = Rect {
+        x: table,
+        y: head.y,
+        width: w.saturating_sub(table + 1),
+        height: head.height + rows.height,
+    };
     let shown = usize::from(node_count);
-    let first_node = (m.node + 1).saturating_sub(shown).min(m.shot.nodes.len().saturating_sub(shown));
+    let first_node =
+        (m.node + 1).saturating_sub(shown).min(m.shot.nodes.len().saturating_sub(shown));
     let (log_title, log_rows, panel_rows) = if w >= WIDE && m.panel != Panel::Events {
         let events = w * 45 / 100;
-        let part =
-            |r: Rect| (Rect { width: events, ..r }, Rect { x: events + 1, width: w - events - 1, ..r });
+        let part = |r: Rect| {
+            (Rect { width: events, ..r }, Rect { x: events + 1, width: w - events - 1, ..r })
+        };
         let ((title, panel_title), (rows, panel)) = (part(log_title), part(log_rows));
         (title, rows, Some((panel_title, panel)))
     } else {
@@ -348,7 +367,8 @@ fn tables(m: &Model) -> Areas {
 /// Columns reserved at the right of the title bar for the position in the event list.
 const COUNT: u16 = 26;
 
-/// Lays out the panel tabs. If they don't all fit, only the current one and its neighbours are shown.
+/// Lays out the panel tabs. If they don't all fit, only the current one and its neighbours are
+/// shown.
 fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     let all = Panel::of(m);
     let width = |p: &Panel| Span::raw(m.say(p.title())).width() as u16 + 3;
@@ -365,7 +385,9 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     loop {
         let before = first.checked_sub(1).filter(|&i| used + width(&all[i]) <= room);
         let after = Some(last + 1).filter(|&i| i < all.len() && used + width(&all[i]) <= room);
-        let Some(nearest) = before.into_iter().chain(after).min_by_key(|i| i.abs_diff(at)) else { break };
+        let Some(nearest) = before.into_iter().chain(after).min_by_key(|i| i.abs_diff(at)) else {
+            break;
+        };
         (first, last) = (first.min(nearest), last.max(nearest));
         used += width(&all[nearest]);
     }
@@ -382,8 +404,8 @@ fn tabs(m: &Model, title: Rect) -> Vec<(Panel, Rect)> {
     out
 }
 
-/// Returns the index of the first visible row in the event list. The current event is kept two thirds of the way down, except
-/// near either end of the list.
+/// Returns the index of the first visible row in the event list. The current event is kept two
+/// thirds of the way down, except near either end of the list.
 fn first_event(m: &Model, rows: usize) -> usize {
     let last = m.listed.len().saturating_sub(rows);
     (m.current_row() + 1).saturating_sub((rows * 2 / 3).max(1)).min(last)
@@ -411,7 +433,8 @@ fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
         (Column::Lag, 5),
         (Column::Flags, 18),
     ];
-    // Columns are prioritised from left to right, except that the epoch ranks below the column after it.
+    // Columns are prioritised from left to right, except that the epoch ranks below the column
+    // after it.
     let mut wanted = all;
     wanted.swap(4, 5);
     // Leave more than half of the width to the chart, except on narrow screens.

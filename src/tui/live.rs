@@ -1,5 +1,6 @@
-//! A live view of a run in another process, such as a server. It polls the run and shows its latest state. Polling is suspended
-//! while the user is viewing an earlier time, a modified run or a popup.
+//! A live view of a run in another process, such as a server. It polls the run and shows its latest
+//! state. Polling is suspended while the user is viewing an earlier time, a modified run or a
+//! popup.
 
 use ratatui::Frame;
 
@@ -11,7 +12,8 @@ use crate::scenario::lesson::Lang;
 
 /// Minimum time between two fetches.
 const INTERVAL: Dur = Dur::secs(1);
-/// Minimum time between fetches, as a multiple of the time it took to simulate the last fetched run.
+/// Minimum time between fetches, as a multiple of the time it took to simulate the last fetched
+/// run.
 const RATIO: u64 = 10;
 const ENDED: Localized = localized("No more updates: {0}", "不再更新：{0}");
 
@@ -58,8 +60,8 @@ impl Live {
         }
     }
 
-    /// Swaps in the fetched run once it is ready, keeping the view settings. Discards it instead if the user has since gone
-    /// back in time or changed the run.
+    /// Swaps in the fetched run once it is ready, keeping the view settings. Discards it instead if
+    /// the user has since gone back in time or changed the run.
     fn swap(&mut self) {
         let is_ready = |next: &mut Box<Model>| !next.is_waiting();
         if let Some(mut next) = self.coming.take_if(is_ready)

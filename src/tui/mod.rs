@@ -1,9 +1,9 @@
-//! L6: the terminal interface, built on the Elm architecture. [`model::update`] changes a [`Model`], [`view::view`] draws it,
-//! and [`keys::KEYMAP`] defines all key bindings.
+//! L6: the terminal interface, built on the Elm architecture. [`model::update`] changes a
+//! [`Model`], [`view::view`] draws it, and [`keys::KEYMAP`] defines all key bindings.
 //!
-//! It reads the simulation through `world::probe` and the trace, never through protocol state. Only [`run`](run()) reads the
-//! wall clock. Messages tell the model how much time has passed and how much work it may do before the next frame. Start with
-//! [`model::Msg`], then [`layout`].
+//! It reads the simulation through `world::probe` and the trace, never through protocol state. Only
+//! [`run`](run()) reads the wall clock. Messages tell the model how much time has passed and how
+//! much work it may do before the next frame. Start with [`model::Msg`], then [`layout`].
 
 pub mod cast;
 pub mod home;

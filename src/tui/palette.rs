@@ -1,4 +1,5 @@
-//! The command palette: a searchable list of keys, panels, nodes, faults, console commands, lessons and scenarios.
+//! The command palette: a searchable list of keys, panels, nodes, faults, console commands, lessons
+//! and scenarios.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -119,8 +120,8 @@ impl Palette {
         if self.console && !query.is_empty() {
             // Redis commands are upper case or have a node prefix such as `n3> `.
             let first = query.split(' ').next().unwrap_or(query);
-            let command =
-                query.contains('>') || (first.len() > 1 && first.bytes().all(|b| b.is_ascii_uppercase()));
+            let command = query.contains('>')
+                || (first.len() > 1 && first.bytes().all(|b| b.is_ascii_uppercase()));
             let place = if command { 0 } else { self.found.len() };
             self.found.insert(place, self.items.len());
             let what = localized("run this in the console", "在控制台输入这一行").get(self.lang);
@@ -202,22 +203,29 @@ fn verbs(lang: Lang, items: &mut Vec<Item>) {
             false => Command::Type(format!("{} ", v.word)),
         };
         let name = format!("{} {}", v.word, v.form);
-        items.push(Item::new(CONSOLE.get(lang), name.trim_end(), v.what.get(lang), v.what.en, does));
+        items.push(Item::new(
+            CONSOLE.get(lang),
+            name.trim_end(),
+            v.what.get(lang),
+            v.what.en,
+            does,
+        ));
     }
 }
 
 /// The rank at which fuzzy (subsequence) matches start. Lower ranks are better.
 const LOOSE: usize = 40;
 
-/// Sorts (rank, index) pairs and returns the indices. Drops fuzzy matches if there is a substring match.
+/// Sorts (rank, index) pairs and returns the indices. Drops fuzzy matches if there is a substring
+/// match.
 pub(super) fn best_first(mut found: Vec<(usize, usize)>) -> Vec<usize> {
     found.sort();
     let exact = found.first().is_some_and(|(rank, _)| *rank < LOOSE);
     found.into_iter().filter(|(rank, _)| !exact || *rank < LOOSE).map(|(_, place)| place).collect()
 }
 
-/// Ranks an item against a query (lower is better), or returns `None` if it does not match. Each query word must be a substring
-/// of the name or description, or a subsequence of the name.
+/// Ranks an item against a query (lower is better), or returns `None` if it does not match. Each
+/// query word must be a substring of the name or description, or a subsequence of the name.
 pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
     let (name, what) = (name.to_lowercase(), what.to_lowercase());
     let one = |word: &str| {
@@ -227,16 +235,20 @@ pub(super) fn rank(query: &str, name: &str, what: &str) -> Option<usize> {
             let ends = text[at + word.len()..].chars().next().is_none_or(|c| !c.is_alphanumeric());
             Some(usize::from(at > 0) + if begins { 0 } else { 4 } + usize::from(!ends))
         };
-        inside(&name).or_else(|| Some(6 + inside(&what)?)).or_else(|| Some(LOOSE + scattered(word, &name)?))
+        inside(&name)
+            .or_else(|| Some(6 + inside(&what)?))
+            .or_else(|| Some(LOOSE + scattered(word, &name)?))
     };
     query.to_lowercase().split_whitespace().map(one).sum()
 }
 
-/// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of characters skipped.
+/// Matches `word` as a subsequence of `text`, starting at a word boundary. Returns the number of
+/// characters skipped.
 fn scattered(word: &str, text: &str) -> Option<usize> {
     let first = word.chars().next().filter(|_| word.chars().count() > 1)?;
     let starts = text.char_indices().filter(|(at, c)| {
-        *c == first && text[..*at].chars().next_back().is_none_or(|before| !before.is_alphanumeric())
+        *c == first
+            && text[..*at].chars().next_back().is_none_or(|before| !before.is_alphanumeric())
     });
     let skipped = |from: usize| {
         let mut rest = text[from..].chars();
@@ -255,7 +267,8 @@ mod tests {
             let all = names.iter().filter_map(|n| Some((rank(query, n, "")?, *n)));
             all.min().map(|(_, name)| name)
         };
-        let names = ["kill n1", "kill n12", "slow n1 50ms", "20 Lost writes", "5 By hand 200 times"];
+        let names =
+            ["kill n1", "kill n12", "slow n1 50ms", "20 Lost writes", "5 By hand 200 times"];
         assert_eq!(best("kill n1", &names), Some("kill n1"));
         assert_eq!(best("n12", &names), Some("kill n12"));
         assert_eq!(best("20", &names), Some("20 Lost writes"));

@@ -1,4 +1,5 @@
-//! The panels in the lower half of the screen. They are listed in [`crate::scenario::lesson::panel`].
+//! The panels in the lower half of the screen. They are listed in
+//! [`crate::scenario::lesson::panel`].
 
 use super::Model;
 pub use crate::scenario::lesson::panel::Panel;

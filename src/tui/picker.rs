@@ -66,7 +66,9 @@ pub fn group(folder: &str) -> Option<Localized> {
     Some(match folder {
         "lessons" => localized("Lessons", "课程"),
         "cluster" => localized("Cluster: failures, partitions, members", "集群：故障、分区、成员"),
-        "operations" => localized("Operations: grow, move slots, back up", "运维：扩容、迁移槽、备份"),
+        "operations" => {
+            localized("Operations: grow, move slots, back up", "运维：扩容、迁移槽、备份")
+        }
         "replication" => localized("Replication and files on disk", "复制与磁盘文件"),
         "incidents" => localized("Incidents: how writes are lost", "事故：写入是怎样丢失的"),
         "sentinel" => localized("Sentinel", "哨兵"),
@@ -93,7 +95,8 @@ pub struct List {
     pub(super) entries: Vec<Entry>,
     /// The line shown above the list. If `None`, the number of finished lessons is shown instead.
     pub(super) banner: Option<String>,
-    /// The folder that the user has expanded, identified by its first entry. The top folder is always expanded as well.
+    /// The folder that the user has expanded, identified by its first entry. The top folder is
+    /// always expanded as well.
     open: Option<usize>,
     pub(super) rows: Vec<Row>,
     /// The selected row, as an index into `rows`.
@@ -149,14 +152,17 @@ impl List {
 
     /// Selects an entry and opens its folder.
     pub(super) fn choose(&mut self, entry: usize) {
-        let Some(folder) = self.entries.get(entry).map(Entry::folder) else { return self.update_rows() };
+        let Some(folder) = self.entries.get(entry).map(Entry::folder) else {
+            return self.update_rows();
+        };
         self.open = self.entries.iter().position(|e| e.folder() == folder);
         self.query = None;
         self.update_rows();
         self.chosen = self.rows.iter().position(|r| *r == Row::Entry(entry)).unwrap_or(0);
     }
 
-    /// Replaces the entries when the list becomes visible again, because the learner's progress may have changed.
+    /// Replaces the entries when the list becomes visible again, because the learner's progress may
+    /// have changed.
     pub(super) fn refresh(&mut self, entries: Vec<Entry>) {
         self.entries = entries;
         self.quit = false;
@@ -171,9 +177,11 @@ impl List {
             self.rows.extend(best_first(found.collect()).into_iter().map(Row::Entry));
         } else {
             let mut seen = BTreeSet::new();
-            let folders = self.entries.iter().map(Entry::folder).filter(|folder| seen.insert(*folder));
+            let folders =
+                self.entries.iter().map(Entry::folder).filter(|folder| seen.insert(*folder));
             for (n, folder) in folders.enumerate() {
-                let all = || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);
+                let all =
+                    || (0..self.entries.len()).filter(|&i| self.entries[i].folder() == folder);
                 let first = all().next().unwrap_or(0);
                 self.rows.push(if n == 0 { Row::Head(first) } else { Row::Folder(first) });
                 if n == 0 || self.open == Some(first) {
@@ -259,8 +267,8 @@ impl List {
         self.chosen = self.rows.iter().position(|r| *r == Row::Folder(first)).unwrap_or(0);
     }
 
-    /// Selects a lesson by number. Appends the digit to the number typed so far if such a lesson exists, and otherwise starts a
-    /// new number.
+    /// Selects a lesson by number. Appends the digit to the number typed so far if such a lesson
+    /// exists, and otherwise starts a new number.
     fn digit(&mut self, digit: u32) {
         let of = |n: u32| self.entries.iter().position(|e| e.number == Some(n));
         let longer = self.digits.saturating_mul(10).saturating_add(digit);
@@ -324,13 +332,18 @@ impl List {
             (KeyCode::PageDown, _) => self.go(10),
             (KeyCode::Home, _) => self.go(i64::from(i32::MIN)),
             (KeyCode::End, _) => self.go(i64::from(i32::MAX)),
-            (KeyCode::Right, Some(&Row::Folder(first))) if self.open != Some(first) => self.unfold(first),
-            (KeyCode::Left, Some(&Row::Folder(first))) if self.open == Some(first) => self.unfold(first),
+            (KeyCode::Right, Some(&Row::Folder(first))) if self.open != Some(first) => {
+                self.unfold(first)
+            }
+            (KeyCode::Left, Some(&Row::Folder(first))) if self.open == Some(first) => {
+                self.unfold(first)
+            }
             _ => {}
         }
     }
 
-    /// The wheel moves the selection. A click opens or closes a folder, or selects an entry. A second click opens the entry.
+    /// The wheel moves the selection. A click opens or closes a folder, or selects an entry. A
+    /// second click opens the entry.
     fn mouse(&mut self, mouse: MouseEvent) {
         match mouse.kind {
             MouseEventKind::ScrollUp => self.go(-1),

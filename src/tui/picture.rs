@@ -22,15 +22,16 @@ pub fn picture(model: &Model) -> String {
     svg(terminal.backend().buffer())
 }
 
-/// Converts a buffer to SVG. Adjacent cells with the same style become one `<text>` element, stretched to their width. Blocks and
-/// lines are drawn as shapes, so that there are no gaps between them.
+/// Converts a buffer to SVG. Adjacent cells with the same style become one `<text>` element,
+/// stretched to their width. Blocks and lines are drawn as shapes, so that there are no gaps
+/// between them.
 pub fn svg(buffer: &Buffer) -> String {
     let area = buffer.area;
     let (w, h) = (u32::from(area.width) * W + 2 * W, u32::from(area.height) * H + H);
     let mut out = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {w} {h}\" width=\"{w}\" height=\"{h}\" \
-         font-family=\"ui-monospace,'DejaVu Sans Mono',Menlo,Consolas,monospace\" font-size=\"15\">\n\
-         <rect width=\"{w}\" height=\"{h}\" rx=\"8\" fill=\"{BACKGROUND}\"/>\n"
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {w} {h}\" width=\"{w}\" \
+         height=\"{h}\" font-family=\"ui-monospace,'DejaVu Sans Mono',Menlo,Consolas,monospace\" \
+         font-size=\"15\">\n<rect width=\"{w}\" height=\"{h}\" rx=\"8\" fill=\"{BACKGROUND}\"/>\n"
     );
     for y in 0..area.height {
         row(&mut out, buffer, y);
@@ -54,10 +55,17 @@ fn look(cell: &Cell) -> Look {
     if has(Modifier::REVERSED) {
         (fg, bg) = (bg.unwrap_or_else(|| BACKGROUND.into()), Some(fg));
     }
-    Look { fg, bg, bold: has(Modifier::BOLD), dim: has(Modifier::DIM), underlined: has(Modifier::UNDERLINED) }
+    Look {
+        fg,
+        bg,
+        bold: has(Modifier::BOLD),
+        dim: has(Modifier::DIM),
+        underlined: has(Modifier::UNDERLINED),
+    }
 }
 
-/// Returns a colour as a hex code, or `None` for the default colour. 24-bit colours are exact; others are approximated.
+/// Returns a colour as a hex code, or `None` for the default colour. 24-bit colours are exact;
+/// others are approximated.
 fn color(c: Color) -> Option<String> {
     match c {
         Color::Rgb(r, g, b) => Some(format!("#{r:02x}{g:02x}{b:02x}")),
@@ -76,8 +84,10 @@ fn row(out: &mut String, buffer: &Buffer, y: u16) {
         let (style, w) = (look(run[0]), run.len() as u32 * W);
         let symbols: Vec<&str> = run.iter().map(|cell| cell.symbol()).collect();
         if let Some(bg) = &style.bg {
-            let _ =
-                writeln!(out, "<rect x=\"{left}\" y=\"{top}\" width=\"{w}\" height=\"{H}\" fill=\"{bg}\"/>");
+            let _ = writeln!(
+                out,
+                "<rect x=\"{left}\" y=\"{top}\" width=\"{w}\" height=\"{H}\" fill=\"{bg}\"/>"
+            );
         }
         if is_solid(run[0]) {
             shapes(out, &symbols, left, top, &style);
@@ -100,7 +110,10 @@ fn filling(out: &mut String, symbol: &str, x: u32, y: u32) {
         "▩" => format!("M{x} {}l7 7m-7 0l7 -7", y + 2),
         _ => return,
     };
-    let _ = writeln!(out, "<path d=\"{d}\" stroke=\"{BACKGROUND}\" stroke-width=\"1.4\" fill=\"none\"/>");
+    let _ = writeln!(
+        out,
+        "<path d=\"{d}\" stroke=\"{BACKGROUND}\" stroke-width=\"1.4\" fill=\"none\"/>"
+    );
 }
 
 fn opacity(style: &Look) -> &'static str {
@@ -121,8 +134,8 @@ fn text(out: &mut String, symbols: &[&str], left: u32, top: u32, style: &Look) {
     let escaped = shown.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let (y, length, fg, opacity) = (top + 15, n * W, &style.fg, opacity(style));
     *out += &format!(
-        "<text x=\"{x}\" y=\"{y}\" textLength=\"{length}\" lengthAdjust=\"spacingAndGlyphs\" xml:space=\"preserve\" \
-         fill=\"{fg}\"{weight}{line}{opacity}>{escaped}</text>\n"
+        "<text x=\"{x}\" y=\"{y}\" textLength=\"{length}\" lengthAdjust=\"spacingAndGlyphs\" \
+         xml:space=\"preserve\" fill=\"{fg}\"{weight}{line}{opacity}>{escaped}</text>\n"
     );
 }
 
@@ -153,7 +166,8 @@ fn shapes(out: &mut String, symbols: &[&str], mut left: u32, top: u32, style: &L
     for run in symbols.chunk_by(joins) {
         let (dx, dy, w, h) = shape(run[0]).expect("checked by the caller");
         let (x, y, width) = (left + dx, top + dy, w * run.len() as u32);
-        let _ = writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{h}\" {fill}/>");
+        let _ =
+            writeln!(out, "<rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{h}\" {fill}/>");
         filling(out, run[0], x, y);
         left += run.len() as u32 * W;
     }

@@ -80,7 +80,8 @@ fn poll(wait: Duration) -> io::Result<bool> {
     }
 }
 
-/// Returns a flag that is set on SIGTERM or SIGINT, so that the program can restore the terminal before exiting.
+/// Returns a flag that is set on SIGTERM or SIGINT, so that the program can restore the terminal
+/// before exiting.
 fn end_flag() -> &'static AtomicBool {
     static FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
     FLAG.get_or_init(|| {
@@ -95,7 +96,8 @@ fn end_flag() -> &'static AtomicBool {
     })
 }
 
-/// Exits the process once its terminal is gone, even if SIGHUP is ignored. Otherwise crossterm would keep reading forever.
+/// Exits the process once its terminal is gone, even if SIGHUP is ignored. Otherwise crossterm
+/// would keep reading forever.
 fn end_with_terminal() {
     use rustix::event::{PollFd, PollFlags, poll};
     let stdin = io::stdin();
@@ -129,8 +131,8 @@ fn play(session: &mut Session, terminal: &mut ratatui::DefaultTerminal) -> io::R
         let mut wait = if moving { FRAME.saturating_sub(start.elapsed()) } else { IDLE };
         while !session.has_quit() && poll(wait)? {
             let event = event::read()?;
-            // In raw mode, Ctrl-C arrives as a key rather than a signal. It quits the whole program, not just the current
-            // screen.
+            // In raw mode, Ctrl-C arrives as a key rather than a signal. It quits the whole
+            // program, not just the current screen.
             end_flag().fetch_or(is_ctrl_c(&event), Ordering::Relaxed);
             let received = Instant::now();
             session.update(Msg::Term(event));

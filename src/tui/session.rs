@@ -1,13 +1,16 @@
 //! Navigation between screens.
 //!
-//! A [`Session`] is a stack of [`AnyScreen`]s. Leaving a screen returns to the one below, with its state intact. Lessons and
-//! scenarios come from a [`Catalog`]. Ctrl-P opens the command `palette` over any screen.
+//! A [`Session`] is a stack of [`AnyScreen`]s. Leaving a screen returns to the one below, with its
+//! state intact. Lessons and scenarios come from a [`Catalog`]. Ctrl-P opens the command `palette`
+//! over any screen.
 
 #[doc(hidden)]
 pub use crate::deprecated::tui::session::*;
 
 use ratatui::Frame;
-use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseEventKind};
+use ratatui::crossterm::event::{
+    Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseEventKind,
+};
 
 use super::home::{Home, Offers};
 use super::keys::{self, Action};
@@ -110,7 +113,8 @@ impl Screen for Model {
 pub trait Catalog {
     /// Returns all entries with the learner's progress. Their order never changes.
     fn entries(&self) -> Vec<Entry>;
-    /// Returns the screen for an entry, or `None` to end the session and leave it to the caller to open the entry.
+    /// Returns the screen for an entry, or `None` to end the session and leave it to the caller to
+    /// open the entry.
     fn open(&self, entry: usize) -> Option<AnyScreen>;
 }
 
@@ -254,7 +258,8 @@ impl Session {
         self.top_mut().update(Msg::Term(Event::Resize(w, h)));
     }
 
-    /// Opens an entry of the catalog. Closing it returns to the list, and closing the list returns to the first screen.
+    /// Opens an entry of the catalog. Closing it returns to the list, and closing the list returns
+    /// to the first screen.
     fn open(&mut self, entry: usize) {
         let Some(screen) = self.catalog.open(entry) else {
             (self.chosen, self.quit) = (Some(entry), true);
@@ -281,7 +286,7 @@ impl Session {
         self.resize();
     }
 
-    // ---- the palette ------------------------------------------------------------------------------
+    // ---- the palette ----------------------------------------------------------------------------
 
     fn open_palette(&mut self) {
         let entries = self.catalog.entries();
@@ -309,7 +314,9 @@ impl Session {
             Command::Line(line) => top.update(Msg::Line(line)),
             Command::Show(panel) => top.player().into_iter().for_each(|m| m.show_panel(panel)),
             Command::Select(node) => top.player().into_iter().for_each(|m| m.select(node)),
-            Command::Type(line) => top.player().into_iter().for_each(|m| m.open_console(line.clone())),
+            Command::Type(line) => {
+                top.player().into_iter().for_each(|m| m.open_console(line.clone()))
+            }
             Command::Open(entry) => self.open(entry),
             Command::List => self.list(),
         }

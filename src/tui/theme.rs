@@ -1,5 +1,5 @@
-//! Colours and text styles. The default palette is Okabe-Ito, which is colour-blind safe, and there is also a greyscale
-//! palette. Colour is never the only cue: the glyphs or words differ too.
+//! Colours and text styles. The default palette is Okabe-Ito, which is colour-blind safe, and there
+//! is also a greyscale palette. Colour is never the only cue: the glyphs or words differ too.
 
 use std::borrow::Cow;
 
@@ -78,8 +78,8 @@ impl Palette {
 
 pub use crate::player::panels::Ink;
 
-/// Glyphs for slot owners. Owner `i` gets glyph `i % 8` and, in the default palette, colour `i % 6`, giving 24 distinct
-/// combinations.
+/// Glyphs for slot owners. Owner `i` gets glyph `i % 8` and, in the default palette, colour
+/// `i % 6`, giving 24 distinct combinations.
 pub const OWNER_GLYPHS: [char; 8] = ['■', '▤', '▦', '▥', '▧', '▨', '▩', '□'];
 
 /// A palette combined with the terminal's colour depth.
@@ -195,7 +195,8 @@ mod tests {
 
     #[test]
     fn a_terminal_with_sixteen_colours_gets_only_those() {
-        let inks = (0..9).map(Ink::Node).chain([Ink::Faint, Ink::Bad, Ink::Warn, Ink::Good, Ink::Voice]);
+        let inks =
+            (0..9).map(Ink::Node).chain([Ink::Faint, Ink::Bad, Ink::Warn, Ink::Good, Ink::Voice]);
         for ink in inks {
             let fg = Theme::new(Depth::Sixteen).style(ink).fg;
             assert!(!matches!(fg, Some(Color::Rgb(..) | Color::Indexed(_)) | None), "{ink:?}");
@@ -205,7 +206,8 @@ mod tests {
 
     #[test]
     fn the_brightness_palette_consists_of_greys() {
-        let inks = (0..9).map(Ink::Node).chain([Ink::Faint, Ink::Bad, Ink::Warn, Ink::Good, Ink::Paused]);
+        let inks =
+            (0..9).map(Ink::Node).chain([Ink::Faint, Ink::Bad, Ink::Warn, Ink::Good, Ink::Paused]);
         for ink in inks {
             for depth in [Depth::True, Depth::Indexed, Depth::Sixteen] {
                 let grey = match Theme::new(depth).with(Palette::Brightness).style(ink).fg {
@@ -223,8 +225,8 @@ mod tests {
     fn states_differ_in_greys() {
         for depth in [Depth::True, Depth::Indexed, Depth::Sixteen] {
             let t = Theme::new(depth).with(Palette::Brightness);
-            let all =
-                [Ink::Good, Ink::Warn, Ink::Bad, Ink::Paused, Ink::Voice, Ink::Faint].map(|i| t.style(i));
+            let all = [Ink::Good, Ink::Warn, Ink::Bad, Ink::Paused, Ink::Voice, Ink::Faint]
+                .map(|i| t.style(i));
             for (i, a) in all.iter().enumerate() {
                 assert!(!all[..i].contains(a), "{depth:?}: {i}");
             }

@@ -1,4 +1,5 @@
-//! A branch of a run. It is simulated to the end in the background, and the user can seek to any time in the meantime.
+//! A branch of a run. It is simulated to the end in the background, and the user can seek to any
+//! time in the meantime.
 
 use std::sync::Arc;
 
@@ -37,11 +38,21 @@ pub struct Branch {
 
 impl Branch {
     pub fn new(plan: &Arc<Plan>, seed: u64) -> Branch {
-        let level = if plan.nodes.len() <= MAX_NODES_WITH_PACKETS { Level::Packet } else { Level::Notice };
+        let level =
+            if plan.nodes.len() <= MAX_NODES_WITH_PACKETS { Level::Packet } else { Level::Notice };
         let ahead = Timeline::new(Arc::clone(plan), seed, level);
         let (lanes, accounts) = (Lanes::new(plan), Accounts::new(&ahead));
         let name = String::new();
-        Branch { name, parted: None, parent: None, ahead, near: None, lanes, roles: Vec::new(), accounts }
+        Branch {
+            name,
+            parted: None,
+            parent: None,
+            ahead,
+            near: None,
+            lanes,
+            roles: Vec::new(),
+            accounts,
+        }
     }
 
     /// Returns a copy that diverges from this branch at `t`.
@@ -85,8 +96,8 @@ impl Branch {
         self.is_formed() && self.reached() >= end
     }
 
-    /// Simulates about `events` more events, up to `end`. Once the run has reached `end`, spends that budget on counting client
-    /// writes instead.
+    /// Simulates about `events` more events, up to `end`. Once the run has reached `end`, spends
+    /// that budget on counting client writes instead.
     pub fn work(&mut self, end: SimTime, events: u64) -> Result<(), String> {
         if !self.is_formed() {
             return self.form(events);
@@ -143,8 +154,15 @@ impl Branch {
         picture::picture(line.world(), by, self.accounts.at(t), lang)
     }
 
-    /// Returns a panel's lines at time `t`. Each line is a list of text spans with their styles, such as `warn`.
-    pub fn panel(&mut self, t: SimTime, panel: Panel, (by, node): (Observer, usize), lang: Lang) -> Value {
+    /// Returns a panel's lines at time `t`. Each line is a list of text spans with their styles,
+    /// such as `warn`.
+    pub fn panel(
+        &mut self,
+        t: SimTime,
+        panel: Panel,
+        (by, node): (Observer, usize),
+        lang: Lang,
+    ) -> Value {
         self.seek(t);
         let timeline = self.near.as_ref().unwrap_or(&self.ahead);
         let mut details = Details::default();
@@ -153,9 +171,16 @@ impl Branch {
             details.failovers = panels::votes::failovers(timeline, lang);
         }
         let view = timeline.world().view_in(by, lang);
-        let moment =
-            Moment { timeline, accounts: &self.accounts, view: &view, details: &details, node, lang };
-        let piece = |(text, ink): (String, panels::Ink)| json!([text, format!("{ink:?}").to_lowercase()]);
+        let moment = Moment {
+            timeline,
+            accounts: &self.accounts,
+            view: &view,
+            details: &details,
+            node,
+            lang,
+        };
+        let piece =
+            |(text, ink): (String, panels::Ink)| json!([text, format!("{ink:?}").to_lowercase()]);
         let lines = panels::content(panel).map_or(Vec::new(), |content| content(&moment));
         lines.into_iter().map(|line| line.into_iter().map(piece).collect::<Value>()).collect()
     }
@@ -164,8 +189,9 @@ impl Branch {
     pub fn transcript(&mut self, t: SimTime, lang: Lang) -> Value {
         let line = self.seek(t);
         let formed = line.formed_at().unwrap_or_default();
-        let one =
-            |(at, mine, text): (SimTime, bool, String)| json!([at.0 as i64 - formed.0 as i64, mine, text]);
+        let one = |(at, mine, text): (SimTime, bool, String)| {
+            json!([at.0 as i64 - formed.0 as i64, mine, text])
+        };
         transcript(line, lang).into_iter().map(one).collect()
     }
 
@@ -186,11 +212,13 @@ impl Branch {
         let writes = self.accounts.at(t).map(picture::writes);
         let takeovers = self.accounts.takeovers(t).iter();
         let gap = self.accounts.outage(t);
-        // Prefer the failover's outage so that the value matches the chart. `gap` differs slightly, because it is measured
-        // between two client writes.
+        // Prefer the failover's outage so that the value matches the chart. `gap` differs slightly,
+        // because it is measured between two client writes.
         let outage = takeovers.clone().filter_map(|o| o.outage).max();
-        let outage = outage.filter(|outage| gap.is_none_or(|gap| gap < *outage + Dur::secs(1))).or(gap);
-        let takeovers = takeovers.map(|o| json!({"t": self.relative(o.at), "from": o.from, "by": o.by}));
+        let outage =
+            outage.filter(|outage| gap.is_none_or(|gap| gap < *outage + Dur::secs(1))).or(gap);
+        let takeovers =
+            takeovers.map(|o| json!({"t": self.relative(o.at), "from": o.from, "by": o.by}));
         json!({
             "name": self.name,
             "writes": writes,

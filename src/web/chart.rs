@@ -1,4 +1,5 @@
-//! Data for the chart and the animation: the lanes, events, failovers, packets and writes of the whole run.
+//! Data for the chart and the animation: the lanes, events, failovers, packets and writes of the
+//! whole run.
 
 use serde_json::{Value, json};
 
@@ -11,8 +12,8 @@ use crate::trace::{Event, Fact, HostId, Level, Trace};
 use crate::world::probe::lanes::{LaneState, MarkKind};
 use crate::world::probe::messages;
 
-/// Maximum number of packets in the chart, and also of writes. If a run has at least this many events up to [`Level::Notice`],
-/// the chart lists only headlines.
+/// Maximum number of packets in the chart, and also of writes. If a run has at least this many
+/// events up to [`Level::Notice`], the chart lists only headlines.
 const MAX_ITEMS: usize = 60_000;
 
 pub fn chart(b: &Branch, end: SimTime, lang: Lang) -> Value {
@@ -22,14 +23,16 @@ pub fn chart(b: &Branch, end: SimTime, lang: Lang) -> Value {
     let lanes = b.lanes().lanes.iter().map(|lane| {
         let states: Vec<Value> =
             lane.states.iter().map(|(at, s)| json!([b.relative(*at), state(s)])).collect();
-        let marks: Vec<Value> = lane.marks.iter().map(|m| json!([b.relative(m.at), mark(m.kind)])).collect();
+        let marks: Vec<Value> =
+            lane.marks.iter().map(|m| json!([b.relative(m.at), mark(m.kind)])).collect();
         json!({"states": states, "marks": marks})
     });
     let flights = messages::recorded(&record[from..], line.names());
     let flights = flights.iter().filter(|m| m.to.is_some()).take(MAX_ITEMS);
     let time = |t: Option<SimTime>| t.map(|t| b.relative(t));
-    let flights = flights
-        .map(|m| json!([m.from.0, m.to.map(|h| h.0), packet_kind(m.kind), time(m.sent), time(m.read)]));
+    let flights = flights.map(|m| {
+        json!([m.from.0, m.to.map(|h| h.0), packet_kind(m.kind), time(m.sent), time(m.read)])
+    });
     json!({
         "known": b.relative(b.reached().min(end)),
         "lanes": lanes.collect::<Vec<_>>(),
@@ -40,14 +43,15 @@ pub fn chart(b: &Branch, end: SimTime, lang: Lang) -> Value {
     })
 }
 
-/// Lists the events up to [`Level::Notice`], or only the headlines if there are too many. `i` is the index of an event, and `cause` the
-/// index of the event that caused it.
+/// Lists the events up to [`Level::Notice`], or only the headlines if there are too many. `i` is
+/// the index of an event, and `cause` the index of the event that caused it.
 fn events(b: &Branch, lang: Lang) -> Vec<Value> {
     let line = b.timeline();
     let (record, names) = (line.record(), line.names());
     let notices = record.iter().filter(|e| e.fact.level() <= Level::Notice).count() < MAX_ITEMS;
     let most = if notices { Level::Notice } else { Level::Headline };
-    let listed = record.iter().enumerate().filter(|(_, e)| e.fact.level() <= most && e.at >= b.formed());
+    let listed =
+        record.iter().enumerate().filter(|(_, e)| e.fact.level() <= most && e.at >= b.formed());
     let plan = &line.world().plan;
     let one = |(i, e): (usize, &Event)| {
         let says = match &e.fact {
@@ -77,14 +81,22 @@ fn failovers(b: &Branch, lang: Lang) -> Vec<Value> {
     trace.events = line.record().to_vec();
     let phases = |all: &[explain::Phase]| -> Vec<Value> {
         let one = |p: &explain::Phase| {
-            json!([words::phase(p.name).get(lang), b.relative(p.from), b.relative(p.to), p.what, p.name])
+            json!([
+                words::phase(p.name).get(lang),
+                b.relative(p.from),
+                b.relative(p.to),
+                p.what,
+                p.name
+            ])
         };
         all.iter().map(one).collect()
     };
     if plan.has_sentinels() {
         let one = |a: &sentinel::Attempt| {
-            let votes =
-                a.votes.iter().filter_map(|v| Some(json!([v.of.0, a.by.0, b.relative(v.at?), v.granted])));
+            let votes = a
+                .votes
+                .iter()
+                .filter_map(|v| Some(json!([v.of.0, a.by.0, b.relative(v.at?), v.granted])));
             let by = match &a.outcome {
                 sentinel::Outcome::Promoted(by) => Some(by.clone()),
                 _ => None,

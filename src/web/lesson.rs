@@ -1,4 +1,5 @@
-//! Lessons in the web page: provides their text and questions, and checks the learner's answers and exercise.
+//! Lessons in the web page: provides their text and questions, and checks the learner's answers and
+//! exercise.
 
 use serde_json::{Value, json};
 
@@ -43,7 +44,8 @@ pub fn lesson(l: &Lesson, lang: Lang) -> Value {
     })
 }
 
-/// Checks an answer. `given` is a number or the index of a choice, or missing if the learner skipped the question.
+/// Checks an answer. `given` is a number or the index of a choice, or missing if the learner
+/// skipped the question.
 pub fn answer(session: &Session, request: &Value) -> Reply {
     let lesson = session.lesson()?;
     let p = request["question"]
@@ -72,7 +74,8 @@ pub fn answer(session: &Session, request: &Value) -> Reply {
 pub fn check(session: &Session, now: SimTime) -> Reply {
     let exercise = &session.lesson()?.exercise;
     let now = Dur(now.0.saturating_sub(session.branch().formed().0));
-    let examine = |actions| exercise.examine(&session.plan, session.seed, actions, now, session.lang);
+    let examine =
+        |actions| exercise.examine(&session.plan, session.seed, actions, now, session.lang);
     let after = examine(session.branch().actions());
     let ok = after.iter().all(|f| f.verdict.ok);
     let changed = if ok { changes(&examine(&[]), &after, session.lang) } else { Vec::new() };
@@ -81,12 +84,16 @@ pub fn check(session: &Session, now: SimTime) -> Reply {
         let v = &f.verdict;
         json!({"ok": v.ok, "t": v.at.0, "text": v.text, "seen": if v.ok { "" } else { &v.seen }})
     });
-    Ok(json!({"ok": ok, "verdicts": verdicts.collect::<Vec<_>>(), "changed": changed.collect::<Vec<_>>()}))
+    Ok(
+        json!({"ok": ok, "verdicts": verdicts.collect::<Vec<_>>(), "changed": changed.collect::<Vec<_>>()}),
+    )
 }
 
 /// Applies one step of the solution at its scheduled time.
 pub fn solve(session: &mut Session, step: usize) -> Reply {
-    let Some(step) = session.lesson()?.exercise.solution.get(step).cloned() else { return Ok(Value::Null) };
+    let Some(step) = session.lesson()?.exercise.solution.get(step).cloned() else {
+        return Ok(Value::Null);
+    };
     // Never schedule a step earlier than the previous action.
     let last = session.branch().actions().last().map_or(SimTime::ZERO, |(at, _)| *at);
     let t = last.max(session.branch().formed() + step.at);

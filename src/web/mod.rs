@@ -1,8 +1,9 @@
 //! L6: the engine behind the browser UI.
 //!
-//! The page itself is in `book/src/web`. It only draws, and knows nothing about Redis. It gets all its data as JSON by sending
-//! requests to [`Session::ask`]; `book/src/web/types.d.ts` declares the requests and replies. `wasm` exposes a session to the
-//! browser, and [`page`] exports a run as a page that needs no engine.
+//! The page itself is in `book/src/web`. It only draws, and knows nothing about Redis. It gets all
+//! its data as JSON by sending requests to [`Session::ask`]; `book/src/web/types.d.ts` declares the
+//! requests and replies. `wasm` exposes a session to the browser, and [`page`] exports a run as a
+//! page that needs no engine.
 //!
 //! This module reads timelines and their probes, never the internal state of the world.
 
@@ -37,7 +38,8 @@ use crate::trace::{HostId, Level, MODEL};
 use crate::world::plan::{Action, Plan};
 use crate::world::probe::view::Observer;
 
-/// The run continues for at least this long after an action, plus twice the failure detection timeout.
+/// The run continues for at least this long after an action, plus twice the failure detection
+/// timeout.
 const AFTER_ACTION: Dur = Dur::secs(10);
 
 /// One open run in the page, with its branches.
@@ -72,7 +74,17 @@ impl Session {
         let (plan, end) = (Arc::clone(&scenario.plan), scenario.script.end);
         let seed = seed.unwrap_or(scenario.seed);
         let branches = vec![Branch::new(&plan, seed)];
-        Session { scenario, source, lang, seed, plan, is_exercise: false, end, branches, current: 0 }
+        Session {
+            scenario,
+            source,
+            lang,
+            seed,
+            plan,
+            is_exercise: false,
+            end,
+            branches,
+            current: 0,
+        }
     }
 
     /// Handles a request from the page.
@@ -88,7 +100,9 @@ impl Session {
         let t = self.branch().at(request["t"].as_i64().unwrap_or(0));
         let observer = match number("as") {
             None => Observer::Truth,
-            Some(host) if host < self.plan.nodes.len() as u64 => Observer::Node(HostId::new(host as usize)),
+            Some(host) if host < self.plan.nodes.len() as u64 => {
+                Observer::Node(HostId::new(host as usize))
+            }
             Some(host) => return Err(misuse("no such node") + &format!(": {host}")),
         };
         match request["do"].as_str().unwrap_or_default() {
@@ -173,7 +187,8 @@ impl Session {
         Panel::ALL.iter().filter(text).map(one).collect()
     }
 
-    /// Simulates about `events` events of the current branch or, once that is complete, of another branch.
+    /// Simulates about `events` events of the current branch or, once that is complete, of another
+    /// branch.
     fn work(&mut self, events: u64) -> Reply {
         let end = self.end_time();
         let b = self.branch_mut();
@@ -209,16 +224,19 @@ impl Session {
             Request::Save(file) => Ok(json!({"save": file})),
             Request::Steps => {
                 let b = self.branch();
-                let toml =
-                    |(at, action): &(SimTime, Action)| steps::toml(&self.plan, at.since(b.formed()), action);
+                let toml = |(at, action): &(SimTime, Action)| {
+                    steps::toml(&self.plan, at.since(b.formed()), action)
+                };
                 Ok(json!({"print": b.actions().iter().map(toml).collect::<String>().trim()}))
             }
             Request::Help => {
-                let line = |v: &console::Verb| format!("{} {}  {}", v.word, v.form, v.what.get(lang));
+                let line =
+                    |v: &console::Verb| format!("{} {}  {}", v.word, v.form, v.what.get(lang));
                 Ok(json!({"print": console::VERBS.iter().map(line).collect::<Vec<_>>().join("\n")}))
             }
             Request::When { .. } => {
-                let text = localized("`when` works only in the terminal", "`when` 只能在终端播放器里用");
+                let text =
+                    localized("`when` works only in the terminal", "`when` 只能在终端播放器里用");
                 Err(text.get(lang).into())
             }
         }
@@ -246,7 +264,8 @@ impl Session {
         let b = self.branch_mut();
         b.act(t, actions);
         let end = b.reached().since(b.formed()) + AFTER_ACTION;
-        let timeout = settings(&self.plan).as_object().and_then(|all| all.values().find_map(Value::as_u64));
+        let timeout =
+            settings(&self.plan).as_object().and_then(|all| all.values().find_map(Value::as_u64));
         self.end = self.end.max(end + Dur::ms(2 * timeout.unwrap_or(0)));
         Ok(())
     }
@@ -257,7 +276,13 @@ impl Session {
         let mut actions: Vec<(Dur, Action)> =
             b.actions().iter().map(|(at, a)| (at.since(b.formed()), a.clone())).collect();
         actions.sort_by_key(|(at, _)| *at);
-        let run = Run { source: &self.source, named: &[], seed: self.seed, actions: &actions, end: self.end };
+        let run = Run {
+            source: &self.source,
+            named: &[],
+            seed: self.seed,
+            actions: &actions,
+            end: self.end,
+        };
         // Inline any files that the scenario refers to, because they are not saved with it.
         let names = scenario::named(&self.source).is_ok_and(|files| !files.is_empty());
         let whole = if names { scenario::write(&self.scenario).ok() } else { None };
@@ -275,7 +300,8 @@ impl Session {
         Ok(self.info())
     }
 
-    /// Runs the scenario as the command line would. Returns the digest, the number of events, and whether the run passed.
+    /// Runs the scenario as the command line would. Returns the digest, the number of events, and
+    /// whether the run passed.
     fn digest(&self) -> Value {
         let outcome = self.scenario.run(self.seed, Level::Headline);
         json!({"digest": outcome.world.trace.digest.to_string(), "events": outcome.world.dispatched(), "ok": outcome.ok()})
@@ -297,15 +323,17 @@ fn misuse(what: &str) -> String {
     what.to_string()
 }
 
-/// Loads the scenario named in or embedded in a request, and applies the request's settings. For a saved link, `model` is the
-/// model version at the time it was saved.
+/// Loads the scenario named in or embedded in a request, and applies the request's settings. For a
+/// saved link, `model` is the model version at the time it was saved.
 ///
 /// # Errors
 /// Fails if there is no scenario with that name, or a setting is invalid.
 pub fn source(request: &Value) -> Result<Source, String> {
     let name = request["name"].as_str().unwrap_or("scenario");
     let mut source = match request["text"].as_str() {
-        Some(text) => Source { name: name.into(), shown: name.into(), text: text.into(), dir: "".into() },
+        Some(text) => {
+            Source { name: name.into(), shown: name.into(), text: text.into(), dir: "".into() }
+        }
         None if scenario::library::find(name).is_none() => return Err(unknown(name, request)),
         None => scenario::source(Path::new(name)).map_err(|mistakes| mistakes.to_string())?,
     };
@@ -328,7 +356,9 @@ fn unknown(name: &str, request: &Value) -> String {
             "没有名为 `{0}` 的场景。你是想找 `{1}` 吗？",
         )
         .with(lang, &[&name, &near]),
-        None => localized("No scenario is named `{0}`.", "没有名为 `{0}` 的场景。").with(lang, &[&name]),
+        None => {
+            localized("No scenario is named `{0}`.", "没有名为 `{0}` 的场景。").with(lang, &[&name])
+        }
     }
 }
 

@@ -1,8 +1,8 @@
-//! Creates a web page that shows a run, either as a single HTML file that works offline, or as a website that includes the
-//! engine (the simulator compiled to WebAssembly).
+//! Creates a web page that shows a run, either as a single HTML file that works offline, or as a
+//! website that includes the engine (the simulator compiled to WebAssembly).
 //!
-//! The single file contains pre-recorded engine replies. If this program was built with the engine, the file can embed the
-//! engine too, so that the reader can change the run.
+//! The single file contains pre-recorded engine replies. If this program was built with the engine,
+//! the file can embed the engine too, so that the reader can change the run.
 
 use std::sync::Arc;
 
@@ -23,8 +23,8 @@ const STYLE: (&str, &str) =
 /// The page's scripts, as (HTML line that loads the script, its contents).
 const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"));
 
-/// The simulator compiled for browsers, as built by `book/engine.sh`. `None` in debug builds, or if the script was missing at
-/// build time.
+/// The simulator compiled for browsers, as built by `book/engine.sh`. `None` in debug builds, or if
+/// the script was missing at build time.
 #[cfg(has_engine)]
 pub(crate) const ENGINE: Option<&str> = Some(include_str!("../../book/src/web/engine.js"));
 #[cfg(not(has_engine))]
@@ -32,10 +32,11 @@ pub(crate) const ENGINE: Option<&str> = None;
 
 /// Maximum deployment size, in nodes, for which the page includes each node's view of the cluster.
 const MAX_OBSERVERS: usize = 12;
-/// Minimum interval between periodic snapshots of the cluster. They mainly update the client write counts, because every
-/// headline event already gets its own snapshot.
+/// Minimum interval between periodic snapshots of the cluster. They mainly update the client write
+/// counts, because every headline event already gets its own snapshot.
 const PERIOD: Dur = Dur::ms(500);
-/// Maximum number of periodic snapshots. In long runs, this stretches the interval beyond [`PERIOD`].
+/// Maximum number of periodic snapshots. In long runs, this stretches the interval beyond
+/// [`PERIOD`].
 const MOMENTS: u64 = 240;
 
 /// Creates a session for a plan that has no scenario file.
@@ -53,12 +54,14 @@ pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
         oracle: None,
         lesson: None,
     };
-    let source = Source { name: "run".into(), shown: "run".into(), text: String::new(), dir: "".into() };
+    let source =
+        Source { name: "run".into(), shown: "run".into(), text: String::new(), dir: "".into() };
     Session::of(scenario, source, None, lang)
 }
 
-/// Returns a web page that replays a whole run, or `None` if its uncompressed data would exceed `most` bytes. If `can_run` is
-/// set, the page also includes the `ENGINE`, so that readers can change the run.
+/// Returns a web page that replays a whole run, or `None` if its uncompressed data would exceed
+/// `most` bytes. If `can_run` is set, the page also includes the `ENGINE`, so that readers can
+/// change the run.
 ///
 /// # Errors
 /// Fails if the deployment does not form.
@@ -79,12 +82,15 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     data.push_str(&pictures);
     data.push_str("}}");
     let data = base64(&compress_to_vec_zlib(data.as_bytes(), 6));
-    let engine = ENGINE.filter(|_| can_run).map_or_else(String::new, |e| format!("<script>{e}</script>\n"));
-    Ok(Some(with_scripts(&format!("<script type=\"text/plain\" id=\"recording\">{data}</script>\n{engine}"))))
+    let engine =
+        ENGINE.filter(|_| can_run).map_or_else(String::new, |e| format!("<script>{e}</script>\n"));
+    Ok(Some(with_scripts(&format!(
+        "<script type=\"text/plain\" id=\"recording\">{data}</script>\n{engine}"
+    ))))
 }
 
-/// Returns the files for a web site that opens with this run and can run every built-in scenario. Returns `None` if this
-/// program was built without the [`ENGINE`].
+/// Returns the files for a web site that opens with this run and can run every built-in scenario.
+/// Returns `None` if this program was built without the [`ENGINE`].
 ///
 /// # Errors
 /// Fails if the deployment does not form.
@@ -98,7 +104,8 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
     ]))
 }
 
-/// Returns a script containing the run's first snapshot in every language. The page shows it until the engine has started.
+/// Returns a script containing the run's first snapshot in every language. The page shows it until
+/// the engine has started.
 fn first(session: &mut Session) -> Result<String, String> {
     while session.ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
     let one = |lang: Lang| {
@@ -116,7 +123,8 @@ fn text(session: &Session) -> Option<String> {
     (!library::has(&session.source.shown)).then(|| session.source.text.clone())
 }
 
-/// Returns the page with its stylesheet and scripts inlined, and `more` inserted before the first script.
+/// Returns the page with its stylesheet and scripts inlined, and `more` inserted before the first
+/// script.
 fn with_scripts(more: &str) -> String {
     let page = PAGE.replace(STYLE.0, &format!("<style>\n{}</style>", STYLE.1));
     let inside = |page: String, (place, script): &(&str, &str)| {
@@ -132,13 +140,18 @@ fn base64(bytes: &[u8]) -> String {
         let byte = |i: usize| u32::from(three.get(i).copied().unwrap_or(0));
         let bits = byte(0) << 16 | byte(1) << 8 | byte(2);
         (0..4).map(move |i| {
-            if i > three.len() { '=' } else { char::from(DIGITS[(bits >> (18 - 6 * i)) as usize % 64]) }
+            if i > three.len() {
+                '='
+            } else {
+                char::from(DIGITS[(bits >> (18 - 6 * i)) as usize % 64])
+            }
         })
     });
     digits.collect()
 }
 
-/// Returns each observer's timestamped snapshots of the run, or `None` if they would exceed `most` bytes.
+/// Returns each observer's timestamped snapshots of the run, or `None` if they would exceed `most`
+/// bytes.
 fn pictures(session: &mut Session, most: usize) -> Option<String> {
     let lang = session.lang;
     let end = session.end_time();
@@ -165,11 +178,12 @@ fn pictures(session: &mut Session, most: usize) -> Option<String> {
     let mut bytes = 0;
     for t in all {
         let is_change = changes.binary_search(&t).is_ok();
-        for (_, by, list, last) in lists.iter_mut().filter(|l| is_change || l.1 == Observer::Truth) {
+        for (_, by, list, last) in lists.iter_mut().filter(|l| is_change || l.1 == Observer::Truth)
+        {
             let mut picture = f.see(t, *by, lang);
             if *by != Observer::Truth {
-                // Omit these values. They change constantly, so each node's view would otherwise have to be stored again after
-                // every headline event.
+                // Omit these values. They change constantly, so each node's view would otherwise
+                // have to be stored again after every headline event.
                 picture["clients"] = Value::Array(Vec::new());
                 let nodes = picture["nodes"].as_array_mut().into_iter().flatten();
                 nodes.for_each(|n| n["lag"] = Value::Null);
@@ -187,8 +201,9 @@ fn pictures(session: &mut Session, most: usize) -> Option<String> {
             }
         }
     }
-    let one =
-        |(name, _, list, _): (String, Observer, String, String)| format!("{}:[{list}]", Value::from(name));
+    let one = |(name, _, list, _): (String, Observer, String, String)| {
+        format!("{}:[{list}]", Value::from(name))
+    };
     Some(lists.into_iter().map(one).collect::<Vec<_>>().join(","))
 }
 
@@ -199,7 +214,8 @@ mod tests {
     /// `SLOTSCOPE_BLESS=1 cargo test --lib first_picture` updates `book/src/web/first.js`.
     #[test]
     fn the_first_picture_is_up_to_date() {
-        let source = super::super::source(&json!({"name": "cluster/sandbox"})).expect("a built-in scenario");
+        let source =
+            super::super::source(&json!({"name": "cluster/sandbox"})).expect("a built-in scenario");
         let mut session = Session::open(source, None, Lang::En).expect("it opens");
         let text = first(&mut session).expect("it forms");
         if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {

@@ -15,13 +15,16 @@ pub fn picture(w: &World, by: Observer, ledger: Option<&Ledger>, lang: Lang) -> 
         Observer::Node(host) => Some(host),
     };
     let waits = w.waits();
-    let beliefs = if view.nodes.iter().any(|n| n.doubts > 0) { w.beliefs() } else { Beliefs::default() };
+    let beliefs =
+        if view.nodes.iter().any(|n| n.doubts > 0) { w.beliefs() } else { Beliefs::default() };
     let nodes = view.nodes.iter().enumerate().map(|(i, n)| {
         let mut shown = node(n, lang);
-        let waiting =
-            waits.iter().filter(|wait| wait.of.index() == i && who.is_none_or(|who| who == wait.by));
+        let waiting = waits
+            .iter()
+            .filter(|wait| wait.of.index() == i && who.is_none_or(|who| who == wait.by));
         shown["patience"] = waiting.map(|wait| wait.left.0).min().into();
-        let doubts = |by: &usize| beliefs.get(*by, i).is_some_and(|b| b.opinion > Opinion::Stranger);
+        let doubts =
+            |by: &usize| beliefs.get(*by, i).is_some_and(|b| b.opinion > Opinion::Stranger);
         shown["doubters"] = (0..beliefs.rows.len()).filter(doubts).collect::<Vec<_>>().into();
         shown
     });
@@ -76,7 +79,10 @@ fn slots(r: &SlotRun) -> Value {
 
 fn client(c: &crate::redis::tools::clients::Client) -> Value {
     let counts = c.app().map(|app| app.history.counts);
-    counts.map_or(Value::Null, |n| json!({"acked": n.acked, "refused": n.refused, "unknown": n.unknown}))
+    counts.map_or(
+        Value::Null,
+        |n| json!({"acked": n.acked, "refused": n.refused, "unknown": n.unknown}),
+    )
 }
 
 /// Serialises the clients' write counts as JSON.

@@ -47,7 +47,10 @@ fn repeats_a_changed_run_from_its_actions() {
     assert_eq!(ask(&mut d, json!({"do": "work", "events": 1000}))["done"], false);
     // The page can show the start of the run while the rest is still being simulated.
     let before = ask(&mut d, json!({"do": "see", "t": 1_000_000}));
-    assert_eq!((&before["health"], &node(&before, "n1")["role"]), (&json!("healthy"), &json!("master")));
+    assert_eq!(
+        (&before["health"], &node(&before, "n1")["role"]),
+        (&json!("healthy"), &json!("master"))
+    );
     finish(&mut d);
     assert_eq!(
         ask(&mut d, json!({"do": "see", "t": 1_000_000}))["nodes"],
@@ -62,7 +65,8 @@ fn repeats_a_changed_run_from_its_actions() {
     finish(&mut d);
     let chart = ask(&mut d, json!({"do": "chart"}));
     let of_n2 = |f: &&Value| f["of"] == "n2";
-    let failover = chart["failovers"].as_array().into_iter().flatten().find(of_n2).expect("it is replaced");
+    let failover =
+        chart["failovers"].as_array().into_iter().flatten().find(of_n2).expect("it is replaced");
     assert!(failover["outage"].as_u64().is_some_and(|us| us > 1_000_000), "{failover}");
     let totals = ask(&mut d, json!({"do": "totals", "t": 60_000_000}));
     assert_ne!(totals[0]["takeovers"], totals[1]["takeovers"]);
@@ -89,9 +93,14 @@ fn repeats_a_changed_run_from_its_actions() {
     let mut named = open("cluster/chapter-cluster");
     finish(&mut named);
     let saved = ask(&mut named, json!({"do": "save"}));
-    let read = crate::scenario::parse("saved", saved["text"].as_str().expect("a scenario"), "".as_ref());
-    let again = read.unwrap_or_else(|mistakes| panic!("{mistakes}")).run(named.seed, Level::Headline);
-    assert_eq!(ask(&mut named, json!({"do": "digest"}))["digest"], again.world.trace.digest.to_string());
+    let read =
+        crate::scenario::parse("saved", saved["text"].as_str().expect("a scenario"), "".as_ref());
+    let again =
+        read.unwrap_or_else(|mistakes| panic!("{mistakes}")).run(named.seed, Level::Headline);
+    assert_eq!(
+        ask(&mut named, json!({"do": "digest"}))["digest"],
+        again.world.trace.digest.to_string()
+    );
 
     // The original run is unchanged.
     assert_eq!(ask(&mut d, json!({"do": "branch", "branch": 0}))["actions"], json!([]));
@@ -105,12 +114,15 @@ fn the_console_replies_and_explains_mistakes() {
     ask(&mut d, json!({"do": "line", "t": 2_000_000, "line": "n2> CLUSTER KEYSLOT foo"}));
     finish(&mut d);
     let said = ask(&mut d, json!({"do": "console", "t": 3_000_000}));
-    let said: Vec<&str> = said.as_array().into_iter().flatten().filter_map(|line| line[2].as_str()).collect();
+    let said: Vec<&str> =
+        said.as_array().into_iter().flatten().filter_map(|line| line[2].as_str()).collect();
     assert!(said.ends_with(&["n2> CLUSTER KEYSLOT foo", "(integer) 12182"]), "{said:?}");
     assert_eq!(ask(&mut d, json!({"do": "line", "t": 0, "line": "slot foo"}))["slot"], 12182);
     assert_eq!(ask(&mut d, json!({"do": "line", "t": 0, "line": "go 12.5"}))["go"], 12_500_000);
     assert_eq!(ask(&mut d, json!({"do": "complete", "line": "ki"}))["line"], "kill ");
-    for (line, part) in [("kill n9", "No node is named `n9`"), ("go soon", "is not a time"), ("", "`help`")] {
+    for (line, part) in
+        [("kill n9", "No node is named `n9`"), ("go soon", "is not a time"), ("", "`help`")]
+    {
         let why = d.ask(&json!({"do": "line", "t": 0, "line": line})).expect_err(line);
         assert!(why.contains(part), "{line}: {why}");
     }
@@ -126,11 +138,18 @@ fn explains_what_is_wrong_with_a_scenario() {
     };
     wrong(json!({"name": "cluster/chapter-clustre"}), "Did you mean");
     wrong(json!({"name": "mine", "text": "title = 3"}), "mine:1");
-    wrong(json!({"name": "cluster/chapter-cluster", "set": ["cluster-node-timeout"]}), "is not KEY=VALUE");
+    wrong(
+        json!({"name": "cluster/chapter-cluster", "set": ["cluster-node-timeout"]}),
+        "is not KEY=VALUE",
+    );
     let set = json!({"name": "cluster/chapter-cluster", "set": ["cluster-node-timeout=2000"]});
-    let mut d = Session::open(source(&set).expect("a setting"), Some(3), Lang::Zh).expect("a scenario");
+    let mut d =
+        Session::open(source(&set).expect("a setting"), Some(3), Lang::Zh).expect("a scenario");
     let info = ask(&mut d, json!({"do": "info"}));
-    assert_eq!((&info["settings"]["cluster-node-timeout"], &info["seed"]), (&json!(2000), &json!(3)));
+    assert_eq!(
+        (&info["settings"]["cluster-node-timeout"], &info["seed"]),
+        (&json!(2000), &json!(3))
+    );
 }
 
 /// Plays only every fourth lesson. The terminal player's tests play all of them.
@@ -169,7 +188,9 @@ fn lessons_can_be_answered_and_solved() {
 fn lists_every_scenario_in_both_languages() {
     let (en, zh) = (library(Lang::En), library(Lang::Zh));
     let all = en.as_array().expect("a list");
-    assert!(all.len() > 60 && all.iter().filter(|s| !s["lesson"].is_null()).count() == lessons().len());
+    assert!(
+        all.len() > 60 && all.iter().filter(|s| !s["lesson"].is_null()).count() == lessons().len()
+    );
     assert!(all.iter().all(|s| source(&json!({"name": s["name"]})).is_ok()));
     assert_ne!(en, zh);
 }

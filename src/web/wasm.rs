@@ -1,7 +1,9 @@
-//! The WebAssembly module's exports. Requests and replies are passed as JSON in the module's memory.
+//! The WebAssembly module's exports. Requests and replies are passed as JSON in the module's
+//! memory.
 //!
-//! The page calls [`room`] to get a buffer, writes a request into it and calls [`ask`]. The result holds the reply's address in
-//! its upper half and its length in the lower half. The reply stays valid until the next call.
+//! The page calls [`room`] to get a buffer, writes a request into it and calls [`ask`]. The result
+//! holds the reply's address in its upper half and its length in the lower half. The reply stays
+//! valid until the next call.
 
 use std::cell::RefCell;
 
@@ -26,7 +28,8 @@ pub extern "C" fn room(len: usize) -> *mut u8 {
     })
 }
 
-/// Handles the request in the buffer. Returns the reply's address in the upper 32 bits and its length in the lower 32.
+/// Handles the request in the buffer. Returns the reply's address in the upper 32 bits and its
+/// length in the lower 32.
 #[unsafe(no_mangle)]
 pub extern "C" fn ask() -> u64 {
     let request: Value = REQUEST.with_borrow(|r| serde_json::from_slice(r)).unwrap_or_default();
@@ -45,6 +48,7 @@ fn reply(request: &Value) -> Result<Value, String> {
             SESSION.with_borrow_mut(|s| s.insert(session).ask(&json!({"do": "info"})))
         }
         Some("library") => Ok(library(lang)),
-        _ => SESSION.with_borrow_mut(|s| s.as_mut().ok_or_else(|| misuse("no run is open"))?.ask(request)),
+        _ => SESSION
+            .with_borrow_mut(|s| s.as_mut().ok_or_else(|| misuse("no run is open"))?.ask(request)),
     }
 }

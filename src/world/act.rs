@@ -13,8 +13,8 @@ use crate::trace::{Fact, FactId, HostId};
 impl World {
     /// Adds a future step to the plan of a formed deployment.
     ///
-    /// There must be no other event due at `at`. The run is then identical, event for event, to one whose plan contained the step
-    /// from the beginning.
+    /// There must be no other event due at `at`. The run is then identical, event for event, to one
+    /// whose plan contained the step from the beginning.
     pub fn add_step(&mut self, at: SimTime, action: Action) {
         let Some(formed) = self.formed_at else { return };
         debug_assert!(at > self.now, "a step is in the future");
@@ -74,7 +74,8 @@ impl World {
                 if let Some(h) = self.running(node).filter(|&h| self.hosts[h].paused) {
                     let host = &mut self.hosts[h];
                     host.paused = false;
-                    // The signal interrupts the poll, which then reports no readable sockets, so timers run first.
+                    // The signal interrupts the poll, which then reports no readable sockets, so
+                    // timers run first.
                     host.timers_first = true;
                     let late = self.plan.host.wake.draw(&mut host.rng);
                     self.emit(h, FactId::NONE, Fact::Resumed);
@@ -120,8 +121,9 @@ impl World {
                     let (reads, replies) = (self.hosts[h].is_reading(self.now), self.replies.len());
                     self.operate(h, &words);
                     if reads && self.replies.len() == replies {
-                        // The command is blocking, and would hold up later commands on this connection. Forget the connection so that
-                        // the next command opens a new one.
+                        // The command is blocking, and would hold up later commands on this
+                        // connection. Forget the connection so that the next command opens a new
+                        // one.
                         self.operator_conns.remove(&h);
                     }
                 }
@@ -132,10 +134,15 @@ impl World {
             }
             Action::Busy { node, time } => {
                 if let Some(h) = self.running(node) {
-                    let fact = self.emit(h, FactId::NONE, Fact::Busy { what: "slow command", time: *time });
+                    let fact = self.emit(
+                        h,
+                        FactId::NONE,
+                        Fact::Busy { what: "slow command", time: *time },
+                    );
                     let host = &mut self.hosts[h];
                     host.busy_until = host.busy_until.max(self.now + *time);
-                    // A command is a file event, so time events run after it and before the next poll.
+                    // A command is a file event, so time events run after it and before the next
+                    // poll.
                     host.timers_first = true;
                     host.fault = fact;
                     self.queue.push(host.busy_until, Ev::Free { host: h, life: host.life });
@@ -144,7 +151,11 @@ impl World {
             Action::DiskFull { node, full } => {
                 if let Some(h) = self.host(node).filter(|&h| self.hosts[h].disk_full != *full) {
                     self.hosts[h].disk_full = *full;
-                    self.emit(h, FactId::NONE, if *full { Fact::DiskFull } else { Fact::DiskFreed });
+                    self.emit(
+                        h,
+                        FactId::NONE,
+                        if *full { Fact::DiskFull } else { Fact::DiskFreed },
+                    );
                 }
             }
             Action::SlowDisk { node, extra } => {
@@ -172,7 +183,11 @@ impl World {
                 if let Some(file) = file {
                     self.put_file(&to, file);
                 }
-                self.emit(world, FactId::NONE, Fact::FileCopied { from: from.into(), to: to.into(), found });
+                self.emit(
+                    world,
+                    FactId::NONE,
+                    Fact::FileCopied { from: from.into(), to: to.into(), found },
+                );
             }
             Action::Restart { node, wipe } => self.restart(node, *wipe, |_, _| {}),
             Action::Move { node, ip, wipe } => self.restart(node, *wipe, |w, h| {
@@ -193,7 +208,8 @@ impl World {
         }
     }
 
-    /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's nodes.
+    /// Kills a process and starts it again. In between, calls `change` if it is one of the plan's
+    /// nodes.
     fn restart(&mut self, node: &str, wipe: bool, change: impl FnOnce(&mut World, HostId)) {
         self.act(&Action::Kill { node: node.into() });
         if let Some(h) = self.host(node).filter(|h| h.index() < self.plan.nodes.len()) {
@@ -202,12 +218,14 @@ impl World {
         self.act(&Action::Start { node: node.into(), wipe });
     }
 
-    /// Looks up a node's file, such as `n1:dump.rdb` or `n1:nodes.conf`, or an operator's file. Returns `None` if there is no such file,
-    /// or if a glob pattern matches more than one.
+    /// Looks up a node's file, such as `n1:dump.rdb` or `n1:nodes.conf`, or an operator's file.
+    /// Returns `None` if there is no such file, or if a glob pattern matches more than one.
     fn file(&self, name: &str) -> Option<File> {
         let Some((h, name)) = self.on_a_node(name) else {
-            let mut fitting =
-                self.files.iter().filter(|(path, _)| glob_match(name.as_bytes(), path.as_bytes(), false));
+            let mut fitting = self
+                .files
+                .iter()
+                .filter(|(path, _)| glob_match(name.as_bytes(), path.as_bytes(), false));
             let found = fitting.next().filter(|_| fitting.next().is_none());
             return found.map(|(_, file)| file.clone());
         };
@@ -275,16 +293,19 @@ impl World {
     }
 
     fn pairs(&self, from: &[String], to: &[String], both: bool) -> Vec<(HostId, HostId)> {
-        let ids = |names: &[String]| -> Vec<HostId> { names.iter().filter_map(|n| self.host(n)).collect() };
+        let ids = |names: &[String]| -> Vec<HostId> {
+            names.iter().filter_map(|n| self.host(n)).collect()
+        };
         let (from, to) = (ids(from), ids(to));
-        let pairs = from.iter().flat_map(|&a| to.iter().map(move |&b| (a, b))).filter(|(a, b)| a != b);
+        let pairs =
+            from.iter().flat_map(|&a| to.iter().map(move |&b| (a, b))).filter(|(a, b)| a != b);
         pairs.flat_map(|(a, b)| [Some((a, b)), both.then_some((b, a))]).flatten().collect()
     }
 
     /// Sends a command to a node from its own machine, and returns the reply.
     ///
-    /// Returns `None` if the process is down, paused or busy, or if the command blocks. The reply to a blocking command appears in
-    /// [`World::replies`] later.
+    /// Returns `None` if the process is down, paused or busy, or if the command blocks. The reply
+    /// to a blocking command appears in [`World::replies`] later.
     pub fn ask(&mut self, host: HostId, words: &[&str]) -> Option<crate::resp::Value> {
         if !self.hosts.get(host)?.is_reading(self.now) {
             return None;
@@ -299,12 +320,19 @@ impl World {
         let known = self.operator_conns.get(&host).copied();
         let conn = known.unwrap_or_else(|| {
             let (conn, client) = (self.conns.take(), HostId(u32::MAX));
-            self.net.open(conn, net::Attempt { client, server: host, at: self.now, ..Default::default() });
+            self.net.open(
+                conn,
+                net::Attempt { client, server: host, at: self.now, ..Default::default() },
+            );
             self.net.conn_mut(conn).establish();
             self.net.conn_mut(conn).set_open(net::SERVER, true);
             self.operator_conns.insert(host, conn);
             let peer = Addr { ip: self.hosts[host].ip, port: 40000 };
-            self.input(host, Input::Accepted { conn, bus: false, peer, trusted: true }, FactId::NONE);
+            self.input(
+                host,
+                Input::Accepted { conn, bus: false, peer, trusted: true },
+                FactId::NONE,
+            );
             conn
         });
         let text: Arc<str> = words.join(" ").into();
@@ -316,7 +344,12 @@ impl World {
     }
 
     /// Records a reply and attaches it to the corresponding command in the trace.
-    pub(super) fn operator_reply(&mut self, host: HostId, cause: FactId, value: crate::resp::Value) {
+    pub(super) fn operator_reply(
+        &mut self,
+        host: HostId,
+        cause: FactId,
+        value: crate::resp::Value,
+    ) {
         let shown: Arc<str> = value.to_string().into();
         if let Some(e) = self.trace.events.get_mut(cause.0 as usize)
             && let Fact::Command { reply, .. } = &mut e.fact

@@ -1,4 +1,5 @@
-//! The interface for real programs: clients that connect to simulated nodes, and processes that represent simulated nodes.
+//! The interface for real programs: clients that connect to simulated nodes, and processes that
+//! represent simulated nodes.
 
 use std::sync::Arc;
 
@@ -10,10 +11,11 @@ use crate::redis::{DiskWrite, Timer};
 use crate::trace::{FactId, HostId};
 
 impl World {
-    /// Finds the earliest future time at or after `from` at which no event is due. Runs the simulation until just before that
-    /// time, and returns the time.
+    /// Finds the earliest future time at or after `from` at which no event is due. Runs the
+    /// simulation until just before that time, and returns the time.
     ///
-    /// Input injected at such a time gives the same run as if it had been in the plan from the beginning.
+    /// Input injected at such a time gives the same run as if it had been in the plan from the
+    /// beginning.
     pub fn free_moment(&mut self, from: SimTime) -> SimTime {
         let mut at = from.max(SimTime(self.now().0 + 1));
         loop {
@@ -33,7 +35,8 @@ impl World {
         }
     }
 
-    /// Schedules real clients' actions on their connections. There must be no other event due at `at`.
+    /// Schedules real clients' actions on their connections. There must be no other event due at
+    /// `at`.
     pub fn schedule_input(&mut self, host: HostId, at: SimTime, actions: Vec<(u32, ClientAction)>) {
         if let Some(outside) = self.outside(host) {
             outside.schedule(actions);
@@ -41,7 +44,8 @@ impl World {
         }
     }
 
-    /// Runs until `count` messages are waiting for the real programs. Returns false if that has not happened by `until`.
+    /// Runs until `count` messages are waiting for the real programs. Returns false if that has not
+    /// happened by `until`.
     pub fn run_until_output(&mut self, host: HostId, count: usize, until: SimTime) -> bool {
         loop {
             if self.outside(host).is_some_and(|o| o.waiting() >= count) {

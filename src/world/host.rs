@@ -5,10 +5,12 @@ use std::{net::Ipv4Addr, sync::Arc};
 use super::inbox::Inbox;
 use super::plan::{ClockSpec, HostModel, Place};
 use crate::base::{Dur, NodeTime, Rng, SimTime};
-use crate::redis::tools::clients::{Client, sentinel::SentinelClient, session::Outside, setter::Setter};
+use crate::redis::tools::clients::{
+    Client, sentinel::SentinelClient, session::Outside, setter::Setter,
+};
 use crate::redis::{
-    Cx, Disk, Effect, Input, Refused, Timer, bus::Bus, machine::Machine, rules::Rules, sentinel::Sentinel,
-    server::Server, tools::cli::Admin,
+    Cx, Disk, Effect, Input, Refused, Timer, bus::Bus, machine::Machine, rules::Rules,
+    sentinel::Sentinel, server::Server, tools::cli::Admin,
 };
 use crate::trace::{ConnId, FactId};
 
@@ -40,8 +42,8 @@ impl Program {
             Program::Outside(o) => o.handle(cx, input),
         }
     }
-    /// Returns the CPU time in ns that a server needs for an input, or 0 for other programs. The caller ignores it unless
-    /// several inputs are waiting.
+    /// Returns the CPU time in ns that a server needs for an input, or 0 for other programs. The
+    /// caller ignores it unless several inputs are waiting.
     pub(super) fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
         match self {
             Program::Server(s) => s.work_of(machine, input),
@@ -54,7 +56,8 @@ impl Program {
             Program::Client(c) => c.branch(salt),
             Program::Sentinel(s) => s.branch(salt),
             Program::Setter(s) => s.branch(salt),
-            // These programs use no random numbers, or create a new generator whenever they need one.
+            // These programs use no random numbers, or create a new generator whenever they need
+            // one.
             Program::Admin(_) | Program::SentinelClient(_) | Program::Outside(_) => {}
         }
     }
@@ -64,7 +67,8 @@ impl Program {
             s.before_sleep(cx);
         }
     }
-    /// Returns the connection that the process is blocked on, if any. All other input waits until the blocking call returns.
+    /// Returns the connection that the process is blocked on, if any. All other input waits until
+    /// the blocking call returns.
     pub(super) fn waits_for(&self) -> Option<ConnId> {
         match self {
             Program::Server(s) => s.waits_for(),
@@ -120,9 +124,11 @@ pub struct CronTimer {
     /// The kernel's wake-up latency for the next cron run.
     wake: Dur,
     period: Dur,
-    /// The earliest time at which the timer wakes the process for the next cron run. Other input can wake it sooner.
+    /// The earliest time at which the timer wakes the process for the next cron run. Other input
+    /// can wake it sooner.
     pub(super) look: SimTime,
-    /// When the timer's queued event is due. Any cron runs before that are idle, so they need no event.
+    /// When the timer's queued event is due. Any cron runs before that are idle, so they need no
+    /// event.
     pub(super) event: SimTime,
     /// Number of upcoming cron runs known to be idle. Only valid until `idle_until`.
     pub(super) idle_runs: u32,
@@ -132,7 +138,8 @@ pub struct CronTimer {
 }
 
 impl CronTimer {
-    /// Arms the timer after a cron run that began at `from`. Returns the time at which that run ended.
+    /// Arms the timer after a cron run that began at `from`. Returns the time at which that run
+    /// ended.
     ///
     /// redis: ae.c processTimeEvents @7.0.15
     #[inline(always)] // in the loop of `Host::rest`
@@ -144,8 +151,8 @@ impl CronTimer {
         (self.look, self.armed, self.runs) = (self.fires(end, period), true, self.runs + 1);
         end
     }
-    /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll timeouts are whole
-    /// milliseconds.
+    /// Returns the time at which the timer fires if the process last polled at `last_poll`. Poll
+    /// timeouts are whole milliseconds.
     pub fn due(&self, last_poll: SimTime) -> SimTime {
         self.fires(last_poll, self.at.since(last_poll))
     }
@@ -153,7 +160,8 @@ impl CronTimer {
     fn fires(&self, last_poll: SimTime, timeout: Dur) -> SimTime {
         SimTime(last_poll.0 + timeout.ceil_ms().0 + self.wake.0)
     }
-    /// Invalidates the timer's events that are already in the queue. Returns the generation for the next event.
+    /// Invalidates the timer's events that are already in the queue. Returns the generation for the
+    /// next event.
     pub fn renew(&mut self) -> u32 {
         self.generation += 1;
         self.generation
@@ -179,8 +187,11 @@ impl Clock {
     /// Returns a lower bound on the simulation time at which this clock reaches `t`.
     fn before(&self, t: NodeTime) -> SimTime {
         let left = t.0.saturating_sub(self.base_clock);
-        let drift =
-            if self.drift_ppm > 0 { (left / 1_000_000 + 1).saturating_mul(self.drift_ppm as u64) } else { 0 };
+        let drift = if self.drift_ppm > 0 {
+            (left / 1_000_000 + 1).saturating_mul(self.drift_ppm as u64)
+        } else {
+            0
+        };
         SimTime(self.base.0.saturating_add(left.saturating_sub(drift)))
     }
     #[inline(always)] // once in every turn
@@ -219,7 +230,8 @@ pub struct Host {
     pub clock: Clock,
     /// The version-specific rules that the program follows.
     pub rules: Arc<Rules>,
-    /// The connection that the process is blocked on, if any. All other input waits until the blocking call returns.
+    /// The connection that the process is blocked on, if any. All other input waits until the
+    /// blocking call returns.
     pub waits_for: Option<ConnId>,
     /// Inputs that arrived while the process could not read.
     pub inbox: Inbox,
@@ -229,7 +241,8 @@ pub struct Host {
     pub(super) shows_ticks: bool,
     pub rng: Rng,
     pub pid: u32,
-    /// Incremented when the process starts or ends. Events that were scheduled with an older value are ignored.
+    /// Incremented when the process starts or ends. Events that were scheduled with an older value
+    /// are ignored.
     pub life: u32,
     /// The trace event that stopped, paused or delayed the process.
     pub fault: FactId,
@@ -299,8 +312,8 @@ impl Host {
         self.cron.event = SimTime::MAX;
     }
 
-    /// Returns the time of the next cron run, assuming nothing else wakes the process first. Each wake-up can shift this time
-    /// in either direction.
+    /// Returns the time of the next cron run, assuming nothing else wakes the process first. Each
+    /// wake-up can shift this time in either direction.
     #[inline]
     pub(crate) fn next_run(&self) -> SimTime {
         let has_woken = self.last_poll.0 + self.cron.period.0 != self.cron.at.0;
@@ -322,7 +335,8 @@ impl Host {
             (last, at, runs) = (at, cron.look, runs + 1);
         }
         if let Some(Program::Server(server)) = self.program.as_mut().filter(|_| runs > 0) {
-            (self.cron, self.last_poll) = (CronTimer { idle_runs: cron.idle_runs - runs, ..cron }, last_poll);
+            (self.cron, self.last_poll) =
+                (CronTimer { idle_runs: cron.idle_runs - runs, ..cron }, last_poll);
             server.rest(runs, self.clock.read(last));
         }
     }

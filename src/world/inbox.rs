@@ -1,9 +1,10 @@
 //! The order in which an event loop reads input that piled up while the process was paused or busy.
 //!
-//! When the process resumes, many sockets are readable. Each iteration of its event loop reads every readable socket once, in
-//! the order in which they became readable. One read drains a bus link, but takes only a buffer's worth of a client's requests.
-//! A new connection is accepted in one iteration and read in the next. A process may therefore run many requests from one
-//! client before it reads any from another.
+//! When the process resumes, many sockets are readable. Each iteration of its event loop reads
+//! every readable socket once, in the order in which they became readable. One read drains a bus
+//! link, but takes only a buffer's worth of a client's requests. A new connection is accepted in
+//! one iteration and read in the next. A process may therefore run many requests from one client
+//! before it reads any from another.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,14 +14,15 @@ use crate::trace::{ConnId, FactId};
 
 /// Size of the first read from a client socket. redis: server.h PROTO_IOBUF_LEN @7.0.15
 const FIRST_READ: u32 = 16 * 1024;
-/// Capacity of the query buffer. Later reads fill whatever space a partial request leaves free. The allocator rounds the initial buffer
-/// up to 20 KiB, of which the sds header takes 6 bytes.
+/// Capacity of the query buffer. Later reads fill whatever space a partial request leaves free. The
+/// allocator rounds the initial buffer up to 20 KiB, of which the sds header takes 6 bytes.
 /// redis: sds.c sdsMakeRoomForNonGreedy @7.0.15; jemalloc: size classes
 const BUFFER: u32 = 20 * 1024 - 6;
 
 pub type Inbox = VecDeque<(Input, FactId)>;
 
-/// Returns the connection on which an input arrives. `None` for other inputs, such as timers and new connections.
+/// Returns the connection on which an input arrives. `None` for other inputs, such as timers and
+/// new connections.
 pub fn conn_of(input: &Input) -> Option<ConnId> {
     match input {
         Input::Message { conn, .. }
@@ -31,8 +33,8 @@ pub fn conn_of(input: &Input) -> Option<ConnId> {
     }
 }
 
-/// Removes and returns the next input. If the process is blocked on a connection, only input from that connection is
-/// considered.
+/// Removes and returns the next input. If the process is blocked on a connection, only input from
+/// that connection is considered.
 pub fn next_input(inbox: &mut Inbox, waits_for: Option<ConnId>) -> Option<(Input, FactId)> {
     match waits_for {
         None => inbox.pop_front(),
@@ -46,7 +48,8 @@ pub fn next_input(inbox: &mut Inbox, waits_for: Option<ConnId>) -> Option<(Input
 /// A readable socket.
 #[derive(Clone, Copy)]
 struct Socket {
-    /// Sort key within a round, as (whether the connection was accepted in the first round, index of its first input).
+    /// Sort key within a round, as (whether the connection was accepted in the first round, index
+    /// of its first input).
     place: (bool, usize),
     /// The event loop iteration in which the socket was last read.
     round: u32,
@@ -56,7 +59,8 @@ struct Socket {
 }
 
 impl Socket {
-    /// Adds a request of `bytes` bytes. Returns the iteration of the event loop that reads its last byte.
+    /// Adds a request of `bytes` bytes. Returns the iteration of the event loop that reads its last
+    /// byte.
     fn read(&mut self, bytes: u32, first_read: u32) -> u32 {
         let start = self.sent;
         self.sent = self.sent.saturating_add(bytes);
@@ -74,8 +78,8 @@ impl Socket {
     }
 }
 
-/// Tracks unread inputs per round, where a round is one event loop iteration. `left` holds the count for each round in reverse
-/// order, and `work_ns` is the CPU time of the current round.
+/// Tracks unread inputs per round, where a round is one event loop iteration. `left` holds the
+/// count for each round in reverse order, and `work_ns` is the CPU time of the current round.
 #[derive(Default)]
 pub struct Rounds {
     left: Vec<usize>,
@@ -83,7 +87,8 @@ pub struct Rounds {
 }
 
 impl Rounds {
-    /// Adds `ns` of CPU time to the current round. Returns how far this advances the clock, in whole microseconds.
+    /// Adds `ns` of CPU time to the current round. Returns how far this advances the clock, in
+    /// whole microseconds.
     pub fn work(&mut self, ns: u64) -> Dur {
         if self.left.is_empty() {
             return Dur::ZERO;
@@ -92,7 +97,8 @@ impl Rounds {
         self.work_ns += ns;
         Dur(self.work_ns / 1000 - before)
     }
-    /// Marks one input as read. If that completes a round and another round follows, returns the completed round's CPU time.
+    /// Marks one input as read. If that completes a round and another round follows, returns the
+    /// completed round's CPU time.
     pub fn read(&mut self) -> Option<Dur> {
         let left = self.left.last_mut()?;
         *left = left.saturating_sub(1);
@@ -108,24 +114,27 @@ impl Rounds {
     }
 }
 
-/// Sorts pending inputs into the order in which the process reads them. If `reuses_buffer` is set, the first read from a client
-/// goes into a preallocated buffer.
+/// Sorts pending inputs into the order in which the process reads them. If `reuses_buffer` is set,
+/// the first read from a client goes into a preallocated buffer.
 ///
-/// redis: ae.c aeProcessEvents, networking.c readQueryFromClient, cluster.c clusterReadHandler, clusterAcceptHandler @7.0.15;
-/// linux: ep_send_events
+/// redis: ae.c aeProcessEvents, networking.c readQueryFromClient, cluster.c clusterReadHandler,
+/// clusterAcceptHandler @7.0.15; linux: ep_send_events
 ///
-/// deviates: input that arrives during these reads is read after them. Query buffers are assumed to be empty and small, as they
-/// are after a pause. Arguments of 32 KiB and more are read like shorter ones.
+/// deviates: input that arrives during these reads is read after them. Query buffers are assumed to
+/// be empty and small, as they are after a pause. Arguments of 32 KiB and more are read like
+/// shorter ones.
 pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
     if inbox.len() < 3 {
         return Rounds::default();
     }
     let mut sockets: BTreeMap<ConnId, Socket> = BTreeMap::new();
-    // The index of the first new connection on the client port, and of the first one on the bus port.
+    // The index of the first new connection on the client port, and of the first one on the bus
+    // port.
     let mut listening = [None; 2];
     let mut order = Vec::with_capacity(inbox.len());
     for (i, entry) in inbox.drain(..).enumerate() {
-        let fresh = |new: bool| Socket { place: (new, i), round: u32::from(new), sent: 0, taken: 0 };
+        let fresh =
+            |new: bool| Socket { place: (new, i), round: u32::from(new), sent: 0, taken: 0 };
         let key = match &entry.0 {
             Input::Accepted { conn, bus, .. } => {
                 sockets.insert(*conn, fresh(true));
@@ -137,9 +146,13 @@ pub fn sort_by_read(inbox: &mut Inbox, reuses_buffer: bool) -> Rounds {
                     let s = sockets.entry(conn).or_insert(fresh(false));
                     match input {
                         Input::Message { message: message @ Message::Request(_), .. } => {
-                            s.read(message.wire_len(), if reuses_buffer { BUFFER } else { FIRST_READ });
+                            s.read(
+                                message.wire_len(),
+                                if reuses_buffer { BUFFER } else { FIRST_READ },
+                            );
                         }
-                        // If data arrived before the close, the EOF is only seen by a separate read.
+                        // If data arrived before the close, the EOF is only seen by a separate
+                        // read.
                         Input::Closed { .. } if s.sent > 0 => s.round += 1,
                         _ => {}
                     }
@@ -204,7 +217,8 @@ mod tests {
 
     #[test]
     fn reads_a_new_connection_after_the_second_read_of_the_others() {
-        // Each request is 36 bytes long, so the first read ends within the 456th request and the second within the 1024th.
+        // Each request is 36 bytes long, so the first read ends within the 456th request and the
+        // second within the 1024th.
         assert_eq!(Message::Request(request(&["SET", "1000", "xxxxxxx"])).wire_len(), 36);
         let mut list: Vec<_> = (1000..2400).map(|n| sent(1, n, 7)).collect();
         list.splice(1..1, [accepted(7), sent(7, 0, 1)]);

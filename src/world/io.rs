@@ -5,7 +5,9 @@ use super::net::{Attempt, CLIENT, ConnState, DELAYED_ACK, Flight, SERVER, Waitin
 use super::resend::{Resend, gives_up, next_syn};
 use super::{Ev, World};
 use crate::base::{Dur, SimTime, address};
-use crate::redis::{Addr, Input, Message, access::is_loopback_only, bus::links::LinkTag, pubsub::published};
+use crate::redis::{
+    Addr, Input, Message, access::is_loopback_only, bus::links::LinkTag, pubsub::published,
+};
 use crate::trace::{ConnId, FactId, HostId};
 
 impl World {
@@ -17,14 +19,21 @@ impl World {
         if let Some(time) = address::name(addr.ip).and_then(|name| self.names.lost_lookup(&name))
             && self.hosts[host].server().is_some()
         {
-            // The name does not resolve, so a server blocks until the lookup fails. Sentinels have already done the lookup.
+            // The name does not resolve, so a server blocks until the lookup fails. Sentinels have
+            // already done the lookup.
             self.hold(host, time);
         }
         // The process may be down, but its machine is still at that address.
-        let found = self.listeners.get(&addr.number()).or_else(|| self.machines.get(&addr.number())).copied();
+        let found = self
+            .listeners
+            .get(&addr.number())
+            .or_else(|| self.machines.get(&addr.number()))
+            .copied();
         let (server, bus) = found.unwrap_or((host, false));
-        let is_link =
-            || self.hosts[host].bus().is_some() && matches!(LinkTag::unpack(tag), Some(LinkTag::Out(_)));
+        let is_link = || {
+            self.hosts[host].bus().is_some()
+                && matches!(LinkTag::unpack(tag), Some(LinkTag::Out(_)))
+        };
         if bus && self.is_large && self.is_sure_to_refuse(server, host) && is_link() {
             self.refusals.push((id, tag));
             return self.net.skip(id);
@@ -37,8 +46,10 @@ impl World {
         } else if address::name(addr.ip).is_some()
             || self.hosts.iter().any(|h| h.ip == addr.ip && h.power != Power::Off)
         {
-            // The name does not resolve, or the machine is running but none of its nodes uses this port.
-            let (generation, rtt) = (self.net.conn(id).generation, self.net.latency(id, CLIENT, 60, at));
+            // The name does not resolve, or the machine is running but none of its nodes uses this
+            // port.
+            let (generation, rtt) =
+                (self.net.conn(id).generation, self.net.latency(id, CLIENT, 60, at));
             self.queue.push(at + rtt, Ev::Refused { conn: id, generation });
         }
         // Otherwise no machine has this address, and the SYN is never answered.
@@ -49,7 +60,8 @@ impl World {
         let ([from, to], generation, tries) = (c.hosts, c.generation, c.syn_tries());
         let off = self.hosts[to].power == Power::Off;
         if off || self.net.is_cut(from, to) {
-            self.queue.push(next_syn(at, tries), Ev::Retry { conn: id, generation, side: CLIENT as u8 });
+            self.queue
+                .push(next_syn(at, tries), Ev::Retry { conn: id, generation, side: CLIENT as u8 });
             return;
         }
         let d = self.net.latency(id, CLIENT, 60, at);
@@ -72,18 +84,20 @@ impl World {
         }
         self.net.conn_mut(id).set_open(SERVER, true);
         self.queue.push(self.now + back, Ev::SynAck { conn: id, generation });
-        let source = self.hosts[from].server().map(|s| &s.conf.bind_source_addr).filter(|ip| !ip.is_empty());
+        let source =
+            self.hosts[from].server().map(|s| &s.conf.bind_source_addr).filter(|ip| !ip.is_empty());
         let ip = source.and_then(|ip| address::read(ip)).unwrap_or(self.hosts[from].ip);
         let peer = Addr { ip, port: 40000 + (id.0 % 20000) as u16 };
         // Simulated clients are trusted. Servers, sentinels and real programs have to authenticate.
-        let stranger =
-            |p: &Program| matches!(p, Program::Server(_) | Program::Sentinel(_) | Program::Outside(_));
+        let stranger = |p: &Program| {
+            matches!(p, Program::Server(_) | Program::Sentinel(_) | Program::Outside(_))
+        };
         let trusted = !self.hosts[from].program.as_ref().is_some_and(stranger);
         self.input(to, Input::Accepted { conn: id, bus, peer, trusted }, FactId::NONE);
     }
 
-    /// Returns whether `to` accepts connections from `from`. A process that is bound only to its loopback interface does not
-    /// accept connections from other machines.
+    /// Returns whether `to` accepts connections from `from`. A process that is bound only to its
+    /// loopback interface does not accept connections from other machines.
     pub fn lets_in(&self, to: HostId, from: HostId) -> bool {
         let (to, from) = (&self.hosts[to], &self.hosts[from]);
         let conf = match &to.program {
@@ -134,7 +148,14 @@ impl World {
 
     /// Sends a message, unless the host has closed its end.
     #[inline(always)] // saves copying the message twice
-    pub(super) fn send(&mut self, host: HostId, id: ConnId, message: Message, cause: FactId, at: SimTime) {
+    pub(super) fn send(
+        &mut self,
+        host: HostId,
+        id: ConnId,
+        message: Message,
+        cause: FactId,
+        at: SimTime,
+    ) {
         let c = self.net.conn(id);
         let side = c.side_of(host);
         if !c.open(side) {
@@ -164,7 +185,9 @@ impl World {
     fn tell_operator(&mut self, host: HostId, id: ConnId, message: Message, cause: FactId) {
         let (value, asked) = match message {
             // Replies on a connection arrive in the same order as the commands.
-            Message::Reply(value) => (value, self.asked.iter().position(|(_, conn, _)| *conn == id)),
+            Message::Reply(value) => {
+                (value, self.asked.iter().position(|(_, conn, _)| *conn == id))
+            }
             Message::Published(words) => (published(&words), None),
             _ => return,
         };
@@ -175,9 +198,9 @@ impl World {
         self.operator_reply(host, command, value);
     }
 
-    /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier messages are queued, or
-    /// Nagle's algorithm is waiting for an ACK. If the same write has already sent a segment, appends the message to that
-    /// segment instead.
+    /// Queues a message that cannot be sent yet, because the connection is cut or not open, earlier
+    /// messages are queued, or Nagle's algorithm is waiting for an ACK. If the same write has
+    /// already sent a segment, appends the message to that segment instead.
     #[cold]
     fn hold_back(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
@@ -213,7 +236,8 @@ impl World {
     #[inline(always)] // on the hot path of `send`
     fn transmit(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, at: SimTime) {
         let c = self.net.conn(id);
-        let (from, to, generation, bus) = (c.hosts[side], c.hosts[1 - side], c.generation, c.is_bus());
+        let (from, to, generation, bus) =
+            (c.hosts[side], c.hosts[1 - side], c.generation, c.is_bus());
         let off = self.hosts.get(to).is_some_and(|h| h.power == Power::Off);
         if off || self.net.is_cut(from, to) || c.stuck(side) {
             self.queue_lost(id, side, Some(flight), at);
@@ -232,19 +256,31 @@ impl World {
     }
 
     /// Appends a message to the previous segment, so that both arrive together.
-    fn add_to_segment(&mut self, id: ConnId, side: usize, flight: Flight, bytes: u32, arrival: SimTime) {
+    fn add_to_segment(
+        &mut self,
+        id: ConnId,
+        side: usize,
+        flight: Flight,
+        bytes: u32,
+        arrival: SimTime,
+    ) {
         let c = self.net.conn_mut(id);
         c.sent(side, bytes, self.write, arrival);
         let ev = Ev::Deliver { conn: id, generation: c.generation, side: side as u8, flight };
         self.queue.push(arrival, ev);
     }
 
-    /// Sends the messages queued at `side`. Data held back by Nagle's algorithm goes out as one segment.
+    /// Sends the messages queued at `side`. Data held back by Nagle's algorithm goes out as one
+    /// segment.
     fn send_waiting(&mut self, id: ConnId, side: usize, w: Waiting) {
         self.begin_write();
         for flight in w.messages {
             let bytes = self.net.flight(flight).message.wire_len();
-            match self.net.goes_with(id, side, self.write).filter(|_| !self.net.conn(id).stuck(side)) {
+            match self
+                .net
+                .goes_with(id, side, self.write)
+                .filter(|_| !self.net.conn(id).stuck(side))
+            {
                 Some(arrival) => self.add_to_segment(id, side, flight, bytes, arrival),
                 None => self.transmit(id, side, flight, bytes, self.now),
             }
@@ -264,7 +300,8 @@ impl World {
     fn flush_when_acked(&mut self, id: ConnId) {
         let c = self.net.conn(id);
         if c.waiting(CLIENT) && c.acked_at() != SimTime::MAX && !c.stuck(CLIENT) {
-            self.queue.push(c.acked_at().max(self.now), Ev::Flush { conn: id, generation: c.generation });
+            self.queue
+                .push(c.acked_at().max(self.now), Ev::Flush { conn: id, generation: c.generation });
         }
     }
 
@@ -284,7 +321,8 @@ impl World {
             self.net.take(flight);
             return;
         };
-        let (from, to, tag, open) = (c.hosts[side], c.hosts[1 - side], c.tags[1 - side], c.open(1 - side));
+        let (from, to, tag, open) =
+            (c.hosts[side], c.hosts[1 - side], c.tags[1 - side], c.open(1 - side));
         if self.net.is_cut(from, to) || self.hosts[to].power == Power::Off {
             // The message is lost, and the sender's kernel retransmits it.
             self.queue_lost(id, side, Some(flight), self.now);
@@ -362,7 +400,8 @@ impl World {
             let fault = self.hosts[self.net.conn(id).hosts[side]].fault;
             self.input(to, Input::Closed { conn: id, tag }, fault);
         }
-        // If the process cannot read now, it will find the close event in its inbox later. Keep the id reserved until then.
+        // If the process cannot read now, it will find the close event in its inbox later. Keep the
+        // id reserved until then.
         let held = self.hosts[to].inbox.iter().any(|(i, _)| refers_to(i, id));
         if self.net.current(id, generation).is_some() && !held {
             self.release(id);
@@ -392,27 +431,32 @@ impl World {
         }
     }
 
-    /// Estimates how long the peer delays its ACK for a message. Normally, the ACK is piggybacked on the reply. Replication
-    /// stream messages get no reply, so the ACK waits for the next segment or the delayed-ACK timer.
-    /// linux: tcp_cleanup_rbuf
+    /// Estimates how long the peer delays its ACK for a message. Normally, the ACK is piggybacked
+    /// on the reply. Replication stream messages get no reply, so the ACK waits for the next
+    /// segment or the delayed-ACK timer. linux: tcp_cleanup_rbuf
     fn acknowledged_after(&self, id: ConnId, side: usize, flight: Flight, at: SimTime) -> Dur {
         match self.net.flight(flight).message {
-            Message::Stream(_) => at.since(self.net.conn(id).last_arrival[side].min(at)).min(DELAYED_ACK),
+            Message::Stream(_) => {
+                at.since(self.net.conn(id).last_arrival[side].min(at)).min(DELAYED_ACK)
+            }
             _ => Dur::ZERO,
         }
     }
 
-    /// Sends a message on a connection with a retransmission pending, or queues the message if TCP cannot send it yet.
+    /// Sends a message on a connection with a retransmission pending, or queues the message if TCP
+    /// cannot send it yet.
     fn send_on_cut_link(&mut self, id: ConnId, side: usize, flight: Flight, at: SimTime) {
         let c = self.net.conn(id);
         let (from, to, generation, nagle) =
             (c.hosts[side], c.hosts[1 - side], c.generation, c.has_nagle(side));
-        let through = !self.net.is_cut(from, to) && self.hosts.get(to).is_none_or(|h| h.power != Power::Off);
+        let through =
+            !self.net.is_cut(from, to) && self.hosts.get(to).is_none_or(|h| h.power != Power::Off);
         let w = self.net.waiting_mut(id, side);
         w.messages.push(flight);
         let Some(resend) = w.resend.as_mut().filter(|r| r.sends() && !nagle) else { return };
         if through {
-            // The link is back up. This message arrives out of order, and the duplicate ACK triggers a retransmission.
+            // The link is back up. This message arrives out of order, and the duplicate ACK
+            // triggers a retransmission.
             return self.resume(id, side);
         }
         let before = resend.due;
@@ -436,10 +480,14 @@ impl World {
             return;
         }
         let cut = self.net.is_cut(from, to) || self.hosts[to].power == Power::Off;
-        let Some(resend) = self.net.find_waiting(id, side).and_then(|w| w.resend.as_mut()) else { return };
+        let Some(resend) = self.net.find_waiting(id, side).and_then(|w| w.resend.as_mut()) else {
+            return;
+        };
         // The timer may have been re-armed since this event was scheduled.
         if self.now < resend.due || !resend.fire(self.now) || cut {
-            return self.queue.push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
+            return self
+                .queue
+                .push(resend.due, Ev::Retry { conn: id, generation, side: side as u8 });
         }
         self.resume(id, side);
     }

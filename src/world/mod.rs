@@ -1,21 +1,23 @@
-//! L3: the simulation engine. Hosts with event loops, a network, and a plan of what happens to them.
+//! L3: the simulation engine. Hosts with event loops, a network, and a plan of what happens to
+//! them.
 //!
-//! [`World::new`] takes a plan and a seed. [`World::run_until`] dispatches events. A world is plain data, so a clone is a
-//! checkpoint. [`World::act`] applies faults and operators' commands.
+//! [`World::new`] takes a plan and a seed. [`World::run_until`] dispatches events. A world is plain
+//! data, so a clone is a checkpoint. [`World::act`] applies faults and operators' commands.
 //!
-//! Start with [`Ev`] and [`World::step`]. Then read `turn` (one turn of an event loop), `io` and `net` (TCP), `process`
-//! (starting and killing processes, disks) and `act` (faults and operators' commands). `probe` answers questions about the
-//! state of a world.
+//! Start with [`Ev`] and [`World::step`]. Then read `turn` (one turn of an event loop), `io` and
+//! `net` (TCP), `process` (starting and killing processes, disks) and `act` (faults and operators'
+//! commands). `probe` answers questions about the state of a world.
 //!
 //! ```
-//! use std::path::Path;
 //! use slotscope::base::Dur;
 //! use slotscope::trace::Level;
 //! use slotscope::world::plan::Action;
 //! use slotscope::world::timeline::Timeline;
+//! use std::path::Path;
 //!
 //! // A timeline is a world that can go back in time.
-//! let scenario = slotscope::scenario::load(Path::new("cluster/two-replicas")).expect("a scenario");
+//! let scenario =
+//!     slotscope::scenario::load(Path::new("cluster/two-replicas")).expect("a scenario");
 //! let mut run = Timeline::new(scenario.plan, 1, Level::Headline);
 //! assert!(run.run_until_formed());
 //! let formed = run.formed_at().expect("the cluster is formed");
@@ -51,7 +53,9 @@ use crate::base::{Dur, IdVec, Quantiles, Rng, SimTime};
 #[doc(hidden)]
 pub use crate::deprecated::world::packed;
 use crate::redis::tools::cli::Admin;
-use crate::redis::tools::clients::{Client, ClientSpec, sentinel::SentinelClient, session::Outside};
+use crate::redis::tools::clients::{
+    Client, ClientSpec, sentinel::SentinelClient, session::Outside,
+};
 use crate::redis::{Addr, ConnIds, Disk, DiskWrite, Effect, File, Input, SparePackets, Timer};
 use crate::redis::{bus::LARGE_CLUSTER, registry::Registry};
 use crate::trace::{ConnId, Event, Fact, FactId, HostId, Level, Trace};
@@ -60,8 +64,9 @@ use net::Network;
 use plan::{Formation, Plan, Start};
 use queue::Queue;
 
-/// The host at each [address](Addr::number), and whether the address is its cluster bus port. Every node tries to reconnect to each stopped node
-/// ten times a second, so lookups must be fast. The order of the map is never used.
+/// The host at each [address](Addr::number), and whether the address is its cluster bus port. Every
+/// node tries to reconnect to each stopped node ten times a second, so lookups must be fast. The
+/// order of the map is never used.
 type Addresses = rustc_hash::FxHashMap<u64, (HostId, bool)>;
 
 /// An event in the queue.
@@ -104,28 +109,31 @@ pub enum Ev {
 pub struct World {
     pub plan: Arc<Plan>,
     pub seed: u64,
-    /// Seed for new random streams. It differs from `seed` only while forming a deployment that several runs share. See
-    /// [`Plan::formations`].
+    /// Seed for new random streams. It differs from `seed` only while forming a deployment that
+    /// several runs share. See [`Plan::formations`].
     key: u64,
     pub trace: Trace,
     pub names: Registry,
     pub hosts: IdVec<HostId, Host>,
     pub net: Network,
     now: SimTime,
-    /// Exclusive upper bound on how far [`Ev::Cron`] may fast-forward the clock when nothing else is due.
+    /// Exclusive upper bound on how far [`Ev::Cron`] may fast-forward the clock when nothing else
+    /// is due.
     limit: SimTime,
     /// The host whose cron event is being handled, or `u32::MAX` during other events.
     ticking: HostId,
     queue: Queue,
     /// The addresses on which a process is listening.
     listeners: Addresses,
-    /// Like `listeners`, but covers every address in the plan, whether or not its process is running.
+    /// Like `listeners`, but covers every address in the plan, whether or not its process is
+    /// running.
     machines: Arc<Addresses>,
     /// For each vacated address, the last node that moved away from it.
     former: BTreeMap<Addr, HostId>,
     /// A server that was not ready at the latest [`Ev::Watch`]. `None` if all were ready.
     unsettled: Option<HostId>,
-    /// When the nodes came to agree, if the run then had to diverge from others. See [`DIVERGENCE`].
+    /// When the nodes came to agree, if the run then had to diverge from others. See
+    /// [`DIVERGENCE`].
     pub(crate) agreed_at: Option<SimTime>,
     /// When the deployment was formed. The plan's step times are relative to this.
     pub formed_at: Option<SimTime>,
@@ -140,7 +148,8 @@ pub struct World {
     is_large: bool,
     /// The bus links of the current turn that will be refused, with their tags.
     refusals: Vec<(ConnId, u32)>,
-    /// Sequence number of the current write. On an outgoing bus link, all messages of a write share a TCP segment.
+    /// Sequence number of the current write. On an outgoing bus link, all messages of a write share
+    /// a TCP segment.
     write: u32,
     /// Allocates ids for new connections.
     conns: ConnIds,
@@ -148,7 +157,8 @@ pub struct World {
     pub replies: Vec<(SimTime, HostId, String, crate::resp::Value)>,
     /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
-    /// Disk writes that [`World::written`] has not returned yet. `None` if disk writes are not collected.
+    /// Disk writes that [`World::written`] has not returned yet. `None` if disk writes are not
+    /// collected.
     copies: Option<Vec<(HostId, DiskWrite)>>,
     boot_model: Quantiles,
     /// How long another process on the same machine occupies the CPU after the current turn.
@@ -160,10 +170,12 @@ pub const DUMP: &str = "dump.rdb";
 pub const NODES_CONF: &str = "nodes.conf";
 /// How often to check whether the deployment is formed.
 const WATCH: Dur = Dur::ms(10);
-/// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random part of a ping cycle.
+/// How long a copy of a shared cluster runs with its own seed before the steps begin, plus a random
+/// part of a ping cycle.
 ///
-/// The time to detect a failure depends on when the other nodes last heard of the victim, which must not be the same in all
-/// copies. Gossip renews that within three seconds, but the nodes also tend to ping the victim together, every half node timeout.
+/// The time to detect a failure depends on when the other nodes last heard of the victim, which
+/// must not be the same in all copies. Gossip renews that within three seconds, but the nodes also
+/// tend to ping the victim together, every half node timeout.
 const DIVERGENCE: Dur = Dur::secs(3);
 /// Timeout for forming a deployment, in simulated time.
 pub const FORMATION_LIMIT: Dur = Dur::secs(600);
@@ -217,7 +229,8 @@ impl World {
         self.now
     }
 
-    /// Converts `t` to microseconds since the deployment was formed, or since the start of the run if it has not formed yet.
+    /// Converts `t` to microseconds since the deployment was formed, or since the start of the run
+    /// if it has not formed yet.
     pub fn since_formed(&self, t: SimTime) -> i64 {
         t.0 as i64 - self.formed_at.unwrap_or_default().0 as i64
     }
@@ -235,7 +248,8 @@ impl World {
         self.names.find_host(name)
     }
 
-    /// Returns how many times the host's cron timer has been armed: once at start-up, and once after each cron run.
+    /// Returns how many times the host's cron timer has been armed: once at start-up, and once
+    /// after each cron run.
     pub fn cron_generation(&self, host: HostId) -> u32 {
         self.hosts[host].cron.runs
     }
@@ -372,9 +386,12 @@ impl World {
         self.run_until(self.now + d);
     }
 
-    /// Runs until the deployment is formed. Returns false if it is not formed by [`FORMATION_LIMIT`].
+    /// Runs until the deployment is formed. Returns false if it is not formed by
+    /// [`FORMATION_LIMIT`].
     pub fn run_until_formed(&mut self) -> bool {
-        while self.formed_at.is_none() && self.now < SimTime::ZERO + FORMATION_LIMIT && self.step() {}
+        while self.formed_at.is_none() && self.now < SimTime::ZERO + FORMATION_LIMIT && self.step()
+        {
+        }
         self.formed_at.is_some()
     }
 
@@ -394,10 +411,14 @@ impl World {
         match ev {
             Ev::Cron { host, generation } => self.tick(host, generation),
             Ev::Timer { host, index, generation } => self.timer(host, index, generation),
-            Ev::Deliver { conn, generation, side, flight } => self.deliver(conn, generation, side, flight),
+            Ev::Deliver { conn, generation, side, flight } => {
+                self.deliver(conn, generation, side, flight)
+            }
             Ev::Syn { conn, generation } => self.syn(conn, generation),
             Ev::SynAck { conn, generation } => self.syn_ack(conn, generation),
-            Ev::Refused { conn, generation } => self.refused(conn, generation, "Connection refused"),
+            Ev::Refused { conn, generation } => {
+                self.refused(conn, generation, "Connection refused")
+            }
             Ev::Fin { conn, generation, side } => self.fin(conn, generation, side),
             Ev::Flush { conn, generation } => self.flush(conn, generation),
             Ev::Retry { conn, generation, side } => self.retry(conn, generation, side),
@@ -415,8 +436,9 @@ impl World {
         true
     }
 
-    /// Reseeds all randomness from here on: latencies, delays, election jitter and clients' keys. In-flight messages and armed timers are
-    /// unaffected. Branching at the same time with the same salt always gives the same run.
+    /// Reseeds all randomness from here on: latencies, delays, election jitter and clients' keys.
+    /// In-flight messages and armed timers are unaffected. Branching at the same time with the same
+    /// salt always gives the same run.
     pub fn branch(&mut self, salt: u64) {
         self.all_rest();
         self.seed = crate::base::rng::mix(self.seed ^ crate::base::rng::mix(salt));
@@ -430,7 +452,8 @@ impl World {
         }
     }
 
-    /// Turns a shared deployment whose nodes have just come to agree into the run for `seed`. See [`Plan::formations`].
+    /// Turns a shared deployment whose nodes have just come to agree into the run for `seed`. See
+    /// [`Plan::formations`].
     pub(crate) fn continue_as(&mut self, seed: u64) {
         if seed != self.key {
             self.branch(seed);
@@ -442,8 +465,10 @@ impl World {
         if fact.level() == Level::Headline {
             self.trace.digest.detail(self.now.0);
         }
-        let clock =
-            self.hosts.get(host).map_or(self.plan.epoch_us + self.now.0, |h| h.clock.read(self.now).0);
+        let clock = self
+            .hosts
+            .get(host)
+            .map_or(self.plan.epoch_us + self.now.0, |h| h.clock.read(self.now).0);
         let id = self.trace.emit(Event { at: self.now, clock, host, cause, fact });
         if self.names.reports_events && id != cause {
             self.trigger_steps(id);
@@ -462,15 +487,18 @@ impl World {
         let none = self.plan.formation == Formation::None;
         if let Some(agreed) = self.agreed_at {
             let cycle = self.plan.nodes[0].conf.cluster_node_timeout.div_ceil(2000).min(30) * 1000;
-            let end = agreed + DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(cycle));
+            let end =
+                agreed + DIVERGENCE + Dur::ms(Rng::named(self.key, "divergence").below64(cycle));
             if self.now < end {
                 return self.queue.push(end, Ev::Watch);
             }
         } else if admin_done && !none {
             self.unsettled = probe::unsettled(self, self.unsettled);
         }
-        let is_ready = none || admin_done && self.unsettled.is_none() && probe::sentinels_are_ready(self);
-        // Clusters that could be shared diverge even if they are not, so that sharing changes no distribution.
+        let is_ready =
+            none || admin_done && self.unsettled.is_none() && probe::sentinels_are_ready(self);
+        // Clusters that could be shared diverge even if they are not, so that sharing changes no
+        // distribution.
         let diverges = self.plan.formations.max(self.plan.usual_formations()) > 0;
         if is_ready && diverges && self.agreed_at.is_none() {
             self.agreed_at = Some(self.now);
@@ -478,7 +506,11 @@ impl World {
             self.continue_as(self.seed);
         } else if is_ready {
             self.formed_at = Some(self.now);
-            self.emit(HostId(u32::MAX), FactId::NONE, if none { Fact::Begun } else { Fact::Formed });
+            self.emit(
+                HostId(u32::MAX),
+                FactId::NONE,
+                if none { Fact::Begun } else { Fact::Formed },
+            );
             self.schedule_steps();
             for h in self.hosts.ids() {
                 if let Some(Program::Client(_) | Program::SentinelClient(_) | Program::Outside(_)) =
@@ -498,10 +530,12 @@ fn machines(plan: &Plan) -> Addresses {
     let mut out = Addresses::default();
     let mut add = |i: usize, port| {
         let node = &plan.nodes[i];
-        out.entry(Addr { ip: node.ip, port }.number()).or_insert((HostId(i as u32), port != node.conf.port));
+        out.entry(Addr { ip: node.ip, port }.number())
+            .or_insert((HostId(i as u32), port != node.conf.port));
     };
     (0..plan.nodes.len()).for_each(|i| add(i, plan.nodes[i].conf.port));
-    // On the same machine, one node's bus port can clash with another's client port. The client port takes precedence.
+    // On the same machine, one node's bus port can clash with another's client port. The client
+    // port takes precedence.
     let has_bus = |node: &plan::NodeSpec| node.conf.cluster_enabled && node.sentinel.is_none();
     let buses = (0..plan.nodes.len()).filter(|&i| has_bus(&plan.nodes[i]));
     buses.for_each(|i| add(i, plan.nodes[i].cport()));
@@ -519,12 +553,16 @@ fn digest_of(ev: Ev) -> Option<u64> {
         Ev::Syn { conn, generation } => pack(3, conn.0, u32::from(generation)),
         Ev::SynAck { conn, generation } => pack(4, conn.0, u32::from(generation)),
         Ev::Refused { conn, generation } => pack(5, conn.0, u32::from(generation)),
-        Ev::Fin { conn, generation, side } => pack(6 + u64::from(side), conn.0, u32::from(generation)),
+        Ev::Fin { conn, generation, side } => {
+            pack(6 + u64::from(side), conn.0, u32::from(generation))
+        }
         Ev::Flush { conn, generation } => pack(8, conn.0, u32::from(generation)),
-        Ev::Retry { conn, generation, side } => pack(9 + u64::from(side), conn.0, u32::from(generation)),
+        Ev::Retry { conn, generation, side } => {
+            pack(9 + u64::from(side), conn.0, u32::from(generation))
+        }
         Ev::Timer { host, index, .. } => pack(11, host.0, u32::from(index)),
-        // This event only checks whether a host's cron is due, and the number of checks does not matter. The effects of the
-        // cron itself are in the digest.
+        // This event only checks whether a host's cron is due, and the number of checks does not
+        // matter. The effects of the cron itself are in the digest.
         Ev::Cron { .. } => return None,
         Ev::Free { host, .. } => pack(12, host.0, 0),
         Ev::Boot { host, .. } => pack(13, host.0, 0),
@@ -550,7 +588,8 @@ mod tests {
             (conf.port, conf.cluster_enabled, conf.cluster_node_timeout) = (7000 + i, true, 2000);
             NodeSpec { start: Start::At(Dur::ZERO), ..NodeSpec::new(format!("n{i}"), conf) }
         };
-        let kill = plan::Step { at: Dur::secs(30), action: plan::Action::Kill { node: "n1".into() } };
+        let kill =
+            plan::Step { at: Dur::secs(30), action: plan::Action::Kill { node: "n1".into() } };
         let plan = Arc::new(Plan {
             formation: Formation::NodesConf { masters: 3 },
             steps: vec![kill],
@@ -562,7 +601,8 @@ mod tests {
                 w.show_ticks();
             }
             let crons = |w: &World| w.hosts.ids().map(|h| w.cron_generation(h)).sum::<u32>();
-            let events = std::iter::from_fn(|| w.step_until(SimTime(60_000_000)).then_some(())).count();
+            let events =
+                std::iter::from_fn(|| w.step_until(SimTime(60_000_000)).then_some(())).count();
             w.run_until(SimTime(60_000_000));
             (events, crons(&w), w.trace.digest)
         };
@@ -578,7 +618,10 @@ mod tests {
             (conf.port, conf.cluster_enabled) = (port, clustered);
             NodeSpec::new(format!("n{port}"), conf)
         };
-        let all = machines(&Plan::new("t", vec![node(20000, true), node(30000, true), node(21000, false)]));
+        let all = machines(&Plan::new(
+            "t",
+            vec![node(20000, true), node(30000, true), node(21000, false)],
+        ));
         let at = |port| all.get(&Addr { ip: Ipv4Addr::LOCALHOST, port }.number()).copied();
         assert_eq!(at(30000), Some((HostId(1), false)));
         assert_eq!(at(40000), Some((HostId(1), true)));

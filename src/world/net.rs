@@ -1,10 +1,10 @@
 //! The state of all TCP connections.
 //!
-//! Programs see connections that open, deliver messages in order, close, are refused, or hang on a cut link until a
-//! retransmission gets through. A lost packet only delays its message.
+//! Programs see connections that open, deliver messages in order, close, are refused, or hang on a
+//! cut link until a retransmission gets through. A lost packet only delays its message.
 //!
-//! Two mechanisms of TCP affect the timing of Redis and are modelled: Nagle's algorithm, on the outgoing bus links (Redis
-//! sets no TCP_NODELAY there), and delayed acknowledgements.
+//! Two mechanisms of TCP affect the timing of Redis and are modelled: Nagle's algorithm, on the
+//! outgoing bus links (Redis sets no TCP_NODELAY there), and delayed acknowledgements.
 
 mod conn;
 mod model;
@@ -25,12 +25,13 @@ pub use self::model::NetModel;
 pub const DELAYED_ACK: Dur = Dur::ms(40);
 /// The kernel's timer tick (250 Hz). Timers fire on the first tick after their deadline.
 const JIFFY_US: u64 = 4000;
-/// Additional delay of a message when one of its packets is lost: 200 ms plus one timer tick. linux: TCP_RTO_MIN
+/// Additional delay of a message when one of its packets is lost: 200 ms plus one timer tick.
+/// linux: TCP_RTO_MIN
 const RTO: Dur = Dur::ms(204);
 
-/// Loopback latency scaling, as (maximum reader idle time, percentage of the latency). The longer a processor idles, the longer
-/// it takes to wake up. Measured PING round trips with Redis 7.0.15: 14 us back to back, 58 us every 1 ms, 75 us every 10 ms,
-/// 140 us every 100 ms.
+/// Loopback latency scaling, as (maximum reader idle time, percentage of the latency). The longer a
+/// processor idles, the longer it takes to wake up. Measured PING round trips with Redis 7.0.15: 14
+/// us back to back, 58 us every 1 ms, 75 us every 10 ms, 140 us every 100 ms.
 const WAKE: [(Dur, u64); 3] = [(Dur::us(200), 10), (Dur::ms(2), 40), (Dur::ms(20), 55)];
 
 /// Indexes of the two ends of a connection.
@@ -47,7 +48,8 @@ pub struct InFlight {
 /// Identifies a message in flight.
 pub type Flight = u32;
 
-/// Messages queued at the sender, waiting for an ACK, for the connection to open, or for a cut link to heal.
+/// Messages queued at the sender, waiting for an ACK, for the connection to open, or for a cut link
+/// to heal.
 #[derive(Clone, Debug, Default)]
 pub struct Waiting {
     pub messages: Vec<Flight>,
@@ -65,13 +67,15 @@ const REAL_WAY: Dur = Dur::us(1);
 pub struct Network {
     pub model: NetModel,
     pub conns: Vec<Conn>,
-    /// The low bits of each connection's hosts. They are compact, so `ends_of` need not read all of `conns`.
+    /// The low bits of each connection's hosts. They are compact, so `ends_of` need not read all of
+    /// `conns`.
     ends: Vec<[u16; 2]>,
     pub(crate) flights: Vec<InFlight>,
     free_flights: Vec<Flight>,
     /// Messages waiting to be sent or retransmitted, keyed by connection and side.
     waiting: BTreeMap<(ConnId, usize), Waiting>,
-    /// The cut links, keyed by `(from, to)`, each with the trace event that cut it. Packets on these links are dropped.
+    /// The cut links, keyed by `(from, to)`, each with the trace event that cut it. Packets on
+    /// these links are dropped.
     pub cuts: BTreeMap<(HostId, HostId), FactId>,
     pub slow: BTreeMap<(HostId, HostId), Dur>,
     key: u64,
@@ -153,11 +157,13 @@ impl Network {
         let (all, low) = (self.ends.as_flattened(), host.0 as u16);
         // `fold` does not stop early, so the compiler can use vector instructions.
         let has_host = |chunk: &[u16]| chunk.iter().fold(false, |has, &end| has | (end == low));
-        let chunks = all.chunks(LANES).zip((0..).step_by(LANES)).filter(|(chunk, _)| has_host(chunk));
-        let places =
-            chunks.flat_map(|(chunk, first)| (first..first + chunk.len()).filter(|&i| all[i] == low));
+        let chunks =
+            all.chunks(LANES).zip((0..).step_by(LANES)).filter(|(chunk, _)| has_host(chunk));
+        let places = chunks
+            .flat_map(|(chunk, first)| (first..first + chunk.len()).filter(|&i| all[i] == low));
         let ends = places.map(|i| (ConnId(i as u32 / 2), i % 2));
-        ends.filter(|&(id, side)| self.conn(id).is(bit::USED) && self.conn(id).hosts[side] == host).collect()
+        ends.filter(|&(id, side)| self.conn(id).is(bit::USED) && self.conn(id).hosts[side] == host)
+            .collect()
     }
 
     /// Reseeds the latencies of existing and future connections.
@@ -268,13 +274,15 @@ impl Network {
         self.conns.get(id.0 as usize).into_iter().for_each(|c| prefetch!(*c, c.hosts, c.bits));
     }
 
-    /// Returns the time at which the host finishes transmitting everything it has written to the connection so far.
+    /// Returns the time at which the host finishes transmitting everything it has written to the
+    /// connection so far.
     pub fn sent_by(&self, id: ConnId, host: HostId) -> SimTime {
         let side = self.conn(id).side_of(host);
         self.conn(id).wire_busy[side]
     }
 
-    /// Returns a random one-way latency for data from `side`. Assumes that the receiver has been idle for a long time.
+    /// Returns a random one-way latency for data from `side`. Assumes that the receiver has been
+    /// idle for a long time.
     #[inline(never)]
     pub fn latency(&mut self, id: ConnId, side: usize, bytes: u32, at: SimTime) -> Dur {
         self.latency_to(id, side, bytes, Dur::MAX, at)
@@ -289,14 +297,17 @@ impl Network {
                 + self.slow.get(&(c.hosts[side], c.hosts[1 - side])).copied().unwrap_or_default();
         }
         let q = if c.is(bit::ZONES) { &model.latency_zones } else { &model.latency };
-        // The upper half of the random number determines the latency, and the lower half determines whether the packet is lost.
+        // The upper half of the random number determines the latency, and the lower half determines
+        // whether the packet is lost.
         let draw = c.rng.u64();
         let mut d = q.at((draw >> 32) as u32);
         if model.wakes {
             let percent = WAKE.iter().find(|(slept, _)| idle <= *slept).map_or(100, |w| w.1);
             d = Dur(d.0 * percent / 100);
         }
-        if model.loss_ppm > 0 && (u64::from(draw as u32) * 1_000_000) >> 32 < u64::from(model.loss_ppm) {
+        if model.loss_ppm > 0
+            && (u64::from(draw as u32) * 1_000_000) >> 32 < u64::from(model.loss_ppm)
+        {
             d += RTO;
         }
         if model.bandwidth > 0 {
@@ -308,8 +319,8 @@ impl Network {
         d
     }
 
-    /// Sends `bytes` bytes from `side` to a reader that has been idle for `idle`. Returns the arrival time, which is never
-    /// earlier than that of the previous data.
+    /// Sends `bytes` bytes from `side` to a reader that has been idle for `idle`. Returns the
+    /// arrival time, which is never earlier than that of the previous data.
     #[inline(always)]
     pub fn carry(
         &mut self,
@@ -337,11 +348,13 @@ impl Network {
         if self.model.wakes { LOCAL_ACK } else { self.model.latency.p50() }
     }
 
-    /// If `side` has already sent a segment in this write, returns that segment's arrival time. More messages can join it, because
-    /// all messages of a turn are written together, and Nagle's algorithm treats them as one segment.
+    /// If `side` has already sent a segment in this write, returns that segment's arrival time.
+    /// More messages can join it, because all messages of a turn are written together, and Nagle's
+    /// algorithm treats them as one segment.
     pub fn goes_with(&self, id: ConnId, side: usize, write: u32) -> Option<SimTime> {
         let c = self.conn(id);
-        (c.has_nagle(side) && c.acks.on_way > 0 && c.write == write).then_some(c.last_arrival[CLIENT])
+        (c.has_nagle(side) && c.acks.on_way > 0 && c.write == write)
+            .then_some(c.last_arrival[CLIENT])
     }
 
     /// Records that data from `side` was lost and must be retransmitted.
@@ -351,8 +364,9 @@ impl Network {
         }
     }
 
-    /// Records that data from `side` has reached the peer's kernel, which acknowledges it either immediately or after a delay.
-    /// Anything more than one full segment is acknowledged immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
+    /// Records that data from `side` has reached the peer's kernel, which acknowledges it either
+    /// immediately or after a delay. Anything more than one full segment is acknowledged
+    /// immediately. linux: tcp_event_data_recv, __tcp_ack_snd_check
     #[inline]
     pub fn received(&mut self, id: ConnId, side: usize, now: SimTime) {
         let (latency, mss) = (self.ack_latency(), self.model.mss);
@@ -386,10 +400,10 @@ impl Network {
         c.set_count(quick);
     }
 
-    /// Records that the server has read data from the client. The server's kernel acknowledges it immediately, unless it is in
-    /// interactive mode or expects more data, in which case it waits until the server sends data or the delayed-ACK timer
-    /// fires. Returns whether an immediate ACK lets the client send queued data.
-    /// linux: tcp_cleanup_rbuf
+    /// Records that the server has read data from the client. The server's kernel acknowledges it
+    /// immediately, unless it is in interactive mode or expects more data, in which case it waits
+    /// until the server sends data or the delayed-ACK timer fires. Returns whether an immediate ACK
+    /// lets the client send queued data. linux: tcp_cleanup_rbuf
     #[inline(always)] // once for every message
     pub fn read(&mut self, id: ConnId, reader: HostId, now: SimTime) -> bool {
         let latency = self.ack_latency();
@@ -409,7 +423,8 @@ impl Network {
         at_once && c.waiting(CLIENT)
     }
 
-    /// Records that the server process cannot read now, so its kernel sends no ACK until the delayed-ACK timer fires.
+    /// Records that the server process cannot read now, so its kernel sends no ACK until the
+    /// delayed-ACK timer fires.
     pub fn not_read(&mut self, id: ConnId) {
         let a = &mut self.conn_mut(id).acks;
         if let Some(delayed) = a.delayed() {
@@ -417,11 +432,12 @@ impl Network {
         }
     }
 
-    /// Returns a random delay for the ACK of retransmitted data. The delay is zero half of the time.
+    /// Returns a random delay for the ACK of retransmitted data. The delay is zero half of the
+    /// time.
     ///
-    /// The reader sometimes replies, so its kernel is in interactive mode, which delays ACKs. It leaves that mode when the
-    /// delayed-ACK timer fires for an earlier ACK, which happens if the number of segments is odd.
-    /// linux: tcp_cleanup_rbuf, tcp_delack_timer_handler
+    /// The reader sometimes replies, so its kernel is in interactive mode, which delays ACKs. It
+    /// leaves that mode when the delayed-ACK timer fires for an earlier ACK, which happens if the
+    /// number of segments is odd. linux: tcp_cleanup_rbuf, tcp_delack_timer_handler
     pub fn late_ack(&mut self, id: ConnId) -> Dur {
         let bits = self.conn_mut(id).rng.u32();
         if bits & 1 == 0 {
@@ -478,7 +494,8 @@ mod tests {
         fn reply(&mut self) {
             self.net.conn_mut(ConnId(0)).piggyback(self.now, self.now);
         }
-        /// Advances the clock. Data that was held back is sent as soon as the data before it is acknowledged.
+        /// Advances the clock. Data that was held back is sent as soon as the data before it is
+        /// acknowledged.
         fn pass(&mut self, d: Dur) {
             let until = self.now + d;
             let acked = self.net.conn(ConnId(0)).acked_at();
@@ -492,10 +509,11 @@ mod tests {
 
     #[test]
     fn a_stream_after_an_exchange_is_sent_in_bursts() {
-        // Packet captures of a reshard on Linux 6.18, with a packet every 6 ms, show a cycle that repeats until the stream ends. The receiver's
-        // kernel is in interactive mode and delays the acknowledgement of a packet. Meanwhile, Nagle's algorithm makes the sender hold back the
-        // following packets, which then leave as one long segment. After that, one packet is acknowledged immediately, and the next one of the same
-        // length after 40 ms.
+        // Packet captures of a reshard on Linux 6.18, with a packet every 6 ms, show a cycle that
+        // repeats until the stream ends. The receiver's kernel is in interactive mode and delays
+        // the acknowledgement of a packet. Meanwhile, Nagle's algorithm makes the sender hold back
+        // the following packets, which then leave as one long segment. After that, one packet is
+        // acknowledged immediately, and the next one of the same length after 40 ms.
         let mut l = Link::new();
         for _ in 0..3 {
             l.send(PACKET);
@@ -538,8 +556,8 @@ mod tests {
 
     #[test]
     fn acknowledges_packets_longer_than_a_segment_immediately() {
-        // Seen in packet captures of a reshard between hosts, with segments of 1,448 bytes: 160 packets of 2,568 bytes were
-        // each acknowledged within 0.4 ms.
+        // Seen in packet captures of a reshard between hosts, with segments of 1,448 bytes: 160
+        // packets of 2,568 bytes were each acknowledged within 0.4 ms.
         let mut l = Link::over(NetModel::LAN);
         for i in 0..500 {
             l.send(PACKET);

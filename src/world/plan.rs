@@ -1,4 +1,5 @@
-//! The input to a simulation: deployment, network, clients and steps. Scenario files are compiled into a plan.
+//! The input to a simulation: deployment, network, clients and steps. Scenario files are compiled
+//! into a plan.
 
 use std::sync::{Arc, LazyLock};
 use std::{collections::BTreeSet, net::Ipv4Addr};
@@ -14,7 +15,8 @@ use crate::redis::{
 #[doc(hidden)]
 pub use crate::deprecated::world::plan::*;
 
-/// A deployment with its clients, and the steps of the scenario. Together with a seed, it determines a run.
+/// A deployment with its clients, and the steps of the scenario. Together with a seed, it
+/// determines a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub title: String,
@@ -23,8 +25,9 @@ pub struct Plan {
     pub nodes: Vec<NodeSpec>,
     pub clients: Vec<ClientPlan>,
     pub formation: Formation,
-    /// Number of distinct formed deployments shared between runs, or 0 if every run forms its own. Formation uses the run's
-    /// seed modulo this number, and the rest of the run uses the full seed.
+    /// Number of distinct formed deployments shared between runs, or 0 if every run forms its own.
+    /// Formation uses the run's seed modulo this number, and the rest of the run uses the full
+    /// seed.
     pub formations: u64,
     pub network: NetModel,
     pub host: HostModel,
@@ -34,8 +37,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns the default for [`Plan::formations`]. Forming a large cluster takes longer than a trial, but above 1,000 nodes the
-    /// copies would take too much memory.
+    /// Returns the default for [`Plan::formations`]. Forming a large cluster takes longer than a
+    /// trial, but above 1,000 nodes the copies would take too much memory.
     pub(crate) fn usual_formations(&self) -> u64 {
         let is_cluster = matches!(
             self.formation,
@@ -59,7 +62,8 @@ impl Plan {
             epoch_us: 1_800_000_000_000_000,
         }
     }
-    /// Translates one of the plan's strings, falling back to the original if there is no translation.
+    /// Translates one of the plan's strings, falling back to the original if there is no
+    /// translation.
     pub fn text_in<'a>(&'a self, text: &'a str, lang: Lang) -> &'a str {
         let translation = || self.translations.iter().find(|[en, _]| en == text);
         match lang {
@@ -74,7 +78,9 @@ impl Plan {
     }
     /// Switches all nodes to `version`, keeping any individually overridden rules.
     pub fn follow(&mut self, version: Version) {
-        self.nodes.iter_mut().for_each(|node| node.rules = Arc::new(node.rules.in_version(version)));
+        self.nodes
+            .iter_mut()
+            .for_each(|node| node.rules = Arc::new(node.rules.in_version(version)));
     }
     /// Copies the rules of the first node in `of` to all nodes in this plan.
     pub fn take_rules(&mut self, of: &Plan) {
@@ -82,8 +88,9 @@ impl Plan {
             self.nodes.iter_mut().for_each(|node| node.rules.clone_from(&first.rules));
         }
     }
-    /// Returns whether the run may depend on how `redis-cli` randomly assigns replicas to masters. That is the case only if
-    /// nodes share an IP address and the steps affect both masters and replicas, but not all nodes.
+    /// Returns whether the run may depend on how `redis-cli` randomly assigns replicas to masters.
+    /// That is the case only if nodes share an IP address and the steps affect both masters and
+    /// replicas, but not all nodes.
     ///
     /// redis: redis-cli.c clusterManagerOptimizeAntiAffinity @7.0.15
     pub fn has_random_pairs(&self) -> bool {
@@ -107,7 +114,10 @@ impl Plan {
         let masters = self.nodes.len() / (replicas as usize + 1);
         let (first, rest) = self.nodes.split_at(masters);
         let disturbs = |some: &[NodeSpec]| some.iter().any(|n| named.contains(&*n.name));
-        ips.len() < self.nodes.len() && disturbs(first) && disturbs(rest) && named.len() < self.nodes.len()
+        ips.len() < self.nodes.len()
+            && disturbs(first)
+            && disturbs(rest)
+            && named.len() < self.nodes.len()
     }
     pub fn has_sentinels(&self) -> bool {
         self.nodes.iter().any(|n| n.sentinel.is_some())
@@ -141,7 +151,8 @@ pub struct NodeSpec {
 }
 
 impl NodeSpec {
-    /// Creates a node at 127.0.0.1 with an empty disk and a correct clock. It does not run until a step starts it.
+    /// Creates a node at 127.0.0.1 with an empty disk and a correct clock. It does not run until a
+    /// step starts it.
     pub fn new(name: impl Into<String>, conf: Config) -> NodeSpec {
         // Every turn reads the rules. A thousand copies would not fit in the processor's cache.
         static RULES: LazyLock<Arc<Rules>> = LazyLock::new(Arc::default);
@@ -183,7 +194,11 @@ impl NodeSpec {
         self.name == word || word.parse() == Ok(self.conf.port)
     }
     pub fn cport(&self) -> u16 {
-        if self.conf.cluster_port != 0 { self.conf.cluster_port } else { self.conf.port.wrapping_add(10000) }
+        if self.conf.cluster_port != 0 {
+            self.conf.cluster_port
+        } else {
+            self.conf.port.wrapping_add(10000)
+        }
     }
 }
 
@@ -198,8 +213,8 @@ pub enum Start {
 }
 
 impl Start {
-    /// Returns whether the node starts automatically, without a scenario step. Only such nodes take part in forming the
-    /// deployment.
+    /// Returns whether the node starts automatically, without a scenario step. Only such nodes take
+    /// part in forming the deployment.
     pub fn is_by_itself(self) -> bool {
         self != Start::Never
     }
@@ -235,16 +250,19 @@ pub struct ClientPlan {
 pub enum Formation {
     /// The nodes stay independent unless steps connect them.
     None,
-    /// Replicas connect to the master named in their configuration. The deployment is formed once all of them are in sync.
+    /// Replicas connect to the master named in their configuration. The deployment is formed once
+    /// all of them are in sync.
     Replicas,
-    /// Runs `redis-cli --cluster create` with `replicas` replicas per master, as soon as all nodes respond.
+    /// Runs `redis-cli --cluster create` with `replicas` replicas per master, as soon as all nodes
+    /// respond.
     RedisCli { replicas: u32 },
     /// Sentinels discover the data nodes and each other.
     Sentinel,
-    /// The nodes start with the nodes.conf of an existing cluster. The first `masters` nodes share the slots, and the rest are assigned
-    /// to them round-robin as replicas.
+    /// The nodes start with the nodes.conf of an existing cluster. The first `masters` nodes share
+    /// the slots, and the rest are assigned to them round-robin as replicas.
     NodesConf { masters: u32 },
-    /// Like `NodesConf`, but with explicit slots and master for each node. Nodes that are started by a step have no entry.
+    /// Like `NodesConf`, but with explicit slots and master for each node. Nodes that are started
+    /// by a step have no entry.
     Seats(Vec<NodeLayout>),
 }
 
@@ -265,16 +283,18 @@ pub struct HostModel {
     pub wake: Quantiles,
     /// Duration of one `serverCron` run.
     pub cron: Quantiles,
-    /// Time to overwrite and fsync nodes.conf. Packets from the same event loop iteration are sent only afterwards.
+    /// Time to overwrite and fsync nodes.conf. Packets from the same event loop iteration are sent
+    /// only afterwards.
     pub save: Quantiles,
     /// Time to write nodes.conf without an fsync.
     pub write: Quantiles,
-    /// Time to rewrite sentinel.conf. This is about ten times `save`, because a sentinel reads the old file, writes a new one,
-    /// renames it, and syncs the file twice and the directory once.
+    /// Time to rewrite sentinel.conf. This is about ten times `save`, because a sentinel reads the
+    /// old file, writes a new one, renames it, and syncs the file twice and the directory once.
     pub rewrite: Quantiles,
     /// Cost of forks, dumps, loading and disk access.
     pub machine: Machine,
-    /// Time from power-on until the server starts. Currently ignored: [`Action::Start`] starts the server immediately.
+    /// Time from power-on until the server starts. Currently ignored: [`Action::Start`] starts the
+    /// server immediately.
     pub reboot: Dur,
 }
 
@@ -324,11 +344,12 @@ pub enum Action {
     Slow { from: Vec<String>, to: Vec<String>, extra: Dur },
     /// Makes the node's wall clock jump by `by_us` microseconds.
     ClockJump { node: String, by_us: i64 },
-    /// Sends a command to a node from its own machine. The word `{n3.id}` is replaced with n3's current cluster id. An empty `node`
-    /// encodes a scenario's `after` trigger, which makes the following steps with the same time wait for an event.
+    /// Sends a command to a node from its own machine. The word `{n3.id}` is replaced with n3's
+    /// current cluster id. An empty `node` encodes a scenario's `after` trigger, which makes the
+    /// following steps with the same time wait for an event.
     Command { node: String, words: Vec<String> },
-    /// Runs `redis-cli` with these arguments. `{n3.id}` is replaced with n3's current cluster id. `answers` holds the lines fed
-    /// to its standard input.
+    /// Runs `redis-cli` with these arguments. `{n3.id}` is replaced with n3's current cluster id.
+    /// `answers` holds the lines fed to its standard input.
     RedisCli { words: Vec<String>, answers: Vec<String> },
     /// Blocks the node's event loop, as a slow command would.
     Busy { node: String, time: Dur },
@@ -338,12 +359,13 @@ pub enum Action {
     SlowDisk { node: String, extra: Dur },
     /// Makes the node reply to a command with an error. `None` restores the normal replies.
     Error { node: String, command: String, error: Option<String> },
-    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files; any other path refers to an operator's file.
-    /// `{n3.id}` in a path is replaced with n3's current cluster id.
+    /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files; any other path
+    /// refers to an operator's file. `{n3.id}` in a path is replaced with n3's current cluster id.
     Copy { from: String, to: String },
     /// Kills the process and starts it again immediately.
     Restart { node: String, wipe: bool },
-    /// Kills the process and restarts it on a machine with a different address. The node keeps its host names and disk.
+    /// Kills the process and restarts it on a machine with a different address. The node keeps its
+    /// host names and disk.
     Move { node: String, ip: Ipv4Addr, wipe: bool },
     /// Kills the process and restarts it with a different server version.
     Upgrade { node: String, version: Version, wipe: bool },

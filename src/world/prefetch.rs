@@ -1,8 +1,9 @@
-//! Asks the processor to load what the next events need, because large clusters spend much of their time waiting for memory.
-//! Nothing here changes a result.
+//! Asks the processor to load what the next events need, because large clusters spend much of their
+//! time waiting for memory. Nothing here changes a result.
 //!
-//! An event's data is found by following pointers: from its connection to a host, its server, and that server's tables. To
-//! avoid waiting for any of them, one more pointer is followed each time the event moves up in the queue.
+//! An event's data is found by following pointers: from its connection to a host, its server, and
+//! that server's tables. To avoid waiting for any of them, one more pointer is followed each time
+//! the event moves up in the queue.
 
 use super::{Ev, World, host::Host, inbox::Inbox, net::CLIENT, net::Network};
 use crate::base::{prefetch, prefetch_all};
@@ -31,7 +32,8 @@ impl World {
         }
     }
 
-    /// Returns the host that runs its cron, is connected or receives a packet, the packet, and the tag of its link or else 0.
+    /// Returns the host that runs its cron, is connected or receives a packet, the packet, and the
+    /// tag of its link or else 0.
     #[inline(always)]
     fn receiver(&self, ev: Ev) -> Option<(&Host, Option<&Packet>, u32)> {
         let (conn, to, packet) = match ev {

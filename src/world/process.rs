@@ -61,8 +61,10 @@ impl World {
                     }
                     self.listeners.insert(spec.addr().number(), (host, false));
                     if server.cluster_enabled {
-                        self.listeners
-                            .insert(Addr { ip: spec.ip, port: spec.cport() }.number(), (host, true));
+                        self.listeners.insert(
+                            Addr { ip: spec.ip, port: spec.cport() }.number(),
+                            (host, true),
+                        );
                     }
                     h.program = Some(Program::Server(Box::new(server)));
                 }
@@ -89,8 +91,8 @@ impl World {
         }
     }
 
-    /// Cuts power to a host. Its peers are not told that their connections are gone, and any data that its kernel had not yet
-    /// sent is lost.
+    /// Cuts power to a host. Its peers are not told that their connections are gone, and any data
+    /// that its kernel had not yet sent is lost.
     pub(super) fn lose_power(&mut self, host: HostId, fact: FactId) {
         self.forget_process(host, fact, Power::Off);
         self.lose_page_cache(host);

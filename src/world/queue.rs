@@ -1,7 +1,7 @@
 //! The event queue.
 //!
-//! Events are popped in time order. At equal times, cron ticks come first, ordered by host, followed by the other events in the
-//! order they were pushed.
+//! Events are popped in time order. At equal times, cron ticks come first, ordered by host,
+//! followed by the other events in the order they were pushed.
 
 use std::cmp::Ordering;
 
@@ -49,14 +49,15 @@ impl Eq for Item {}
 
 /// [`Queue::soon`] takes this many events, whenever they are due.
 const SOON: usize = 16;
-/// It takes up to this many if they are due within [`HORIZON`] of the first. A large cluster has many packets in flight.
+/// It takes up to this many if they are due within [`HORIZON`] of the first. A large cluster has
+/// many packets in flight.
 const MAX_SOON: usize = 256;
 const HORIZON: Dur = Dur::ms(10);
 
 #[derive(Clone, Debug, Default)]
 pub struct Queue {
-    /// Some events, sorted with the earliest last. Most events are messages that arrive before nearly everything else, so they
-    /// need not pass through the heap.
+    /// Some events, sorted with the earliest last. Most events are messages that arrive before
+    /// nearly everything else, so they need not pass through the heap.
     soon: Vec<Item>,
     heap: QuaternaryHeap<Item>,
     /// Number of events pushed so far, excluding cron ticks.
@@ -71,8 +72,8 @@ impl Queue {
         if self.soon.len() < SOON { self.insert(item) } else { self.insert_among_many(item) }
     }
 
-    /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order does not depend on how often
-    /// a cron timer was re-armed.
+    /// Schedules a cron tick for the host. Simultaneous ticks are ordered by host id, so the order
+    /// does not depend on how often a cron timer was re-armed.
     #[inline(always)] // once for every cron run
     pub fn push_tick(&mut self, at: SimTime, host: HostId, ev: Ev) {
         let item = Item { at, rank: host.0.into(), ev };
@@ -114,7 +115,9 @@ impl Queue {
     #[inline]
     fn next(&self) -> Option<(&Item, bool)> {
         match (self.soon.last(), self.heap.peek()) {
-            (Some(soon), later) if later.is_none_or(|later| soon.key() < later.key()) => Some((soon, true)),
+            (Some(soon), later) if later.is_none_or(|later| soon.key() < later.key()) => {
+                Some((soon, true))
+            }
             (_, later) => Some((later?, false)),
         }
     }
@@ -125,7 +128,8 @@ impl Queue {
         self.next().map(|(item, _)| item.at)
     }
 
-    /// Returns the next `N` events without removing them, the earliest last. `None` if there are fewer.
+    /// Returns the next `N` events without removing them, the earliest last. `None` if there are
+    /// fewer.
     #[inline(always)]
     pub(super) fn upcoming<const N: usize>(&mut self) -> Option<[Ev; N]> {
         while let Some(&item) = self.heap.peek()
@@ -242,7 +246,8 @@ mod tests {
             assert_eq!(q.len(), model.len());
             if round % 1000 < 300 {
                 let next = model.values().take(3).copied().collect::<Vec<_>>();
-                let upcoming = q.upcoming().map(|[third, second, first]| [first, second, third].map(number));
+                let upcoming =
+                    q.upcoming().map(|[third, second, first]| [first, second, third].map(number));
                 assert_eq!(upcoming, next.try_into().ok());
             }
             if round % 50_000 == 0 {

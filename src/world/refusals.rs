@@ -1,7 +1,9 @@
-//! Refuses the bus links that a node of a [large cluster](crate::redis::bus::LARGE_CLUSTER) opens to stopped nodes, without events.
+//! Refuses the bus links that a node of a [large cluster](crate::redis::bus::LARGE_CLUSTER) opens
+//! to stopped nodes, without events.
 //!
-//! Every node tries to reconnect to each stopped node ten times a second. Such a link lasts for one round trip, and all that
-//! remains of it is a ping that the cron sent on it, and a wake-up that delays the next cron run.
+//! Every node tries to reconnect to each stopped node ten times a second. Such a link lasts for one
+//! round trip, and all that remains of it is a ping that the cron sent on it, and a wake-up that
+//! delays the next cron run.
 
 use super::host::{Power, Program};
 use super::{World, turn::context};
@@ -10,7 +12,8 @@ use crate::redis::bus::links::LinkTag;
 use crate::trace::HostId;
 
 impl World {
-    /// Returns whether `server` has no process, and nothing delays a SYN from `client` or the answer to it.
+    /// Returns whether `server` has no process, and nothing delays a SYN from `client` or the
+    /// answer to it.
     #[inline]
     pub(super) fn is_sure_to_refuse(&self, server: HostId, client: HostId) -> bool {
         self.hosts[server].power == Power::Stopped
@@ -21,11 +24,13 @@ impl World {
     /// Refuses the links in `refusals`, which the host opened in a turn that ended at `end`.
     ///
     /// redis: clusterLinkConnectHandler, the error branch @7.0.15
-    /// deviates: in a large cluster, links to stopped nodes are refused at the end of the turn, not after a round trip.
+    /// deviates: in a large cluster, links to stopped nodes are refused at the end of the turn, not
+    /// after a round trip.
     #[inline(never)]
     pub(super) fn refuse_links(&mut self, host: HostId, end: SimTime) {
         let (h, latency) = (&mut self.hosts[host], &self.net.model.latency);
-        // The event loop sleeps for whole milliseconds, so only the rest of the round trip delays the cron.
+        // The event loop sleeps for whole milliseconds, so only the rest of the round trip delays
+        // the cron.
         let round_trip = latency.draw(&mut h.rng) + latency.draw(&mut h.rng);
         h.last_poll = h.last_poll.max(end + Dur(round_trip.0 % 1000));
         let mut cx = context!(self, host, h);
@@ -73,9 +78,11 @@ mod tests {
             let mut w = after_kills(is_large);
             let (events, ids) = (w.dispatched(), w.conns.next);
             w.run_for(Dur::secs(15));
-            let count = |is: fn(&Fact) -> bool| w.trace.events.iter().filter(|e| is(&e.fact)).count();
+            let count =
+                |is: fn(&Fact) -> bool| w.trace.events.iter().filter(|e| is(&e.fact)).count();
             assert_eq!(count(|fact| matches!(fact, Fact::Promoted { .. })), 3);
-            let figures = (w.dispatched() - events, count(|fact| matches!(fact, Fact::LinkRefused { .. })));
+            let figures =
+                (w.dispatched() - events, count(|fact| matches!(fact, Fact::LinkRefused { .. })));
             assert!(w.conns.next < ids + 30, "the ids of refused attempts are used again");
 
             ["n1", "n2", "n3"]
@@ -83,10 +90,16 @@ mod tests {
                 .for_each(|node| w.act(&Action::Start { node: node.into(), wipe: false }));
             w.run_for(Dur::secs(10));
             let buses = w.servers().filter_map(|(_, server)| server.bus.as_ref());
-            assert_eq!(buses.flat_map(|bus| bus.in_order()).filter(|row| row.link_up).count(), 12 * 11);
+            assert_eq!(
+                buses.flat_map(|bus| bus.in_order()).filter(|row| row.link_up).count(),
+                12 * 11
+            );
             figures
         });
-        assert!(immediate.abs_diff(single) < single / 50, "{immediate} refusals instead of {single}");
+        assert!(
+            immediate.abs_diff(single) < single / 50,
+            "{immediate} refusals instead of {single}"
+        );
         assert!(few + single as u64 * 3 / 2 < many, "{few} events instead of {many}");
     }
 }

@@ -1,7 +1,7 @@
 //! Linux's TCP retransmission timers.
 //!
-//! Measured on Linux 6.18 between two servers, with all packets dropped. Kernels before 6.5 double the SYN interval from the
-//! very first retry.
+//! Measured on Linux 6.18 between two servers, with all packets dropped. Kernels before 6.5 double
+//! the SYN interval from the very first retry.
 
 use crate::base::{Dur, SimTime};
 
@@ -14,19 +14,21 @@ const RTO_MAX: Dur = Dur::secs(120);
 const TIMEOUT_MIN: Dur = Dur(2 * JIFFY.0);
 /// linux: TCP_TIMEOUT_INIT
 const SYN_RTO: Dur = Dur::secs(1);
-/// Number of SYN timeouts that stay at 1 s. After that, exponential backoff begins, again starting from 1 s.
-/// linux: tcp_syn_linear_timeouts
+/// Number of SYN timeouts that stay at 1 s. After that, exponential backoff begins, again starting
+/// from 1 s. linux: tcp_syn_linear_timeouts
 const SYN_LINEAR: u8 = 4;
-/// Number of retransmitted SYNs before a connection attempt fails. linux: tcp_syn_retries + tcp_syn_linear_timeouts
+/// Number of retransmitted SYNs before a connection attempt fails. linux: tcp_syn_retries +
+/// tcp_syn_linear_timeouts
 const SYN_TRIES: u8 = 6 + SYN_LINEAR;
-/// Congestion window in segments. A new connection starts with 10. Between master and replica, `ss` shows a window of 18 to
-/// 20, and packet captures show 19 or 21 segments after the last acknowledgement.
+/// Congestion window in segments. A new connection starts with 10. Between master and replica, `ss`
+/// shows a window of 18 to 20, and packet captures show 19 or 21 segments after the last
+/// acknowledgement.
 const WINDOW: u32 = 19;
 
 /// Returns the expiry time of a kernel timer that is armed at `now` with a delay of `after`.
 ///
-/// Timers never fire early. Their granularity is 4 ms for delays of up to a quarter of a second, then 32 ms, 256 ms, 2 s and 16
-/// s.
+/// Timers never fire early. Their granularity is 4 ms for delays of up to a quarter of a second,
+/// then 32 ms, 256 ms, 2 s and 16 s.
 ///
 /// linux: kernel/time/timer.c calc_wheel_index
 pub fn timer(now: SimTime, after: Dur) -> SimTime {
@@ -48,12 +50,14 @@ fn rto(rtt: Dur) -> Dur {
     Dur((RTO_MIN + rtt).0.div_ceil(JIFFY.0) * JIFFY.0)
 }
 
-/// Returns the time of the next SYN, after `tries` retransmissions. linux: tcp_retransmit_timer, tcp_write_timeout
+/// Returns the time of the next SYN, after `tries` retransmissions. linux: tcp_retransmit_timer,
+/// tcp_write_timeout
 pub fn next_syn(now: SimTime, tries: u8) -> SimTime {
     timer(now, Dur(SYN_RTO.0 << tries.saturating_sub(SYN_LINEAR)))
 }
 
-/// Returns whether SYN retransmission number `tries` would exceed the limit, so that the connection attempt fails instead.
+/// Returns whether SYN retransmission number `tries` would exceed the limit, so that the connection
+/// attempt fails instead.
 pub fn gives_up(tries: u8) -> bool {
     tries > SYN_TRIES
 }
@@ -72,7 +76,8 @@ pub struct Resend {
     probes: bool,
     /// The current retransmission timeout. It doubles with each retransmission.
     rto: Dur,
-    /// Whether the retransmission timeout has expired. If so, new data is held back until an ACK arrives.
+    /// Whether the retransmission timeout has expired. If so, new data is held back until an ACK
+    /// arrives.
     lost: bool,
     /// When the timer fires.
     pub due: SimTime,
@@ -82,8 +87,8 @@ impl Resend {
     /// Creates and starts the timer. Called when the first lost segment is sent.
     pub fn begin(now: SimTime, rtt: Dur) -> Resend {
         let rto = rto(rtt);
-        // With only one segment in flight, the tail loss probe is sent when the first retransmission would be due, and replaces
-        // it.
+        // With only one segment in flight, the tail loss probe is sent when the first
+        // retransmission would be due, and replaces it.
         let due = timer(now, rto);
         Resend { first: now, rtt, sent: 1, probed: false, probes: true, rto, lost: false, due }
     }
@@ -93,16 +98,17 @@ impl Resend {
         !self.lost && self.sent < WINDOW
     }
 
-    /// Returns how many messages the first retransmission contains, or `None` if the timeout has not expired. That segment merges
-    /// all messages sent before the timeout. Messages written later are sent only after it has been acknowledged.
-    /// linux: tcp_enter_loss, tcp_retrans_try_collapse
+    /// Returns how many messages the first retransmission contains, or `None` if the timeout has
+    /// not expired. That segment merges all messages sent before the timeout. Messages written
+    /// later are sent only after it has been acknowledged. linux: tcp_enter_loss,
+    /// tcp_retrans_try_collapse
     pub fn again(&self) -> Option<usize> {
         self.lost.then_some(self.sent as usize)
     }
 
-    /// Records another segment sent after the first lost one, and arms the timer for the tail loss probe. The probe is due no
-    /// later than the retransmission.
-    /// linux: tcp_event_new_data_sent, tcp_schedule_loss_probe
+    /// Records another segment sent after the first lost one, and arms the timer for the tail loss
+    /// probe. The probe is due no later than the retransmission. linux: tcp_event_new_data_sent,
+    /// tcp_schedule_loss_probe
     pub fn sent(&mut self, now: SimTime) {
         self.sent += 1;
         self.probes = true;
@@ -112,8 +118,8 @@ impl Resend {
         self.due = timer(now, wait);
     }
 
-    /// Handles timer expiry and re-arms the timer. Returns true if a probe or retransmission is sent now.
-    /// linux: tcp_send_loss_probe, tcp_rearm_rto, tcp_retransmit_timer
+    /// Handles timer expiry and re-arms the timer. Returns true if a probe or retransmission is
+    /// sent now. linux: tcp_send_loss_probe, tcp_rearm_rto, tcp_retransmit_timer
     pub fn fire(&mut self, now: SimTime) -> bool {
         if !self.probes {
             self.lost = true;
@@ -126,8 +132,8 @@ impl Resend {
         let wait = if first_probe {
             self.rto
         } else {
-            // A second probe is never sent. Wait for the retransmission instead, whose timeout counts from the first lost
-            // segment.
+            // A second probe is never sent. Wait for the retransmission instead, whose timeout
+            // counts from the first lost segment.
             Dur((self.first + self.rto).0.saturating_sub(now.0)).max(JIFFY)
         };
         self.due = timer(now, wait);
@@ -141,8 +147,8 @@ mod tests {
 
     const START: SimTime = SimTime(10_001_000);
 
-    /// Returns the retransmission times, in milliseconds after the first loss, for a sender that writes one message every
-    /// `gap`.
+    /// Returns the retransmission times, in milliseconds after the first loss, for a sender that
+    /// writes one message every `gap`.
     fn attempts(gap: Dur, rtt: Dur, count: usize) -> Vec<u64> {
         let mut r = Resend::begin(START, rtt);
         let mut next = START + gap;
@@ -171,9 +177,9 @@ mod tests {
 
     #[test]
     fn retransmits_at_the_measured_times() {
-        // At 200 writes per second, the window fills in 90 ms. The tail loss probe comes next, then retransmissions at doubling
-        // intervals. Two measurements on real servers, in ms after the last ACK: 114, 322, 758, 1618, 3314 and 118, 330, 770,
-        // 1634, 3334.
+        // At 200 writes per second, the window fills in 90 ms. The tail loss probe comes next, then
+        // retransmissions at doubling intervals. Two measurements on real servers, in ms after the
+        // last ACK: 114, 322, 758, 1618, 3314 and 118, 330, 770, 1634, 3334.
         assert_eq!(attempts(Dur::ms(5), Dur::ms(5), 5), [111, 323, 751, 1615, 3311]);
         // If only one message was sent, the tail loss probe replaces the first retransmission.
         assert_eq!(attempts(Dur::secs(100), Dur::us(200), 4), [207, 415, 847, 1679]);

@@ -1,7 +1,7 @@
 //! Time travel: a checkpointed run that can seek to any point in time.
 //!
-//! Checkpoints are a fixed number of events apart, so seeking back replays at most that many. When checkpoints take too much
-//! memory, every other one is dropped and the spacing doubles.
+//! Checkpoints are a fixed number of events apart, so seeking back replays at most that many. When
+//! checkpoints take too much memory, every other one is dropped and the spacing doubles.
 //!
 //! Beyond [`MAX_DEBUG_FACTS`], debug-level facts are no longer recorded.
 
@@ -19,10 +19,12 @@ const SPACING: u64 = 4_000;
 const OPEN: usize = 64;
 /// Approximate memory limit for checkpoints, in bytes.
 const BUDGET: u64 = 192 << 20;
-/// Debug-level facts are no longer recorded once the trace reaches this length, which takes an hour at 500 writes a second.
+/// Debug-level facts are no longer recorded once the trace reaches this length, which takes an hour
+/// at 500 writes a second.
 pub const MAX_DEBUG_FACTS: usize = 2_000_000;
 
-/// A run that can be viewed at any point in time. Seeking back restores a checkpoint and replays the events after it.
+/// A run that can be viewed at any point in time. Seeking back restores a checkpoint and replays
+/// the events after it.
 #[derive(Clone, Debug)]
 pub struct Timeline {
     /// The checkpoints, sorted by time. The first is at the start of the run.
@@ -40,7 +42,8 @@ pub struct Timeline {
     /// The furthest simulation time that this run has reached.
     known_to: SimTime,
     formed_at: Option<SimTime>,
-    /// Number of facts after which debug facts are no longer recorded: [`MAX_DEBUG_FACTS`], except in tests.
+    /// Number of facts after which debug facts are no longer recorded: [`MAX_DEBUG_FACTS`], except
+    /// in tests.
     most: usize,
 }
 
@@ -63,8 +66,8 @@ impl Replay {
         &self.world
     }
 
-    /// Processes at most `events` events. Within the replayed period, `step` is called for each event and must dispatch it.
-    /// Returns true once the end of the period is reached.
+    /// Processes at most `events` events. Within the replayed period, `step` is called for each
+    /// event and must dispatch it. Returns true once the end of the period is reached.
     pub fn go_on(&mut self, events: u64, mut step: impl FnMut(&mut World)) -> bool {
         let mut left = events;
         if !self.has_begun {
@@ -105,13 +108,15 @@ struct Checkpoint {
     world: World,
     facts: usize,
     actions_done: usize,
-    /// Indices in [`Timeline::record`] of the commands that had no reply yet when the checkpoint was saved.
+    /// Indices in [`Timeline::record`] of the commands that had no reply yet when the checkpoint
+    /// was saved.
     unanswered: Vec<usize>,
     weight: Weight,
 }
 
 impl Timeline {
-    /// Returns the names of all nodes in the record, including nodes that join after the current time.
+    /// Returns the names of all nodes in the record, including nodes that join after the current
+    /// time.
     pub fn names(&self) -> &Registry {
         let (now, last) = (&self.now.names, self.checkpoints.last().map(|c| &c.world.names));
         last.filter(|n| n.node_count() > now.node_count()).unwrap_or(now)
@@ -126,7 +131,8 @@ impl Timeline {
         Timeline::of(World::new(plan, seed, level), spacing)
     }
 
-    /// Creates a timeline from a world that may already have run. It cannot seek to before the world's current time.
+    /// Creates a timeline from a world that may already have run. It cannot seek to before the
+    /// world's current time.
     pub fn of(world: World, spacing: u64) -> Timeline {
         let mut t = Timeline {
             checkpoints: Vec::new(),
@@ -175,8 +181,8 @@ impl Timeline {
         while !self.approach(t, u64::MAX) {}
     }
 
-    /// Like [`Timeline::seek`], but stops after `events` events so that the screen stays responsive. Returns whether `t` was
-    /// reached.
+    /// Like [`Timeline::seek`], but stops after `events` events so that the screen stays
+    /// responsive. Returns whether `t` was reached.
     pub fn approach(&mut self, t: SimTime, events: u64) -> bool {
         self.jump(t);
         let mut left = events;
@@ -202,8 +208,8 @@ impl Timeline {
         }
     }
 
-    /// Dispatches an event, and stops recording debug events once the trace has `most` entries. Checking this on every step
-    /// ensures that all replays record the same events.
+    /// Dispatches an event, and stops recording debug events once the trace has `most` entries.
+    /// Checking this on every step ensures that all replays record the same events.
     fn step(&mut self) {
         self.now.step();
         if self.now.trace.events.len() >= self.most {
@@ -211,10 +217,11 @@ impl Timeline {
         }
     }
 
-    /// Applies an action at the next time when no other event is due, a few microseconds from now, and advances to that time.
+    /// Applies an action at the next time when no other event is due, a few microseconds from now,
+    /// and advances to that time.
     ///
-    /// The action becomes a step in the run's plan. Everything recorded after the current time, including later actions, is
-    /// discarded. Does nothing before the deployment is formed.
+    /// The action becomes a step in the run's plan. Everything recorded after the current time,
+    /// including later actions, is discarded. Does nothing before the deployment is formed.
     pub fn act(&mut self, action: Action) {
         if self.now.formed_at.is_none() {
             return;
@@ -240,11 +247,13 @@ impl Timeline {
     /// Prepares a replay from `from` to `to`, for inspecting details that were not recorded.
     pub fn replay(&self, from: SimTime, to: SimTime, level: Level) -> Replay {
         let c = self.checkpoint_before(from);
-        let actions = self.actions[c.actions_done..].iter().filter(|(at, _)| *at <= to).cloned().collect();
+        let actions =
+            self.actions[c.actions_done..].iter().filter(|(at, _)| *at <= to).cloned().collect();
         Replay { world: c.world.clone(), actions, from, to, level, has_begun: false }
     }
 
-    /// Returns the plan with the user's actions as steps. With the same seed, that plan gives the same run.
+    /// Returns the plan with the user's actions as steps. With the same seed, that plan gives the
+    /// same run.
     pub fn plan(&self) -> Arc<Plan> {
         let mut plan = Plan::clone(&self.checkpoints[0].world.plan);
         let formed = self.formed_at.unwrap_or_default();
@@ -259,12 +268,14 @@ impl Timeline {
         &self.checkpoints[i]
     }
 
-    /// Runs until the deployment is formed. Returns false if that does not happen within 10 simulated minutes.
+    /// Runs until the deployment is formed. Returns false if that does not happen within 10
+    /// simulated minutes.
     pub fn run_until_formed(&mut self) -> bool {
         self.form(u64::MAX) == Some(true)
     }
 
-    /// Like [`Timeline::run_until_formed`], but returns `None` after about `events` events so that the UI stays responsive.
+    /// Like [`Timeline::run_until_formed`], but returns `None` after about `events` events so that
+    /// the UI stays responsive.
     pub fn form(&mut self, events: u64) -> Option<bool> {
         let most = self.now.dispatched().saturating_add(events);
         while self.now.formed_at.is_none() {
@@ -274,14 +285,16 @@ impl Timeline {
             if self.now.dispatched() >= most {
                 return None;
             }
-            // Advance in small steps, so as not to overshoot the time at which the deployment forms.
+            // Advance in small steps, so as not to overshoot the time at which the deployment
+            // forms.
             self.seek(self.now.now() + Dur::ms(10));
         }
         self.seek(self.now.formed_at?);
         Some(true)
     }
 
-    /// Restores the last checkpoint at or before `t`, unless the current world is between that checkpoint and `t`.
+    /// Restores the last checkpoint at or before `t`, unless the current world is between that
+    /// checkpoint and `t`.
     fn jump(&mut self, t: SimTime) {
         let back = t < self.now.now();
         let c = Arc::clone(self.checkpoint_before(t));
@@ -289,7 +302,8 @@ impl Timeline {
             return;
         }
         let mut world = c.world.clone();
-        // Reuse the facts that both worlds share instead of copying them, because the record can be long.
+        // Reuse the facts that both worlds share instead of copying them, because the record can be
+        // long.
         let mut events = std::mem::take(&mut self.now.trace.events);
         events.truncate(c.facts);
         events.extend_from_slice(&self.record[events.len()..c.facts]);
@@ -319,7 +333,13 @@ impl Timeline {
         let facts = self.now.trace.events.len();
         let weight = Weight::of(&world);
         let actions_done = self.actions_done;
-        self.checkpoints.push(Arc::new(Checkpoint { world, facts, actions_done, unanswered, weight }));
+        self.checkpoints.push(Arc::new(Checkpoint {
+            world,
+            facts,
+            actions_done,
+            unanswered,
+            weight,
+        }));
         while self.checkpoints.len() > 1 && self.weight() > BUDGET {
             self.checkpoints = self.checkpoints.drain(..).step_by(2).collect();
             self.spacing *= 2;
@@ -329,11 +349,16 @@ impl Timeline {
     /// Returns the memory usage of all checkpoints, in bytes.
     fn weight(&self) -> u64 {
         let first = self.checkpoints.first().map_or(0, |c| c.weight.after(Weight::default()));
-        first + self.checkpoints.windows(2).map(|pair| pair[1].weight.after(pair[0].weight)).sum::<u64>()
+        first
+            + self
+                .checkpoints
+                .windows(2)
+                .map(|pair| pair[1].weight.after(pair[0].weight))
+                .sum::<u64>()
     }
 
-    /// Returns the indices in `facts` of unanswered commands. Only the latest `OPEN` commands are checked, because a dead node
-    /// never replies.
+    /// Returns the indices in `facts` of unanswered commands. Only the latest `OPEN` commands are
+    /// checked, because a dead node never replies.
     fn unanswered(&self, facts: &[Event]) -> Vec<usize> {
         let open = |i: &usize| match &facts[*i].fact {
             Fact::Command { reply, .. } => reply.is_empty(),
@@ -351,8 +376,9 @@ impl Timeline {
                 self.record[i] = facts[i].clone();
             }
             let (known, new) = (self.record.len(), &facts[self.record.len()..]);
-            let is_command =
-                |(i, e): (usize, &Event)| matches!(e.fact, Fact::Command { .. }).then_some(known + i);
+            let is_command = |(i, e): (usize, &Event)| {
+                matches!(e.fact, Fact::Command { .. }).then_some(known + i)
+            };
             self.commands.extend(new.iter().enumerate().filter_map(is_command));
             self.record.extend_from_slice(new);
         }
@@ -405,7 +431,8 @@ mod tests {
         let mut straight = World::new(plan(), 1, Level::Debug);
         assert!(straight.run_until_formed());
         let formed = straight.now();
-        let ends: Vec<Dur> = [7000, 2000, 2001, 500, 6500, 1000, 999].into_iter().map(Dur::ms).collect();
+        let ends: Vec<Dur> =
+            [7000, 2000, 2001, 500, 6500, 1000, 999].into_iter().map(Dur::ms).collect();
         for spacing in [1, 97, 5000, u64::MAX / 2] {
             let mut t = Timeline::spaced(plan(), 1, Level::Debug, spacing);
             assert!(t.run_until_formed());
@@ -458,7 +485,10 @@ mod tests {
         assert_eq!(t.world().trace.digest, digest, "the action is replayed");
         let mut straight = World::new(t.plan(), 1, Level::Headline);
         straight.run_until(late);
-        assert_eq!(straight.trace.digest, digest, "a plan with the action as a step gives the same run");
+        assert_eq!(
+            straight.trace.digest, digest,
+            "a plan with the action as a step gives the same run"
+        );
         let mut copy = t.replay(early, late, Level::Headline);
         let mut steps = 0;
         let mut slices = 1;

@@ -8,9 +8,10 @@ use crate::trace::{Event, FactId, HostId};
 
 /// The event that a step waits for. Events before the step's scheduled time do not count.
 ///
-/// Other programs construct and match on [`Plan`], [`Step`] and [`Action`], so adding a field or variant would break them. A
-/// trigger is therefore encoded as a separate step: a command with an empty node name. It applies to the following steps with
-/// the same time, up to the next trigger. Use [`Plan::scheduled`] to decode such steps.
+/// Other programs construct and match on [`Plan`], [`Step`] and [`Action`], so adding a field or
+/// variant would break them. A trigger is therefore encoded as a separate step: a command with an
+/// empty node name. It applies to the following steps with the same time, up to the next trigger.
+/// Use [`Plan::scheduled`] to decode such steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Trigger {
     pub event: Pattern,
@@ -20,7 +21,8 @@ pub(crate) struct Trigger {
 
 impl Trigger {
     pub(crate) fn to_action(&self) -> Action {
-        let [on, about] = [&self.event.on, &self.event.about].map(|name| name.clone().unwrap_or_default());
+        let [on, about] =
+            [&self.event.on, &self.event.about].map(|name| name.clone().unwrap_or_default());
         let words = vec![self.event.name().into(), on, about, self.by.0.to_string()];
         Action::Command { node: String::new(), words }
     }
@@ -30,7 +32,10 @@ impl Trigger {
         let Action::Command { node, words } = action else { return None };
         let ("", [what, on, about, by]) = (node.as_str(), words.as_slice()) else { return None };
         let [on, about] = [on, about].map(|name| (!name.is_empty()).then(|| name.clone()));
-        Some(Trigger { event: Pattern::new(happening(what)?, on, about), by: Dur(by.parse().ok()?) })
+        Some(Trigger {
+            event: Pattern::new(happening(what)?, on, about),
+            by: Dur(by.parse().ok()?),
+        })
     }
 }
 
@@ -45,7 +50,8 @@ pub(crate) struct Waiting {
 }
 
 impl Plan {
-    /// Returns each step with its index and trigger, skipping the pseudo-steps that only encode a trigger.
+    /// Returns each step with its index and trigger, skipping the pseudo-steps that only encode a
+    /// trigger.
     pub(crate) fn scheduled(&self) -> impl Iterator<Item = (usize, &Step, Option<Trigger>)> {
         let mut last: Option<(Dur, Trigger)> = None;
         self.steps.iter().enumerate().filter_map(move |(i, step)| {
@@ -72,11 +78,12 @@ impl Pattern {
         let is = |host: Option<HostId>, want: &Option<String>| {
             want.as_ref().is_none_or(|name| host.is_some_and(|h| w.names.host_name(h) == name))
         };
-        self.subject(w, e).is_some_and(|subject| is(Some(e.host), &self.on) && is(subject, &self.about))
+        self.subject(w, e)
+            .is_some_and(|subject| is(Some(e.host), &self.on) && is(subject, &self.about))
     }
 
-    /// Returns the host that an event is about, or `Some(None)` if there is none. Returns `None` if the event is not of this
-    /// pattern's kind.
+    /// Returns the host that an event is about, or `Some(None)` if there is none. Returns `None` if
+    /// the event is not of this pattern's kind.
     pub(crate) fn subject(&self, w: &World, e: &Event) -> Option<Option<HostId>> {
         Some(match (happening(self.name())?.read)(&e.fact)? {
             About::Nobody => None,
@@ -102,18 +109,21 @@ impl World {
         self.names.reports_events = !self.waiting.is_empty();
     }
 
-    /// Returns the steps with their actual times in this run, omitting those whose trigger has not fired.
+    /// Returns the steps with their actual times in this run, omitting those whose trigger has not
+    /// fired.
     pub(crate) fn step_times(&self) -> impl Iterator<Item = (SimTime, &Step)> {
         let timed = self.plan.scheduled().filter(|(.., trigger)| trigger.is_none());
         let timed = timed.map(|(_, step, _)| (self.formed_at.unwrap_or_default() + step.at, step));
         timed.chain(self.waiting.iter().filter_map(|w| Some((w.due?, &self.plan.steps[w.step]))))
     }
 
-    /// Schedules the steps that are waiting for this event. Network changes with no delay are applied immediately, so they
-    /// affect messages that the host sends in the same turn.
+    /// Schedules the steps that are waiting for this event. Network changes with no delay are
+    /// applied immediately, so they affect messages that the host sends in the same turn.
     #[cold]
     pub(super) fn trigger_steps(&mut self, event: FactId) {
-        let (Some(e), Some(formed)) = (self.trace.get(event).cloned(), self.formed_at) else { return };
+        let (Some(e), Some(formed)) = (self.trace.get(event).cloned(), self.formed_at) else {
+            return;
+        };
         let plan = self.plan.clone();
         for k in 0..self.waiting.len() {
             let Waiting { step, ref trigger, due } = self.waiting[k];
@@ -124,7 +134,9 @@ impl World {
             let due = self.now + trigger.by;
             self.waiting[k].due = Some(due);
             match action {
-                Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. } if due == self.now => {
+                Action::Cut { .. } | Action::Heal { .. } | Action::Slow { .. }
+                    if due == self.now =>
+                {
                     self.carry_out(action);
                 }
                 _ => self.queue.push(due, Ev::Step(step as u32)),

@@ -24,7 +24,8 @@ pub enum First {
     Input(Input, FactId),
 }
 
-/// Builds the [`Cx`] for a host's program. This is a macro because it borrows only some fields of the world.
+/// Builds the [`Cx`] for a host's program. This is a macro because it borrows only some fields of
+/// the world.
 macro_rules! context {
     ($world:ident, $id:ident, $host:ident) => {
         $crate::redis::Cx {
@@ -56,7 +57,8 @@ pub(super) use context;
 const GATE_POLL: Dur = Dur::ms(10);
 
 impl World {
-    /// Stalls the process for `time`, for example because another process has the CPU. Input is queued in the meantime.
+    /// Stalls the process for `time`, for example because another process has the CPU. Input is
+    /// queued in the meantime.
     pub fn hold(&mut self, host: HostId, time: Dur) {
         let until = self.now + time;
         let h = &mut self.hosts[host];
@@ -66,14 +68,21 @@ impl World {
         }
     }
 
-    /// Sends a command to a node from another process on the same machine. The reply wakes that process, which then occupies
-    /// the processor for `time`. Returns the time at which the reply is sent.
+    /// Sends a command to a node from another process on the same machine. The reply wakes that
+    /// process, which then occupies the processor for `time`. Returns the time at which the reply
+    /// is sent.
     ///
-    /// The reply is sent at the end of the turn. Bus packets that the command causes are sent in the next turn, which begins
-    /// only after the other process has run.
+    /// The reply is sent at the end of the turn. Bus packets that the command causes are sent in
+    /// the next turn, which begins only after the other process has run.
     ///
-    /// redis: clusterSendMessage installs a write handler, handleClientsWithPendingWrites writes @7.0.15
-    pub fn command_from_local_process(&mut self, node: HostId, words: &[&str], time: Dur) -> SimTime {
+    /// redis: clusterSendMessage installs a write handler, handleClientsWithPendingWrites
+    /// writes @7.0.15
+    pub fn command_from_local_process(
+        &mut self,
+        node: HostId,
+        words: &[&str],
+        time: Dur,
+    ) -> SimTime {
         self.gives_way = time;
         self.operate(node, words);
         self.gives_way = Dur::ZERO;
@@ -84,7 +93,8 @@ impl World {
         answered
     }
 
-    /// Passes an input to the process, or queues it until the process can read again. Drops it if the process is not up.
+    /// Passes an input to the process, or queues it until the process can read again. Drops it if
+    /// the process is not up.
     pub(super) fn input(&mut self, host: HostId, input: Input, cause: FactId) {
         let h = &mut self.hosts[host];
         if h.power != Power::Up {
@@ -118,7 +128,8 @@ impl World {
         true
     }
 
-    /// Resumes a process that was paused or busy, and passes it the input that arrived in the meantime.
+    /// Resumes a process that was paused or busy, and passes it the input that arrived in the
+    /// meantime.
     pub(super) fn wake(&mut self, host: HostId) {
         let now = self.now;
         if self.hosts[host].is_running(now) && self.exit(host) {
@@ -127,7 +138,8 @@ impl World {
         if self.hosts[host].is_reading(now) {
             if std::mem::take(&mut self.hosts[host].timers_first) {
                 self.turn(host, First::OnlyTimers);
-                // The timer handlers take time, and the process only reads its input once they are done.
+                // The timer handlers take time, and the process only reads its input once they are
+                // done.
                 let takes = self.hosts[host].last_poll.since(now);
                 if takes > Dur::ZERO {
                     return self.hold(host, takes);
@@ -154,7 +166,8 @@ impl World {
         self.turn(host, First::Input(Input::Timer(Timer::SyncIo), FactId::NONE));
     }
 
-    /// Runs one turn of a host's event loop: reads all input, runs due timers and `beforeSleep`, then applies the effects.
+    /// Runs one turn of a host's event loop: reads all input, runs due timers and `beforeSleep`,
+    /// then applies the effects.
     ///
     /// redis: aeProcessEvents, aeMain @7.0.15
     #[inline(never)]
@@ -162,7 +175,8 @@ impl World {
         self.turn_of(host, first);
     }
 
-    /// The body of [`World::turn`]. Messages and cron runs have their own copies, from which the compiler removes the rest.
+    /// The body of [`World::turn`]. Messages and cron runs have their own copies, from which the
+    /// compiler removes the rest.
     #[inline(always)]
     fn turn_of(&mut self, host: HostId, first: First) {
         let reads = !matches!(first, First::OnlyTimers);
@@ -172,7 +186,8 @@ impl World {
         let Some(program) = &mut h.program else { return };
         debug_assert!(self.outbox.is_empty());
         if h.waits_for.take().is_some() {
-            // The turn is resuming after a blocking call, so restore the effects that were deferred during the call.
+            // The turn is resuming after a blocking call, so restore the effects that were deferred
+            // during the call.
             self.outbox.append(&mut h.held);
         }
         let mut cx = context!(self, host, h);
@@ -181,7 +196,8 @@ impl World {
             First::Message { conn, tag, flight } => {
                 cx.cause = self.net.flight(flight).cause;
                 self.net.read(conn, host, now);
-                program.handle(&mut cx, Input::Message { conn, tag, message: self.net.take(flight) });
+                program
+                    .handle(&mut cx, Input::Message { conn, tag, message: self.net.take(flight) });
             }
             First::Input(input, cause) => {
                 cx.cause = cause;
@@ -190,8 +206,8 @@ impl World {
             }
         }
         let has_waiting = reads && !h.inbox.is_empty();
-        let ended =
-            has_waiting.then(|| read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue));
+        let ended = has_waiting
+            .then(|| read_all(program, &mut cx, &mut h.inbox, &mut self.net, &mut self.queue));
         if program.waits_for().is_none() {
             for t in &mut h.timers {
                 if t.armed && t.at <= now {
@@ -227,10 +243,12 @@ impl World {
     /// Applies the effects of a turn.
     pub(super) fn apply(&mut self, host: HostId) {
         self.begin_write();
-        // Output from a round of reads is sent at the end of that round, and all other output at the end of the turn.
+        // Output from a round of reads is sent at the end of that round, and all other output at
+        // the end of the turn.
         let takes_time = self.outbox.iter().any(Effect::takes_time);
         let spent = takes_time.then(|| self.spend(host));
-        let (rounds, end) = spent.as_ref().map_or((&[][..], self.now), |(rounds, end)| (rounds, *end));
+        let (rounds, end) =
+            spent.as_ref().map_or((&[][..], self.now), |(rounds, end)| (rounds, *end));
         let mut rounds = rounds.iter().copied();
         let mut leave = rounds.next().unwrap_or(end);
         let mut exit = None;
@@ -264,7 +282,9 @@ impl World {
                 }
                 Effect::Arm(Timer::Cron, d) => self.hosts[host].set_cron(leave, d, &self.plan.host),
                 Effect::Arm(timer, d) => self.arm(host, timer, leave, d),
-                Effect::ArmWhenSent(timer, d, conns) => self.arm_when_sent(host, timer, leave, d, conns),
+                Effect::ArmWhenSent(timer, d, conns) => {
+                    self.arm_when_sent(host, timer, leave, d, conns)
+                }
                 Effect::Fsync(timer) => self.arm(host, timer, leave, self.fsync(host)),
                 Effect::NextTurn => self.begin_write(),
                 Effect::NextRound(_) => {
@@ -277,7 +297,8 @@ impl World {
                 Effect::Exit(code) => exit = Some(code),
             }
         }
-        // The placeholders own no memory. Forgetting them takes a single store, while `clear` would visit each one.
+        // The placeholders own no memory. Forgetting them takes a single store, while `clear` would
+        // visit each one.
         while let Some(placeholder) = self.outbox.pop() {
             std::mem::forget(placeholder);
         }
@@ -302,11 +323,13 @@ impl World {
         self.plan.host.machine.fsync + self.hosts[host].slow_disk
     }
 
-    /// Marks the process as busy for the duration of its turn. Returns the end time of each round of reads except the last, and
-    /// the end time of the turn. Also triggers any steps waiting for an event from this turn.
+    /// Marks the process as busy for the duration of its turn. Returns the end time of each round
+    /// of reads except the last, and the end time of the turn. Also triggers any steps waiting for
+    /// an event from this turn.
     ///
     /// redis: clusterSaveConfig @7.0.15
-    /// deviates: overwriting and syncing nodes.conf does not take longer on a machine with a slower fsync.
+    /// deviates: overwriting and syncing nodes.conf does not take longer on a machine with a slower
+    /// fsync.
     #[cold]
     fn spend(&mut self, host: HostId) -> (Vec<SimTime>, SimTime) {
         let mut rounds = Vec::new();
@@ -354,7 +377,14 @@ impl World {
     }
 
     #[cold]
-    fn arm_when_sent(&mut self, host: HostId, timer: Timer, from: SimTime, d: Dur, conns: Vec<ConnId>) {
+    fn arm_when_sent(
+        &mut self,
+        host: HostId,
+        timer: Timer,
+        from: SimTime,
+        d: Dur,
+        conns: Vec<ConnId>,
+    ) {
         let sent = conns.iter().map(|&c| self.net.sent_by(c, host)).max().unwrap_or_default();
         self.arm(host, timer, from, d.max(sent.since(from)));
         let gates = &mut self.hosts[host].gates;
@@ -362,8 +392,8 @@ impl World {
         gates.push((timer, conns));
     }
 
-    /// Catches up on the host's idle cron runs that are due. Must be called before anything else reads or changes the host's
-    /// state.
+    /// Catches up on the host's idle cron runs that are due. Must be called before anything else
+    /// reads or changes the host's state.
     #[inline(always)] // nearly always returns immediately
     pub(super) fn rest(&mut self, host: HostId) {
         let h = &mut self.hosts[host];
@@ -394,7 +424,8 @@ impl World {
         if duty >= h.cron.event || !h.cron.armed {
             return;
         }
-        // If the process is in a blocking call, its cron may be overdue. Schedule it for now, not for a time in the past.
+        // If the process is in a blocking call, its cron may be overdue. Schedule it for now, not
+        // for a time in the past.
         let at = duty.max(h.next_run()).max(self.now);
         if at < h.cron.event {
             h.cron.event = at;
@@ -403,8 +434,8 @@ impl World {
         }
     }
 
-    /// Runs the host's cron if it is due. Each wake-up since the timer was armed can delay the cron by up to 1 ms, because the
-    /// event loop sleeps for whole milliseconds.
+    /// Runs the host's cron if it is due. Each wake-up since the timer was armed can delay the cron
+    /// by up to 1 ms, because the event loop sleeps for whole milliseconds.
     pub(super) fn tick(&mut self, host: HostId, generation: u32) {
         let h = &self.hosts[host];
         if !h.cron.armed || h.cron.generation != generation || h.power != Power::Up {
@@ -413,7 +444,8 @@ impl World {
         self.rest(host);
         let at = self.hosts[host].next_run();
         if at > self.now && at < self.queue.next_time().unwrap_or(SimTime::MAX).min(self.limit) {
-            // No other event is due before the next cron run, so skip straight to it, bypassing the queue.
+            // No other event is due before the next cron run, so skip straight to it, bypassing the
+            // queue.
             self.now = at;
             self.rest(host);
         }
@@ -455,7 +487,9 @@ impl World {
         let Some(i) = gates.iter().position(|(t, _)| *t == timer) else { return false };
         let waits = |&conn: &ConnId| {
             let c = self.net.conn(conn);
-            c.state() != net::ConnState::Free && c.hosts.contains(&host) && c.waiting(c.side_of(host))
+            c.state() != net::ConnState::Free
+                && c.hosts.contains(&host)
+                && c.waiting(c.side_of(host))
         };
         if gates[i].1.iter().any(waits) {
             return true;
@@ -465,7 +499,8 @@ impl World {
     }
 }
 
-/// Passes all pending inputs to the program, in one or more event loop iterations. Returns the connections that were closed.
+/// Passes all pending inputs to the program, in one or more event loop iterations. Returns the
+/// connections that were closed.
 #[cold]
 fn read_all(
     program: &mut Program,
@@ -500,13 +535,14 @@ fn read_all(
     ended
 }
 
-/// Returns whether an input's connection is still open. The program may have closed it while the input was queued, even earlier
-/// in this turn. Also refreshes the input's tag, which may have changed in the meantime.
+/// Returns whether an input's connection is still open. The program may have closed it while the
+/// input was queued, even earlier in this turn. Also refreshes the input's tag, which may have
+/// changed in the meantime.
 fn still_open(net: &Network, out: &[Effect], input: &mut Input, host: HostId) -> bool {
     let (id, tag) = match input {
-        Input::Message { conn, tag, .. } | Input::Closed { conn, tag } | Input::Connected { conn, tag } => {
-            (*conn, tag)
-        }
+        Input::Message { conn, tag, .. }
+        | Input::Closed { conn, tag }
+        | Input::Connected { conn, tag } => (*conn, tag),
         _ => return true,
     };
     let c = net.conn(id);
@@ -523,8 +559,8 @@ fn still_open(net: &Network, out: &[Effect], input: &mut Input, host: HostId) ->
     open
 }
 
-/// Returns whether an effect belongs to the blocking call on this connection. All other effects are applied at the end of the
-/// turn.
+/// Returns whether an effect belongs to the blocking call on this connection. All other effects are
+/// applied at the end of the turn.
 fn is_of(effect: &Effect, waits_for: ConnId) -> bool {
     match effect {
         Effect::Send(conn, ..)
@@ -544,7 +580,8 @@ fn is_of(effect: &Effect, waits_for: ConnId) -> bool {
     }
 }
 
-/// Records that the process has read a message. If the sender is holding data back until the ACK arrives, schedules a flush.
+/// Records that the process has read a message. If the sender is holding data back until the ACK
+/// arrives, schedules a flush.
 fn read(net: &mut Network, queue: &mut Queue, input: &Input, host: HostId, now: SimTime) {
     if let Input::Message { conn, .. } = *input
         && net.read(conn, host, now)

@@ -5,17 +5,20 @@ use crate::redis::server::Server;
 
 /// Estimated memory per host, excluding its dataset, in bytes.
 const HOST: u64 = 8 << 10;
-/// Estimated overhead per key, in bytes. On top of that, each byte of keys and values in a dump file counts as `VALUE` bytes.
+/// Estimated overhead per key, in bytes. On top of that, each byte of keys and values in a dump
+/// file counts as `VALUE` bytes.
 const KEY: u64 = 96;
 const VALUE: u64 = 4;
-/// Estimated number of bytes that two checkpoints stop sharing for each command executed between them.
+/// Estimated number of bytes that two checkpoints stop sharing for each command executed between
+/// them.
 const CHANGE: u64 = 4 << 10;
 
 /// The estimated memory use of one checkpoint. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Weight {
     own: u64,
-    /// Size of the datasets and replication backlogs. Unchanged parts are shared between checkpoints.
+    /// Size of the datasets and replication backlogs. Unchanged parts are shared between
+    /// checkpoints.
     shared: u64,
     /// Number of commands that the servers have executed.
     changes: u64,
@@ -39,8 +42,8 @@ impl Weight {
 
     fn add_server(&mut self, s: &Server) {
         self.own += s.bus.as_ref().map_or(0, |b| b.table_bytes()) as u64;
-        // The factors below are estimates. A command of 50 bytes takes 16 bytes in each server's backlog, and 112 bytes that
-        // all servers share.
+        // The factors below are estimates. A command of 50 bytes takes 16 bytes in each server's
+        // backlog, and 112 bytes that all servers share.
         let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.memory());
         self.own += backlog / 2;
         self.shared += if s.repl.is_replica() { 0 } else { backlog * 2 };
@@ -49,7 +52,8 @@ impl Weight {
         self.changes += s.stats.commands;
     }
 
-    /// Returns the extra memory, in bytes, that this checkpoint needs on top of the earlier checkpoint `before`.
+    /// Returns the extra memory, in bytes, that this checkpoint needs on top of the earlier
+    /// checkpoint `before`.
     pub fn after(self, before: Weight) -> u64 {
         self.own + self.shared.min(self.changes.saturating_sub(before.changes) * CHANGE)
     }

@@ -15,11 +15,11 @@ fn violation(text: &str, invariant: &str) -> String {
 #[test]
 fn a_replica_with_data_must_replace_a_dead_master() {
     // Masters do not vote for the replica of a master that they do not know.
-    let text = "title = \"t\"\nend = \"30s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-                form = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000, save = \"\" }\n\
-                [[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n\
-                [[step]]\nat = \"1s\"\ndo.command = { node = \"n2\", run = \"CLUSTER FORGET {n1.id}\" }\n\
-                [[step]]\nat = \"1s\"\ndo.command = { node = \"n3\", run = \"CLUSTER FORGET {n1.id}\" }\n";
+    let text = "title = \"t\"\nend = \"30s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
+                1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000, save = \"\" \
+                }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n[[step]]\nat = \"1s\"\ndo.command = { \
+                node = \"n2\", run = \"CLUSTER FORGET {n1.id}\" }\n[[step]]\nat = \
+                \"1s\"\ndo.command = { node = \"n3\", run = \"CLUSTER FORGET {n1.id}\" }\n";
     let seen = violation(text, "replica-serves");
     assert!(seen.contains("n4 does not replace n1"), "{seen}");
 }
@@ -27,12 +27,13 @@ fn a_replica_with_data_must_replace_a_dead_master() {
 #[test]
 fn a_replica_without_a_rival_must_win_its_first_election() {
     // Because of its long timeout, n5 does not suspect n1 yet when n6 needs its vote.
-    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 5\nreplicas-per-master = 1\nform = \"nodes.conf\"\n\
-                config = { cluster-node-timeout = 1000 }\nrules = { \"election.delay-fixed\" = 1500 }\n\
-                [[node]]\nname = \"n5\"\nconfig = { cluster-node-timeout = 3000 }\n\
-                [[step]]\nat = \"0s\"\ndo.kill = [\"n5\", \"n9\", \"n10\"]\n[[step]]\nat = \"3s\"\ndo.kill = \"n1\"\n\
-                [[step]]\nafter = { what = \"election-scheduled\" }\ndo.kill = \"n4\"\n\
-                [[step]]\nafter = { what = \"election-scheduled\" }\ndo.start = \"n5\"\n";
+    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 5\nreplicas-per-master = \
+                1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }\nrules = { \
+                \"election.delay-fixed\" = 1500 }\n[[node]]\nname = \"n5\"\nconfig = { \
+                cluster-node-timeout = 3000 }\n[[step]]\nat = \"0s\"\ndo.kill = [\"n5\", \"n9\", \
+                \"n10\"]\n[[step]]\nat = \"3s\"\ndo.kill = \"n1\"\n[[step]]\nafter = { what = \
+                \"election-scheduled\" }\ndo.kill = \"n4\"\n[[step]]\nafter = { what = \
+                \"election-scheduled\" }\ndo.start = \"n5\"\n";
     let seen = violation(text, "no-needless-election");
     assert!(seen.contains("n6 needed another election to replace n1"), "{seen}");
     let late = text.replace("}\ndo.start", ", by = \"1400ms\" }\ndo.start");
@@ -46,20 +47,20 @@ fn a_replica_without_a_rival_must_win_its_first_election() {
 
 #[test]
 fn sentinels_must_not_know_replicas_that_do_not_exist() {
-    let text = "title = \"t\"\nend = \"40s\"\n[replication]\nreplicas = 1\n\
-                [sentinel]\nsentinels = 3\ndown-after-milliseconds = 1000\nfailover-timeout = 5000\n\
-                [[step]]\nat = \"1s\"\n\
-                do.command = { node = \"n2\", run = \"CONFIG SET replica-announce-port 7777\" }\n\
-                [[step]]\nat = \"1s\"\ndo.command = { node = \"n1\", run = \"CLIENT KILL TYPE replica\" }\n";
+    let text = "title = \"t\"\nend = \"40s\"\n[replication]\nreplicas = 1\n[sentinel]\nsentinels \
+                = 3\ndown-after-milliseconds = 1000\nfailover-timeout = 5000\n[[step]]\nat = \
+                \"1s\"\ndo.command = { node = \"n2\", run = \"CONFIG SET replica-announce-port \
+                7777\" }\n[[step]]\nat = \"1s\"\ndo.command = { node = \"n1\", run = \"CLIENT \
+                KILL TYPE replica\" }\n";
     let seen = violation(text, "no-phantom-replicas");
     assert!(seen.contains(":7777, which does not exist"), "{seen}");
 }
 
 #[test]
 fn nodes_need_not_agree_while_links_are_slow() {
-    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-                form = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000, save = \"\" }\n\
-                [[step]]\nat = \"1s\"\ndo.slow = { from = \"n1\", extra = \"100ms\" }\n";
+    let text = "title = \"t\"\nend = \"15s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
+                1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000, save = \"\" \
+                }\n[[step]]\nat = \"1s\"\ndo.slow = { from = \"n1\", extra = \"100ms\" }\n";
     let findings = parse(text).run(1, Level::Headline).findings;
     let agree = findings.iter().find(|f| f.invariant.name == "views-converge").expect("a check");
     assert_eq!(agree.held, Held::Unjudged("links are slow at the end"));

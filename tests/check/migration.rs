@@ -1,4 +1,5 @@
-//! Atomic slot migration while a master dies: no acknowledged write is lost, and no key is on two masters.
+//! Atomic slot migration while a master dies: no acknowledged write is lost, and no key is on two
+//! masters.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +29,10 @@ const MOVE: &str = r#"
 "#;
 
 const DIALECTS: [(&str, &str); 2] = [
-    ("valkey-9.1", r#"{ node = "n1", run = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 2999 NODE {n2.id}" }"#),
+    (
+        "valkey-9.1",
+        r#"{ node = "n1", run = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 2999 NODE {n2.id}" }"#,
+    ),
     ("redis-8.4.1", r#"{ node = "n2", run = "CLUSTER MIGRATION IMPORT 0 2999" }"#),
 ];
 
@@ -69,7 +73,8 @@ fn nothing_is_lost(what: &str, o: &Outcome) {
     adds_up(what, &l);
     assert_eq!(l.lost + l.unserved, 0, "{what}: {l:?}");
     assert!(l.acked > 6000, "{what}: {l:?}");
-    let shop = o.world.host("shop").and_then(|h| o.world.client(h)?.app()).expect("the application");
+    let shop =
+        o.world.host("shop").and_then(|h| o.world.client(h)?.app()).expect("the application");
     let written = (0..).zip(&shop.history.registers).filter(|(_, register)| register.acked > 0);
     let written: BTreeMap<String, u32> =
         written.map(|(n, _)| (String::from_utf8_lossy(&shop.key(n)).into(), 1)).collect();
@@ -88,7 +93,8 @@ fn no_write_is_lost_if_a_master_dies_during_a_migration() {
             // Slightly later, so that its last messages have left.
             let at = *at + Dur::us(50);
             let kill = format!(
-                "[[step]]\nat = \"{}us\"\ndo.kill = \"{node}\"\n[[step]]\nat = \"25s\"\ndo.start = \"{node}\"\n",
+                "[[step]]\nat = \"{}us\"\ndo.kill = \"{node}\"\n[[step]]\nat = \"25s\"\ndo.start \
+                 = \"{node}\"\n",
                 at.0
             );
             let o = run(version, command, &kill);

@@ -48,7 +48,8 @@ fn adds_up(name: &str, l: &Ledger) {
 fn incidents_meet_their_expectations_and_explain_every_loss() {
     for s in incidents() {
         let o = s.run(s.seed, Level::Headline);
-        let wrong: Vec<String> = o.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
+        let wrong: Vec<String> =
+            o.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
         assert!(wrong.is_empty(), "{}: {wrong:?}", s.name);
         adds_up(&s.name, &all(&o));
     }
@@ -57,9 +58,9 @@ fn incidents_meet_their_expectations_and_explain_every_loss() {
 #[test]
 fn a_writer_continues_when_its_node_returns() {
     let s = parse(
-        "title = \"t\"\nend = \"10s\"\n[replication]\nreplicas = 0\n[[client]]\nkind = \"writer\"\n\
-         name = \"shop\"\nnode = \"n1\"\nrate = 100\n[[step]]\nat = \"3s\"\ndo.kill = \"n1\"\n\
-         [[step]]\nat = \"5s\"\ndo.start = \"n1\"\n",
+        "title = \"t\"\nend = \"10s\"\n[replication]\nreplicas = 0\n[[client]]\nkind = \
+         \"writer\"\nname = \"shop\"\nnode = \"n1\"\nrate = 100\n[[step]]\nat = \"3s\"\ndo.kill = \
+         \"n1\"\n[[step]]\nat = \"5s\"\ndo.start = \"n1\"\n",
     );
     let l = all(&s.run(1, Level::Headline));
     assert!(l.sent > 980 && l.acked > 750, "{l:?}");
@@ -100,7 +101,8 @@ fn a_frozen_master_acknowledges_queued_writes_and_loses_them() {
     assert!(l.lost >= late.len() as u64, "{l:?}");
 }
 
-/// With so many keys, hardly any is written twice, so lost writes can be counted by looking at the data.
+/// With so many keys, hardly any is written twice, so lost writes can be counted by looking at the
+/// data.
 #[test]
 fn counts_as_many_losses_as_a_search_of_the_data() {
     const APP: &str = r#"
@@ -138,9 +140,9 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
             let owner = w
                 .servers()
                 .find(|(_, s)| {
-                    s.bus
-                        .as_ref()
-                        .is_some_and(|b| b.me().is_master() && b.owners.get(slot) == Some(b.me().id))
+                    s.bus.as_ref().is_some_and(|b| {
+                        b.me().is_master() && b.owners.get(slot) == Some(b.me().id)
+                    })
                 })
                 .expect("every slot has a master");
             let has = match owner.1.db.get(&app.key(key)) {
@@ -155,17 +157,19 @@ fn counts_as_many_losses_as_a_search_of_the_data() {
     }
 }
 
-/// Two masters claim the same slots with equal epochs until one of them takes a new epoch. If that is the owner, it keeps its data.
+/// Two masters claim the same slots with equal epochs until one of them takes a new epoch. If that
+/// is the owner, it keeps its data.
 #[test]
 fn a_claim_with_an_equal_epoch_loses_no_writes() {
     let file = "scenarios/regressions/replaced-target-returns.toml";
-    let s =
-        scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(file)).unwrap_or_else(|e| panic!("{e}"));
+    let s = scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(file))
+        .unwrap_or_else(|e| panic!("{e}"));
     let stays = |o: &Outcome| {
         let successor = o.world.host("n6").and_then(|h| o.world.bus(h)).expect("runs");
         successor.me().is_master()
     };
-    let o = (2..=20).map(|seed| s.run(seed, Level::Headline)).find(stays).expect("one in two seeds");
+    let o =
+        (2..=20).map(|seed| s.run(seed, Level::Headline)).find(stays).expect("one in two seeds");
     let l = all(&o);
     adds_up(file, &l);
     assert_eq!(l.lost_by_cause.get(&Cause::LeftBehind), None, "{l:?}");
@@ -196,7 +200,8 @@ fn a_flush_loses_only_earlier_writes() {
     assert!((490..=505).contains(&l.lost) && l.kept >= 490, "{l:?}");
 }
 
-/// A replica is promoted by hand while clients still use the old master, which is then told to copy the new one.
+/// A replica is promoted by hand while clients still use the old master, which is then told to copy
+/// the new one.
 #[test]
 fn replicaof_drops_writes_that_only_the_old_master_had() {
     const DEMOTED: &str = r#"
@@ -226,7 +231,8 @@ fn replicaof_drops_writes_that_only_the_old_master_had() {
 /// Runs a cluster of three masters, each with a replica, and returns the ledger.
 fn ledger_after(settings: &str, client: &str, steps: &str) -> Ledger {
     let text = format!(
-        "title = \"t\"\nend = \"40s\"\n[cluster]\nform = \"nodes.conf\"\n{settings}\n[[client]]\nname = \"c\"\n{client}\n{steps}"
+        "title = \"t\"\nend = \"40s\"\n[cluster]\nform = \
+         \"nodes.conf\"\n{settings}\n[[client]]\nname = \"c\"\n{client}\n{steps}"
     );
     let s = parse(&text);
     let ledger = all(&s.run(1, Level::Headline));
@@ -234,22 +240,27 @@ fn ledger_after(settings: &str, client: &str, steps: &str) -> Ledger {
     ledger
 }
 
-/// Its replica was cut off for two seconds with 100 writes each, and the machine cannot send them after it has lost its power.
+/// Its replica was cut off for two seconds with 100 writes each, and the machine cannot send them
+/// after it has lost its power.
 #[test]
 fn a_machine_without_power_sends_nothing() {
-    let steps = "[[step]]\nat = \"5s\"\ndo.cut = { from = \"n1\", to = \"n4\" }\n\
-                 [[step]]\nat = \"7s\"\ndo.crash = \"n1\"\n[[step]]\nat = \"HEAL\"\ndo.heal = \"n1\"\n";
+    let steps = "[[step]]\nat = \"5s\"\ndo.cut = { from = \"n1\", to = \"n4\" }\n[[step]]\nat = \
+                 \"7s\"\ndo.crash = \"n1\"\n[[step]]\nat = \"HEAL\"\ndo.heal = \"n1\"\n";
     let client = "kind = \"writer\"\nnode = \"n1\"\nrate = 100";
     for heal in ["7.1s", "8s", "20s"] {
-        let l =
-            ledger_after("config = { cluster-node-timeout = 3000 }", client, &steps.replace("HEAL", heal));
+        let l = ledger_after(
+            "config = { cluster-node-timeout = 3000 }",
+            client,
+            &steps.replace("HEAL", heal),
+        );
         assert_eq!((l.kept, l.lost), (500, 200), "healed at {heal}: {l:?}");
     }
 }
 
 #[test]
 fn a_master_that_moves_with_its_disk_loses_nothing() {
-    let settings = "ips = \"10.0.0.N\"\nconfig = { appendonly = \"yes\", appendfsync = \"always\" }";
+    let settings =
+        "ips = \"10.0.0.N\"\nconfig = { appendonly = \"yes\", appendfsync = \"always\" }";
     let step = |at: u32, node: u32, ip: &str| {
         format!("[[step]]\nat = \"{at}s\"\ndo.restart = {{ node = \"n{node}\", ip = \"{ip}\" }}\n")
     };
@@ -259,7 +270,8 @@ fn a_master_that_moves_with_its_disk_loses_nothing() {
     assert!(l.kept > 1500 && l.lost == 0, "{l:?}");
 }
 
-/// The new master had all writes. They are lost when it becomes a replica of the old one, which has no data.
+/// The new master had all writes. They are lost when it becomes a replica of the old one, which has
+/// no data.
 #[test]
 fn replicaof_drops_writes_that_a_replica_had_saved() {
     const EMPTIED: &str = r#"
@@ -296,9 +308,10 @@ fn replicaof_drops_writes_that_a_replica_had_saved() {
 fn a_newer_go_redis_notices_a_dead_master_later() {
     let gap = |library: &str| {
         let s = parse(&format!(
-            "title = \"t\"\nend = \"75s\"\n[cluster]\nform = \"nodes.conf\"\nconfig = {{ cluster-node-timeout = 2000 }}\n[[client]]\n\
-             kind = \"app\"\nlibrary = \"{library}\"\nworkers = 1\nthink = \"100ms\"\nreads = 0\nnode = \"n1\"\n[[step]]\nat = \"5s\"\n\
-             do.kill = \"n1\"\n"
+            "title = \"t\"\nend = \"75s\"\n[cluster]\nform = \"nodes.conf\"\nconfig = {{ \
+             cluster-node-timeout = 2000 }}\n[[client]]\nkind = \"app\"\nlibrary = \
+             \"{library}\"\nworkers = 1\nthink = \"100ms\"\nreads = 0\nnode = \
+             \"n1\"\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n"
         ));
         let w = s.run(1, Level::Headline).world;
         w.hosts.iter().find_map(|h| h.client()?.longest_gap(h.clock.read(w.now()))).expect("a gap")
@@ -307,15 +320,16 @@ fn a_newer_go_redis_notices_a_dead_master_later() {
     assert!(gap("go-redis-9.22") > Dur::secs(45));
 }
 
-/// n7 hears last that n4 has replaced n1. From Redis 7.4 on, it may then keep following n1, which is a replica, and all nodes agree.
+/// n7 hears last that n4 has replaced n1. From Redis 7.4 on, it may then keep following n1, which
+/// is a replica, and all nodes agree.
 #[test]
 fn a_replica_of_a_replica_breaks_an_invariant() {
     let s = parse(
-        "title = \"t\"\nend = \"35s\"\n[cluster]\nform = \"nodes.conf\"\nreplicas-per-master = 2\nversion = \"redis-7.2\"\n\
-         config = { cluster-node-timeout = 5000 }\n\
-         [[step]]\nat = \"2s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"2500ms\" }\n\
-         [[step]]\nat = \"3s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n\
-         [[step]]\nat = \"7s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"0ms\" }\n",
+        "title = \"t\"\nend = \"35s\"\n[cluster]\nform = \"nodes.conf\"\nreplicas-per-master = \
+         2\nversion = \"redis-7.2\"\nconfig = { cluster-node-timeout = 5000 }\n[[step]]\nat = \
+         \"2s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"2500ms\" }\n[[step]]\nat = \
+         \"3s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n[[step]]\nat = \
+         \"7s\"\ndo.slow = { from = \"n4\", to = \"n7\", extra = \"0ms\" }\n",
     );
     let broken = |seed| {
         let findings = s.run(seed, Level::Headline).findings;

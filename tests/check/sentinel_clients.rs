@@ -1,4 +1,5 @@
-//! Client libraries that find their master through sentinels: when they write again, and to which node.
+//! Client libraries that find their master through sentinels: when they write again, and to which
+//! node.
 
 use std::path::Path;
 
@@ -11,7 +12,8 @@ use slotscope::world::World;
 
 /// Returns the time of the client's first acknowledged write to an address other than `old`.
 fn elsewhere(w: &World, client: &str, old: Addr) -> NodeTime {
-    let host = w.hosts.enumerate().find(|(_, h)| h.name == client).map(|(id, _)| id).expect("a client");
+    let host =
+        w.hosts.enumerate().find(|(_, h)| h.name == client).map(|(id, _)| id).expect("a client");
     let c = w.sentinel_client(host).expect("a client of sentinels");
     c.acks.iter().find(|(_, _, a)| c.addrs[*a] != old).map(|a| a.1).expect("it writes again")
 }
@@ -24,7 +26,8 @@ fn times(w: &World, kind: Kind) -> Vec<(HostId, u64)> {
 
 #[test]
 fn libraries_find_the_new_master_by_their_own_rules() {
-    let s = scenario::load(Path::new("scenarios/sentinel/client-libraries.toml")).expect("it is right");
+    let s =
+        scenario::load(Path::new("scenarios/sentinel/client-libraries.toml")).expect("it is right");
     let (mut jedis_after_asking, mut seeds) = (0, 0);
     for seed in 1..=4 {
         let outcome = s.run(seed, Level::Headline);
@@ -33,19 +36,25 @@ fn libraries_find_the_new_master_by_their_own_rules() {
         let switched = times(w, Kind::Switch);
         let promoted = times(w, Kind::Promoted)[0].1;
         let first = switched.iter().map(|s| s.1).min().expect("a switch");
-        let [py, jedis, lettuce] = ["redis-py", "jedis", "lettuce"].map(|name| elsewhere(w, name, old).0);
-        // redis-py rejects a master that the sentinel considers down, and no sentinel names another before it has
-        // switched.
+        let [py, jedis, lettuce] =
+            ["redis-py", "jedis", "lettuce"].map(|name| elsewhere(w, name, old).0);
+        // redis-py rejects a master that the sentinel considers down, and no sentinel names another
+        // before it has switched.
         assert!(py >= first, "seed {seed}: redis-py writes {py}, the first switch is at {first}");
-        // The others only ask for the address, and the leader gives the new one as soon as the replica is promoted.
+        // The others only ask for the address, and the leader gives the new one as soon as the
+        // replica is promoted.
         assert!(
             jedis >= promoted && lettuce >= promoted,
             "seed {seed}: {jedis}, {lettuce} before {promoted}"
         );
         jedis_after_asking += u32::from(jedis >= first);
         seeds += 1;
-        // Delays double from 1 ms, and the failover takes about 3 s, so the last delay is at most 2048 ms.
-        assert!(lettuce <= promoted + 2_100_000 + 1_200_000, "seed {seed}: lettuce comes at {lettuce}");
+        // Delays double from 1 ms, and the failover takes about 3 s, so the last delay is at most
+        // 2048 ms.
+        assert!(
+            lettuce <= promoted + 2_100_000 + 1_200_000,
+            "seed {seed}: lettuce comes at {lettuce}"
+        );
     }
     // Jedis keeps the old address until a sentinel publishes the new one.
     assert_eq!(jedis_after_asking, seeds);

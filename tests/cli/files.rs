@@ -1,5 +1,5 @@
-//! Output files of long commands: their path is checked before the work starts, and a failed write leaves the old
-//! file.
+//! Output files of long commands: their path is checked before the work starts, and a failed write
+//! leaves the old file.
 
 use std::path::Path;
 use std::process::Command;
@@ -23,7 +23,14 @@ fn rejects_unwritable_paths_before_the_work() {
         &[&["no-return", long, "won never", "--svg", nowhere][..], &many[..]].concat(),
         &["hunt", long, "--seeds", "1..10000000", "--save", dir.path().to_str().expect("a path")],
         // This scenario's sentinels have settings that a scenario file cannot express.
-        &["hunt", "sentinel/chapter-sentinel", "--seeds", "1..10000000", "--save", &format!("{long}.new")],
+        &[
+            "hunt",
+            "sentinel/chapter-sentinel",
+            "--seeds",
+            "1..10000000",
+            "--save",
+            &format!("{long}.new"),
+        ],
     ] {
         let (code, text) = slotscope(words);
         assert_eq!(code, Some(2), "{words:?}: {text}");
@@ -60,7 +67,11 @@ fn a_full_disk_keeps_the_files_of_the_last_run() {
     let mut files = vec![at("trace"), at("picture")];
     files.extend((1..=6).map(|n| at(&format!("logs/n{n}.log"))));
     let before: Vec<String> = files.iter().map(|f| text(Path::new(f))).collect();
-    assert!(before.iter().all(|t| t.len() > 100), "{:?}", before.iter().map(String::len).collect::<Vec<_>>());
+    assert!(
+        before.iter().all(|t| t.len() > 100),
+        "{:?}",
+        before.iter().map(String::len).collect::<Vec<_>>()
+    );
     for words in commands {
         let words = if words[0] == "run" {
             [words, &["--seed", "7"]].concat()
@@ -72,8 +83,16 @@ fn a_full_disk_keeps_the_files_of_the_last_run() {
     for (file, before) in files.iter().zip(&before) {
         assert!(text(Path::new(file)) == *before, "{file} is another one");
     }
-    assert_eq!(std::fs::read_dir(dir.path()).expect("a folder").count(), 4, "nothing half-written stays");
-    assert_eq!(std::fs::read_dir(at("logs")).expect("a folder").count(), 6, "nothing half-written stays");
+    assert_eq!(
+        std::fs::read_dir(dir.path()).expect("a folder").count(),
+        4,
+        "nothing half-written stays"
+    );
+    assert_eq!(
+        std::fs::read_dir(at("logs")).expect("a folder").count(),
+        6,
+        "nothing half-written stays"
+    );
 }
 
 #[test]
@@ -82,7 +101,8 @@ fn a_full_disk_leaves_no_empty_configuration() {
     let config = format!("[cluster]\nconfig = {{ requirepass = \"{}\" }}", "x".repeat(2000));
     let plan = scenario(dir.path(), "plan", &THREE.replace("[cluster]", &config));
     let out = dir.path().join("deploy");
-    let words = ["export", plan.to_str().expect("a path"), "--deploy", out.to_str().expect("a path")];
+    let words =
+        ["export", plan.to_str().expect("a path"), "--deploy", out.to_str().expect("a path")];
     assert_eq!(with_little_room(&words), Some(2));
     assert!(out.join("n1").is_dir() && !out.join("n1/redis.conf").exists());
 }

@@ -24,7 +24,8 @@ fn slotscope(words: &[&str]) -> (Option<i32>, String) {
     (output.code, output.err)
 }
 
-/// Checks that every command that reads scenarios rejects the file with an error that contains all of `words`.
+/// Checks that every command that reads scenarios rejects the file with an error that contains all
+/// of `words`.
 fn rejected(file: &Path, words: &[&str]) {
     for command in ["run", "explain", "lab"] {
         let (code, text) = slotscope(&[command, file.to_str().expect("a path")]);
@@ -45,9 +46,9 @@ fn scenario(dir: &Path, name: &str, text: &str) -> PathBuf {
 const THREE: &str = "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n";
 
 /// An eight-second run in which a master is killed and replaced.
-const SMALL: &str = "title = \"t\"\nend = \"8s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-                     form = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }\n\
-                     [[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+const SMALL: &str = "title = \"t\"\nend = \"8s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
+                     1\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 \
+                     }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
 
 #[test]
 fn a_run_that_another_model_saved_has_a_note() {
@@ -77,7 +78,8 @@ fn names_the_version_whose_rules_apply() {
 #[test]
 fn a_scenario_is_not_its_own_configuration_file() {
     let dir = tempfile::tempdir().expect("a folder");
-    let text = "title = \"t\"\n[cluster]\nreplicas-per-master = 0\nconf-files = [\"own.toml\", \"own.toml\", \"own.toml\"]\n";
+    let text = "title = \"t\"\n[cluster]\nreplicas-per-master = 0\nconf-files = [\"own.toml\", \
+                \"own.toml\", \"own.toml\"]\n";
     rejected(&scenario(dir.path(), "own", text), &["own.toml:1:1: Bad directive"]);
 }
 
@@ -157,7 +159,8 @@ fn shows_the_position_of_errors_in_scenarios() {
         (
             "backwards",
             format!(
-                "{THREE}[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n[[step]]\nat = \"2s\"\ndo.kill = \"n2\"\n"
+                "{THREE}[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n[[step]]\nat = \"2s\"\ndo.kill = \
+                 \"n2\"\n"
             ),
             &["backwards.toml:9"],
         ),
@@ -184,10 +187,14 @@ fn rejects_two_nodes_on_one_port() {
     let dir = tempfile::tempdir().expect("a folder");
     for n in 1..=3 {
         let port = if n == 3 { 7001 } else { 7000 + n };
-        std::fs::write(dir.path().join(format!("{n}.conf")), format!("port {port}\ncluster-enabled yes\n"))
-            .expect("a file");
+        std::fs::write(
+            dir.path().join(format!("{n}.conf")),
+            format!("port {port}\ncluster-enabled yes\n"),
+        )
+        .expect("a file");
     }
-    let text = "title = \"t\"\n[cluster]\nmasters = 3\nconf-files = [\"1.conf\", \"2.conf\", \"3.conf\"]\n";
+    let text = "title = \"t\"\n[cluster]\nmasters = 3\nconf-files = [\"1.conf\", \"2.conf\", \
+                \"3.conf\"]\n";
     rejected(&scenario(dir.path(), "ports", text), &["7001"]);
 }
 
@@ -195,7 +202,8 @@ fn rejects_two_nodes_on_one_port() {
 fn rejects_files_that_are_not_scenarios() {
     let dir = tempfile::tempdir().expect("a folder");
     let binary = dir.path().join("binary.toml");
-    let bytes: Vec<u8> = (0..100_000u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
+    let bytes: Vec<u8> =
+        (0..100_000u32).map(|i| (i.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
     std::fs::write(&binary, bytes).expect("a file");
     rejected(&binary, &["binary.toml"]);
     // A sparse file of one gigabyte, which must not be read to the end.
@@ -207,8 +215,14 @@ fn rejects_files_that_are_not_scenarios() {
     // The same files given as recordings.
     for file in [&huge, &binary, &dir.path().join("absent.json")] {
         let file = file.to_str().expect("a path");
-        let (code, text) =
-            slotscope(&["verify", "scenarios/oracle/S1.toml", "--simulated", "1", "--compare", file]);
+        let (code, text) = slotscope(&[
+            "verify",
+            "scenarios/oracle/S1.toml",
+            "--simulated",
+            "1",
+            "--compare",
+            file,
+        ]);
         assert_eq!(code, Some(2), "{text}");
     }
 }

@@ -1,4 +1,5 @@
-//! Full or closed standard output, and control characters in user text that must not reach the terminal.
+//! Full or closed standard output, and control characters in user text that must not reach the
+//! terminal.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -81,15 +82,21 @@ fn a_closed_stdout_does_not_change_the_exit_code() {
         let (code, printed) = with_closed_stdout(&words);
         assert!(code == Some(0) && printed.is_empty(), "{words:?}: {code:?}: {printed}");
     }
-    let wrong = file(dir.path(), "wrong", &format!("{THREE}[[step]]\nat = \"1s\"\ndo.kill = \"n77\"\n"));
+    let wrong =
+        file(dir.path(), "wrong", &format!("{THREE}[[step]]\nat = \"1s\"\ndo.kill = \"n77\"\n"));
     let refused = with_closed_stdout(&["run", wrong.to_str().expect("a path")]);
     assert!(refused.0 == Some(2) && refused.1.contains("wrong.toml:7"), "{refused:?}");
-    let text = format!("{THREE}[[step]]\nat = \"1s\"\nexpect.cluster-state = {{ all = \"fail\" }}\n");
+    let text =
+        format!("{THREE}[[step]]\nat = \"1s\"\nexpect.cluster-state = {{ all = \"fail\" }}\n");
     let failing = file(dir.path(), "failing", &text);
-    assert_eq!(with_closed_stdout(&["run", failing.to_str().expect("a path")]), (Some(1), String::new()));
+    assert_eq!(
+        with_closed_stdout(&["run", failing.to_str().expect("a path")]),
+        (Some(1), String::new())
+    );
 }
 
-/// Escape sequences, written for TOML, that set the window title, clear the screen and reverse the writing direction.
+/// Escape sequences, written for TOML, that set the window title, clear the screen and reverse the
+/// writing direction.
 const ACTS: &str = "a\\u001b]0;owned\\u0007\\u001b[2J\\u009b2J\\u202eb";
 
 #[test]
@@ -97,16 +104,20 @@ fn escapes_control_characters_in_scenarios() {
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("hostile\u{1b}[2J.toml");
     let text = format!(
-        "title = \"{ACTS}\"\nteaches = [\"{ACTS}\"]\nend = \"12s\"\n[cluster]\nhosts = [\"{ACTS}\"]\n\
-         [[step]]\nat = \"1s\"\nsay = \"{ACTS}\"\n[[step]]\nat = \"2s\"\ndo.kill = \"n1\"\n\
-         [[step]]\nat = \"3s\"\ndo.command = {{ node = \"n2\", run = \"ECHO '{ACTS}'\" }}\n"
+        "title = \"{ACTS}\"\nteaches = [\"{ACTS}\"]\nend = \"12s\"\n[cluster]\nhosts = \
+         [\"{ACTS}\"]\n[[step]]\nat = \"1s\"\nsay = \"{ACTS}\"\n[[step]]\nat = \"2s\"\ndo.kill = \
+         \"n1\"\n[[step]]\nat = \"3s\"\ndo.command = {{ node = \"n2\", run = \"ECHO '{ACTS}'\" \
+         }}\n"
     );
     std::fs::write(&path, &text).expect("a file");
     let file = path.to_str().expect("a path");
     let escaped = |words: &[&str]| {
         let out = command(words).output().expect("slotscope runs");
         let printed = String::from_utf8([out.stdout, out.stderr].concat()).expect("UTF-8");
-        assert!(matches!(printable(&printed), std::borrow::Cow::Borrowed(_)), "{words:?}: {printed:?}");
+        assert!(
+            matches!(printable(&printed), std::borrow::Cow::Borrowed(_)),
+            "{words:?}: {printed:?}"
+        );
         (out.status.code(), printed)
     };
     for words in [
@@ -120,7 +131,10 @@ fn escapes_control_characters_in_scenarios() {
     }
     let (_, json) = escaped(&["explain", file, "--format", "json"]);
     let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");
-    assert_eq!(json["scenario"], "a\u{1b}]0;owned\u{7}\u{1b}[2J\u{9b}2J\u{202e}b", "the value is as it was");
+    assert_eq!(
+        json["scenario"], "a\u{1b}]0;owned\u{7}\u{1b}[2J\u{9b}2J\u{202e}b",
+        "the value is as it was"
+    );
     // Error messages quote the text, the file name and the arguments.
     std::fs::write(&path, text.replace("hosts =", &format!("\"{ACTS}\" ="))).expect("a file");
     escaped(&["run", "x", "--\u{9b}2J\u{202e}"]);
@@ -148,5 +162,8 @@ fn quotes_suggested_commands_for_the_shell() {
         .1;
     let script = format!("slotscope() {{ printf '%s\\n' \"$@\"; }}; {proposed}");
     let heard_by_shell = Command::new("sh").args(["-c", &script]).output().expect("a shell");
-    assert_eq!(String::from_utf8_lossy(&heard_by_shell.stdout), format!("play\n{}\n", path.display()));
+    assert_eq!(
+        String::from_utf8_lossy(&heard_by_shell.stdout),
+        format!("play\n{}\n", path.display())
+    );
 }

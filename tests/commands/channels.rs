@@ -16,7 +16,10 @@ fn messages(c: &mut Cluster, n: usize, time: Dur, act: impl FnOnce(&mut Cluster)
     let replies = c.world.replies[before..].iter().filter(|r| r.1 == HostId(n as u32));
     let words = |value: &Value| {
         let words = value.as_array().unwrap_or_default().iter();
-        words.map(|w| w.as_str().map_or_else(|| w.to_string(), String::from)).collect::<Vec<_>>().join(" ")
+        words
+            .map(|w| w.as_str().map_or_else(|| w.to_string(), String::from))
+            .collect::<Vec<_>>()
+            .join(" ")
     };
     replies.map(|r| words(&r.3)).collect()
 }

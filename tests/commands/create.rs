@@ -8,8 +8,8 @@ use crate::support::Cluster;
 fn create(seed: u64) -> Vec<String> {
     let mut c = Cluster::alone([7000, 7001, 7002, 7003, 7004, 7005], seed);
     c.run(Dur::secs(3));
-    let line = "--cluster create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 127.0.0.1:7004 \
-                127.0.0.1:7005 --cluster-replicas 1 --cluster-yes";
+    let line = "--cluster create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 \
+                127.0.0.1:7004 127.0.0.1:7005 --cluster-replicas 1 --cluster-yes";
     let words: Vec<String> = line.split(' ').map(str::to_string).collect();
     c.world.run_redis_cli(&words, &[]);
     let limit = c.world.now() + Dur::secs(60);
@@ -22,8 +22,9 @@ fn create(seed: u64) -> Vec<String> {
 
 #[test]
 fn checks_the_new_cluster_successfully() {
-    // The check also asks replicas that are about to load the data of their master. Redis loads a small dataset in
-    // one event loop iteration, so redis-cli never gets a LOADING error, which would fail the check.
+    // The check also asks replicas that are about to load the data of their master. Redis loads a
+    // small dataset in one event loop iteration, so redis-cli never gets a LOADING error, which
+    // would fail the check.
     let agree = |seed: &u64| {
         create(*seed).iter().any(|l| l.contains("[OK] All nodes agree about slots configuration."))
     };

@@ -23,7 +23,10 @@ fn hides_an_expired_key_on_a_replica_until_the_master_deletes_it() {
     assert_eq!(c.ask(0, "SET {bar}2 v EX 1000"), Value::ok());
     c.run(Dur::ms(20));
     assert!(matches!(c.ask(replica, "PTTL bar"), Value::Int(100..150)));
-    assert_eq!(info(&mut c, replica, "keyspace", "db0").split(",avg").next(), Some("keys=2,expires=2"));
+    assert_eq!(
+        info(&mut c, replica, "keyspace", "db0").split(",avg").next(),
+        Some("keys=2,expires=2")
+    );
     // The master is busy when the key expires, so the replica hides the key but keeps it.
     c.world.act(&Action::Busy { node: "n1".into(), time: Dur::ms(400) });
     c.run(Dur::ms(300));
@@ -43,7 +46,10 @@ fn runs_transactions() {
         c.ask(0, line);
     }
     assert!(text(&c.ask(0, "SET foo 1")).starts_with("MOVED"));
-    assert_eq!(text(&c.ask(0, "EXEC")), "EXECABORT Transaction discarded because of previous errors.");
+    assert_eq!(
+        text(&c.ask(0, "EXEC")),
+        "EXECABORT Transaction discarded because of previous errors."
+    );
     assert_eq!(c.ask(0, "EXISTS bar"), Value::Int(0));
     for line in ["MULTI", "SET bar 1", "INCR bar", "LPUSH bar x"] {
         assert!(!c.ask(0, line).is_error(), "{line}");
@@ -103,7 +109,9 @@ fn serves_the_longest_waiting_client_first() {
     assert_eq!(c.ask_and_wait(0, "BLPOP bar 0.3"), Value::NilArray);
     let took = c.world.now().since(before);
     assert!(Dur::ms(300) < took && took < Dur::ms(420), "it took {took}");
-    for (timeout, why) in [("x", "timeout is not a float or out of range"), ("-1", "timeout is negative")] {
+    for (timeout, why) in
+        [("x", "timeout is not a float or out of range"), ("-1", "timeout is negative")]
+    {
         assert_eq!(text(&c.ask(0, &format!("BLPOP bar {timeout}"))), format!("ERR {why}"));
     }
     // Each command gets a new connection if the previous one is blocked.
@@ -131,7 +139,9 @@ fn pauses_writes_during_a_manual_failover_and_redirects_them() {
     let mut waited = false;
     for _ in 0..2000 {
         c.run(Dur::us(100));
-        if c.world.server(HostId(0)).is_some_and(|s| s.is_paused(u64::MAX - 1) || s.sessions.paused_until > 0)
+        if c.world
+            .server(HostId(0))
+            .is_some_and(|s| s.is_paused(u64::MAX - 1) || s.sessions.paused_until > 0)
         {
             waited = c.world.ask(HostId(0), &["SET", "bar", "2"]).is_none();
             break;
@@ -139,7 +149,8 @@ fn pauses_writes_during_a_manual_failover_and_redirects_them() {
     }
     assert!(waited, "the write is paused");
     c.run(Dur::secs(1));
-    let replies: Vec<_> = c.world.replies[before_asking..].iter().map(|r| text(&r.3).to_string()).collect();
+    let replies: Vec<_> =
+        c.world.replies[before_asking..].iter().map(|r| text(&r.3).to_string()).collect();
     assert_eq!(replies, [format!("MOVED 5061 127.0.0.1:{port}")]);
     assert_eq!(text(&c.ask(replica, "GET bar")), "1");
 }
@@ -150,8 +161,9 @@ fn replicates_spop_as_the_removal_of_its_members() {
     let mut c = Cluster::formed(PORTS, 7);
     let replica = c.replica_of(0);
     c.ask(replica, "READONLY");
-    let offset =
-        |c: &mut Cluster| -> u64 { info(c, 0, "replication", "master_repl_offset").parse().unwrap() };
+    let offset = |c: &mut Cluster| -> u64 {
+        info(c, 0, "replication", "master_repl_offset").parse().unwrap()
+    };
     let wire = |words: &[&str]| -> u64 {
         let words = words.iter().map(|w| format!("${}\r\n{w}\r\n", w.len()).len());
         (words.clone().sum::<usize>() + format!("*{}\r\n", words.len()).len()) as u64
@@ -175,13 +187,18 @@ fn replicates_spop_as_the_removal_of_its_members() {
     assert_eq!((left.len(), members(&mut c, replica)), (4, left));
     let before = offset(&mut c);
     c.ask(0, "SPOP bar 100");
-    assert_eq!(offset(&mut c) - before, wire(&["DEL", "bar"]), "removing all members is replicated as DEL");
+    assert_eq!(
+        offset(&mut c) - before,
+        wire(&["DEL", "bar"]),
+        "removing all members is replicated as DEL"
+    );
     c.run(Dur::ms(20));
     assert_eq!(c.ask(replica, "EXISTS bar"), Value::Int(0));
 }
 
-/// The offset in a reply to GETACK does not include GETACK itself. So a master that shuts down has to wait for the next
-/// acknowledgement, which comes after up to a second. redis: networking.c commandProcessed, isReadyToShutdown @7.0.15
+/// The offset in a reply to GETACK does not include GETACK itself. So a master that shuts down has
+/// to wait for the next acknowledgement, which comes after up to a second. redis: networking.c
+/// commandProcessed, isReadyToShutdown @7.0.15
 #[test]
 fn acknowledges_the_offset_before_getack() {
     let getack = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".len() as u64;
@@ -212,6 +229,10 @@ fn acknowledges_the_offset_before_getack() {
         }
         waits.push(c.world.now().since(start));
     }
-    assert!(Dur::ms(120) < waits[0] && waits[0] < Dur::ms(1200), "with a recent write: {}", waits[0]);
+    assert!(
+        Dur::ms(120) < waits[0] && waits[0] < Dur::ms(1200),
+        "with a recent write: {}",
+        waits[0]
+    );
     assert!(waits[1] < Dur::ms(10), "without one: {}", waits[1]);
 }

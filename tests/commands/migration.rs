@@ -23,14 +23,20 @@ fn open_slot(seed: u64) -> Cluster {
 #[test]
 fn migrates_keys_and_redirects_clients() {
     let mut c = open_slot(7);
-    assert_eq!(c.ask_and_wait(0, "MIGRATE 127.0.0.1 7001 {bar}nokey 0 1000"), Value::status("NOKEY"));
+    assert_eq!(
+        c.ask_and_wait(0, "MIGRATE 127.0.0.1 7001 {bar}nokey 0 1000"),
+        Value::status("NOKEY")
+    );
     assert_eq!(c.ask_and_wait(0, "MIGRATE 127.0.0.1 7001 bar 0 1000"), Value::ok());
     assert_eq!(text(&c.ask(0, "GET bar")), "ASK 5061 127.0.0.1:7001");
     assert_eq!(text(&c.ask(0, "GET {bar}1")), "value-{bar}1");
     assert!(text(&c.ask(0, "DEL bar {bar}1")).starts_with("TRYAGAIN"));
     c.ask(1, "ASKING");
     assert_eq!(text(&c.ask(1, "GET bar")), "value-bar");
-    assert_eq!(c.ask_and_wait(0, "MIGRATE 127.0.0.1 7001  0 1000 KEYS {bar}1 {bar}2 {bar}3"), Value::ok());
+    assert_eq!(
+        c.ask_and_wait(0, "MIGRATE 127.0.0.1 7001  0 1000 KEYS {bar}1 {bar}2 {bar}3"),
+        Value::ok()
+    );
     assert_eq!(c.ask(0, "CLUSTER COUNTKEYSINSLOT 5061"), Value::Int(0));
     assert_eq!(c.ask(1, "CLUSTER COUNTKEYSINSLOT 5061"), Value::Int(3));
     // Both replicas follow their masters.
@@ -67,10 +73,12 @@ fn blocks_the_source_until_a_silent_target_times_out() {
     c.run(Dur::ms(200));
     assert_eq!(c.world.replies.len(), before_ping, "n1 is blocked");
     c.run(Dur::ms(400));
-    let replies: Vec<_> = c.world.replies[before_ping..].iter().map(|r| text(&r.3).to_string()).collect();
+    let replies: Vec<_> =
+        c.world.replies[before_ping..].iter().map(|r| text(&r.3).to_string()).collect();
     assert_eq!(replies, ["IOERR error or timeout reading to target instance"]);
     assert!(c.world.now().since(before) < Dur::secs(2));
-    // The source keeps the key, because it got no acknowledgement. The target restores it later, so both nodes have it.
+    // The source keeps the key, because it got no acknowledgement. The target restores it later, so
+    // both nodes have it.
     assert_eq!(text(&c.ask(0, "GET bar")), "value-bar");
     c.world.act(&Action::Resume { node: "n2".into() });
     c.run(Dur::ms(100));

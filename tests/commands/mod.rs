@@ -9,8 +9,8 @@ mod scripts;
 use slotscope::base::Dur;
 use slotscope::resp::{Protocol, Value};
 use slotscope::text::{
-    NodeFlags, OpenSlot, parse_cli, parse_cluster_info, parse_info, parse_links, parse_nodes, parse_shards,
-    parse_slots, subfields,
+    NodeFlags, OpenSlot, parse_cli, parse_cluster_info, parse_info, parse_links, parse_nodes,
+    parse_shards, parse_slots, subfields,
 };
 
 use slotscope::world::plan::Action;
@@ -36,13 +36,17 @@ fn parses_cluster_replies_in_both_protocols() {
 
         let info = parse_cluster_info(text(&c.ask(n, "CLUSTER INFO"))).unwrap();
         assert!(info.state_ok);
-        assert_eq!((info.known_nodes, info.size, info.slots_ok, info.current_epoch), (6, 3, 16384, 6));
+        assert_eq!(
+            (info.known_nodes, info.size, info.slots_ok, info.current_epoch),
+            (6, 3, 16384, 6)
+        );
         assert_eq!(info.messages_sent, info.sent.iter().map(|(_, count)| count).sum::<u64>());
 
         for protocol in [Protocol::Resp2, Protocol::Resp3] {
             let convert = |v: Value| if protocol == Protocol::Resp2 { v.into_resp2() } else { v };
             let slots = parse_slots(&convert(c.ask(n, "CLUSTER SLOTS"))).unwrap();
-            let ranges: Vec<_> = slots.iter().map(|row| (row.first, row.last, row.nodes.len())).collect();
+            let ranges: Vec<_> =
+                slots.iter().map(|row| (row.first, row.last, row.nodes.len())).collect();
             assert_eq!(ranges, [(0, 5460, 2), (5461, 10922, 2), (10923, 16383, 2)]);
             assert_eq!(slots[1].nodes[0].name.as_str(), c.id(1));
 
@@ -57,7 +61,9 @@ fn parses_cluster_replies_in_both_protocols() {
             let links = parse_links(&convert(c.ask(n, "CLUSTER LINKS"))).unwrap();
             assert_eq!(links.iter().filter(|link| link.to).count(), 5);
             assert_eq!(links.iter().filter(|link| !link.to).count(), 5);
-            assert!(links.iter().all(|link| link.events == "r" && link.create_time > 1_800_000_000_000));
+            assert!(
+                links.iter().all(|link| link.events == "r" && link.create_time > 1_800_000_000_000)
+            );
         }
         // The output of redis-cli parses to the same reply.
         let shards = c.ask(n, "CLUSTER SHARDS").into_resp2();
@@ -91,7 +97,10 @@ fn returns_the_sections_of_info_in_order() {
         assert_eq!(titles, [&expected[..7], &["Commandstats"], &expected[7..]].concat());
     }
     let two = parse_info(text(&c.ask(0, "INFO keyspace REPLICATION keyspace"))).unwrap();
-    assert_eq!(two.iter().map(|s| s.title.as_str()).collect::<Vec<_>>(), ["Replication", "Keyspace"]);
+    assert_eq!(
+        two.iter().map(|s| s.title.as_str()).collect::<Vec<_>>(),
+        ["Replication", "Keyspace"]
+    );
     assert_eq!(text(&c.ask(0, "INFO nonsense")), "");
 
     let of = |c: &mut Cluster, n: usize, section: &str| {
@@ -183,7 +192,10 @@ fn turns_a_master_without_slots_into_a_replica() {
     let me = nodes.myself().unwrap();
     assert!(me.flags.has(NodeFlags::SLAVE));
     assert_eq!(me.master.unwrap().as_str(), b);
-    assert_eq!(text(&c.ask(0, "CLUSTER SETSLOT 0 STABLE")), "ERR Please use SETSLOT only with masters.");
+    assert_eq!(
+        text(&c.ask(0, "CLUSTER SETSLOT 0 STABLE")),
+        "ERR Please use SETSLOT only with masters."
+    );
 }
 
 /// Redis asserts that a replica owns no slots, but ADDSLOTS can assign some.
@@ -204,7 +216,8 @@ fn crashes_when_a_replica_with_slots_gets_another_master() {
 fn keeps_the_rewritten_configuration_after_a_restart() {
     let mut c = Cluster::formed(PORTS, 7);
     let host = slotscope::trace::HostId(0);
-    let value = |c: &mut Cluster| c.ask(0, "CONFIG GET cluster-node-timeout").into_resp2().to_string();
+    let value =
+        |c: &mut Cluster| c.ask(0, "CONFIG GET cluster-node-timeout").into_resp2().to_string();
     assert_eq!(c.ask(0, "CONFIG SET cluster-node-timeout 2500"), Value::ok());
     assert_eq!(c.ask(0, "CONFIG REWRITE"), Value::ok());
     assert_eq!(c.ask(0, "CONFIG SET cluster-node-timeout 3000"), Value::ok());
@@ -257,7 +270,10 @@ fn describes_commands() {
     let mut c = Cluster::formed(PORTS, 7);
     let count = c.ask(0, "COMMAND COUNT").as_int().unwrap() as usize;
     assert_eq!(c.ask(0, "COMMAND").as_array().unwrap().len(), count);
-    assert!(c.ask(0, "COMMAND LIST").as_array().unwrap().len() > count, "subcommands are listed too");
+    assert!(
+        c.ask(0, "COMMAND LIST").as_array().unwrap().len() > count,
+        "subcommands are listed too"
+    );
     let hashes = c.ask(0, "COMMAND LIST FILTERBY ACLCAT hash");
     assert!(hashes.as_array().unwrap().iter().all(|name| text(name).starts_with('h')));
     assert_eq!(c.ask(0, "COMMAND DOCS").as_pairs().unwrap().len(), count);

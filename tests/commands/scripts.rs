@@ -15,7 +15,9 @@ fn redirects_scripts_by_their_keys() {
     let mut c = Cluster::formed(PORTS, 7);
     let replica = c.replica_of(0);
     assert_eq!(c.ask_words(0, &["EVAL", WRITE, "1", "bar", "v"]), Value::ok());
-    for (n, keys, why) in [(1, &["1", "bar"][..], "MOVED 5061 "), (0, &["2", "bar", "foo"], "CROSSSLOT ")] {
+    for (n, keys, why) in
+        [(1, &["1", "bar"][..], "MOVED 5061 "), (0, &["2", "bar", "foo"], "CROSSSLOT ")]
+    {
         let answer = c.ask_words(n, &[&["EVAL", READ], keys].concat());
         assert!(text(&answer).starts_with(why), "{answer:?}");
     }
@@ -24,7 +26,10 @@ fn redirects_scripts_by_their_keys() {
     assert!(text(&c.ask_words(replica, &["EVAL", READ, "1", "bar"])).starts_with('v'));
     // A script without flags can run on a replica until its first write.
     let refused = c.ask_words(replica, &["EVAL", WRITE, "1", "bar", "w"]);
-    assert!(text(&refused).starts_with("READONLY You can't write against a read only replica. script: "));
+    assert!(
+        text(&refused)
+            .starts_with("READONLY You can't write against a read only replica. script: ")
+    );
     let declared = c.ask_words(replica, &["EVAL", "#!lua\nreturn 1", "1", "bar"]);
     assert!(text(&declared).starts_with("MOVED 5061 "), "{declared:?}");
 }

@@ -1,5 +1,5 @@
-//! `redis-cli --cluster` against real and simulated servers. Every node must receive the same commands in the same
-//! order, and output, exit codes and the resulting clusters must match.
+//! `redis-cli --cluster` against real and simulated servers. Every node must receive the same
+//! commands in the same order, and output, exit codes and the resulting clusters must match.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -61,7 +61,8 @@ fn redis_cli_sends_the_same_commands_as_the_real_one() {
     p.members = 7;
     p.settle();
     p.run(
-        "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1000 --cluster-yes",
+        "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1000 \
+         --cluster-yes",
         "",
     );
     p.settle();
@@ -95,7 +96,8 @@ fn half_moved(p: &mut Pair) {
     p.ask(0, &format!("MIGRATE 127.0.0.1 {port} \"\" 0 5000 KEYS {} {}", keys[0], keys[1]));
     p.run("--cluster check {n1}", "");
     p.run(
-        "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1 --cluster-yes",
+        "--cluster reshard {n1} --cluster-from {n1.id} --cluster-to {n7.id} --cluster-slots 1 \
+         --cluster-yes",
         "",
     );
     p.run("--cluster fix {n1}", "");
@@ -141,17 +143,19 @@ fn backup(p: &mut Pair) {
     }
 }
 
-/// Returns the nodes in a backup's layout, sorted. Which master a replica follows is random, so that and its epoch
-/// are left out.
+/// Returns the nodes in a backup's layout, sorted. Which master a replica follows is random, so
+/// that and its epoch are left out.
 fn nodes_json(text: &str, names: &[String]) -> Vec<String> {
     let text = rename(text, names);
     let mut nodes: Vec<String> = text
         .split("  {\n")
         .map(|node| {
             let follows = node.contains("\"replicate\": \"");
-            let drawn =
-                |line: &&str| follows && (line.contains("replicate") || line.contains("current_epoch"));
-            let lines = node.trim_end_matches([' ', ',', '}', ']', '\n']).lines().filter(|l| !drawn(l));
+            let drawn = |line: &&str| {
+                follows && (line.contains("replicate") || line.contains("current_epoch"))
+            };
+            let lines =
+                node.trim_end_matches([' ', ',', '}', ']', '\n']).lines().filter(|l| !drawn(l));
             lines.collect::<Vec<_>>().join("\n")
         })
         .collect();
@@ -206,8 +210,11 @@ impl Pair {
     }
 
     fn id(&mut self, real: bool, n: usize) -> String {
-        let id =
-            if real { self.servers.ask(n, &["CLUSTER", "MYID"]) } else { self.sim.ask(n, "CLUSTER MYID") };
+        let id = if real {
+            self.servers.ask(n, &["CLUSTER", "MYID"])
+        } else {
+            self.sim.ask(n, "CLUSTER MYID")
+        };
         id.as_str().expect("an id").to_string()
     }
 
@@ -226,10 +233,18 @@ impl Pair {
     }
 
     /// Writes keys to each of these slots of a node, on both sides.
-    fn fill(&mut self, n: usize, slots: std::ops::Range<u16>, keys: usize) -> Vec<(u16, Vec<String>)> {
+    fn fill(
+        &mut self,
+        n: usize,
+        slots: std::ops::Range<u16>,
+        keys: usize,
+    ) -> Vec<(u16, Vec<String>)> {
         let mut made = Vec::new();
         for slot in slots {
-            let tag = (0..).map(|i| format!("t{i}")).find(|t| key_slot(t.as_bytes()) == slot).expect("a tag");
+            let tag = (0..)
+                .map(|i| format!("t{i}"))
+                .find(|t| key_slot(t.as_bytes()) == slot)
+                .expect("a tag");
             let keys: Vec<String> = (0..keys).map(|i| format!("{{{tag}}}:{i}")).collect();
             for key in &keys {
                 self.ask(n, &format!("SET {key} value-of-{slot}"));
@@ -244,7 +259,8 @@ impl Pair {
         let real = self.run_real(line, input);
         let sim = self.run_sim(line, input);
         let mut differ = |what: String, real: &str, sim: &str| {
-            self.differences.push(format!("redis-cli {line}: {what}\n  real: {real}\n  sim:  {sim}"));
+            self.differences
+                .push(format!("redis-cli {line}: {what}\n  real: {real}\n  sim:  {sim}"));
         };
         if real.code != sim.code {
             differ("exit code".into(), &real.code.to_string(), &sim.code.to_string());
@@ -343,8 +359,11 @@ impl Pair {
     }
 
     fn nodes_text(&mut self, real: bool, n: usize) -> String {
-        let reply =
-            if real { self.servers.ask(n, &["CLUSTER", "NODES"]) } else { self.sim.ask(n, "CLUSTER NODES") };
+        let reply = if real {
+            self.servers.ask(n, &["CLUSTER", "NODES"])
+        } else {
+            self.sim.ask(n, "CLUSTER NODES")
+        };
         reply.as_str().expect("a text").to_string()
     }
 
@@ -388,14 +407,17 @@ impl Pair {
                 shape(&self.nodes_text(real, n), &names)
             });
             if real != sim {
-                self.differences
-                    .push(format!("CLUSTER NODES of n{}\n  real: {real:?}\n  sim:  {sim:?}", n + 1));
+                self.differences.push(format!(
+                    "CLUSTER NODES of n{}\n  real: {real:?}\n  sim:  {sim:?}",
+                    n + 1
+                ));
             }
         }
     }
 }
 
-/// Returns the masters with their slots and epochs, and the replicas. Which master a replica follows is random.
+/// Returns the masters with their slots and epochs, and the replicas. Which master a replica
+/// follows is random.
 fn shape(text: &str, names: &[String]) -> Vec<String> {
     let nodes = parse_nodes(text).expect("CLUSTER NODES").nodes;
     let mut lines: Vec<String> = nodes
@@ -405,7 +427,13 @@ fn shape(text: &str, names: &[String]) -> Vec<String> {
             let epoch = if slave { 0 } else { n.epoch };
             let role = if slave { "replica" } else { "master" };
             let name = rename(n.name.as_str(), names);
-            format!("{name} {}@{} {role} epoch {epoch} {:?} {:?}", n.port, n.cport, n.slots, n.open.len())
+            format!(
+                "{name} {}@{} {role} epoch {epoch} {:?} {:?}",
+                n.port,
+                n.cport,
+                n.slots,
+                n.open.len()
+            )
         })
         .collect();
     lines.sort();
@@ -418,7 +446,8 @@ fn rename(text: &str, names: &[String]) -> String {
     })
 }
 
-/// Formats requests, without replication traffic. redis-cli polls CLUSTER NODES, so consecutive requests count once.
+/// Formats requests, without replication traffic. redis-cli polls CLUSTER NODES, so consecutive
+/// requests count once.
 fn requests(list: &[Words], names: &[String]) -> Vec<String> {
     let mut out: Vec<String> = Vec::new();
     for words in list {
@@ -472,7 +501,10 @@ fn plan(ports: &[u16]) -> Plan {
         }
         conf.port = port;
         conf.cluster_enabled = true;
-        NodeSpec { start: Start::At(Dur::ms(10 * i as u64)), ..NodeSpec::new(format!("n{}", i + 1), conf) }
+        NodeSpec {
+            start: Start::At(Dur::ms(10 * i as u64)),
+            ..NodeSpec::new(format!("n{}", i + 1), conf)
+        }
     };
     Plan::new("operations", ports.iter().enumerate().map(node).collect())
 }

@@ -1,15 +1,18 @@
-//! Sends random sequences of data commands to a real and a simulated cluster. Every reply must be equal, and the
-//! replication offsets must grow by the same number of bytes. In some sequences, a slot is being migrated.
+//! Sends random sequences of data commands to a real and a simulated cluster. Every reply must be
+//! equal, and the replication offsets must grow by the same number of bytes. In some sequences, a
+//! slot is being migrated.
 //!
-//! The order of elements is only compared if Redis defines it: in lists, sorted sets, small hashes and sets of
-//! integers. For random elements, only their number is compared. SPOP removes all members, so that both sides keep
-//! the same data.
+//! The order of elements is only compared if Redis defines it: in lists, sorted sets, small hashes
+//! and sets of integers. For random elements, only their number is compared. SPOP removes all
+//! members, so that both sides keep the same data.
 
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
 use proptest::prelude::*;
-use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestCaseResult, TestRng, TestRunner};
+use proptest::test_runner::{
+    Config, RngAlgorithm, TestCaseError, TestCaseResult, TestRng, TestRunner,
+};
 use slotscope::redis::data::keyspace::{StringEncoding, rdb};
 use slotscope::resp::Value;
 use slotscope::text::parse_info;
@@ -125,7 +128,10 @@ fn option(all: &'static [&'static str]) -> impl Strategy<Value = Vec<String>> {
 }
 
 /// Generates a command with these arguments.
-fn command(name: &'static str, args: Vec<BoxedStrategy<Vec<String>>>) -> BoxedStrategy<Vec<String>> {
+fn command(
+    name: &'static str,
+    args: Vec<BoxedStrategy<Vec<String>>>,
+) -> BoxedStrategy<Vec<String>> {
     args.prop_map(move |args| [vec![name.to_string()], args.concat()].concat()).boxed()
 }
 
@@ -153,7 +159,8 @@ fn strings() -> Vec<BoxedStrategy<Vec<String>>> {
         "nonsense",
     ]);
     let bit = || prop::sample::select(vec!["0", "1", "1", "2", "x"]).prop_map(String::from);
-    let join = || prop::sample::select(vec!["AND", "or", "XOR", "NOT", "NAND"]).prop_map(String::from);
+    let join =
+        || prop::sample::select(vec!["AND", "or", "XOR", "NOT", "NAND"]).prop_map(String::from);
     let units = || option(&["BIT", "BYTE", "nonsense"]);
     let pair = || (key(), value()).prop_map(|(k, v)| vec![k, v]);
     let pairs = || prop::collection::vec(pair(), 1..3).prop_map(|v| v.concat()).boxed();
@@ -170,7 +177,8 @@ fn strings() -> Vec<BoxedStrategy<Vec<String>>> {
             "GETEX",
             vec![
                 one(key()),
-                option(&["EX 1000", "PERSIST", "PXAT 5", "EXAT 2000000000", "EX 0", "KEEPTTL"]).boxed(),
+                option(&["EX 1000", "PERSIST", "PXAT 5", "EXAT 2000000000", "EX 0", "KEEPTTL"])
+                    .boxed(),
             ],
         ),
         command("MGET", vec![several(key(), 3)]),
@@ -192,11 +200,18 @@ fn strings() -> Vec<BoxedStrategy<Vec<String>>> {
         command("BITCOUNT", vec![one(key())]),
         command("BITCOUNT", vec![one(key()), one(number()), one(number()), units().boxed()]),
         command("BITPOS", vec![one(key()), one(bit())]),
-        command("BITPOS", vec![one(key()), one(bit()), one(number()), one(number()), units().boxed()]),
+        command(
+            "BITPOS",
+            vec![one(key()), one(bit()), one(number()), one(number()), units().boxed()],
+        ),
         command("BITOP", vec![one(join()), one(key()), several(key(), 3)]),
         command(
             "LCS",
-            vec![one(key()), one(key()), option(&["IDX", "LEN", "MINMATCHLEN 2", "WITHMATCHLEN"]).boxed()],
+            vec![
+                one(key()),
+                one(key()),
+                option(&["IDX", "LEN", "MINMATCHLEN 2", "WITHMATCHLEN"]).boxed(),
+            ],
         ),
     ]
 }
@@ -207,7 +222,10 @@ fn keys() -> Vec<BoxedStrategy<Vec<String>>> {
         command(name, vec![one(key()), one(seconds()), options.boxed()])
     };
     let at = |name, when: &'static str| {
-        command(name, vec![one(key()), one(prop_oneof![3 => Just(when.to_string()), 1 => number()])])
+        command(
+            name,
+            vec![one(key()), one(prop_oneof![3 => Just(when.to_string()), 1 => number()])],
+        )
     };
     vec![
         command("DEL", vec![several(key(), 3)]),
@@ -237,15 +255,24 @@ fn keys() -> Vec<BoxedStrategy<Vec<String>>> {
         command("RENAMENX", vec![one(key()), one(key())]),
         command(
             "COPY",
-            vec![one(key()), one(key()), option(&["REPLACE", "DB 0", "DB 1", "DB 99", "DB"]).boxed()],
+            vec![
+                one(key()),
+                one(key()),
+                option(&["REPLACE", "DB 0", "DB 1", "DB 99", "DB"]).boxed(),
+            ],
         ),
-        command("SET", vec![one(key()), one(value()), one(Just("PX".into())), one(Just("30".into()))]),
+        command(
+            "SET",
+            vec![one(key()), one(value()), one(Just("PX".into())), one(Just("30".into()))],
+        ),
         command("PEXPIRE", vec![one(key()), one(Just("30".into()))]),
         Just(words("DBSIZE")).boxed(),
         Just(words("RANDOMKEY")).boxed(),
         command(
             "KEYS",
-            vec![one(prop::sample::select(vec!["*", "{bar}*", "k[1-3]", "nope"]).prop_map(String::from))],
+            vec![one(
+                prop::sample::select(vec!["*", "{bar}*", "k[1-3]", "nope"]).prop_map(String::from)
+            )],
         ),
     ]
 }
@@ -270,7 +297,10 @@ fn hashes() -> Vec<BoxedStrategy<Vec<String>>> {
         command("HVALS", vec![one(key())]),
         command("HINCRBYFLOAT", vec![one(key()), one(member()), one(score())]),
         command("HRANDFIELD", vec![one(key())]),
-        command("HRANDFIELD", vec![one(key()), one(random_count()), option(&["WITHVALUES"]).boxed()]),
+        command(
+            "HRANDFIELD",
+            vec![one(key()), one(random_count()), option(&["WITHVALUES"]).boxed()],
+        ),
         scan("HSCAN"),
     ]
 }
@@ -278,7 +308,10 @@ fn hashes() -> Vec<BoxedStrategy<Vec<String>>> {
 /// Generates a scan of a whole collection.
 fn scan(name: &'static str) -> BoxedStrategy<Vec<String>> {
     let all = Just(words("0 COUNT 1000")).boxed();
-    command(name, vec![one(key()), all, option(&["MATCH a*", "MATCH ?", "TYPE hash", "COUNT 0"]).boxed()])
+    command(
+        name,
+        vec![one(key()), all, option(&["MATCH a*", "MATCH ?", "TYPE hash", "COUNT 0"]).boxed()],
+    )
 }
 
 /// Generates the number of random elements to request.
@@ -291,19 +324,32 @@ fn lists_and_sets() -> Vec<BoxedStrategy<Vec<String>>> {
     let end = || prop::sample::select(vec!["LEFT", "RIGHT", "right", "up"]).prop_map(String::from);
     let side = || prop::sample::select(vec!["BEFORE", "AFTER", "beside"]).prop_map(String::from);
     let places = option(&[
-        "RANK 1", "RANK 2", "RANK -1", "RANK 0", "COUNT 0", "COUNT 2", "COUNT -1", "MAXLEN 2", "RANK",
+        "RANK 1", "RANK 2", "RANK -1", "RANK 0", "COUNT 0", "COUNT 2", "COUNT -1", "MAXLEN 2",
+        "RANK",
     ]);
-    let numkeys = || prop::sample::select(vec!["1", "2", "2", "3", "0", "x"]).prop_map(String::from);
+    let numkeys =
+        || prop::sample::select(vec!["1", "2", "2", "3", "0", "x"]).prop_map(String::from);
     let soon = || one(Just("0.01".to_string()));
-    let order =
-        option(&["ALPHA", "ALPHA", "DESC", "LIMIT 1 2", "BY nosort", "BY w*", "GET #", "STORE {bar}4"]);
+    let order = option(&[
+        "ALPHA",
+        "ALPHA",
+        "DESC",
+        "LIMIT 1 2",
+        "BY nosort",
+        "BY w*",
+        "GET #",
+        "STORE {bar}4",
+    ]);
     vec![
         command("SORT", vec![one(key()), order.boxed()]),
         command("SORT_RO", vec![one(key()), option(&["ALPHA", "LIMIT 0 1"]).boxed()]),
         command("BLPOP", vec![several(key(), 3), soon()]),
         command("BRPOPLPUSH", vec![one(key()), one(key()), soon()]),
         command("BLMOVE", vec![one(key()), one(key()), one(end()), one(end()), soon()]),
-        command("LMPOP", vec![one(numkeys()), several(key(), 3), one(end()), option(&["COUNT 2"]).boxed()]),
+        command(
+            "LMPOP",
+            vec![one(numkeys()), several(key(), 3), one(end()), option(&["COUNT 2"]).boxed()],
+        ),
         command(
             "BLMPOP",
             vec![
@@ -365,11 +411,21 @@ fn zsets() -> Vec<BoxedStrategy<Vec<String>>> {
         command(name, vec![one(key()), one(end.clone()), one(end), option(options).boxed()])
     };
     let ends = || prop_oneof![score(), score().prop_map(|s| format!("({s}"))].boxed();
-    let names = || prop::sample::select(vec!["-", "+", "[a", "(b", "[c", "x"]).prop_map(String::from).boxed();
-    let numkeys = || prop::sample::select(vec!["1", "2", "2", "3", "0", "x"]).prop_map(String::from);
+    let names = || {
+        prop::sample::select(vec!["-", "+", "[a", "(b", "[c", "x"]).prop_map(String::from).boxed()
+    };
+    let numkeys =
+        || prop::sample::select(vec!["1", "2", "2", "3", "0", "x"]).prop_map(String::from);
     let join = || {
-        option(&["WITHSCORES", "WEIGHTS 2", "WEIGHTS 1 0.5", "AGGREGATE MIN", "AGGREGATE MAX", "LIMIT 1"])
-            .boxed()
+        option(&[
+            "WITHSCORES",
+            "WEIGHTS 2",
+            "WEIGHTS 1 0.5",
+            "AGGREGATE MIN",
+            "AGGREGATE MAX",
+            "LIMIT 1",
+        ])
+        .boxed()
     };
     let several_sets = |name| command(name, vec![one(numkeys()), several(key(), 3), join()]);
     let stored = |name| command(name, vec![one(key()), one(numkeys()), several(key(), 3), join()]);
@@ -387,7 +443,10 @@ fn zsets() -> Vec<BoxedStrategy<Vec<String>>> {
             vec![one(numkeys()), several(key(), 3), one(lowest()), option(&["COUNT 2"]).boxed()],
         ),
         command("BZPOPMIN", vec![several(key(), 3), one(Just("0.01".to_string()))]),
-        command("ZRANDMEMBER", vec![one(key()), one(random_count()), option(&["WITHSCORES"]).boxed()]),
+        command(
+            "ZRANDMEMBER",
+            vec![one(key()), one(random_count()), option(&["WITHSCORES"]).boxed()],
+        ),
         command(
             "ZRANGESTORE",
             vec![
@@ -420,7 +479,11 @@ fn zsets() -> Vec<BoxedStrategy<Vec<String>>> {
         range("ZRANGE", number().boxed(), &["WITHSCORES", "REV", "LIMIT 0 1", "nonsense"]),
         range("ZRANGE", ends(), &["BYSCORE", "WITHSCORES", "REV", "LIMIT 1 2"]),
         range("ZREVRANGE", number().boxed(), &["WITHSCORES", "REV"]),
-        range("ZRANGEBYSCORE", ends(), &["WITHSCORES", "LIMIT 1 2", "LIMIT 0 -1", "LIMIT -1 2", "LIMIT 0 x"]),
+        range(
+            "ZRANGEBYSCORE",
+            ends(),
+            &["WITHSCORES", "LIMIT 1 2", "LIMIT 0 -1", "LIMIT -1 2", "LIMIT 0 x"],
+        ),
         range("ZREVRANGEBYSCORE", ends(), &["WITHSCORES", "LIMIT 0 1"]),
         range("ZRANGE", names(), &["BYLEX", "REV", "LIMIT 0 2"]),
     ]
@@ -428,7 +491,8 @@ fn zsets() -> Vec<BoxedStrategy<Vec<String>>> {
 
 /// Commands that affect the connection, and migration.
 fn others() -> Vec<BoxedStrategy<Vec<String>>> {
-    let target = prop::sample::select(vec!["{m1:port}", "{m1:port}", "{m1:port}", "{m2:port}", "1"]);
+    let target =
+        prop::sample::select(vec!["{m1:port}", "{m1:port}", "{m1:port}", "{m2:port}", "1"]);
     let target = || target.clone().prop_map(String::from);
     let host = || one(Just("127.0.0.1".to_string()));
     let rest = || Just(vec!["0".to_string(), "1000".to_string()]).boxed();
@@ -490,7 +554,8 @@ fn step() -> impl Strategy<Value = Step> {
         2 => of(zsets()),
         4 => of(others()),
     ];
-    let scan = option(&["COUNT 1", "COUNT 3", "MATCH {bar}*", "TYPE string", "TYPE zset", "COUNT 0"]);
+    let scan =
+        option(&["COUNT 1", "COUNT 3", "MATCH {bar}*", "TYPE string", "TYPE zset", "COUNT 0"]);
     prop_oneof![
         60 => (node(), ask).prop_map(|(n, words)| Step::Ask(n, words)),
         1 => (node(), scan).prop_map(|(n, words)| Step::Scan(n, words)),
@@ -500,8 +565,8 @@ fn step() -> impl Strategy<Value = Step> {
 
 // ---- comparison ---------------------------------------------------------------------------------
 
-/// Whether a command gives a key a TTL of 30 ms, or an expiry in the past. Either another command or the expire cycle
-/// deletes the key, so the test has to wait.
+/// Whether a command gives a key a TTL of 30 ms, or an expiry in the past. Either another command
+/// or the expire cycle deletes the key, so the test has to wait.
 fn expires_soon(words: &[String]) -> bool {
     words.iter().any(|w| w == "30") || words.windows(2).any(|w| w[0] == "PXAT" && w[1] == "5")
 }
@@ -518,8 +583,8 @@ fn sorted(value: &Value) -> Value {
     }
 }
 
-/// Whether two replies to a command are equivalent. `unordered` means that the key is a hash table, whose order
-/// depends on a random seed.
+/// Whether two replies to a command are equivalent. `unordered` means that the key is a hash table,
+/// whose order depends on a random seed.
 fn equivalent(words: &[String], real: &Value, sim: &Value, unordered: bool) -> bool {
     if real == sim {
         return true;
@@ -562,7 +627,8 @@ fn equivalent(words: &[String], real: &Value, sim: &Value, unordered: bool) -> b
 
 fn all_integers(value: &Value) -> bool {
     let is = |v: &Value| {
-        v.as_str().is_some_and(|text| text.parse::<i64>().is_ok_and(|number| number.to_string() == text))
+        v.as_str()
+            .is_some_and(|text| text.parse::<i64>().is_ok_and(|number| number.to_string() == text))
     };
     value.as_array().is_some_and(|items| items.iter().all(is))
 }
@@ -583,15 +649,17 @@ impl Run {
             self.both.pass(4);
         }
         if words[0].contains("EXPIRE") && words.iter().any(|w| w == "GT" || w == "LT") {
-            // Move the clocks on, so that the comparison of expiries does not depend on their speed.
+            // Move the clocks on, so that the comparison of expiries does not depend on their
+            // speed.
             self.both.pass(5);
         }
         let line = words.join("\u{1f}");
         [REAL, SIM].map(|side| {
-            let filled = self.both.names[side].nodes.iter().fold(line.clone(), |line, (role, id, port)| {
-                line.replace(&format!("{{{role}:port}}"), &port.to_string())
-                    .replace(&format!("{{{role}:id}}"), id)
-            });
+            let filled =
+                self.both.names[side].nodes.iter().fold(line.clone(), |line, (role, id, port)| {
+                    line.replace(&format!("{{{role}:port}}"), &port.to_string())
+                        .replace(&format!("{{{role}:id}}"), id)
+                });
             let words: Vec<&str> = filled.split('\u{1f}').collect();
             let n = self.both.node(side, ROLES[node]);
             self.both.raw(side, n, &words)
@@ -607,7 +675,9 @@ impl Run {
         let n = self.both.node(SIM, ROLES[node]);
         let db = self.both.sim.world.server(HostId(n as u32)).map(|s| s.db.clone());
         let object = db.as_ref().zip(words.get(1)).and_then(|(db, key)| db.get(key.as_bytes()));
-        object.is_none_or(|o| matches!(o.encoding(StringEncoding::default()), "hashtable" | "skiplist"))
+        object.is_none_or(|o| {
+            matches!(o.encoding(StringEncoding::default()), "hashtable" | "skiplist")
+        })
     }
 
     fn offsets(&mut self) -> [[i64; 3]; 2] {
@@ -744,7 +814,8 @@ impl Run {
 
 /// Returns `SLOTSCOPE_SEED`, or a fixed seed.
 fn seed() -> [u8; 32] {
-    let number = std::env::var("SLOTSCOPE_SEED").ok().and_then(|s| s.parse::<u64>().ok()).unwrap_or(1);
+    let number =
+        std::env::var("SLOTSCOPE_SEED").ok().and_then(|s| s.parse::<u64>().ok()).unwrap_or(1);
     let mut seed = [0; 32];
     seed[..8].copy_from_slice(&number.to_le_bytes());
     seed
@@ -756,7 +827,8 @@ fn runs_data_commands_like_a_real_cluster() {
         return skip(&why);
     }
     let both = Both::start();
-    let run = RefCell::new(Run { both, asked: 0, sequences: 0, began: Instant::now(), failed: false });
+    let run =
+        RefCell::new(Run { both, asked: 0, sequences: 0, began: Instant::now(), failed: false });
     {
         let mut run = run.borrow_mut();
         for n in 0..4 {
@@ -767,11 +839,16 @@ fn runs_data_commands_like_a_real_cluster() {
         run.both.pass(1500);
         run.began = Instant::now();
     }
-    let config =
-        Config { cases: SEQUENCES, failure_persistence: None, max_shrink_iters: 300, ..Config::default() };
+    let config = Config {
+        cases: SEQUENCES,
+        failure_persistence: None,
+        max_shrink_iters: 300,
+        ..Config::default()
+    };
     let sequences = (any::<bool>(), prop::collection::vec(step(), 20..120))
         .prop_map(|(migrates, steps)| Sequence { migrates, steps });
-    let mut runner = TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, &seed()));
+    let mut runner =
+        TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, &seed()));
     let outcome = runner.run(&sequences, |sequence| {
         let mut run = run.borrow_mut();
         let outcome = run.run(&sequence);

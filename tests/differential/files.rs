@@ -1,5 +1,5 @@
-//! Reads the files of real servers, writes them, and has the servers load the result. DEBUG DIGEST shows whether any
-//! data is missing.
+//! Reads the files of real servers, writes them, and has the servers load the result. DEBUG DIGEST
+//! shows whether any data is missing.
 
 use slotscope::redis::data::files::aof::AofWriter;
 use slotscope::redis::data::files::manifest::Manifest;
@@ -106,7 +106,9 @@ fn reads_and_writes_the_files_of_a_real_server() {
     let file = std::fs::read(server.home(0).join("dump.rdb")).expect("a dump file");
     let dump = RdbFile::read(&file).expect("a valid file");
     // These values have a defined order, so the payloads must be equal.
-    for key in ["text", "12", "list", "integers", "hash", "scores", "long", "long list", "many scores"] {
+    for key in
+        ["text", "12", "list", "integers", "hash", "scores", "long", "long list", "many scores"]
+    {
         let real = server.ask(0, &["DUMP", key]);
         let ours = dump.rdb.data.get(key.as_bytes()).map(payload);
         assert_eq!(ours.as_deref(), real.as_bytes(), "{key}");
@@ -115,7 +117,8 @@ fn reads_and_writes_the_files_of_a_real_server() {
 
     // Append-only files with a base, commands and a transaction.
     send(&mut server, "CONFIG SET appendonly yes");
-    while !server.ask(0, &["INFO", "persistence"]).to_string().contains("aof_rewrite_in_progress:0") {
+    while !server.ask(0, &["INFO", "persistence"]).to_string().contains("aof_rewrite_in_progress:0")
+    {
         std::thread::sleep(std::time::Duration::from_millis(20));
     }
     for line in [
@@ -137,11 +140,17 @@ fn reads_and_writes_the_files_of_a_real_server() {
     let dump = RdbFile::new(Rdb { data, repl: None }, 1_700_000_000, 0);
     assert_eq!(start_with(&mut server, &dump), before);
 
-    // A folder that we write: the same data as the base, then a command for each database, and a truncated one.
+    // A folder that we write: the same data as the base, then a command for each database, and a
+    // truncated one.
     let mut after = Vec::new();
     let mut feed = AofWriter::default();
     for (db, line) in [(5, "SET other 1"), (0, "RPUSH list end")] {
-        feed.push(&mut after, db, &request(&line.split(' ').collect::<Vec<_>>()), Some(1_700_000_000));
+        feed.push(
+            &mut after,
+            db,
+            &request(&line.split(' ').collect::<Vec<_>>()),
+            Some(1_700_000_000),
+        );
         send(&mut server, &format!("SELECT {db}"));
         send(&mut server, line);
     }
@@ -151,7 +160,8 @@ fn reads_and_writes_the_files_of_a_real_server() {
     let folder = home.join("appendonlydir");
     std::fs::remove_dir_all(&folder).expect("the server's folder");
     std::fs::create_dir(&folder).expect("an empty folder");
-    let list = "file appendonly.aof.7.base.rdb seq 7 type b\nfile appendonly.aof.9.incr.aof seq 9 type i\n";
+    let list = "file appendonly.aof.7.base.rdb seq 7 type b\nfile appendonly.aof.9.incr.aof seq 9 \
+                type i\n";
     let manifest = Manifest::read(list.as_bytes()).expect("a list");
     let base = RdbFile { is_base: true, ..dump }.write();
     let cut = b"*2\r\n$3\r\nDEL\r\n$4\r\nte";
@@ -162,7 +172,10 @@ fn reads_and_writes_the_files_of_a_real_server() {
     ] {
         std::fs::write(folder.join(name), bytes).expect("a writable folder");
     }
-    assert_eq!(load_folder(&server).1, Some(("appendonly.aof.9.incr.aof".into(), after.len() as u64)));
+    assert_eq!(
+        load_folder(&server).1,
+        Some(("appendonly.aof.9.incr.aof".into(), after.len() as u64))
+    );
     let conf = std::fs::read_to_string(home.join("redis.conf")).expect("the server's file");
     std::fs::write(home.join("redis.conf"), conf + "appendonly yes\n").expect("a writable file");
     server.again(0, false);
@@ -175,8 +188,10 @@ fn reads_and_writes_nodes_conf_of_real_nodes() {
         return skip(&why);
     }
     let ports = real::free_ports(2);
-    let mut nodes =
-        Servers::of_files(&ports, &[("cluster-enabled", "yes"), ("cluster-announce-hostname", "a.example")]);
+    let mut nodes = Servers::of_files(
+        &ports,
+        &[("cluster-enabled", "yes"), ("cluster-announce-hostname", "a.example")],
+    );
     let send = |nodes: &mut Servers, n: usize, line: &str| {
         nodes.ask(n, &line.split(' ').collect::<Vec<_>>()).as_str().unwrap_or_default().to_string()
     };

@@ -1,8 +1,8 @@
-//! Sends the same commands to a real cluster on loopback and to a simulated one. Errors must match byte for byte.
-//! Other replies must match except for ids, times and ports.
+//! Sends the same commands to a real cluster on loopback and to a simulated one. Errors must match
+//! byte for byte. Other replies must match except for ids, times and ports.
 //!
-//! If two masters bump their configEpoch at about the same time, node ids and timing decide which one gets the higher
-//! epoch. From then on epochs are compared by structure, see [`shape::Epochs`].
+//! If two masters bump their configEpoch at about the same time, node ids and timing decide which
+//! one gets the higher epoch. From then on epochs are compared by structure, see [`shape::Epochs`].
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // real servers run on real time
 
@@ -43,8 +43,8 @@ const SETTLING_ALL: Duration = Duration::from_secs(24);
 const ALL: Duration = Duration::from_secs(150);
 const POLL_MS: u64 = 50;
 
-/// A real and a simulated deployment: masters m0 to m2 with replicas r0 to r2, a node that is not in the cluster, and
-/// a server without cluster mode.
+/// A real and a simulated deployment: masters m0 to m2 with replicas r0 to r2, a node that is not
+/// in the cluster, and a server without cluster mode.
 struct Both {
     real: Servers,
     sim: Cluster,
@@ -93,7 +93,8 @@ impl Both {
             for r in 3..6 {
                 let nodes = both.raw(side, r, &["CLUSTER", "NODES"]);
                 let nodes = parse_nodes(nodes.as_bytes().expect("a text")).expect("CLUSTER NODES");
-                let master = nodes.myself().and_then(|me| me.master).expect("a replica has a master");
+                let master =
+                    nodes.myself().and_then(|me| me.master).expect("a replica has a master");
                 let port = nodes.node(master).expect("a known master").port;
                 let of = six.iter().position(|&p| p == port).expect("a master of ours");
                 both.roles[side].push((format!("r{of}"), r));
@@ -132,7 +133,8 @@ impl Both {
         self.roles[side].iter().find(|(r, _)| r == role).expect("a role").1
     }
 
-    /// Splits a line into words, with `{role}` replaced by the node's id and `{role:port}` by its port.
+    /// Splits a line into words, with `{role}` replaced by the node's id and `{role:port}` by its
+    /// port.
     fn words(&self, side: usize, line: &str) -> Vec<String> {
         let fill = |word: &str| {
             self.names[side].nodes.iter().fold(word.to_string(), |word, (role, id, port)| {
@@ -151,7 +153,11 @@ impl Both {
     }
 
     fn compare(&mut self, role: &str, line: &str, real: &str, sim: &str) {
-        assert!(self.begin.elapsed() < ALL, "too slow at {role}> {line}: {}", self.differences.join("\n"));
+        assert!(
+            self.begin.elapsed() < ALL,
+            "too slow at {role}> {line}: {}",
+            self.differences.join("\n")
+        );
         self.compared += 1;
         if real != sim {
             self.differences.push(format!("{role}> {line}\n  real: {real}\n  sim:  {sim}"));
@@ -174,7 +180,8 @@ impl Both {
         self.compare(role, line, &real, &sim);
     }
 
-    /// Like `compare`, but repeats the question until the replies match, because news travels at different speeds.
+    /// Like `compare`, but repeats the question until the replies match, because news travels at
+    /// different speeds.
     fn settled(&mut self, role: &str, line: &str, ask: impl Fn(&mut Both) -> [String; 2]) {
         let begin = Instant::now();
         let mut answers = ask(self);
@@ -226,7 +233,14 @@ impl Both {
         }
     }
 
-    fn until_on(&mut self, side: usize, role: &str, line: &str, what: &str, done: &dyn Fn(&Value) -> bool) {
+    fn until_on(
+        &mut self,
+        side: usize,
+        role: &str,
+        line: &str,
+        what: &str,
+        done: &dyn Fn(&Value) -> bool,
+    ) {
         let mut waited = Duration::ZERO;
         while !done(&self.ask(side, role, line)) {
             assert!(waited < PATIENCE, "{} {role} does not come to: {what}", ["real", "sim"][side]);
@@ -248,13 +262,15 @@ impl Both {
         self.names.iter_mut().for_each(|names| names.epochs = Epochs::ByStructure);
     }
 
-    /// Waits until a node sees that `master` has the highest configEpoch, above `than`, on both sides.
+    /// Waits until a node sees that `master` has the highest configEpoch, above `than`, on both
+    /// sides.
     fn until_greatest(&mut self, role: &str, master: &str, than: [u64; 2]) {
         for side in [REAL, SIM] {
             let id = self.names[side].id(master).to_string();
             let than = than[side];
             self.until_on(side, role, "CLUSTER NODES", "the greatest epoch", &|v: &Value| {
-                let nodes = parse_nodes(v.as_bytes().expect("a text")).expect("CLUSTER NODES").nodes;
+                let nodes =
+                    parse_nodes(v.as_bytes().expect("a text")).expect("CLUSTER NODES").nodes;
                 let winner = nodes.iter().find(|n| n.name.as_str() == id).map_or(0, |n| n.epoch);
                 let others = nodes.iter().filter(|n| n.name.as_str() != id && n.master.is_none());
                 winner > than && others.map(|n| n.epoch).all(|epoch| epoch < winner)
@@ -267,7 +283,8 @@ impl Both {
         for side in [REAL, SIM] {
             let id = self.names[side].id(other).to_string();
             self.until_on(side, role, "CLUSTER NODES", "another replica", &|v: &Value| {
-                let nodes = parse_nodes(v.as_bytes().expect("a text")).expect("CLUSTER NODES").nodes;
+                let nodes =
+                    parse_nodes(v.as_bytes().expect("a text")).expect("CLUSTER NODES").nodes;
                 nodes.iter().any(|n| n.name.as_str() == id && n.master.is_some())
             });
         }
@@ -356,7 +373,8 @@ fn refusals(b: &mut Both) {
     }
     b.same("m0", lines::MASTER);
     b.same("r0", lines::REPLICA);
-    let spaces = [&["CLIENT", "SETNAME", "a b"][..], &["NOPE", "a\r\nb", "c d"], &["CLUSTER", "a\r\nb"]];
+    let spaces =
+        [&["CLIENT", "SETNAME", "a b"][..], &["NOPE", "a\r\nb", "c d"], &["CLUSTER", "a\r\nb"]];
     for words in spaces {
         let [real, sim] = [REAL, SIM].map(|side| {
             let reply = b.raw(side, 0, words);
@@ -376,11 +394,21 @@ fn redirections(b: &mut Both) {
     b.same("m0", &["CLUSTER DELSLOTS 5061 5062"]);
     b.same(
         "m0",
-        &["GET bar", "GET hello", "GET foo", "SET hello v", "DEL bar hello", "CLUSTER DELSLOTS 5061"],
+        &[
+            "GET bar",
+            "GET hello",
+            "GET foo",
+            "SET hello v",
+            "DEL bar hello",
+            "CLUSTER DELSLOTS 5061",
+        ],
     );
     b.shaped("m0", "CLUSTER SLOTS", shape::slots);
     b.shaped("m0", "CLUSTER SHARDS", shape::shards);
-    b.same("m0", &["CONFIG SET cluster-allow-reads-when-down yes", "GET hello", "GET foo", "SET hello v"]);
+    b.same(
+        "m0",
+        &["CONFIG SET cluster-allow-reads-when-down yes", "GET hello", "GET foo", "SET hello v"],
+    );
     b.same("m0", &["CONFIG SET cluster-allow-reads-when-down no"]);
     b.same("m0", &["CLUSTER ADDSLOTSRANGE 5061 5062", "GET bar", "CLUSTER ADDSLOTS 5061"]);
     b.until_text("m0", "CLUSTER INFO", "cluster_state:ok");
@@ -398,7 +426,10 @@ fn slots_on_the_move(b: &mut Both) {
     }
     b.same("m0", &["GET bar", "GET {bar}9", "DEL bar {bar}9", "DEL {bar}8 {bar}9", "SET {bar}9 v"]);
     b.same("m1", &["GET bar", "ASKING", "GET bar", "GET bar", "ASKING", "SET {bar}9 v"]);
-    b.same("m1", &["ASKING", "PING", "GET {bar}9", "ASKING", "DEL {bar}8 {bar}9", "ASKING", "GET {bar}9"]);
+    b.same(
+        "m1",
+        &["ASKING", "PING", "GET {bar}9", "ASKING", "DEL {bar}8 {bar}9", "ASKING", "GET {bar}9"],
+    );
     b.same("m0", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10", "GET bar"]);
     b.same("m0", &["DEL bar", "DEL {bar}1", "DEL {bar}2", "CLUSTER COUNTKEYSINSLOT 5061"]);
     b.same("m1", &["CLUSTER SETSLOT 5061 NODE {m1}", "CLUSTER GETKEYSINSLOT 5061 10"]);
@@ -411,7 +442,10 @@ fn slots_on_the_move(b: &mut Both) {
     for role in ["m0", "m1", "m2", "r0", "r1"] {
         b.views(role);
     }
-    b.same("m1", &["DEL {bar}9", "CLUSTER SETSLOT 5061 MIGRATING {m0}", "CLUSTER SETSLOT 5061 STABLE"]);
+    b.same(
+        "m1",
+        &["DEL {bar}9", "CLUSTER SETSLOT 5061 MIGRATING {m0}", "CLUSTER SETSLOT 5061 STABLE"],
+    );
     b.shaped("m1", "CLUSTER NODES", shape::nodes);
     b.same("m0", &["CLUSTER SETSLOT 5061 IMPORTING {m1}", "CLUSTER SETSLOT 5061 NODE {m0}"]);
     b.same("m1", &["CLUSTER SETSLOT 5061 NODE {m0}"]);
@@ -428,26 +462,44 @@ fn lone_nodes(b: &mut Both) {
     b.views("fresh");
     b.same(
         "fresh",
-        &["GET foo", "SET foo v", "PING", "CLUSTER SET-CONFIG-EPOCH 0", "CLUSTER SET-CONFIG-EPOCH 5"],
+        &[
+            "GET foo",
+            "SET foo v",
+            "PING",
+            "CLUSTER SET-CONFIG-EPOCH 0",
+            "CLUSTER SET-CONFIG-EPOCH 5",
+        ],
     );
-    b.same("fresh", &["CLUSTER SET-CONFIG-EPOCH 6", "CLUSTER BUMPEPOCH", "CLUSTER REPLICATE {fresh}"]);
+    b.same(
+        "fresh",
+        &["CLUSTER SET-CONFIG-EPOCH 6", "CLUSTER BUMPEPOCH", "CLUSTER REPLICATE {fresh}"],
+    );
     b.same(
         "fresh",
         &["CLUSTER FAILOVER", "CLUSTER FAILOVER FORCE", "CLUSTER RESET", "CLUSTER FORGET {fresh}"],
     );
     b.same("fresh", &["CLUSTER ADDSLOTSRANGE 0 100 102 16383", "GET foo"]);
     b.views("fresh");
-    b.same("fresh", &["CLUSTER SETSLOT 101 IMPORTING {fresh}", "CLUSTER ADDSLOTS 101", "CLUSTER SLOTS"]);
+    b.same(
+        "fresh",
+        &["CLUSTER SETSLOT 101 IMPORTING {fresh}", "CLUSTER ADDSLOTS 101", "CLUSTER SLOTS"],
+    );
     b.until_text("fresh", "CLUSTER INFO", "cluster_state:ok");
     b.views("fresh");
-    b.same("fresh", &["SET foo v", "CLUSTER RESET", "CLUSTER RESET HARD", "CLUSTER FLUSHSLOTS", "FLUSHALL"]);
+    b.same(
+        "fresh",
+        &["SET foo v", "CLUSTER RESET", "CLUSTER RESET HARD", "CLUSTER FLUSHSLOTS", "FLUSHALL"],
+    );
     b.same("fresh", &["CLUSTER FLUSHSLOTS", "CLUSTER NODES x", "GET foo"]);
     b.views("fresh");
     b.same("fresh", &["CLUSTER RESET HARD"]);
     b.learn_names();
     b.views("fresh");
     // The node joins, becomes a replica and is forgotten.
-    b.same("m0", &["CLUSTER MEET 127.0.0.1 {fresh:port}", "CLUSTER MEET 127.0.0.1 {fresh:port} {fresh:bus}"]);
+    b.same(
+        "m0",
+        &["CLUSTER MEET 127.0.0.1 {fresh:port}", "CLUSTER MEET 127.0.0.1 {fresh:port} {fresh:bus}"],
+    );
     for role in ["m0", "m1", "r2", "fresh"] {
         b.until(role, "CLUSTER NODES", "seven known nodes", |v| {
             let text = v.as_str().unwrap_or_default();
@@ -459,7 +511,10 @@ fn lone_nodes(b: &mut Both) {
     for role in ["m0", "fresh"] {
         b.views(role);
     }
-    b.same("fresh", &["CLUSTER REPLICATE {r0}", "CLUSTER REPLICATE {m1}", "CLUSTER REPLICATE {fresh}"]);
+    b.same(
+        "fresh",
+        &["CLUSTER REPLICATE {r0}", "CLUSTER REPLICATE {m1}", "CLUSTER REPLICATE {fresh}"],
+    );
     b.until_text("fresh", "INFO replication", "master_link_status:up");
     b.pass(300);
     for role in ["m0", "m1", "fresh"] {
@@ -486,9 +541,14 @@ fn third_protocol(b: &mut Both) {
         let hello = b.raw(side, n, &["HELLO", "3"]);
         assert!(matches!(hello, Value::Map(_)), "{hello:?}");
     }
-    for line in
-        ["HELLO 3 nope", "CLIENT GETNAME", "CLUSTER MYID", "CONFIG GET hz", "CONFIG GET nope", "GET hello"]
-    {
+    for line in [
+        "HELLO 3 nope",
+        "CLIENT GETNAME",
+        "CLUSTER MYID",
+        "CONFIG GET hz",
+        "CONFIG GET nope",
+        "GET hello",
+    ] {
         b.same("m0", &[line]);
     }
     b.shaped("m0", "CLUSTER SLOTS", |names, v| names.value(v));
@@ -496,7 +556,10 @@ fn third_protocol(b: &mut Both) {
     for (line, kind) in [("CLUSTER NODES", "txt"), ("CLUSTER INFO", "txt"), ("INFO", "txt")] {
         for side in [REAL, SIM] {
             let value = b.ask(side, "m0", line);
-            assert!(matches!(&value, Value::Verbatim { format, .. } if format == kind.as_bytes()), "{line}");
+            assert!(
+                matches!(&value, Value::Verbatim { format, .. } if format == kind.as_bytes()),
+                "{line}"
+            );
         }
     }
     let m0 = [REAL, SIM].map(|side| b.node(side, "m0"));
@@ -528,7 +591,10 @@ fn failovers(b: &mut Both) {
         b.info(role, "INFO replication");
     }
     b.same("r0", &["GET bar", "CLUSTER FAILOVER"]);
-    b.same("m0", &["GET bar", "SET bar v", "READONLY", "GET bar", "SET bar v", "READWRITE", "GET bar"]);
+    b.same(
+        "m0",
+        &["GET bar", "SET bar v", "READONLY", "GET bar", "SET bar v", "READWRITE", "GET bar"],
+    );
     let before = b.epoch("m0");
     b.same("m0", &["CLUSTER FAILOVER TAKEOVER"]);
     // A node that has not heard of the epoch would use it again.
@@ -573,7 +639,8 @@ fn endpoints(b: &mut Both) {
     // A returning replica is listed once its offset is known.
     for role in ["m0", "m1"] {
         b.until(role, "CLUSTER SLOTS", "every master has a replica", |v| {
-            parse_slots(v).is_ok_and(|rows| rows.len() == 3 && rows.iter().all(|row| row.nodes.len() == 2))
+            parse_slots(v)
+                .is_ok_and(|rows| rows.len() == 3 && rows.iter().all(|row| row.nodes.len() == 2))
         });
     }
     b.same("m0", &["CONFIG SET cluster-announce-hostname host-0.example"]);
@@ -587,7 +654,10 @@ fn endpoints(b: &mut Both) {
             b.views(role);
         }
     }
-    b.same("m0", &["CONFIG SET cluster-announce-hostname \"\"", "CONFIG SET cluster-announce-hostname a..b"]);
+    b.same(
+        "m0",
+        &["CONFIG SET cluster-announce-hostname \"\"", "CONFIG SET cluster-announce-hostname a..b"],
+    );
 }
 
 /// Kills m2 and waits for the election of r2.

@@ -1,5 +1,5 @@
-//! Persistence: saves, kills and restarts of real and simulated servers. Replies, INFO persistence, the keys after
-//! each restart and the file names must match.
+//! Persistence: saves, kills and restarts of real and simulated servers. Replies, INFO persistence,
+//! the keys after each restart and the file names must match.
 
 use slotscope::resp::Value;
 
@@ -8,14 +8,16 @@ use super::side::{self, Chapter, Side};
 use crate::support::skip;
 
 /// `appendonly` and `appendfsync` of each server.
-const KINDS: [(&str, &str); 4] = [("yes", "always"), ("yes", "everysec"), ("yes", "no"), ("no", "everysec")];
+const KINDS: [(&str, &str); 4] =
+    [("yes", "always"), ("yes", "everysec"), ("yes", "no"), ("no", "everysec")];
 /// Enough time for a background job to end and be noticed.
 const JOB_MS: u64 = 1500;
 
 const SETTINGS: [(&str, &str); 2] = [("save", ""), ("enable-debug-command", "yes")];
 
-/// Whether a field depends on clocks, memory or file sizes. The simulator does not replay the append-only file
-/// command by command, so with `aof` the counters of loaded keys and changes are ignored too.
+/// Whether a field depends on clocks, memory or file sizes. The simulator does not replay the
+/// append-only file command by command, so with `aof` the counters of loaded keys and changes are
+/// ignored too.
 fn is_measured(field: &str, aof: bool) -> bool {
     if aof && ["rdb_changes_since_last_save", "rdb_last_load_keys_loaded"].contains(&field) {
         return true;
@@ -28,7 +30,9 @@ fn is_measured(field: &str, aof: bool) -> bool {
 fn fields(side: &mut Side, n: usize) -> Vec<String> {
     let info = side.info(n, "persistence");
     let aof = KINDS[n].0 == "yes" || info.contains(&("aof_enabled".into(), "1".into()));
-    let shown = |(k, v): &(String, String)| if is_measured(k, aof) { k.clone() } else { format!("{k}:{v}") };
+    let shown = |(k, v): &(String, String)| {
+        if is_measured(k, aof) { k.clone() } else { format!("{k}:{v}") }
+    };
     info.iter().map(shown).collect()
 }
 
@@ -60,9 +64,14 @@ fn state(side: &mut Side, n: usize) -> Vec<String> {
     out
 }
 
-/// Kills and restarts a server once its commands are in the file. Redis buffers them while an fsync is running.
+/// Kills and restarts a server once its commands are in the file. Redis buffers them while an fsync
+/// is running.
 fn back(side: &mut Side, n: usize, wipe: bool) -> Vec<String> {
-    while side.info(n, "persistence").iter().any(|(name, size)| name == "aof_buffer_length" && size != "0") {
+    while side
+        .info(n, "persistence")
+        .iter()
+        .any(|(name, size)| name == "aof_buffer_length" && size != "0")
+    {
         side.wait(10);
     }
     side.again(n, wipe);
@@ -93,8 +102,11 @@ fn story(side: &mut Side) -> Vec<Chapter> {
         log.extend(back(side, n, false));
         out.push(("the file is written anew", log));
 
-        let mut log =
-            answers(side, n, &["SET f 1", "SAVE", "BGSAVE NOW", "BGSAVE NOW SCHEDULE", "LASTSAVE x"]);
+        let mut log = answers(
+            side,
+            n,
+            &["SET f 1", "SAVE", "BGSAVE NOW", "BGSAVE NOW SCHEDULE", "LASTSAVE x"],
+        );
         log.extend(answers(side, n, &["BGSAVE SCHEDULE"]));
         side.wait(JOB_MS);
         log.extend(state(side, n));

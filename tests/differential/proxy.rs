@@ -1,5 +1,5 @@
-//! A proxy in front of each real server that logs all its requests in order of arrival. MONITOR would leave out
-//! administrative commands.
+//! A proxy in front of each real server that logs all its requests in order of arrival. MONITOR
+//! would leave out administrative commands.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -52,7 +52,8 @@ fn carry(n: usize, client: TcpStream, back: u16, log: &Log) {
     for stream in [&client, &server] {
         stream.set_nodelay(true).expect("a socket option");
     }
-    let (mut from, mut to) = (client.try_clone().expect("a socket"), server.try_clone().expect("a socket"));
+    let (mut from, mut to) =
+        (client.try_clone().expect("a socket"), server.try_clone().expect("a socket"));
     let log = log.clone();
     std::thread::spawn(move || {
         let mut reader = ReplyReader::default();

@@ -60,7 +60,8 @@ pub fn free_ports(count: usize) -> Vec<u16> {
     let mut given = GIVEN.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     let free = |port: &u16| {
         let taken = |p: u16| TcpListener::bind(("127.0.0.1", p)).is_err();
-        // Tests replace ports in replies by names, and 20480 is also the default of `tls-session-cache-size`.
+        // Tests replace ports in replies by names, and 20480 is also the default of
+        // `tls-session-cache-size`.
         *port != 20_480 && !given.contains(port) && !taken(*port) && !taken(*port + 10_000)
     };
     let found: Vec<u16> = (begin..22_700).chain(20_000..begin).filter(free).take(count).collect();
@@ -82,7 +83,12 @@ impl Servers {
         let dir = tempfile::tempdir().expect("a temporary folder");
         let node = |(&port, &front): (&u16, &u16)| {
             let (bus, front) = ((front + 10_000).to_string(), front.to_string());
-            spawn(dir.path(), port, true, &[("cluster-announce-port", &front), ("cluster-port", &bus)])
+            spawn(
+                dir.path(),
+                port,
+                true,
+                &[("cluster-announce-port", &front), ("cluster-port", &bus)],
+            )
         };
         let processes = ports.iter().zip(announced).map(node).collect();
         Servers::connected(ports.to_vec(), processes, dir)
@@ -93,8 +99,10 @@ impl Servers {
         let dir = tempfile::tempdir().expect("a temporary folder");
         let mut processes = Vec::new();
         for (port, more) in data {
-            let more: Vec<(&str, String)> = more.iter().map(|(name, v)| (*name, v.join(" "))).collect();
-            let more: Vec<(&str, &str)> = more.iter().map(|(name, v)| (*name, v.as_str())).collect();
+            let more: Vec<(&str, String)> =
+                more.iter().map(|(name, v)| (*name, v.join(" "))).collect();
+            let more: Vec<(&str, &str)> =
+                more.iter().map(|(name, v)| (*name, v.as_str())).collect();
             processes.push(spawn(dir.path(), *port, false, &more));
         }
         for (port, text) in sentinels {
@@ -126,7 +134,8 @@ impl Servers {
                 v => format!("{name} {v}\n"),
             });
             let text: String = lines.collect();
-            let text = format!("{text}port {port}\nbind 127.0.0.1\ndaemonize no\nlogfile redis.log\n");
+            let text =
+                format!("{text}port {port}\nbind 127.0.0.1\ndaemonize no\nlogfile redis.log\n");
             for file in [CONF, FIRST_CONF] {
                 std::fs::write(home.join(file), &text).expect("a file in the folder of the server");
             }
@@ -146,7 +155,8 @@ impl Servers {
         self.dir.path().join(self.ports[n].to_string())
     }
 
-    /// Kills a server and starts it again. `wipe` deletes its data and restores its original configuration.
+    /// Kills a server and starts it again. `wipe` deletes its data and restores its original
+    /// configuration.
     pub fn again(&mut self, n: usize, wipe: bool) {
         self.kill(n);
         if wipe {
@@ -164,8 +174,10 @@ impl Servers {
     pub fn files(&self, n: usize) -> Vec<String> {
         let home = self.home(n);
         let names = |dir: PathBuf| {
-            let all =
-                std::fs::read_dir(dir).into_iter().flatten().map(|e| e.expect("a file of the server").path());
+            let all = std::fs::read_dir(dir)
+                .into_iter()
+                .flatten()
+                .map(|e| e.expect("a file of the server").path());
             all.filter(|p| p.is_file()).collect::<Vec<_>>()
         };
         let all = names(home.clone()).into_iter().chain(names(home.join("appendonlydir")));
@@ -193,7 +205,11 @@ impl Servers {
                 None => std::thread::sleep(Duration::from_millis(50)),
             }
         };
-        assert!(done, "redis-cli --cluster create: {}", std::fs::read_to_string(log).unwrap_or_default());
+        assert!(
+            done,
+            "redis-cli --cluster create: {}",
+            std::fs::read_to_string(log).unwrap_or_default()
+        );
     }
 
     pub fn ask(&mut self, n: usize, words: &[&str]) -> Value {

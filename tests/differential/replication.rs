@@ -1,5 +1,5 @@
-//! Replication on three real and three simulated servers: partial and full resyncs, chains, promotion and FAILOVER,
-//! compared by INFO and ROLE.
+//! Replication on three real and three simulated servers: partial and full resyncs, chains,
+//! promotion and FAILOVER, compared by INFO and ROLE.
 
 use std::time::{Duration, Instant};
 
@@ -37,9 +37,11 @@ impl Side {
     /// Waits until the replica has everything and its master knows.
     fn in_sync(&mut self, replica: usize, master: usize) {
         let deadline = Instant::now() + PATIENCE;
-        // Looks for this replica's port, because another one may already be online with the same offset.
+        // Looks for this replica's port, because another one may already be online with the same
+        // offset.
         let server = self.info(replica, "server");
-        let port = server.into_iter().find(|(k, _)| k == "tcp_port").map_or(String::new(), |(_, v)| v);
+        let port =
+            server.into_iter().find(|(k, _)| k == "tcp_port").map_or(String::new(), |(_, v)| v);
         for _ in 0..1500 {
             let up = self.field(replica, "replication", "master_link_status") == "up";
             let (mine, its) = (
@@ -47,12 +49,18 @@ impl Side {
                 self.field(master, "replication", "master_repl_offset"),
             );
             let acked = self.info(master, "replication").iter().any(|(k, v)| {
-                k.starts_with("slave") && v.contains(&format!("port={port},state=online,offset={its},"))
+                k.starts_with("slave")
+                    && v.contains(&format!("port={port},state=online,offset={its},"))
             });
             if up && mine == its && acked {
                 return;
             }
-            assert!(Instant::now() < deadline, "n{} is not in sync with n{}", replica + 1, master + 1);
+            assert!(
+                Instant::now() < deadline,
+                "n{} is not in sync with n{}",
+                replica + 1,
+                master + 1
+            );
             self.wait(20);
         }
         panic!("n{} is not in sync with n{}", replica + 1, master + 1)
@@ -63,7 +71,9 @@ impl Side {
         for _ in 0..500 {
             let role = self.field(old, "replication", "role");
             let state = self.field(old, "replication", "master_failover_state");
-            if role == "slave" && state == "no-failover" && self.field(new, "replication", "role") == "master"
+            if role == "slave"
+                && state == "no-failover"
+                && self.field(new, "replication", "role") == "master"
             {
                 return;
             }
@@ -89,7 +99,9 @@ impl Side {
                     });
                     out.push(format!("n{} {name}:id {known}", n + 1));
                 } else if name.starts_with("slave") && value.contains("state=") {
-                    let kept = value.split(',').filter(|p| p.starts_with("state") || p.starts_with("offset"));
+                    let kept = value
+                        .split(',')
+                        .filter(|p| p.starts_with("state") || p.starts_with("offset"));
                     out.push(format!("n{} {name}:{}", n + 1, kept.collect::<Vec<_>>().join(",")));
                 }
             }
@@ -183,8 +195,13 @@ fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<(&'static str, Vec<St
         lines.iter().map(|line| format!("n{} {}", n + 1, side.tell(n, line))).collect()
     };
     let to = |n: usize| format!("FAILOVER TO 127.0.0.1 {}", ports[n]);
-    let lines =
-        ["FAILOVER ABORT", "FAILOVER nonsense", "FAILOVER TIMEOUT 0", "FAILOVER TIMEOUT x", "FAILOVER FORCE"];
+    let lines = [
+        "FAILOVER ABORT",
+        "FAILOVER nonsense",
+        "FAILOVER TIMEOUT 0",
+        "FAILOVER TIMEOUT x",
+        "FAILOVER FORCE",
+    ];
     let mut lines: Vec<String> = lines.map(String::from).into();
     lines.push(format!("{} FORCE", to(0)));
     lines.push("FAILOVER TO 127.0.0.1 1".into());
@@ -208,7 +225,8 @@ fn failovers(side: &mut Side, ports: &[u16], out: &mut Vec<(&'static str, Vec<St
 
     // The next acknowledgement is up to a second away.
     side.tell(0, "SET unacknowledged 1");
-    let lines = [to(1), to(1), format!("REPLICAOF 127.0.0.1 {}", ports[1]), "INFO replication".into()];
+    let lines =
+        [to(1), to(1), format!("REPLICAOF 127.0.0.1 {}", ports[1]), "INFO replication".into()];
     let mut waiting = answers(side, 0, &lines);
     waiting.pop();
     waiting.push(side.field(0, "replication", "master_failover_state"));
@@ -248,5 +266,10 @@ fn replication_matches_real_servers() {
     let real = story(&mut Side::Real(Box::new(servers)), &ports);
     let simulated = story(&mut Side::simulated(&ports, &settings()), &ports);
     let differences = side::differences(&real, &simulated);
-    assert!(differences.is_empty(), "{} differences:\n{}", differences.len(), differences.join("\n"));
+    assert!(
+        differences.is_empty(),
+        "{} differences:\n{}",
+        differences.len(),
+        differences.join("\n")
+    );
 }

@@ -1,4 +1,5 @@
-//! Runs the same scripts on a real and a simulated server. Their replies must be equal byte for byte.
+//! Runs the same scripts on a real and a simulated server. Their replies must be equal byte for
+//! byte.
 //!
 //! The scripts are in `scripts.txt`. `error({})` is missing, because it crashes Redis 7.0.15.
 
@@ -21,7 +22,8 @@ fn wire(value: &Value) -> String {
 /// Sends a line, in which words can have quotes. Returns it with the reply.
 fn tell(side: &mut Side, n: usize, line: &str) -> String {
     let words = split_args(line).expect("quotes are closed");
-    let words: Vec<String> = words.into_iter().map(|w| String::from_utf8(w).expect("a text")).collect();
+    let words: Vec<String> =
+        words.into_iter().map(|w| String::from_utf8(w).expect("a text")).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     format!("{line}: {}", wire(&side.ask(n, &words)))
 }
@@ -51,7 +53,8 @@ const COMMANDS: &[&str] = &[
     "SCRIPT LOAD",
     "SCRIPT EXISTS",
     "SCRIPT EXISTS ff 7ec2c8e9ee9f0bc5d4d1f2fd2e0b8ea6e4a4ca21",
-    "SCRIPT EXISTS E0E1F9FABFC9D4800C877A703B823AC0578FF8DB e0e1f9fabfc9d4800c877a703b823ac0578ff8db",
+    "SCRIPT EXISTS E0E1F9FABFC9D4800C877A703B823AC0578FF8DB \
+     e0e1f9fabfc9d4800c877a703b823ac0578ff8db",
     "EVALSHA E0E1F9FABFC9D4800C877A703B823AC0578FF8DB 0",
     "EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0",
     "SCRIPT KILL",
@@ -80,7 +83,10 @@ fn one_server(side: &mut Side) -> Vec<Chapter> {
         replies.push(format!("{line}: {}", wire(&answer)));
     }
     out.push(("scripts", replies));
-    out.push(("afterwards", all(side, 0, &["INFO errorstats", "GET {k}1", "SELECT 1", "GET {k}1"])));
+    out.push((
+        "afterwards",
+        all(side, 0, &["INFO errorstats", "GET {k}1", "SELECT 1", "GET {k}1"]),
+    ));
     out
 }
 
@@ -102,13 +108,16 @@ fn refusing(side: &mut Side, ports: &[u16]) -> Vec<Chapter> {
     // No server listens on this port.
     tell(side, 0, "REPLICAOF 127.0.0.1 1");
     side.wait(200);
-    let stale = "EVAL \"#!lua flags=allow-stale,no-writes\\nreturn redis.call('get', KEYS[1])\" 1 a";
-    let lines = [&each[..], &[stale, "EVAL \"#!lua flags=allow-stale,no-writes\\nreturn 1\" 0"]].concat();
+    let stale =
+        "EVAL \"#!lua flags=allow-stale,no-writes\\nreturn redis.call('get', KEYS[1])\" 1 a";
+    let lines =
+        [&each[..], &[stale, "EVAL \"#!lua flags=allow-stale,no-writes\\nreturn 1\" 0"]].concat();
     out.push(("a replica without a master", all(side, 0, &lines)));
     out
 }
 
-/// A node that serves most slots, including the ones of `foo` and `bar`. The slot of `{x}b` is unassigned.
+/// A node that serves most slots, including the ones of `foo` and `bar`. The slot of `{x}b` is
+/// unassigned.
 fn cluster(side: &mut Side) -> Vec<Chapter> {
     tell(side, 0, "CLUSTER ADDSLOTSRANGE 0 13000");
     side.wait(3000);
@@ -121,7 +130,8 @@ fn cluster(side: &mut Side) -> Vec<Chapter> {
         "EVAL 'return {redis.call(\"set\", \"foo\", 1), redis.call(\"get\", \"bar\")}' 1 foo",
         "EVAL \"#!lua\\nreturn {redis.call('get', 'foo'), redis.call('get', 'bar')}\" 1 foo",
         "EVAL \"#!lua\\nreturn {redis.call('get', 'foo'), redis.call('get', 'bar')}\" 0",
-        "EVAL \"#!lua flags=allow-cross-slot-keys\\nreturn {redis.call('get', 'foo'), redis.call('get', 'bar')}\" 0",
+        "EVAL \"#!lua flags=allow-cross-slot-keys\\nreturn {redis.call('get', 'foo'), \
+         redis.call('get', 'bar')}\" 0",
         "EVAL \"#!lua flags=no-cluster\\nreturn 1\" 0",
         "EVAL 'return redis.call(\"mget\", \"foo\", \"bar\")' 0",
         "EVAL 'return redis.call(\"select\", 1)' 0",

@@ -1,9 +1,9 @@
-//! Sends the same commands to real sentinels on loopback and to simulated ones: before and after a failover, after
-//! SENTINEL FAILOVER, with dead sentinels, and after changes to the configuration. Field names, their order and all
-//! values except times and ids must match, errors byte for byte.
+//! Sends the same commands to real sentinels on loopback and to simulated ones: before and after a
+//! failover, after SENTINEL FAILOVER, with dead sentinels, and after changes to the configuration.
+//! Field names, their order and all values except times and ids must match, errors byte for byte.
 //!
-//! The setup determines the leader and the new master: s0 has a quorum of 1 and needs no other sentinel to start, and
-//! r1 has the better priority.
+//! The setup determines the leader and the new master: s0 has a quorum of 1 and needs no other
+//! sentinel to start, and r1 has the better priority.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -24,9 +24,11 @@ use crate::support::{SETTINGS, ask_when_free, skip};
 /// Data nodes first, then sentinels.
 const NODES: [&str; 6] = ["m", "r1", "r2", "s0", "s1", "s2"];
 const SENTINELS: [usize; 3] = [3, 4, 5];
-/// Maximum time to reach a state, on either side. Enough for two failovers, in case the first fails.
+/// Maximum time to reach a state, on either side. Enough for two failovers, in case the first
+/// fails.
 const PATIENCE: Duration = Duration::from_secs(25);
-/// Maximum time until two views match. Votes expire after 5 s, and a new master's run id is known within 10 s.
+/// Maximum time until two views match. Votes expire after 5 s, and a new master's run id is known
+/// within 10 s.
 const SETTLING: Duration = Duration::from_secs(12);
 /// Total time to wait for views that never match, so that a failing test ends soon.
 const SETTLING_ALL: Duration = Duration::from_secs(24);
@@ -56,13 +58,13 @@ fn of_data(n: usize, ports: &[u16]) -> Directives {
     out
 }
 
-/// Returns the configuration of a sentinel. With down-after-milliseconds at 1000, a new master sometimes seems down
-/// for a moment, which causes another failover.
+/// Returns the configuration of a sentinel. With down-after-milliseconds at 1000, a new master
+/// sometimes seems down for a moment, which causes another failover.
 fn file(n: usize, ports: &[u16]) -> String {
     let (quorum, down_after) = if n == SENTINELS[0] { (1, 2000) } else { (2, 4000) };
     format!(
-        "port {}\nbind 127.0.0.1\nsentinel monitor mymaster 127.0.0.1 {} {quorum}\n\
-         sentinel down-after-milliseconds mymaster {down_after}\nsentinel failover-timeout mymaster 4000\n",
+        "port {}\nbind 127.0.0.1\nsentinel monitor mymaster 127.0.0.1 {} {quorum}\nsentinel \
+         down-after-milliseconds mymaster {down_after}\nsentinel failover-timeout mymaster 4000\n",
         ports[n], ports[0]
     )
 }
@@ -116,7 +118,9 @@ impl Both {
             };
             both.until(n, "SENTINEL MASTER mymaster", &|v| known(&rows(v)[0]));
             both.until(n, "SENTINEL REPLICAS mymaster", &|v| {
-                rows(v).iter().all(|r| value(r, "flags") == "slave" && value(r, "master-link-status") == "ok")
+                rows(v)
+                    .iter()
+                    .all(|r| value(r, "flags") == "slave" && value(r, "master-link-status") == "ok")
             });
             both.until(n, "SENTINEL SENTINELS mymaster", &|v| {
                 rows(v).iter().all(|r| value(r, "flags") == "sentinel")
@@ -152,7 +156,8 @@ impl Both {
         reader.next_reply().expect("a reply").expect("a whole reply")
     }
 
-    /// Sends a line in which `{name:port}` is a node's port, `{name}` its id and `""` an empty word.
+    /// Sends a line in which `{name:port}` is a node's port, `{name}` its id and `""` an empty
+    /// word.
     fn ask(&mut self, side: usize, n: usize, line: &str) -> Value {
         let fill = |word: &str| {
             let word = if word == "\"\"" { String::new() } else { word.to_string() };
@@ -188,7 +193,11 @@ impl Both {
             if ready == [true; 2] {
                 return;
             }
-            assert!(begin.elapsed() < PATIENCE, "{}> {line} does not come (real, sim: {ready:?})", NODES[n]);
+            assert!(
+                begin.elapsed() < PATIENCE,
+                "{}> {line} does not come (real, sim: {ready:?})",
+                NODES[n]
+            );
             self.pass(POLL_MS);
         }
     }
@@ -202,7 +211,12 @@ impl Both {
         }
     }
 
-    fn answers(&mut self, n: usize, line: &str, shape: fn(&Names, &Value) -> String) -> [String; 2] {
+    fn answers(
+        &mut self,
+        n: usize,
+        line: &str,
+        shape: fn(&Names, &Value) -> String,
+    ) -> [String; 2] {
         [REAL, SIM].map(|side| {
             let value = self.ask(side, n, line);
             match &value {
@@ -237,12 +251,18 @@ impl Both {
 
     /// Compares everything that a sentinel reports.
     fn views(&mut self, n: usize) {
-        for what in
-            ["MASTERS", "MASTER mymaster", "REPLICAS mymaster", "SLAVES mymaster", "SENTINELS mymaster"]
-        {
+        for what in [
+            "MASTERS",
+            "MASTER mymaster",
+            "REPLICAS mymaster",
+            "SLAVES mymaster",
+            "SENTINELS mymaster",
+        ] {
             self.settled(n, &format!("SENTINEL {what}"), instances);
         }
-        for what in ["INFO", "INFO sentinel", "INFO all", "INFO server clients", "INFO default nonsense"] {
+        for what in
+            ["INFO", "INFO sentinel", "INFO all", "INFO server clients", "INFO default nonsense"]
+        {
             self.settled(n, what, info);
         }
         self.settled(n, "SENTINEL INFO-CACHE mymaster nobody", cache);
@@ -268,7 +288,7 @@ impl Both {
     }
 }
 
-// ---- shapes -------------------------------------------------------------------------------------------
+// ---- shapes -------------------------------------------------------------------------------------
 
 /// Fields that are times or change with traffic.
 const MOVING: [&str; 11] = [
@@ -288,11 +308,14 @@ const MOVING: [&str; 11] = [
 /// Returns the fields of each instance in a reply, which has a list of instances or a single one.
 fn rows(value: &Value) -> Vec<Vec<(String, String)>> {
     let text = |v: &Value| v.as_str().unwrap_or_else(|| panic!("not a text: {v:?}")).to_string();
-    let row = |pairs: Vec<(&Value, &Value)>| pairs.iter().map(|(k, v)| (text(k), text(v))).collect();
+    let row =
+        |pairs: Vec<(&Value, &Value)>| pairs.iter().map(|(k, v)| (text(k), text(v))).collect();
     let pairs = |v: &Value| -> Option<Vec<(String, String)>> {
         match v {
             Value::Map(pairs) => Some(row(pairs.iter().map(|(k, v)| (k, v)).collect())),
-            Value::Array(items) if !items.is_empty() && items.iter().all(|i| i.as_str().is_some()) => {
+            Value::Array(items)
+                if !items.is_empty() && items.iter().all(|i| i.as_str().is_some()) =>
+            {
                 Some(row(items.chunks(2).map(|pair| (&pair[0], &pair[1])).collect()))
             }
             _ => None,
@@ -300,7 +323,12 @@ fn rows(value: &Value) -> Vec<Vec<(String, String)>> {
     };
     match pairs(value) {
         Some(one) => vec![one],
-        None => value.as_array().expect("a list").iter().map(|v| pairs(v).expect("an instance")).collect(),
+        None => value
+            .as_array()
+            .expect("a list")
+            .iter()
+            .map(|v| pairs(v).expect("an instance"))
+            .collect(),
     }
 }
 
@@ -308,7 +336,8 @@ fn value<'a>(row: &'a [(String, String)], name: &str) -> &'a str {
     row.iter().find(|(k, _)| k == name).map_or("", |(_, v)| v)
 }
 
-/// Formats instances with all fields in order. Redis lists instances in hash table order, so they are sorted by name.
+/// Formats instances with all fields in order. Redis lists instances in hash table order, so they
+/// are sorted by name.
 fn instances(names: &Names, v: &Value) -> String {
     let kind = match v {
         Value::Map(_) => "map",
@@ -321,10 +350,13 @@ fn instances(names: &Names, v: &Value) -> String {
             let field = |(name, value): &(String, String)| {
                 if MOVING.contains(&name.as_str()) {
                     let number: i64 = value.parse().unwrap_or_else(|_| panic!("{name} is {value}"));
-                    // Zero has a meaning: no PING is pending, INFO was never received, or the link is up.
+                    // Zero has a meaning: no PING is pending, INFO was never received, or the link
+                    // is up.
                     return match name.as_str() {
                         "master-link-down-time" => format!("{name}={}", number.signum()),
-                        "info-refresh" => format!("{name}={}", if number == 0 { "never" } else { "*" }),
+                        "info-refresh" => {
+                            format!("{name}={}", if number == 0 { "never" } else { "*" })
+                        }
                         _ => format!("{name}=*"),
                     };
                 }
@@ -341,8 +373,12 @@ fn instances(names: &Names, v: &Value) -> String {
 const OWN: [&str; 3] = ["uptime_in_days", "hz", "connected_clients"];
 
 /// Fields in the section Stats that the simulator counts.
-const COUNTED: [&str; 4] =
-    ["total_connections_received", "total_commands_processed", "pubsub_channels", "pubsub_patterns"];
+const COUNTED: [&str; 4] = [
+    "total_connections_received",
+    "total_commands_processed",
+    "pubsub_channels",
+    "pubsub_patterns",
+];
 
 /// Formats INFO with all sections and fields in order.
 fn info(names: &Names, v: &Value) -> String {
@@ -354,7 +390,9 @@ fn info(names: &Names, v: &Value) -> String {
         out += &format!("# {}\n", section.title);
         for (name, value) in &section.fields {
             // The simulator counts these only partly or not at all.
-            if section.title == "CPU" || section.title == "Stats" && !COUNTED.contains(&name.as_str()) {
+            if section.title == "CPU"
+                || section.title == "Stats" && !COUNTED.contains(&name.as_str())
+            {
                 continue;
             }
             let own = OWN.iter().chain(shape::OWN).any(|own| own == name);
@@ -403,7 +441,7 @@ fn cache(_: &Names, v: &Value) -> String {
     v.as_array().unwrap_or_default().iter().map(part).collect::<Vec<_>>().join("\n")
 }
 
-// ---- the story ----------------------------------------------------------------------------------------
+// ---- the story ----------------------------------------------------------------------------------
 
 #[test]
 fn sentinel_commands_match_real_sentinels() {
@@ -565,7 +603,11 @@ fn settings(b: &mut Both) {
     }
     // A rejected value does not undo the ones before it.
     b.same(n, &["SENTINEL SET mymaster quorum 2 parallel-syncs 0"]);
-    b.same(n, &["SENTINEL SET mymaster parallel-syncs 1 failover-timeout 4000 down-after-milliseconds 3000"]);
+    b.same(
+        n,
+        &["SENTINEL SET mymaster parallel-syncs 1 failover-timeout 4000 down-after-milliseconds \
+           3000"],
+    );
     b.same(n, &["SENTINEL SET mymaster rename-command GET fetch rename-command GET GET"]);
     b.settled(n, "SENTINEL MASTER mymaster", instances);
     let config = [
@@ -701,7 +743,10 @@ fn watched_anew(b: &mut Both) {
     b.settled(n, "SENTINEL MASTER mymaster", instances);
     b.settled(n, "SENTINEL SENTINELS mymaster", instances);
     b.same(n, &["SENTINEL CKQUORUM mymaster"]);
-    b.same(n, &["SENTINEL MONITOR other 127.0.0.1 {r2:port} 3", "SENTINEL GET-MASTER-ADDR-BY-NAME other"]);
+    b.same(
+        n,
+        &["SENTINEL MONITOR other 127.0.0.1 {r2:port} 3", "SENTINEL GET-MASTER-ADDR-BY-NAME other"],
+    );
     b.settled(n, "SENTINEL MASTERS", instances);
     b.settled(n, "INFO sentinel", info);
     b.same(n, &["SENTINEL CKQUORUM other", "SENTINEL FAILOVER other"]);

@@ -11,13 +11,13 @@ use crate::support::skip;
 /// Maximum time for a sentinel to reject a file.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Valid lines before the wrong one.
-const RIGHT: &str = "port {port}\nsentinel monitor mymaster 127.0.0.1 6379 2\n\
-                     sentinel known-replica mymaster 127.0.0.1 6380\n\
-                     sentinel known-sentinel mymaster 127.0.0.1 26380 aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n\
-                     sentinel rename-command mymaster CONFIG abc\n";
+const RIGHT: &str = "port {port}\nsentinel monitor mymaster 127.0.0.1 6379 2\nsentinel \
+                     known-replica mymaster 127.0.0.1 6380\nsentinel known-sentinel mymaster \
+                     127.0.0.1 26380 aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\nsentinel \
+                     rename-command mymaster CONFIG abc\n";
 
-/// Lines for every error message that Sentinel has for its directives, and unknown directives. Missing scripts are
-/// left out, because we don't look at the disk.
+/// Lines for every error message that Sentinel has for its directives, and unknown directives.
+/// Missing scripts are left out, because we don't look at the disk.
 const WRONG: &[&str] = &[
     "sentinel monitor m 127.0.0.1 6379 0",
     "sentinel monitor m 127.0.0.1 6379 -1",
@@ -123,5 +123,11 @@ fn sentinel_conf_errors_match_a_real_sentinel() {
             differences.push(format!("{line}\n  real: {real:?}\n  ours: {ours:?}"));
         }
     }
-    assert!(differences.is_empty(), "{} of {}:\n{}", differences.len(), WRONG.len(), differences.join("\n"));
+    assert!(
+        differences.is_empty(),
+        "{} of {}:\n{}",
+        differences.len(),
+        WRONG.len(),
+        differences.join("\n")
+    );
 }

@@ -1,9 +1,10 @@
-//! Makes replies of two clusters comparable: node ids and ports become roles, times and offsets are removed.
+//! Makes replies of two clusters comparable: node ids and ports become roles, times and offsets are
+//! removed.
 
 use slotscope::resp::Value;
 use slotscope::text::{
-    InfoSection, NodeFlags, NodeLine, NodesText, OpenSlot, parse_cluster_info, parse_info, parse_links,
-    parse_nodes, parse_shards, parse_slots, subfields,
+    InfoSection, NodeFlags, NodeLine, NodesText, OpenSlot, parse_cluster_info, parse_info,
+    parse_links, parse_nodes, parse_shards, parse_slots, subfields,
 };
 
 /// The nodes of one side, and how epochs are compared.
@@ -20,8 +21,8 @@ pub enum Epochs {
     /// By number, as long as no epoch depends on chance.
     #[default]
     Exact,
-    /// By structure: which are zero, that no two masters share one, that a replica has its master's, and that none
-    /// exceeds currentEpoch.
+    /// By structure: which are zero, that no two masters share one, that a replica has its
+    /// master's, and that none exceeds currentEpoch.
     ByStructure,
 }
 
@@ -80,7 +81,8 @@ fn show(value: &Value) -> String {
         Value::Array(items) => format!("[{}]", list(items)),
         Value::Set(items) => format!("set [{}]", list(items)),
         Value::Map(pairs) => {
-            let pairs: Vec<_> = pairs.iter().map(|(k, v)| format!("{}: {}", show(k), show(v))).collect();
+            let pairs: Vec<_> =
+                pairs.iter().map(|(k, v)| format!("{}: {}", show(k), show(v))).collect();
             format!("{{{}}}", pairs.join(", "))
         }
         other => format!("{other:?}"),
@@ -113,7 +115,10 @@ fn epoch(names: &Names, nodes: &[NodeLine], row: &NodeLine) -> String {
 pub fn bump(names: &Names, value: &Value) -> String {
     match (text(value).split_once(' '), names.epochs) {
         (Some((what, epoch)), Epochs::ByStructure) => {
-            format!("{what} {}", if epoch.parse::<u64>().is_ok_and(|e| e > 0) { "N" } else { epoch })
+            format!(
+                "{what} {}",
+                if epoch.parse::<u64>().is_ok_and(|e| e > 0) { "N" } else { epoch }
+            )
         }
         _ => text(value).to_string(),
     }
@@ -123,7 +128,9 @@ pub fn bump(names: &Names, value: &Value) -> String {
 pub fn nodes(names: &Names, value: &Value) -> String {
     let read = match value.as_array() {
         None => parse_nodes(text(value)),
-        Some(rows) => parse_nodes(rows.iter().map(|row| text(row).to_string() + "\n").collect::<String>()),
+        Some(rows) => {
+            parse_nodes(rows.iter().map(|row| text(row).to_string() + "\n").collect::<String>())
+        }
     };
     let NodesText { nodes, vars } = read.unwrap_or_else(|e| panic!("{e:?}"));
     assert_eq!(vars, None);
@@ -135,7 +142,9 @@ pub fn nodes(names: &Names, value: &Value) -> String {
                 .iter()
                 .map(|o| match o {
                     OpenSlot::Migrating(slot, to) => format!("{slot}>{}", names.role(to.as_str())),
-                    OpenSlot::Importing(slot, from) => format!("{slot}<{}", names.role(from.as_str())),
+                    OpenSlot::Importing(slot, from) => {
+                        format!("{slot}<{}", names.role(from.as_str()))
+                    }
                 })
                 .collect();
             format!(
@@ -197,8 +206,10 @@ pub fn shards(names: &Names, value: &Value) -> String {
 /// Formats CLUSTER LINKS: direction and node.
 pub fn links(names: &Names, value: &Value) -> String {
     let links = parse_links(value).unwrap_or_else(|e| panic!("{e}"));
-    let mut rows: Vec<String> =
-        links.iter().map(|l| format!("{} {} {}", l.to, names.role(l.node.as_str()), l.events)).collect();
+    let mut rows: Vec<String> = links
+        .iter()
+        .map(|l| format!("{} {} {}", l.to, names.role(l.node.as_str()), l.events))
+        .collect();
     rows.sort();
     rows.join("\n")
 }
@@ -266,7 +277,8 @@ const PARTIAL: &[&str] = &["Memory", "Stats"];
 /// Sections that the simulator leaves out.
 const LEFT_OUT: &[&str] = &["CPU", "Commandstats", "Latencystats"];
 
-/// Formats INFO. In partial sections, only fields that the simulator has are kept, in Redis's order.
+/// Formats INFO. In partial sections, only fields that the simulator has are kept, in Redis's
+/// order.
 pub fn info(names: &Names, value: &Value, ours: &Value) -> String {
     let read = |v: &Value| parse_info(text(v)).unwrap_or_else(|e| panic!("{e}"));
     let kept: Vec<InfoSection> = read(ours);

@@ -54,7 +54,8 @@ impl Side {
             Side::Simulated(world) => world.run_for(Dur::ms(ms)),
         }
     }
-    /// Kills and restarts a server, and waits until it has loaded its data. `wipe` deletes the data first.
+    /// Kills and restarts a server, and waits until it has loaded its data. `wipe` deletes the data
+    /// first.
     pub fn again(&mut self, n: usize, wipe: bool) {
         match self {
             Side::Real(servers) => servers.again(n, wipe),
@@ -79,7 +80,8 @@ impl Side {
                 let disk = &world.hosts[HostId(n as u32)].disk;
                 let aof = disk.aof.iter().flat_map(|aof| {
                     let base = Some(format!("{}.base.rdb", aof.sequence));
-                    let commands = (aof.incremental > 0).then(|| format!("{}.incr.aof", aof.incremental));
+                    let commands =
+                        (aof.incremental > 0).then(|| format!("{}.incr.aof", aof.incremental));
                     let all = [base, commands, Some("manifest".to_string())].into_iter().flatten();
                     all.map(|end| format!("appendonlydir/appendonly.aof.{end}"))
                 });
@@ -108,7 +110,8 @@ pub fn differences(real: &[Chapter], simulated: &[Chapter]) -> Vec<String> {
     assert_eq!(real.len(), simulated.len());
     for ((chapter, a), (_, b)) in real.iter().zip(simulated) {
         for i in 0..a.len().max(b.len()) {
-            let (a, b) = (a.get(i).map_or("-", String::as_str), b.get(i).map_or("-", String::as_str));
+            let (a, b) =
+                (a.get(i).map_or("-", String::as_str), b.get(i).map_or("-", String::as_str));
             if a != b {
                 out.push(format!("{chapter}: real `{a}`, simulated `{b}`"));
             }

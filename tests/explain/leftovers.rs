@@ -1,26 +1,38 @@
-//! Leftovers in sentinel.conf files: the deployment runs as with real sentinels, and a note says what they mean.
+//! Leftovers in sentinel.conf files: the deployment runs as with real sentinels, and a note says
+//! what they mean.
 
 use tempfile::TempDir;
 
 use crate::support::program::{Output, output, program};
 
-const MONITOR: &str =
-    "port 26379\nsentinel monitor stock 10.9.0.1 6379 2\nsentinel down-after-milliseconds stock 2000\n";
+const MONITOR: &str = "port 26379\nsentinel monitor stock 10.9.0.1 6379 2\nsentinel \
+                       down-after-milliseconds stock 2000\n";
 
-/// Runs a command with a scenario in which the master dies. Each sentinel has its own additional lines.
+/// Runs a command with a scenario in which the master dies. Each sentinel has its own additional
+/// lines.
 fn with_lines(command: &str, replication: &str, lines: [&str; 3]) -> (Output, TempDir) {
     with_lines_and_loss(command, replication, lines, "\"n1\"")
 }
 
-fn with_lines_and_loss(command: &str, replication: &str, lines: [&str; 3], lost: &str) -> (Output, TempDir) {
+fn with_lines_and_loss(
+    command: &str,
+    replication: &str,
+    lines: [&str; 3],
+    lost: &str,
+) -> (Output, TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
-    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).expect("written");
+    let write =
+        |name: &str, text: &str| std::fs::write(folder.path().join(name), text).expect("written");
     for (i, more) in lines.iter().enumerate() {
-        write(&format!("{i}.conf"), &format!("{}{more}\n", if *more == "-" { "#" } else { MONITOR }));
+        write(
+            &format!("{i}.conf"),
+            &format!("{}{more}\n", if *more == "-" { "#" } else { MONITOR }),
+        );
     }
     let text = format!(
-        "title = \"Leftovers\"\nend = \"10s\"\n[replication]\n{replication}\nips = \"10.9.0.N\"\n[sentinel]\n\
-         conf-files = [\"0.conf\", \"1.conf\", \"2.conf\"]\nips = \"10.9.1.N\"\n[[step]]\nat = \"3s\"\ndo.kill = {lost}\n"
+        "title = \"Leftovers\"\nend = \"10s\"\n[replication]\n{replication}\nips = \
+         \"10.9.0.N\"\n[sentinel]\nconf-files = [\"0.conf\", \"1.conf\", \"2.conf\"]\nips = \
+         \"10.9.1.N\"\n[[step]]\nat = \"3s\"\ndo.kill = {lost}\n"
     );
     write("leftovers.toml", &text);
     let mut words: Vec<&str> = command.split(' ').collect();
@@ -51,8 +63,12 @@ fn sentinels_run_with_a_copied_id() {
 #[test]
 fn sentinels_with_a_copied_id_do_not_count_each_other() {
     let id = |digit: &str| format!("sentinel myid {}", digit.repeat(40));
-    let (text, _) =
-        with_lines_and_loss("explain", SAME_PORT, [&id("5"), &id("5"), &id("6")], "[\"n1\", \"s3\"]");
+    let (text, _) = with_lines_and_loss(
+        "explain",
+        SAME_PORT,
+        [&id("5"), &id("5"), &id("6")],
+        "[\"n1\", \"s3\"]",
+    );
     text.has(&[
         "s1 and s2 have the same myid, so neither knows the other: each knows 2 sentinels",
         "n1, s3                           2  no      no         no failover",
@@ -63,20 +79,30 @@ fn sentinels_with_a_copied_id_do_not_count_each_other() {
 fn leaves_out_other_masters() {
     let basket = "sentinel monitor basket 10.9.5.1 6379 2\nsentinel failover-timeout basket 5000";
     let (text, _) = with_lines("explain", SAME_PORT, [basket; 3]);
-    text.has(&["`basket` is left out: the scenario has no master at 10.9.5.1:6379", "n2 is the new master"]);
+    text.has(&[
+        "`basket` is left out: the scenario has no master at 10.9.5.1:6379",
+        "n2 is the new master",
+    ]);
 }
 
 #[test]
 fn says_that_ports_count_up() {
     let replica = "sentinel known-replica stock 10.9.0.2 6379";
     let (text, _) = with_lines("explain", "base-port = 6379", [replica; 3]);
-    text.has(&["n2 listens on port 6380 there", "config = { port = 6379 }", "n2 is the new master"]);
+    text.has(&[
+        "n2 listens on port 6380 there",
+        "config = { port = 6379 }",
+        "n2 is the new master",
+    ]);
 }
 
 #[test]
 fn a_sentinel_without_a_master_does_not_stop_the_others() {
     let (text, _) = with_lines("run", SAME_PORT, ["-", "", ""]);
-    text.has(&["s1 watches no master: there is no line `sentinel monitor`", "switches the master of stock"]);
+    text.has(&[
+        "s1 watches no master: there is no line `sentinel monitor`",
+        "switches the master of stock",
+    ]);
     text.lacks(&["did not form"]);
 }
 

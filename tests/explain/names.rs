@@ -1,9 +1,11 @@
-//! Sentinels that know their master by a host name, which does not resolve any more when the master dies.
+//! Sentinels that know their master by a host name, which does not resolve any more when the master
+//! dies.
 
 use crate::support::program::{Output, output, program};
 
-const SENTINEL: &str = "port 26379\nsentinel resolve-hostnames yes\nsentinel announce-hostnames yes\n\
-                        sentinel monitor stock stock-0 6379 2\nsentinel down-after-milliseconds stock 2000\n";
+const SENTINEL: &str = "port 26379\nsentinel resolve-hostnames yes\nsentinel announce-hostnames \
+                        yes\nsentinel monitor stock stock-0 6379 2\nsentinel \
+                        down-after-milliseconds stock 2000\n";
 
 /// Explains a run in which the machine of the master is switched off.
 fn explain(version: &str, network: &str) -> Output {
@@ -11,9 +13,10 @@ fn explain(version: &str, network: &str) -> Output {
     let file = folder.path().join("names.toml");
     let hosts = "ips = \"10.0.0.N\"\nhosts = [\"stock-0\", \"stock-1\", \"stock-2\"]\n";
     let text = format!(
-        "title = \"Names\"\nend = \"30s\"\n[replication]\nversion = \"{version}\"\nreplicas = 2\nconfig = {{ port = 6379 }}\n{hosts}\
-         [sentinel]\nconf-files = [\"s.conf\", \"s.conf\", \"s.conf\"]\n{hosts}[network]\n{network}\n\
-         [[step]]\nat = \"2s\"\ndo.crash = \"host:stock-0\"\n"
+        "title = \"Names\"\nend = \"30s\"\n[replication]\nversion = \"{version}\"\nreplicas = \
+         2\nconfig = {{ port = 6379 }}\n{hosts}[sentinel]\nconf-files = [\"s.conf\", \"s.conf\", \
+         \"s.conf\"]\n{hosts}[network]\n{network}\n[[step]]\nat = \"2s\"\ndo.crash = \
+         \"host:stock-0\"\n"
     );
     std::fs::write(folder.path().join("s.conf"), SENTINEL).expect("written");
     std::fs::write(&file, text).expect("written");

@@ -1,8 +1,10 @@
-//! Outages that last until the end of the run: `explain` names the reason and the least drastic command that helps.
+//! Outages that last until the end of the run: `explain` names the reason and the least drastic
+//! command that helps.
 
 use crate::support::program::{Output, output, program};
 
-/// Runs a subcommand with a scenario: three masters with a replica each, and these settings and steps.
+/// Runs a subcommand with a scenario: three masters with a replica each, and these settings and
+/// steps.
 fn with_cluster(command: &[&str], settings: &str, steps: &[(&str, &str)]) -> Output {
     let cluster = format!("[cluster]\nconfig = {{ cluster-node-timeout = 2000 }}\n{settings}");
     with_scenario(command, &cluster, steps)
@@ -45,7 +47,9 @@ fn recommends_meet_if_all_nodes_have_moved() {
     ]);
     // The advice works.
     let meet: Vec<String> = (2..=6)
-        .map(|i| format!("command = {{ node = \"n1\", run = \"CLUSTER MEET 10.0.9.{i} {}\" }}", 6999 + i))
+        .map(|i| {
+            format!("command = {{ node = \"n1\", run = \"CLUSTER MEET 10.0.9.{i} {}\" }}", 6999 + i)
+        })
         .collect();
     steps.extend(meet.iter().map(|step| ("20s", step.as_str())));
     with_cluster(&["run"], SAVED, &steps).lacks(&["did not serve", "unhealthy"]);
@@ -53,7 +57,8 @@ fn recommends_meet_if_all_nodes_have_moved() {
 
 #[test]
 fn says_that_nobody_watches_a_plain_master() {
-    let output = with_scenario(&["explain"], "[replication]\nreplicas = 1", &[("5s", "kill = \"n1\"")]);
+    let output =
+        with_scenario(&["explain"], "[replication]\nreplicas = 1", &[("5s", "kill = \"n1\"")]);
     output.has(&["n1 did not serve from 5.000 s", "nobody watches n1", "REPLICAOF NO ONE on n2"]);
     output.lacks(&["a later `end`"]);
 }
@@ -61,9 +66,12 @@ fn says_that_nobody_watches_a_plain_master() {
 #[test]
 fn budget_explains_a_missing_failover() {
     let budget = ["lab", "budget", "--trials", "1", "--timeouts", "1000"];
-    with_cluster(&budget, SAVED, &[("5s", "kill = [\"n1\", \"n2\"]")])
-        .has(&["no replica took over in any run: n1 was lost", "1 of 3 masters with slots can vote"]);
-    with_cluster(&budget, SAVED, &[("5s", "kill = \"n4\"")]).has(&["the scenario must lose a master"]);
+    with_cluster(&budget, SAVED, &[("5s", "kill = [\"n1\", \"n2\"]")]).has(&[
+        "no replica took over in any run: n1 was lost",
+        "1 of 3 masters with slots can vote",
+    ]);
+    with_cluster(&budget, SAVED, &[("5s", "kill = \"n4\"")])
+        .has(&["the scenario must lose a master"]);
 }
 
 #[test]
@@ -92,8 +100,16 @@ fn explains_who_stands_in_the_way() {
             "it is back",
         ),
         // n2 and n3 are fine, although they cannot reach n1.
-        (vec![("5s", cut), ("6s", "kill = \"n4\"")], ["n4, its replica", "what helps: connect n1"], "n2, n3"),
-        (vec![("5s", "kill = \"all\"")], ["n1, n2, n3 did not serve", "start the nodes again"], "watches"),
+        (
+            vec![("5s", cut), ("6s", "kill = \"n4\"")],
+            ["n4, its replica", "what helps: connect n1"],
+            "n2, n3",
+        ),
+        (
+            vec![("5s", "kill = \"all\"")],
+            ["n1, n2, n3 did not serve", "start the nodes again"],
+            "watches",
+        ),
         (
             vec![("5s", "command = { node = \"n1\", run = \"CLUSTER DELSLOTS 5\" }")],
             ["No master owns these slots when the run ends: 5\n", "CLUSTER ADDSLOTS"],

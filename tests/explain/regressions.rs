@@ -1,7 +1,8 @@
-//! Rare outcomes, reproduced by seed. Each file in `scenarios/regressions` shows one, and `explain` names its
-//! mechanism.
+//! Rare outcomes, reproduced by seed. Each file in `scenarios/regressions` shows one, and `explain`
+//! names its mechanism.
 //!
-//! A change to the model moves random draws. The test then names a seed that shows the same outcome.
+//! A change to the model moves random draws. The test then names a seed that shows the same
+//! outcome.
 
 use std::path::Path;
 
@@ -25,8 +26,8 @@ fn shows(s: &Scenario, seed: u64, mechanisms: &[&str]) -> bool {
 
 fn assert_shows(name: &str, mechanisms: &[&str]) {
     let path = format!("scenarios/regressions/{name}.toml");
-    let s =
-        scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&path)).unwrap_or_else(|e| panic!("{e}"));
+    let s = scenario::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join(&path))
+        .unwrap_or_else(|e| panic!("{e}"));
     if shows(&s, s.seed, mechanisms) {
         return;
     }

@@ -49,8 +49,9 @@ fn explains_a_manual_failover_as_json() {
 fn explain_steps(settings: &str, steps: &[(&str, &str)]) -> Output {
     let folder = tempfile::tempdir().expect("a folder");
     let mut text = format!(
-        "title = \"Steps\"\n[replication]\nreplicas = 2\nips = \"10.0.0.N\"\nconfig = {{ port = 6379 }}\n{settings}\n[sentinel]\n\
-         down-after-milliseconds = 2000\nfailover-timeout = 5000\nips = \"10.0.1.N\"\n"
+        "title = \"Steps\"\n[replication]\nreplicas = 2\nips = \"10.0.0.N\"\nconfig = {{ port = \
+         6379 }}\n{settings}\n[sentinel]\ndown-after-milliseconds = 2000\nfailover-timeout = \
+         5000\nips = \"10.0.1.N\"\n"
     );
     for (at, action) in steps {
         text += &format!("[[step]]\nat = \"{at}\"\ndo.{action}\n");
@@ -62,14 +63,17 @@ fn explain_steps(settings: &str, steps: &[(&str, &str)]) -> Output {
 
 #[test]
 fn explains_a_reset_while_the_master_is_down() {
-    let reset = |node: &str| format!("command = {{ node = \"{node}\", run = \"SENTINEL RESET *\" }}");
+    let reset =
+        |node: &str| format!("command = {{ node = \"{node}\", run = \"SENTINEL RESET *\" }}");
     let resets = ["s1", "s2", "s3"].map(reset);
     let mut steps = vec![("1s", "kill = \"n1\"")];
     steps.extend(resets.iter().map(|reset| ("2s", reset.as_str())));
     let text = explain_steps("", &steps);
     text.has(&[
-        "s1, s2 and s3 forgot the other sentinels and all replicas at SENTINEL RESET, 2.0 s after the start",
-        "run REPLICAOF NO ONE on n2. Then run SENTINEL REMOVE mymaster and SENTINEL MONITOR mymaster 10.0.0.2 6379 2",
+        "s1, s2 and s3 forgot the other sentinels and all replicas at SENTINEL RESET, 2.0 s after \
+         the start",
+        "run REPLICAOF NO ONE on n2. Then run SENTINEL REMOVE mymaster and SENTINEL MONITOR \
+         mymaster 10.0.0.2 6379 2",
         "n1                               3  no      no         no failover",
     ]);
     // One sentinel without memory does not prevent a failover.
@@ -78,8 +82,9 @@ fn explains_a_reset_while_the_master_is_down() {
 
 #[test]
 fn explains_why_no_sentinel_acts() {
-    let remove =
-        |node: &str| format!("command = {{ node = \"{node}\", run = \"SENTINEL REMOVE mymaster\" }}");
+    let remove = |node: &str| {
+        format!("command = {{ node = \"{node}\", run = \"SENTINEL REMOVE mymaster\" }}")
+    };
     let removes = ["s1", "s2", "s3"].map(remove);
     let mut steps: Vec<_> = removes.iter().map(|remove| ("1s", remove.as_str())).collect();
     steps.push(("2s", "kill = \"n1\""));
@@ -102,10 +107,13 @@ fn finds_a_master_that_moved() {
 
 #[test]
 fn explains_a_replica_that_was_loading() {
-    let slow = "[[node]]\nname = \"n2\"\nconfig = { key-load-delay = 40000, loading-process-events-interval-bytes = 1024 }\n\
-                [[node]]\nname = \"n3\"\nconfig = { replica-priority = 0 }\n[[client]]\nkind = \"sentinel-writer\"\n";
-    let steps =
-        [("5s", "command = { node = \"n2\", run = \"SAVE\" }"), ("6s", "restart = { node = \"n2\" }")];
+    let slow = "[[node]]\nname = \"n2\"\nconfig = { key-load-delay = 40000, \
+                loading-process-events-interval-bytes = 1024 }\n[[node]]\nname = \"n3\"\nconfig = \
+                { replica-priority = 0 }\n[[client]]\nkind = \"sentinel-writer\"\n";
+    let steps = [
+        ("5s", "command = { node = \"n2\", run = \"SAVE\" }"),
+        ("6s", "restart = { node = \"n2\" }"),
+    ];
     let text = explain_steps(slow, &[steps[0], steps[1], ("7s", "kill = \"n1\"")]);
     text.has(&["n2 was loading its dump and answered LOADING to REPLICAOF NO ONE"]);
     text.lacks(&["first write"]);

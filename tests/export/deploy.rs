@@ -28,22 +28,29 @@ struct Deployment {
 }
 
 impl Deployment {
-    /// Exports a scenario. In the texts, PASSWORD is replaced by the password and PORT by the first of `count` ports.
-    /// `watcher` is the sentinel.conf of three sentinels, which use the last three ports.
+    /// Exports a scenario. In the texts, PASSWORD is replaced by the password and PORT by the first
+    /// of `count` ports. `watcher` is the sentinel.conf of three sentinels, which use the last
+    /// three ports.
     fn written(scenario: &str, watcher: &str, count: u16) -> (Deployment, String) {
         let (port, ports) = free(usize::from(count));
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("scenario.toml");
-        let text =
-            scenario.replace("PASSWORD", &format!("'''{PASSWORD}'''")).replace("PORT", &port.to_string());
+        let text = scenario
+            .replace("PASSWORD", &format!("'''{PASSWORD}'''"))
+            .replace("PORT", &port.to_string());
         std::fs::write(&file, text).expect("written");
         for k in 1..=3 {
-            let text = format!("port {}\n{watcher}", port + count - 4 + k).replace("PORT", &port.to_string());
+            let text = format!("port {}\n{watcher}", port + count - 4 + k)
+                .replace("PORT", &port.to_string());
             let text = text.replace("PASSWORD", &quote(PASSWORD.as_bytes()));
             std::fs::write(dir.path().join(format!("s{k}.conf")), text).expect("written");
         }
-        let output =
-            output(&mut program([Path::new("export"), &file, Path::new("--deploy"), &dir.path().join("d")]));
+        let output = output(&mut program([
+            Path::new("export"),
+            &file,
+            Path::new("--deploy"),
+            &dir.path().join("d"),
+        ]));
         assert_eq!(output.code, Some(0), "{}", output.err);
         (Deployment { dir, _ports: ports }, output.out)
     }
@@ -54,8 +61,12 @@ impl Deployment {
 
     /// Runs the deployment script, which must succeed, and returns its output.
     fn script(&self, words: &[&str]) -> String {
-        let out = Command::new(self.home().join("deploy.sh")).args(words).output().expect("the script runs");
-        let text = String::from_utf8_lossy(&out.stdout).into_owned() + &String::from_utf8_lossy(&out.stderr);
+        let out = Command::new(self.home().join("deploy.sh"))
+            .args(words)
+            .output()
+            .expect("the script runs");
+        let text = String::from_utf8_lossy(&out.stdout).into_owned()
+            + &String::from_utf8_lossy(&out.stderr);
         assert!(out.status.success(), "{words:?}: {text}");
         text
     }
@@ -101,8 +112,8 @@ fn starts_and_forms_a_cluster_with_a_password() {
         return skip(&why);
     }
     let (d, _) = Deployment::written(
-        "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nbase-port = PORT\n\
-         config = { requirepass = PASSWORD, masterauth = PASSWORD, save = \"\" }\n",
+        "title = \"t\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\nbase-port = PORT\nconfig \
+         = { requirepass = PASSWORD, masterauth = PASSWORD, save = \"\" }\n",
         "",
         6,
     );
@@ -112,7 +123,11 @@ fn starts_and_forms_a_cluster_with_a_password() {
     d.wait_for("n4", &["INFO", "replication"], "master_link_status:up");
     d.wait_for("n1", &["CLUSTER", "INFO"], "cluster_state:ok");
     let status = d.script(&["status"]);
-    assert_eq!((status.matches("master").count(), status.matches("slave").count()), (3, 3), "{status}");
+    assert_eq!(
+        (status.matches("master").count(), status.matches("slave").count()),
+        (3, 3),
+        "{status}"
+    );
     d.script(&["stop"]);
     assert_eq!(d.ask("n1", true, &["PING"]), "");
 }
@@ -121,10 +136,12 @@ fn starts_and_forms_a_cluster_with_a_password() {
 fn writes_only_directives_that_the_version_supports() {
     for (version, knows) in [("valkey-9.0", true), ("redis-7.0", false)] {
         let text = format!(
-            "title = \"t\"\n[cluster]\nversion = \"{version}\"\nbase-port = PORT\nconfig = {{ cluster-databases = 4 }}\n"
+            "title = \"t\"\n[cluster]\nversion = \"{version}\"\nbase-port = PORT\nconfig = {{ \
+             cluster-databases = 4 }}\n"
         );
         let (d, _) = Deployment::written(&text, "", 6);
-        let conf = std::fs::read_to_string(d.home().join("n1/redis.conf")).expect("a configuration");
+        let conf =
+            std::fs::read_to_string(d.home().join("n1/redis.conf")).expect("a configuration");
         assert_eq!(conf.contains("\ncluster-databases 4\n"), knows, "{version}: {conf}");
         let script = std::fs::read_to_string(d.home().join("deploy.sh")).expect("a script");
         assert_eq!(script.contains("valkey-server"), knows, "{version}");
@@ -137,10 +154,11 @@ fn sentinels_with_a_password_monitor_their_master() {
         return skip(&why);
     }
     let (d, printed) = Deployment::written(
-        "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = PORT\n\
-         config = { requirepass = PASSWORD, masterauth = PASSWORD, save = \"\" }\n\
-         [sentinel]\nconf-files = [\"s1.conf\", \"s2.conf\", \"s3.conf\"]\n",
-        "requirepass PASSWORD\nsentinel monitor m 127.0.0.1 PORT 2\nsentinel auth-pass m PASSWORD\n",
+        "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = PORT\nconfig = { requirepass = \
+         PASSWORD, masterauth = PASSWORD, save = \"\" }\n[sentinel]\nconf-files = [\"s1.conf\", \
+         \"s2.conf\", \"s3.conf\"]\n",
+        "requirepass PASSWORD\nsentinel monitor m 127.0.0.1 PORT 2\nsentinel auth-pass m \
+         PASSWORD\n",
         5,
     );
     assert!(printed.contains("s1 starts only once"), "Redis loses the quotes: {printed}");

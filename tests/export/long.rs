@@ -1,5 +1,5 @@
-//! Exports of long runs: memory does not grow with the number of writes, and runs beyond the limits are rejected
-//! immediately.
+//! Exports of long runs: memory does not grow with the number of writes, and runs beyond the limits
+//! are rejected immediately.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
@@ -12,9 +12,9 @@ use crate::support::program::program;
 fn scenario(dir: &Path, end: &str) -> PathBuf {
     let path = dir.join("long.toml");
     let text = format!(
-        "title = \"long\"\nend = \"{end}\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-         config = {{ cluster-node-timeout = 2000 }}\nform = \"nodes.conf\"\n\
-         [[client]]\nkind = \"app\"\nrate = 500\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n"
+        "title = \"long\"\nend = \"{end}\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
+         1\nconfig = {{ cluster-node-timeout = 2000 }}\nform = \"nodes.conf\"\n[[client]]\nkind = \
+         \"app\"\nrate = 500\n[[step]]\nat = \"5s\"\ndo.kill = \"n1\"\n"
     );
     std::fs::write(&path, text).expect("written");
     path
@@ -35,8 +35,14 @@ fn exports_use_no_more_memory_for_more_writes() {
     assert!(output.peak < MOST, "{} MiB", output.peak >> 20);
     let size = std::fs::metadata(&page).expect("a page").len();
     assert!(size < 4_000_000, "the run is compressed: {size} bytes");
-    let output =
-        slotscope(&["shot".as_ref(), &file, "--at".as_ref(), "80s".as_ref(), "--svg".as_ref(), &picture]);
+    let output = slotscope(&[
+        "shot".as_ref(),
+        &file,
+        "--at".as_ref(),
+        "80s".as_ref(),
+        "--svg".as_ref(),
+        &picture,
+    ]);
     assert_eq!((output.code, output.text.as_str()), (Some(0), ""));
     assert!(output.peak < MOST, "{} MiB", output.peak >> 20);
 }
@@ -48,7 +54,14 @@ fn rejects_runs_that_are_too_long_before_they_start() {
     for (end, says) in [("200h", "the limit is 7 days"), ("60h", "the limit is 100000000")] {
         let file = scenario(dir.path(), end);
         for words in [
-            ["export".as_ref(), file.as_path(), "--html".as_ref(), &out, "--seed".as_ref(), "2".as_ref()],
+            [
+                "export".as_ref(),
+                file.as_path(),
+                "--html".as_ref(),
+                &out,
+                "--seed".as_ref(),
+                "2".as_ref(),
+            ],
             ["shot".as_ref(), &file, "--svg".as_ref(), &out, "--at".as_ref(), end.as_ref()],
         ] {
             let output = slotscope(&words);

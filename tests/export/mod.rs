@@ -11,7 +11,12 @@ fn web_sites_and_pages_need_the_engine_to_run() {
     let site = dir.path().join("site");
     let page = dir.path().join("page.html");
     let exported = |option: &str, to: &std::path::Path| {
-        output(&mut program(["export".as_ref(), "sandbox".as_ref(), option.as_ref(), to.as_os_str()]))
+        output(&mut program([
+            "export".as_ref(),
+            "sandbox".as_ref(),
+            option.as_ref(),
+            to.as_os_str(),
+        ]))
     };
     let (page, whole) = (exported("--html", &page), exported("--site", &site));
     assert_eq!(page.code, Some(0), "{}", page.err);

@@ -36,7 +36,8 @@ fn files() -> Vec<PathBuf> {
 }
 
 /// Scenarios that cannot be written yet.
-const OWN_CONF_FILES: [&str; 2] = ["lessons/14-sentinel-config.toml", "sentinel/chapter-sentinel.toml"];
+const OWN_CONF_FILES: [&str; 2] =
+    ["lessons/14-sentinel-config.toml", "sentinel/chapter-sentinel.toml"];
 
 #[test]
 fn written_scenarios_give_the_same_run() {
@@ -52,7 +53,8 @@ fn written_scenarios_give_the_same_run() {
             }
             Err(e) => panic!("{name}: {e}"),
         };
-        let again = scenario::parse(&s.name, &text, Path::new("")).unwrap_or_else(|e| panic!("{name}: {e}"));
+        let again = scenario::parse(&s.name, &text, Path::new(""))
+            .unwrap_or_else(|e| panic!("{name}: {e}"));
         assert_eq!(scenario::write(&again).as_ref(), Ok(&text), "{name}: written twice");
         // The same plan and seed give the same run.
         let [before, after] = [&s, &again].map(|s| format!("{:?}", s.plan));
@@ -60,8 +62,9 @@ fn written_scenarios_give_the_same_run() {
     }
 }
 
-/// A known defect of Redis 7.0.15: the saved scenario, the checks that it breaks, and how to find it. No faults means
-/// all. The last seed finds it; after a change to the model, search for another.
+/// A known defect of Redis 7.0.15: the saved scenario, the checks that it breaks, and how to find
+/// it. No faults means all. The last seed finds it; after a change to the model, search for
+/// another.
 struct Defect {
     file: &'static str,
     checks: &'static [&'static str],
@@ -114,7 +117,8 @@ const SMALL: usize = 5;
 /// Whether the run meets its expectations and breaks the checks.
 fn shows(s: &Scenario, checks: &[&str]) -> bool {
     let outcome = hunt::run(s);
-    let broken = |name: &&str| outcome.findings.iter().any(|f| f.is_broken() && f.invariant.name == *name);
+    let broken =
+        |name: &&str| outcome.findings.iter().any(|f| f.is_broken() && f.invariant.name == *name);
     outcome.ok() && checks.iter().all(broken)
 }
 
@@ -148,7 +152,8 @@ fn finds_and_shrinks(defects: &[Defect]) {
         let (kept_text, seeds) =
             (kept.display().to_string(), format!("{}..{}", d.seeds.start(), d.seeds.end()));
         let (faults, checks) = (d.faults.join(","), d.checks.join(","));
-        let mut words = vec!["hunt", &base, "--seeds", &seeds, "--check", &checks, "--save", &kept_text];
+        let mut words =
+            vec!["hunt", &base, "--seeds", &seeds, "--check", &checks, "--save", &kept_text];
         if !faults.is_empty() {
             words.extend(["--faults", &faults]);
         }
@@ -165,13 +170,17 @@ fn an_order_of_messages_shows_a_defect_of_a_plain_failover() {
     let dir = tempfile::tempdir().expect("a folder");
     let [file, saved] =
         ["failover.toml", "saved.toml"].map(|name| dir.path().join(name).display().to_string());
-    let text = "title = \"t\"\n[cluster]\nmasters = 1\nreplicas-per-master = 2\nform = \"nodes.conf\"\nversion = \"redis-8.0\"\n\
-                config = { cluster-node-timeout = 2000, repl-diskless-sync-delay = 0 }\n\
-                [[step]]\nat = \"1s\"\ndo.command = { node = \"n2\", run = \"CLUSTER FAILOVER\" }\n";
+    let text = "title = \"t\"\n[cluster]\nmasters = 1\nreplicas-per-master = 2\nform = \
+                \"nodes.conf\"\nversion = \"redis-8.0\"\nconfig = { cluster-node-timeout = 2000, \
+                repl-diskless-sync-delay = 0 }\n[[step]]\nat = \"1s\"\ndo.command = { node = \
+                \"n2\", run = \"CLUSTER FAILOVER\" }\n";
     std::fs::write(&file, text).expect("written");
     assert!(hunt::run(&load(Path::new(&file))).ok());
     let (code, text) = slotscope(["hunt", &file, "--orders", "--save", &saved]);
-    assert!(code == Some(3) && text.contains("after = { what = \"promoted\", on = \"n2\""), "{text}");
+    assert!(
+        code == Some(3) && text.contains("after = { what = \"promoted\", on = \"n2\""),
+        "{text}"
+    );
     assert!(shows(&load(Path::new(&saved)), &["replicas-follow-owner"]), "{text}");
     let (code, text) = slotscope(["hunt", "scenarios/hunt/sentinel.toml", "--orders"]);
     assert!(code == Some(2) && text.contains("no cluster"), "{text}");
@@ -183,12 +192,18 @@ fn a_cluster_recovers_from_forgetting_and_from_an_upgrade() {
     let run = |fault: &str| {
         let outcome = hunt::run(&Hunt::new(&base, &[fault.into()]).expect("a hunt").scenario(1));
         let judged = |f: &Finding| f.invariant.name == "coverage-returns" && f.held == Held::Yes;
-        assert!(outcome.ok() && outcome.findings.iter().any(judged), "{fault}: {:?}", outcome.findings);
+        assert!(
+            outcome.ok() && outcome.findings.iter().any(judged),
+            "{fault}: {:?}",
+            outcome.findings
+        );
         outcome.world
     };
     let w = run("forget");
     assert!(w.trace.events.iter().any(|e| matches!(e.fact, Fact::NodeForgotten { .. })));
-    assert!(w.node_hosts().all(|h| w.bus(h).is_some_and(|bus| bus.nodes.len() == w.plan.nodes.len())));
+    assert!(
+        w.node_hosts().all(|h| w.bus(h).is_some_and(|bus| bus.nodes.len() == w.plan.nodes.len()))
+    );
     let w = run("upgrade");
     assert!(w.plan.nodes.iter().all(|n| n.rules.version.name().starts_with("redis-6.2")));
     assert!(w.node_hosts().all(|h| w.hosts[h].rules.version == base.plan.nodes[0].rules.version));
@@ -200,10 +215,13 @@ fn a_lost_name_stops_resolving_where_sentinels_use_names() {
     let mut base = load(&root().join("scenarios/hunt/sentinel.toml"));
     let names = ["lost-name".to_string()];
     assert!(Hunt::new(&base, &names).is_err());
-    let sentinels = Arc::make_mut(&mut base.plan).nodes.iter_mut().filter_map(|n| n.sentinel.as_mut());
+    let sentinels =
+        Arc::make_mut(&mut base.plan).nodes.iter_mut().filter_map(|n| n.sentinel.as_mut());
     sentinels.for_each(|conf| Arc::make_mut(conf).resolve_hostnames = true);
     let plan = Hunt::new(&base, &names).expect("a hunt").scenario(1).plan;
-    assert!(plan.network.lost_names.is_some() && matches!(plan.steps[0].action, Action::Kill { .. }));
+    assert!(
+        plan.network.lost_names.is_some() && matches!(plan.steps[0].action, Action::Kill { .. })
+    );
 }
 
 #[test]
@@ -211,11 +229,22 @@ fn known_violations_are_only_counted() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("known.txt");
     let known = file.display().to_string();
-    let words =
-        ["hunt", "scenarios/hunt/cluster.toml", "--seeds", "18..19", "--faults", "force", "--known", &known];
+    let words = [
+        "hunt",
+        "scenarios/hunt/cluster.toml",
+        "--seeds",
+        "18..19",
+        "--faults",
+        "force",
+        "--known",
+        &known,
+    ];
     // The description is about another node and epoch.
-    std::fs::write(&file, "# reported\none-win-per-epoch: n4 won with the votes of epoch 9 a second time\n")
-        .expect("written");
+    std::fs::write(
+        &file,
+        "# reported\none-win-per-epoch: n4 won with the votes of epoch 9 a second time\n",
+    )
+    .expect("written");
     let (code, text) = slotscope(words);
     assert!(code == Some(0) && text.contains("1 of them with a known violation"), "{text}");
     std::fs::write(&file, "one-win-per-epoch: n4 and n6 both won epoch 7\n").expect("written");
@@ -231,8 +260,16 @@ fn an_interrupted_search_continues() {
     let folder = dir.path().display().to_string();
     let search = |seeds, fault| {
         let check = "one-vote-per-epoch";
-        let words =
-            ["hunt", "scenarios/hunt/cluster.toml", "--faults", fault, "--check", check, "--seeds", seeds];
+        let words = [
+            "hunt",
+            "scenarios/hunt/cluster.toml",
+            "--faults",
+            fault,
+            "--check",
+            check,
+            "--seeds",
+            seeds,
+        ];
         slotscope(words.into_iter().chain(["--report", &*folder]))
     };
     let (code, text) = search("1..2", "kill");
@@ -241,7 +278,10 @@ fn an_interrupted_search_continues() {
     assert!(whole.1.contains("\n4 seeds run"), "{}", whole.1);
     assert_eq!(search("1..4", "kill"), whole, "nothing is left to do");
     let (code, text) = search("1..4", "pause");
-    assert!(code == Some(2) && text.contains("belongs to a search with another scenario"), "{text}");
+    assert!(
+        code == Some(2) && text.contains("belongs to a search with another scenario"),
+        "{text}"
+    );
     // A fresh search gives the same results at once.
     std::fs::remove_file(dir.path().join("search.json")).expect("the saved search");
     assert_eq!(search("1..4", "kill"), whole);
@@ -289,7 +329,10 @@ fn a_seed_always_draws_the_same_faults() {
 #[test]
 fn lists_checks_and_rejects_wrong_arguments() {
     let (code, text) = slotscope(["hunt", "--checks"]);
-    assert!(code == Some(0) && text.contains("one-win-per-epoch") && text.contains("move-slot"), "{text}");
+    assert!(
+        code == Some(0) && text.contains("one-win-per-epoch") && text.contains("move-slot"),
+        "{text}"
+    );
     let file = "scenarios/hunt/cluster.toml";
     let hunted = |threads| slotscope(["hunt", file, "--seeds", "1..4", "--threads", threads]);
     assert_eq!(hunted("1"), hunted("2"));
@@ -310,13 +353,17 @@ fn lists_checks_and_rejects_wrong_arguments() {
 fn an_interrupted_search_says_how_far_it_got() {
     use crate::support::program::{interrupt, program};
     use std::process::Stdio;
-    let three = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/lessons/18-automatic-failover.toml");
+    let three =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/lessons/18-automatic-failover.toml");
     for (args, says) in [
         (
             &["hunt", three, "--seeds", "1..1000000", "--check", "one-vote-per-epoch"][..],
             " of 1,000,000 seeds",
         ),
-        (&["no-return", three, "n_failovers > 0", "--futures", "100000"][..], " of 3,100,000 futures"),
+        (
+            &["no-return", three, "n_failovers > 0", "--futures", "100000"][..],
+            " of 3,100,000 futures",
+        ),
         (&["budget", three, "--trials", "1000000"][..], " of 6,000,000 trials"),
     ] {
         let mut child =
@@ -327,6 +374,9 @@ fn an_interrupted_search_says_how_far_it_got() {
         assert!(output.status.code() == Some(130), "{args:?}: {:?} {error}", output.status);
         assert!(error.contains("stopped after ") && error.contains(says), "{args:?}: {error}");
         let text = String::from_utf8_lossy(&output.stdout);
-        assert!(!text.contains("Use cluster-node-timeout") && !text.contains("No timeout"), "{text}");
+        assert!(
+            !text.contains("Use cluster-node-timeout") && !text.contains("No timeout"),
+            "{text}"
+        );
     }
 }

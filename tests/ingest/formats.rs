@@ -1,4 +1,5 @@
-//! Logs in the formats in which people have them: other versions, container runtimes, log collectors.
+//! Logs in the formats in which people have them: other versions, container runtimes, log
+//! collectors.
 
 use std::fs;
 use std::path::Path;
@@ -22,7 +23,8 @@ pub(super) fn ingest(files: &[(&str, &str)], args: &[&str]) -> Output {
 
 /// Returns a file from `tests/fixtures/inputs/ingest`.
 fn fixture(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/inputs/ingest").join(name);
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/inputs/ingest").join(name);
     fs::read_to_string(path).expect("a fixture")
 }
 
@@ -44,16 +46,25 @@ fn reads_the_logs_of_every_version() {
     let of = |folder: &str| in_inputs("ingest", &["ingest", folder]);
     let output = of("failover-70");
     assert_eq!(output.out, of("failover-72").out);
-    // The phases cover the time from the last sign of life to the election, and unknown times are marked as such.
+    // The phases cover the time from the last sign of life to the election, and unknown times are
+    // marked as such.
     output.has(&["m1 was replaced by r1", "10:00:00.000 to 10:05:20.910: at most 320910.0 ms"]);
-    output.has(&["until FAIL", "320000.0 ms", "850.0 ms", "60.0 ms", "it may have been lost later"]);
-    let output = in_inputs("ingest", &["ingest", "failover-72", "--fault", "m1=05 Mar 2024 10:05:03.000"]);
+    output.has(&[
+        "until FAIL",
+        "320000.0 ms",
+        "850.0 ms",
+        "60.0 ms",
+        "it may have been lost later",
+    ]);
+    let output =
+        in_inputs("ingest", &["ingest", "failover-72", "--fault", "m1=05 Mar 2024 10:05:03.000"]);
     output.has(&["10:05:03.000 to 10:05:20.910: 17910.0 ms", "17000.0 ms"]);
     output.lacks(&["not known", "at most"]);
     let valkey: Vec<(String, String)> = cluster(|_| String::new())
         .into_iter()
         .map(|(name, text)| {
-            let text = text.replace("new master.", "new primary.").replace(" ()", " (10.0.0.9:6379)");
+            let text =
+                text.replace("new master.", "new primary.").replace(" ()", " (10.0.0.9:6379)");
             let text = text.replace("(rank #0, offset", "(rank #0, primary rank #0, offset");
             (name, text.replace("for epoch 9.", "for epoch 9, node config epoch is 1"))
         })
@@ -64,13 +75,18 @@ fn reads_the_logs_of_every_version() {
 #[test]
 fn works_without_the_log_of_the_old_or_new_master() {
     let without = |gone: &str, id: &str| {
-        let files: Vec<_> = cluster(|_| String::new()).into_iter().filter(|(name, _)| name != gone).collect();
+        let files: Vec<_> =
+            cluster(|_| String::new()).into_iter().filter(|(name, _)| name != gone).collect();
         let output = ingest(&texts(&files), &["--brief"]);
         let fault = format!("{}=05 Mar 2024 10:05:03.000", &id.repeat(8));
         (output, ingest(&texts(&files), &["--brief", "--fault", &fault]))
     };
     let (output, with_fault) = without("m1.log", "a");
-    output.has(&["aaaaaaaa~ was replaced by r1", "unknown", "the logs do not show when it was lost"]);
+    output.has(&[
+        "aaaaaaaa~ was replaced by r1",
+        "unknown",
+        "the logs do not show when it was lost",
+    ]);
     with_fault.has(&["aaaaaaaa was replaced by r1", "17910.0 ms"]);
     let (output, _) = without("r1.log", "d");
     output.has(&["m1 was replaced by dddddddd~", "left no log"]);
@@ -113,7 +129,9 @@ fn skips_line_prefixes_and_uses_them_as_node_names() {
     assert_eq!(ingest(&[("all.log", &tail)], &[]).out, wanted);
     let json = |text: &str| -> String {
         let line = |l: &str| {
-            format!("{{\"log\":\"{l}\\n\",\"stream\":\"stdout\",\"time\":\"2024-03-05T10:05:20Z\"}}\n")
+            format!(
+                "{{\"log\":\"{l}\\n\",\"stream\":\"stdout\",\"time\":\"2024-03-05T10:05:20Z\"}}\n"
+            )
         };
         text.lines().map(line).collect()
     };
@@ -129,7 +147,10 @@ fn reads_exports_that_start_with_the_newest_line() {
     let rows: [Row; 3] = [
         |name, line| format!("{name} - {line}"),
         |name, line| {
-            format!("\"2024-03-05T10:05:20Z\",\"{name}\",\"redis\",\"{}\"", line.replace('"', "\"\""))
+            format!(
+                "\"2024-03-05T10:05:20Z\",\"{name}\",\"redis\",\"{}\"",
+                line.replace('"', "\"\"")
+            )
         },
         |name, line| format!("2024-03-05T10:05:20Z {{container=\"redis\", pod=\"{name}\"}} {line}"),
     ];
@@ -149,11 +170,15 @@ fn reads_exports_that_start_with_the_newest_line() {
 
 #[test]
 fn reads_from_a_pipe() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/inputs/ingest/two-failovers.log");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/fixtures/inputs/ingest/two-failovers.log");
     let through = |args: &[&str], input: Stdio| output(program(args).stdin(input)).out;
     let file = || Stdio::from(fs::File::open(&path).expect("a fixture"));
     let wanted = through(&["ingest", "--brief", path.to_str().expect("a path")], Stdio::null());
-    assert_eq!(through(&["ingest", "--brief", "-"], file()), wanted.replace("two-failovers", "stdin"));
+    assert_eq!(
+        through(&["ingest", "--brief", "-"], file()),
+        wanted.replace("two-failovers", "stdin")
+    );
 }
 
 #[test]
@@ -162,7 +187,8 @@ fn notes_a_fault_time_without_a_failover() {
         let fault = format!("m1=05 Mar 2024 {time}");
         in_inputs("ingest", &["ingest", "failover-72", "--brief", "--fault", &fault])
     };
-    output("11:05:03.000").has(&["note: no failover starts with the loss of m1 at 05 Mar 2024 11:05:03.000"]);
+    output("11:05:03.000")
+        .has(&["note: no failover starts with the loss of m1 at 05 Mar 2024 11:05:03.000"]);
     output("10:05:03.000").lacks(&["note:"]);
 }
 
@@ -170,7 +196,8 @@ fn notes_a_fault_time_without_a_failover() {
 fn reads_every_time_format() {
     let wanted = ingest(&texts(&cluster(|_| String::new())), &[]).out;
     let with = |change: &dyn Fn(&str) -> String| {
-        let files: Vec<_> = cluster(|_| String::new()).into_iter().map(|(n, t)| (n, change(&t))).collect();
+        let files: Vec<_> =
+            cluster(|_| String::new()).into_iter().map(|(n, t)| (n, change(&t))).collect();
         ingest(&texts(&files), &[]).out
     };
     let iso = |text: &str| {
@@ -187,7 +214,8 @@ fn reads_every_time_format() {
     let without_years = wanted.replace("05 Mar 2024", "05 Mar");
     assert_eq!(with(&|text| text.replace(" 2024", "")), without_years);
     let old = |text: &str| {
-        let line = |l: &str| l.split_once(':').map(|(pid, rest)| format!("[{pid}] {}\n", &rest[2..]));
+        let line =
+            |l: &str| l.split_once(':').map(|(pid, rest)| format!("[{pid}] {}\n", &rest[2..]));
         text.replace(" 2024", "").lines().filter_map(line).collect::<String>()
     };
     assert_eq!(with(&old), without_years);
@@ -279,7 +307,8 @@ fn joins_rotated_logs_and_detects_container_restarts() {
     let starts = "oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo";
     let first = line("10:00:00.000", starts) + &line("10:00:00.010", "Ready to accept connections");
     let second = line("11:00:00.000", starts) + &line("11:00:00.010", "Cluster state changed: ok");
-    let output = ingest(&[("redis.log", &second), ("redis.log.1", &first), ("notes.txt", "no log")], &[]);
+    let output =
+        ingest(&[("redis.log", &second), ("redis.log.1", &first), ("notes.txt", "no log")], &[]);
     assert_eq!(output.out.matches("starts (pid 1)").count(), 2, "{}", output.out);
     assert!(output.out.find("10:00:00") < output.out.find("11:00:00"), "{}", output.out);
     // Every machine has a file with the same name.
@@ -289,7 +318,8 @@ fn joins_rotated_logs_and_detects_container_restarts() {
 
 #[test]
 fn combines_logs_of_sentinels_and_data_nodes() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/oracle/example_T1_2000");
+    let folder =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/oracle/example_T1_2000");
     let output = in_inputs("ingest", &["ingest", folder.to_str().expect("a path"), "--brief"]);
     output.has(&["mymaster (127.0.2.1:24000) was replaced by 127.0.2.2:24001 (r1), led by s2"]);
     output.has(&["time counts from when a replica lost its connection to it"]);

@@ -2,9 +2,13 @@
 
 use super::formats::ingest;
 
-/// Returns log lines of one process. Each line is given as seconds after 10:00 on 20 December 2026, mark and text.
+/// Returns log lines of one process. Each line is given as seconds after 10:00 on 20 December 2026,
+/// mark and text.
 fn log(process: &str, lines: &[(&str, &str)]) -> String {
-    lines.iter().map(|(time, text)| format!("{process} 20 Dec 2026 10:00:{time} {text}\n")).collect()
+    lines
+        .iter()
+        .map(|(time, text)| format!("{process} 20 Dec 2026 10:00:{time} {text}\n"))
+        .collect()
 }
 
 #[test]
@@ -19,7 +23,10 @@ fn sentinels_that_disagree_leave_nobody_as_master() {
     let output = ingest(&[("s1.log", &s1), ("s2.log", &s2)], &["--brief"]);
     output.has(&["cache has no master", "10:00:12.000 to 10:00:20.000"]);
     output.has(&["10.0.0.2:6379 follows 10.0.0.1:6379, which s2 considers the master"]);
-    output.has(&["SENTINEL MONITOR cache 10.0.0.2 6379 QUORUM to s2", "REPLICAOF NO ONE to 10.0.0.2:6379"]);
+    output.has(&[
+        "SENTINEL MONITOR cache 10.0.0.2 6379 QUORUM to s2",
+        "REPLICAOF NO ONE to 10.0.0.2:6379",
+    ]);
     ingest(&[("s1.log", &s1)], &["--brief"]).lacks(&["has no master"]);
 }
 
@@ -27,10 +34,14 @@ fn sentinels_that_disagree_leave_nobody_as_master() {
 fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
     let monitor = "# +monitor master cache cache-0.test 6379 quorum 2";
     let failed = "# Failed to resolve hostname 'cache-0.test'";
-    let sentinel = [("00.000", monitor), ("07.000", failed), ("07.010", "# +tilt #tilt mode entered")];
+    let sentinel =
+        [("00.000", monitor), ("07.000", failed), ("07.010", "# +tilt #tilt mode entered")];
     let replica = log(
         "3:S",
-        &[("02.000", "* Connection with master lost."), ("50.000", "# Unable to connect to MASTER")],
+        &[
+            ("02.000", "* Connection with master lost."),
+            ("50.000", "# Unable to connect to MASTER"),
+        ],
     );
     let (s1, s2) = (log("1:X", &sentinel), log("2:X", &sentinel));
     let output = ingest(&[("s1.log", &s1), ("s2.log", &s2), ("n2.log", &replica)], &["--brief"]);
@@ -46,7 +57,8 @@ fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
         "a master was not replaced",
         "n2 does not reach its master, and no log of a sentinel says why",
     ]);
-    let found = replica + &log("3:S", &[("51.000", "* MASTER <-> REPLICA sync: Finished with success")]);
+    let found =
+        replica + &log("3:S", &[("51.000", "* MASTER <-> REPLICA sync: Finished with success")]);
     ingest(&[("n2.log", &found)], &["--brief"]).has(&["No failover in these logs."]);
 }
 
@@ -61,7 +73,8 @@ fn an_unknown_quorum_is_not_guessed() {
 fn two_sentinels_with_one_id_are_found() {
     let moved = |last: &str| {
         format!(
-            "* +sentinel-address-switch master cache 10.0.0.1 6379 ip 10.0.1.{last} port 26379 for {}",
+            "* +sentinel-address-switch master cache 10.0.0.1 6379 ip 10.0.1.{last} port 26379 \
+             for {}",
             "d".repeat(40)
         )
     };
@@ -69,14 +82,18 @@ fn two_sentinels_with_one_id_are_found() {
     let once = log("1:X", &[("00.000", &two), ("01.000", &three)]);
     ingest(&[("s1.log", &once)], &[]).lacks(&["share the id"]);
     let again = once + &log("1:X", &[("02.000", &two)]);
-    ingest(&[("s1.log", &again)], &[]).has(&["10.0.1.2:26379 and 10.0.1.3:26379 share the id dddddddd"]);
+    ingest(&[("s1.log", &again)], &[])
+        .has(&["10.0.1.2:26379 and 10.0.1.3:26379 share the id dddddddd"]);
 }
 
 #[test]
 fn a_log_that_begins_in_the_middle_shows_no_start() {
     let text = log(
         "7:M",
-        &[("00.000", "# User requested shutdown..."), ("00.100", "# Redis is now ready to exit, bye bye...")],
+        &[
+            ("00.000", "# User requested shutdown..."),
+            ("00.100", "# Redis is now ready to exit, bye bye..."),
+        ],
     ) + &log("8:C", &[("09.000", "# oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo")])
         + &log("8:M", &[("09.100", "* Ready to accept connections")]);
     let output = ingest(&[("n1.log", &text)], &[]);
@@ -85,7 +102,10 @@ fn a_log_that_begins_in_the_middle_shows_no_start() {
     // Some warnings come before the banner.
     let warned = log(
         "8:M",
-        &[("08.999", "# WARNING Memory overcommit must be enabled!"), ("09.000", "* oO0OoO0OoO0Oo")],
+        &[
+            ("08.999", "# WARNING Memory overcommit must be enabled!"),
+            ("09.000", "* oO0OoO0OoO0Oo"),
+        ],
     );
     ingest(&[("n1.log", &warned)], &[]).has(&["starts (pid 8)"]);
 }
@@ -109,16 +129,22 @@ fn says_what_log_lines_lack() {
 fn refused(replica: &[(&str, &str)], other: &[(&str, &str)]) -> [String; 3] {
     let own = |process: &str, id: &str, lines: &[(&str, &str)]| {
         let known = format!("* Node configuration loaded, I'm {}", id.repeat(40));
-        log(process, &[("00.000", &known), ("02.000", "# Cluster state changed: ok")]) + &log(process, lines)
+        log(process, &[("00.000", &known), ("02.000", "# Cluster state changed: ok")])
+            + &log(process, lines)
     };
     let fail = format!("* FAIL message received from {} about {}", "c".repeat(40), "a".repeat(40));
     let told = log("2:S", &[("05.000", &fail)]);
-    [own("1:M", "a", &[]), own("2:S", "b", &[]) + &told + &log("2:S", replica), own("3:M", "c", other)]
+    [
+        own("1:M", "a", &[]),
+        own("2:S", "b", &[]) + &told + &log("2:S", replica),
+        own("3:M", "c", other),
+    ]
 }
 
 #[test]
 fn a_replica_with_old_data_makes_no_further_attempt() {
-    let denied = format!("# Failover auth denied to {}: slot 0 epoch (7) > reqEpoch (1)", "b".repeat(40));
+    let denied =
+        format!("# Failover auth denied to {}: slot 0 epoch (7) > reqEpoch (1)", "b".repeat(40));
     let asks = "# Starting a failover election for epoch 9.";
     let old = "# Currently unable to failover: Disconnected from master for longer than allowed.";
     let other = [("06.000", &*denied), ("16.000", &denied)];
@@ -159,7 +185,11 @@ fn a_cluster_that_stays_down_is_an_outage() {
         ingest(&[("n1.log", &n1), ("n2.log", &n2)], &["--brief"])
     };
     let output = of("* Background saving started by pid 9");
-    output.has(&["The cluster is down", "10:00:13.000 to 10:00:40.000", "n1, n2 say cluster_state:fail"]);
+    output.has(&[
+        "The cluster is down",
+        "10:00:13.000 to 10:00:40.000",
+        "n1, n2 say cluster_state:fail",
+    ]);
     output.has(&["CLUSTER MEET with the new address of each other node"]);
     of("* Cluster state changed: ok").has(&["No failover in these logs."]);
 }
@@ -170,12 +200,18 @@ fn an_election_without_other_logs_is_an_outage() {
     let counted = "* Needed quorum: 2. Number of votes received so far: 1";
     let text = log("7:S", &[("00.000", asks), ("01.000", counted)]);
     let output = ingest(&[("n4.log", &text)], &["--brief"]);
-    output.has(&["a master was not replaced", "last in epoch 21", "no majority: 1 vote in these logs"]);
-    let back = text + &log("7:S", &[("09.000", "* MASTER <-> REPLICA sync: Finished with success")]);
+    output.has(&[
+        "a master was not replaced",
+        "last in epoch 21",
+        "no majority: 1 vote in these logs",
+    ]);
+    let back =
+        text + &log("7:S", &[("09.000", "* MASTER <-> REPLICA sync: Finished with success")]);
     ingest(&[("n4.log", &back)], &["--brief"]).has(&["No failover in these logs."]);
 }
 
-/// Only the winner's log shows the election. The logs of others show that the slots are served again.
+/// Only the winner's log shows the election. The logs of others show that the slots are served
+/// again.
 #[test]
 fn a_master_was_replaced_if_all_slots_are_served_again() {
     let (master, by) = ("a".repeat(40), "b".repeat(40));
@@ -187,9 +223,14 @@ fn a_master_was_replaced_if_all_slots_are_served_again() {
         ("50.000", "* Background saving terminated with success"),
     ];
     let output = ingest(&[("n2.log", &log("2:S", &lines))], &["--brief"]);
-    output.has(&["aaaaaaaa~ was replaced by a node whose log is missing", "10:00:01.000 to 10:00:02.100"]);
-    let output =
-        ingest(&[("n2.log", &log("2:S", &lines[..2])), ("n3.log", &log("3:M", &lines[3..]))], &["--brief"]);
+    output.has(&[
+        "aaaaaaaa~ was replaced by a node whose log is missing",
+        "10:00:01.000 to 10:00:02.100",
+    ]);
+    let output = ingest(
+        &[("n2.log", &log("2:S", &lines[..2])), ("n3.log", &log("3:M", &lines[3..]))],
+        &["--brief"],
+    );
     output.has(&["aaaaaaaa~ was not replaced"]);
 }
 

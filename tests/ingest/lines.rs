@@ -33,8 +33,8 @@ const LINES: &[(&str, &str, &str)] = &[
     // ---- the state of the cluster
     (
         "valkey 8.1",
-        "Cluster is currently down: At least one hash slot is not served by any available node. Please check the \
-         'cluster-require-full-coverage' configuration.",
+        "Cluster is currently down: At least one hash slot is not served by any available node. \
+         Please check the 'cluster-require-full-coverage' configuration.",
         "refuses commands: some slots have no working master",
     ),
     (
@@ -53,10 +53,15 @@ const LINES: &[(&str, &str, &str)] = &[
         "This is the best ranked replica and can initiate the election immediately.",
         "has the newest data of all replicas, and asks for votes immediately",
     ),
-    ("redis 7.2", "Needed quorum: 2. Number of votes received so far: 1", "has 1 of 2 needed votes"),
+    (
+        "redis 7.2",
+        "Needed quorum: 2. Number of votes received so far: 1",
+        "has 1 of 2 needed votes",
+    ),
     (
         "valkey 9",
-        "Failover election in progress for epoch 7, but received a new manual failover. Resetting the election.",
+        "Failover election in progress for epoch 7, but received a new manual failover. Resetting \
+         the election.",
         "gives up its election of epoch 7, and may schedule another immediately",
     ),
     (
@@ -90,23 +95,26 @@ const LINES: &[(&str, &str, &str)] = &[
     ),
     (
         "valkey 8",
-        "Lost my last slot during slot migration. Reconfiguring myself as a replica of {b} () in shard {c}",
+        "Lost my last slot during slot migration. Reconfiguring myself as a replica of {b} () in \
+         shard {c}",
         "becomes a replica of n2, which took its last slots",
     ),
     (
         "redis 7.2",
-        "A failover occurred in shard {c}; node {a} () lost 5461 slot(s) to node {b} () with a config epoch of 9",
+        "A failover occurred in shard {c}; node {a} () lost 5461 slot(s) to node {b} () with a \
+         config epoch of 9",
         "sees n1 return as a replica of n2, which took over (configEpoch 9)",
     ),
     (
         "valkey 8",
-        "A failover occurred in shard {c}; node {a} () failed over to node {b} () with a config epoch of 9",
+        "A failover occurred in shard {c}; node {a} () failed over to node {b} () with a config \
+         epoch of 9",
         "sees n1 return as a replica of n2, which took over (configEpoch 9)",
     ),
     (
         "valkey 9",
-        "A failover occurred in shard {c}; node {a} (10.0.0.1:1) lost 0 slot(s) and failed over to node {b} (10.0.0.2:1) \
-         with a config epoch of 9",
+        "A failover occurred in shard {c}; node {a} (10.0.0.1:1) lost 0 slot(s) and failed over \
+         to node {b} (10.0.0.2:1) with a config epoch of 9",
         "sees n1 return as a replica of n2, which took over (configEpoch 9)",
     ),
     (
@@ -119,8 +127,16 @@ const LINES: &[(&str, &str, &str)] = &[
         "Node {b} () is no longer primary of shard {c}; removed all 9 slot(s) it used to own",
         "sees n2 as a replica",
     ),
-    ("valkey 8", "Node {b} () is now a replica of node {a} () in shard {c}", "sees n2 as a replica"),
-    ("valkey 9", "Reconfiguring node {b} (10.0.0.2:6379) as primary for shard {c}", "sees n2 as a master"),
+    (
+        "valkey 8",
+        "Node {b} () is now a replica of node {a} () in shard {c}",
+        "sees n2 as a replica",
+    ),
+    (
+        "valkey 9",
+        "Reconfiguring node {b} (10.0.0.2:6379) as primary for shard {c}",
+        "sees n2 as a master",
+    ),
     // ---- FAILOVER of servers without a cluster
     (
         "redis 6.2",
@@ -132,7 +148,11 @@ const LINES: &[(&str, &str, &str)] = &[
         "FAILOVER to any replica aborted: Failover manually aborted",
         "stays the master: Failover manually aborted",
     ),
-    ("redis 6.2", "Failover request received for replid {a}.", "is asked by its master to take over"),
+    (
+        "redis 6.2",
+        "Failover request received for replid {a}.",
+        "is asked by its master to take over",
+    ),
     (
         "valkey 9",
         "Stop replication and turning myself into empty primary (request from 'id=3').",
@@ -140,8 +160,16 @@ const LINES: &[(&str, &str, &str)] = &[
     ),
     // ---- sentinels
     ("all", "-script-error /etc/notify.sh 0 1", "sees a script fail: /etc/notify.sh returned 1"),
-    ("all", "-script-error /etc/notify.sh 9 0", "sees a script fail: /etc/notify.sh was ended by signal 9"),
-    ("all", "-script-timeout /etc/notify.sh 4711", "kills a script that takes too long: /etc/notify.sh 4711"),
+    (
+        "all",
+        "-script-error /etc/notify.sh 9 0",
+        "sees a script fail: /etc/notify.sh was ended by signal 9",
+    ),
+    (
+        "all",
+        "-script-timeout /etc/notify.sh 4711",
+        "kills a script that takes too long: /etc/notify.sh 4711",
+    ),
     ("all", "-script-child 4711 0 0", "sees the end of script 4711 0 0"),
     (
         "all",
@@ -153,10 +181,15 @@ const LINES: &[(&str, &str, &str)] = &[
         "10.0.1.22:26379 voted for {d} 3",
         "learns that 10.0.1.22:26379 voted for dddddddd in epoch 3",
     ),
-    ("redis 6.2", "Failed to resolve hostname 'cache-0.cache'", "cannot resolve the name cache-0.cache"),
+    (
+        "redis 6.2",
+        "Failed to resolve hostname 'cache-0.cache'",
+        "cannot resolve the name cache-0.cache",
+    ),
     (
         "all",
-        "WARNING: Sentinel was not able to save the new configuration on disk!!!: No space left on device",
+        "WARNING: Sentinel was not able to save the new configuration on disk!!!: No space left \
+         on device",
         "cannot save its configuration",
     ),
     ("all", "Sentinel CRASH because of SENTINEL simulate-failure", "crashes, as it was told to"),
@@ -168,14 +201,17 @@ fn knows_the_lines_of_newer_servers() {
         let line = ["a", "b", "c", "d"]
             .iter()
             .fold(line.to_string(), |l, c| l.replace(&format!("{{{c}}}"), &c.repeat(40)));
-        let begin =
-            format!("9:M 20 Dec 2026 10:00:00.000 * Node configuration loaded, I'm {}\n", id.repeat(40));
+        let begin = format!(
+            "9:M 20 Dec 2026 10:00:00.000 * Node configuration loaded, I'm {}\n",
+            id.repeat(40)
+        );
         Log { name: name.into(), text: format!("{begin}9:M 20 Dec 2026 10:00:01.000 * {line}\n") }
     };
     for (version, line, meaning) in LINES {
         let logs = [log("n1", "a", "x"), log("n2", "b", "x"), log("n3", "c", line)];
         let all = ingest(&logs, &Known::default()).expect("logs");
-        let said: Vec<String> = all.trace.events.iter().map(|e| headline(&e.fact, &all.names)).collect();
+        let said: Vec<String> =
+            all.trace.events.iter().map(|e| headline(&e.fact, &all.names)).collect();
         assert!(said.iter().any(|said| said == meaning), "{version}: {line}\n{said:?}");
     }
 }

@@ -70,12 +70,13 @@ fn phases_of_a_cluster_failover_match_the_recording() {
     assert_eq!(phases[..4], ["silence", "agreement", "election delay", "votes"]);
 }
 
-/// Returns the logs of a master and its two replicas. Each line is given as seconds after 10:00 on 20 December 2026,
-/// and text.
+/// Returns the logs of a master and its two replicas. Each line is given as seconds after 10:00 on
+/// 20 December 2026, and text.
 fn shard(of_replicas: [&[(&str, &str)]; 2]) -> Vec<Log> {
     let log = |(i, lines): (usize, &[(&str, &str)])| {
         let id = ["a", "b", "c"][i].repeat(40);
-        let mut text = format!("9:M 20 Dec 2026 10:00:00.000 * No cluster configuration found, I'm {id}\n");
+        let mut text =
+            format!("9:M 20 Dec 2026 10:00:00.000 * No cluster configuration found, I'm {id}\n");
         for (time, said) in lines {
             let said = said.replace("{a}", &"a".repeat(40)).replace("{b}", &"b".repeat(40));
             text += &format!("9:S 20 Dec 2026 10:00:{time} * {said}\n");
@@ -90,15 +91,24 @@ fn shard(of_replicas: [&[(&str, &str)]; 2]) -> Vec<Log> {
 fn a_waiting_replica_does_not_count_as_a_failover() {
     let winner = [
         ("05.000", "Marking node {a} () as failing (quorum reached)."),
-        ("05.000", "Start of election delayed for 0 milliseconds (rank #0, primary rank #0, offset 14)."),
+        (
+            "05.000",
+            "Start of election delayed for 0 milliseconds (rank #0, primary rank #0, offset 14).",
+        ),
         ("05.000", "Starting a failover election for epoch 10, node config epoch is 1"),
         ("05.004", "Failover election won: I'm the new primary."),
         ("05.004", "Setting myself to primary in shard s after failover; my old primary is {a} ()"),
     ];
     let sibling = [
         ("05.001", "FAIL message received from {b} () about {a} ()"),
-        ("05.001", "Start of election delayed for 245 milliseconds (rank #1, primary rank #0, offset 14)."),
-        ("05.047", "Currently unable to failover: Waiting the delay before I can start a new failover."),
+        (
+            "05.001",
+            "Start of election delayed for 245 milliseconds (rank #1, primary rank #0, offset 14).",
+        ),
+        (
+            "05.047",
+            "Currently unable to failover: Waiting the delay before I can start a new failover.",
+        ),
     ];
     let all = ingest(&shard([&winner, &sibling]), &Known::default()).expect("logs");
     assert_eq!(failovers(&all.trace, &all.names, &all.plan).len(), 1);
@@ -112,11 +122,16 @@ fn a_forced_failover_replaces_the_master_that_the_replica_followed() {
         ("05.080", "Starting a failover election for epoch 10."),
         ("05.082", "Failover election won: I'm the new master."),
     ];
-    for (masters, victims) in [(vec![("n2".to_string(), "n1".to_string())], vec!["n1"]), (vec![], vec![])] {
+    for (masters, victims) in
+        [(vec![("n2".to_string(), "n1".to_string())], vec!["n1"]), (vec![], vec![])]
+    {
         let known = Known { masters, ..Known::default() };
         let all = ingest(&shard([&forced, &[]]), &known).expect("logs");
         let found = failovers(&all.trace, &all.names, &all.plan);
-        assert_eq!(found.iter().map(|f| all.names.host_name(f.victim)).collect::<Vec<_>>(), victims);
+        assert_eq!(
+            found.iter().map(|f| all.names.host_name(f.victim)).collect::<Vec<_>>(),
+            victims
+        );
     }
 }
 
@@ -147,7 +162,8 @@ fn phases_of_a_sentinel_failover_match_the_recording() {
 #[test]
 fn prints_the_phases_and_rejects_other_files() {
     let dir = folder("example_S1_nt2000");
-    let paths: Vec<String> = (1..=6).map(|k| dir.join(format!("n{k}.log")).display().to_string()).collect();
+    let paths: Vec<String> =
+        (1..=6).map(|k| dir.join(format!("n{k}.log")).display().to_string()).collect();
     let mut words: Vec<&str> = vec!["ingest"];
     words.extend(paths.iter().map(String::as_str));
     let with = |more: &[&'static str]| {
@@ -155,7 +171,8 @@ fn prints_the_phases_and_rejects_other_files() {
         all.extend(more);
         slotscope(&all)
     };
-    let (code, text) = with(&["--brief", "--fault", "n1=23 Nov 2026 09:48:33.119", "--node-timeout", "2000"]);
+    let (code, text) =
+        with(&["--brief", "--fault", "n1=23 Nov 2026 09:48:33.119", "--node-timeout", "2000"]);
     assert!(code == Some(0) && text.contains("n1 was replaced by n5"), "{text}");
     assert!(text.contains("silence") && text.contains("2229.0 ms"), "{text}");
     let toml = Path::new(env!("CARGO_MANIFEST_DIR")).join("Cargo.toml").display().to_string();
@@ -181,7 +198,11 @@ fn trace(all: &Ingested) -> String {
 #[test]
 fn streamed_files_give_the_same_as_text() {
     for (name, logs_of, fault) in [
-        ("example_S1_nt2000", &["n1", "n2", "n3", "n4", "n5", "n6"][..], Some("23 Nov 2026 09:48:33.119")),
+        (
+            "example_S1_nt2000",
+            &["n1", "n2", "n3", "n4", "n5", "n6"][..],
+            Some("23 Nov 2026 09:48:33.119"),
+        ),
         ("example_S1_nt2000", &["n2", "n5"][..], None),
         ("example_T1_2000", &["m1", "r1", "r2", "s1", "s2", "s3"][..], None),
     ] {
@@ -191,7 +212,8 @@ fn streamed_files_give_the_same_as_text() {
         let files: Vec<LogFile> = logs_of.iter().map(open).collect();
         let at = fault.map(|text| clock(text).expect("a time"));
         let faults = at.map(|clock| Fault { node: "n1".into(), clock, blow: Blow::Killed });
-        let known = Known { faults: faults.into_iter().collect(), node_timeout: 2000, ..Known::default() };
+        let known =
+            Known { faults: faults.into_iter().collect(), node_timeout: 2000, ..Known::default() };
         let whole = ingest(&texts, &known).expect("logs");
         let (streamed, story) = ingest_files(&files, &known, &ALWAYS).expect("logs");
         assert_eq!(trace(&streamed), trace(&whole));
@@ -203,8 +225,10 @@ fn streamed_files_give_the_same_as_text() {
 
 /// Writes a log with a failover after hours of uneventful lines.
 fn long_log(path: &Path, bytes: usize) {
-    let failover = std::fs::read_to_string(folder("example_S1_nt2000").join("n5.log")).expect("a log");
-    let first = failover.lines().next().and_then(slotscope::trace::read::line).expect("a line").clock;
+    let failover =
+        std::fs::read_to_string(folder("example_S1_nt2000").join("n5.log")).expect("a log");
+    let first =
+        failover.lines().next().and_then(slotscope::trace::read::line).expect("a line").clock;
     let chatter = "Pinging node 0123456789abcdef0123456789abcdef01234567";
     let mut text = String::with_capacity(bytes + 1000);
     let mut at = first - 36 * 3_600_000_000;
@@ -228,7 +252,11 @@ fn memory_does_not_grow_with_the_length_of_the_log() {
     assert!(output.peak < LOG as u64, "{} MiB for {} MiB of log", output.peak >> 20, LOG >> 20);
     // Time ranges can be selected.
     let output = ingest(&["--to", "23 Nov 2026 09:40:00"]);
-    assert!(output.code == Some(0) && output.text.contains("No failover in these logs"), "{}", output.text);
+    assert!(
+        output.code == Some(0) && output.text.contains("No failover in these logs"),
+        "{}",
+        output.text
+    );
     let output = ingest(&["--from", "yesterday"]);
     assert!(
         output.code == Some(2) && output.text.contains("is not a time as in Redis's logs"),
@@ -240,8 +268,14 @@ fn memory_does_not_grow_with_the_length_of_the_log() {
 #[test]
 fn rejects_too_many_events() {
     // Each start and end of a process makes three events.
-    let line = |pid| format!("{pid}:M 23 Nov 2026 09:48:33.119 # Redis is now ready to exit, bye bye...\n");
+    let line = |pid| {
+        format!("{pid}:M 23 Nov 2026 09:48:33.119 # Redis is now ready to exit, bye bye...\n")
+    };
     let text = (line(1) + &line(2)).repeat(MAX_EVENTS / 6 + 1);
-    let wrong = ingest(&[Log { name: "n1".into(), text }], &Known::default()).expect_err("too many");
-    assert!(wrong[0].contains("more than 2000000 events") && wrong[0].contains("--from"), "{wrong:?}");
+    let wrong =
+        ingest(&[Log { name: "n1".into(), text }], &Known::default()).expect_err("too many");
+    assert!(
+        wrong[0].contains("more than 2000000 events") && wrong[0].contains("--from"),
+        "{wrong:?}"
+    );
 }

@@ -14,8 +14,9 @@ fn with_conf(dir: &Path, timeout: u32) -> String {
         let text = format!("port {port}\ncluster-enabled yes\ncluster-node-timeout {timeout}\n");
         fs::write(dir.join(format!("conf/{port}.conf")), text).expect("a file");
     }
-    let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\nform = \"nodes.conf\"\n\
-                conf-files = [\"conf/7000.conf\", \"conf/7001.conf\", \"conf/7002.conf\"]\n";
+    let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = \
+                0\nform = \"nodes.conf\"\nconf-files = [\"conf/7000.conf\", \"conf/7001.conf\", \
+                \"conf/7002.conf\"]\n";
     fs::write(dir.join("t.toml"), text).expect("a file");
     dir.join("t.toml").display().to_string()
 }
@@ -41,7 +42,9 @@ fn rejects_resuming_with_an_edited_configuration() {
     with_conf(&dir.path().join("here"), 2000);
     let stderr = resume(&file, &[], 2);
     assert!(
-        stderr.contains("conf/7001.conf: `cluster-node-timeout 15000` then, `cluster-node-timeout 2000` now"),
+        stderr.contains(
+            "conf/7001.conf: `cluster-node-timeout 15000` then, `cluster-node-timeout 2000` now"
+        ),
         "{stderr}"
     );
     // The same files in another folder, with an extra comment, are the same experiment.
@@ -52,7 +55,8 @@ fn rejects_resuming_with_an_edited_configuration() {
     assert_eq!(resume(&elsewhere, &[], 0), "");
     let stderr = resume(&elsewhere, &["--set", "loss=1%", "--seed", "7"], 2);
     assert!(
-        stderr.contains("--set: none then, loss=1% now") && stderr.contains("--seed: 1 then, 7 now"),
+        stderr.contains("--set: none then, loss=1% now")
+            && stderr.contains("--seed: 1 then, 7 now"),
         "{stderr}"
     );
 }
@@ -103,9 +107,19 @@ fn a_second_process_cannot_write_to_the_folder() {
 fn ignores_repeated_and_damaged_rows() {
     let dir = tempfile::tempdir().expect("a folder");
     let (file, out) = (super::scenario(dir.path()), dir.path().join("out"));
-    let words = [&file, "--trials", "12", "--format", "csv", "--resume", "--out", &out.display().to_string()];
+    let words = [
+        &file,
+        "--trials",
+        "12",
+        "--format",
+        "csv",
+        "--resume",
+        "--out",
+        &out.display().to_string(),
+    ];
     let first = lab(&words, &[]);
-    // Older versions left such rows behind after a full disk, or when two processes wrote to the folder.
+    // Older versions left such rows behind after a full disk, or when two processes wrote to the
+    // folder.
     let path = out.join("trials-0-of-1.jsonl");
     let text = fs::read_to_string(&path).expect("rows");
     let lines: Vec<&str> = text.lines().collect();

@@ -1,5 +1,5 @@
-//! Kills and full disks at random moments of `lab --out`. Every finished trial is kept once, and the report is that
-//! of an undisturbed run. `SLOTSCOPE_KILLS=200` runs for longer.
+//! Kills and full disks at random moments of `lab --out`. Every finished trial is kept once, and
+//! the report is that of an undisturbed run. `SLOTSCOPE_KILLS=200` runs for longer.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -12,8 +12,9 @@ use std::process::{Command, Output};
 
 use crate::support::program::{PROGRAM, program};
 
-const SCENARIO: &str = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master = 0\nform = \"nodes.conf\"\n\
-                        [[step]]\nat = \"1s\"\nexpect.cluster-state = { all = \"ok\" }\n";
+const SCENARIO: &str = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nreplicas-per-master \
+                        = 0\nform = \"nodes.conf\"\n[[step]]\nat = \"1s\"\nexpect.cluster-state = \
+                        { all = \"ok\" }\n";
 
 fn lab(words: &[&str], env: &[(&str, &str)]) -> Output {
     program(["lab"]).args(words).envs(env.iter().copied()).output().expect("slotscope runs")
@@ -58,7 +59,8 @@ fn parts_run_by_a_scheduler_give_the_same_report() {
 #[test]
 fn prints_only_the_metrics_that_were_asked_for() {
     let dir = tempfile::tempdir().expect("a folder");
-    let printed = lab(&[&scenario(dir.path()), "--trials", "2", "--metric", "n_failovers"], &[]).stdout;
+    let printed =
+        lab(&[&scenario(dir.path()), "--trials", "2", "--metric", "n_failovers"], &[]).stdout;
     let text = String::from_utf8(printed).expect("text");
     assert!(text.contains("n_failovers") && text.lines().count() == 3, "{text}");
 }
@@ -69,9 +71,14 @@ fn notes_directives_that_some_versions_in_a_sweep_lack() {
     let file = scenario(dir.path());
     let text = SCENARIO.replace("[cluster]\n", "[cluster]\nconfig = { cluster-databases = 4 }\n");
     std::fs::write(&file, text).expect("a file");
-    let sweep = lab(&[&file, "--trials", "2", "--sweep", "version=redis-7.0,valkey-9.0,valkey-9.1"], &[]);
+    let sweep =
+        lab(&[&file, "--trials", "2", "--sweep", "version=redis-7.0,valkey-9.0,valkey-9.1"], &[]);
     let stderr = String::from_utf8_lossy(&sweep.stderr);
-    assert_eq!(stderr.matches("redis-7.0 does not know `cluster-databases`").count(), 1, "{stderr}");
+    assert_eq!(
+        stderr.matches("redis-7.0 does not know `cluster-databases`").count(),
+        1,
+        "{stderr}"
+    );
     assert_eq!(stderr.matches("does not know").count(), 1, "{stderr}");
 }
 

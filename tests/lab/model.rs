@@ -8,7 +8,8 @@ use slotscope::lab::experiment::{Experiment, FORMAT, Identity};
 use slotscope::lab::provenance::MODEL;
 use slotscope::scenario;
 
-/// Scenarios that together cover most of the model, some of them with other settings. The last is a large cluster.
+/// Scenarios that together cover most of the model, some of them with other settings. The last is a
+/// large cluster.
 const SCENARIOS: &[&str] = &[
     "cluster/chapter-cluster",
     "cluster/majority-lost",
@@ -49,7 +50,8 @@ fn digest(run: &str) -> u64 {
 fn changed_results_need_a_new_model_version() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let (table, source) = (root.join("tests/lab/model.txt"), root.join("src/trace/digest.rs"));
-    let rows: Vec<String> = SCENARIOS.par_iter().map(|run| format!("{:016x} {run}\n", digest(run))).collect();
+    let rows: Vec<String> =
+        SCENARIOS.par_iter().map(|run| format!("{:016x} {run}\n", digest(run))).collect();
     let now = format!("model {MODEL}\n{}", rows.concat());
     let have = std::fs::read_to_string(&table).unwrap_or_default();
     if now == have {
@@ -57,13 +59,14 @@ fn changed_results_need_a_new_model_version() {
     }
     assert!(
         std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1"),
-        "Results have changed. If that is intended, SLOTSCOPE_BLESS=1 cargo test --test main lab::model records them with a new \
-         version of the model.\n{have}\n{now}"
+        "Results have changed. If that is intended, SLOTSCOPE_BLESS=1 cargo test --test main \
+         lab::model records them with a new version of the model.\n{have}\n{now}"
     );
     let next = if have.starts_with(&format!("model {MODEL}\n")) { MODEL + 1 } else { MODEL };
     let declared = |version: u32| format!("pub const MODEL: u32 = {version};");
-    let code =
-        std::fs::read_to_string(&source).expect("the source").replace(&declared(MODEL), &declared(next));
+    let code = std::fs::read_to_string(&source)
+        .expect("the source")
+        .replace(&declared(MODEL), &declared(next));
     std::fs::write(source, code).expect("can write the version");
     std::fs::write(table, now.replacen(&MODEL.to_string(), &next.to_string(), 1))
         .expect("can write the table");

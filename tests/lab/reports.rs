@@ -1,5 +1,5 @@
-//! Reports of an experiment: the path is checked first, files are complete or absent, and an interrupted run says how
-//! far it got.
+//! Reports of an experiment: the path is checked first, files are complete or absent, and an
+//! interrupted run says how far it got.
 
 use std::fs;
 use std::process::Stdio;
@@ -14,7 +14,8 @@ fn rejects_an_unwritable_report_before_the_work() {
     let dir = tempfile::tempdir().expect("a folder");
     let (file, out) = (scenario(dir.path()), dir.path().join("out"));
     let page = dir.path().join("none/page.html").display().to_string();
-    let output = lab(&[&file, "--trials", "5", "--html", &page, "--out", &out.display().to_string()], &[]);
+    let output =
+        lab(&[&file, "--trials", "5", "--html", &page, "--out", &out.display().to_string()], &[]);
     assert_eq!(output.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&output.stderr).contains("none/page.html"));
     assert_eq!(fs::read_to_string(out.join("trials-0-of-1.jsonl")).unwrap_or_default(), "");
@@ -32,7 +33,10 @@ fn a_full_stdout_is_an_error_but_reports_are_written() {
         .output()
         .expect("slotscope runs");
     let text = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(2) && text.contains("standard output: No space left"), "{text}");
+    assert!(
+        output.status.code() == Some(2) && text.contains("standard output: No space left"),
+        "{text}"
+    );
     assert!(fs::read_to_string(page).is_ok_and(|page| page.ends_with("</html>\n")));
 }
 
@@ -46,13 +50,16 @@ fn an_interrupted_run_reports_its_progress() {
         .stderr(Stdio::piped())
         .spawn()
         .expect("slotscope runs");
-    while fs::read_to_string(out.join("trials-0-of-1.jsonl")).map_or(0, |rows| rows.lines().count()) < 12 {
+    while fs::read_to_string(out.join("trials-0-of-1.jsonl")).map_or(0, |rows| rows.lines().count())
+        < 12
+    {
         std::thread::sleep(std::time::Duration::from_millis(5));
     }
     kill_process(Pid::from_child(&child), Signal::TERM).expect("it runs");
     let output = child.wait_with_output().expect("it ends");
     assert_eq!(output.status.code(), Some(130));
-    let (text, error) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let (text, error) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     let far = text.split_once(';').expect("a first line").0;
     assert!(
         far.ends_with(" of 1,000,000 trials") && error.contains(&format!("stopped after {far}")),

@@ -87,7 +87,8 @@ fn lesson_texts_are_narrated_in_the_run() {
 #[test]
 fn rejects_a_text_without_a_translation() {
     let text = library_text("01-one-node").replace("zh = \"为什么单机不够\"", "");
-    let mistakes = scenario::parse("lesson.toml", &text, std::path::Path::new("")).expect_err("a mistake");
+    let mistakes =
+        scenario::parse("lesson.toml", &text, std::path::Path::new("")).expect_err("a mistake");
     let mistakes = mistakes.to_string();
     assert!(mistakes.contains("the title has no `zh`"), "{mistakes}");
     assert!(mistakes.contains("lesson.toml:"), "{mistakes}");
@@ -106,14 +107,20 @@ fn validates_what_a_text_shows() {
     let s = s.unwrap_or_else(|e| panic!("{e}"));
     let shown = of(&s).says.last().expect("it").shown;
     let speed = shown.speed.map(|i| SPEEDS[i]);
-    assert_eq!((shown.panel.map(|p| p.name()), shown.node, speed), (Some("Writes"), Some(0), Some((1, 100))));
+    assert_eq!(
+        (shown.panel.map(|p| p.name()), shown.node, speed),
+        (Some("Writes"), Some(0), Some((1, 100)))
+    );
     assert_eq!(of(&s).notes.last().map(|n| n.section.as_str()), Some("5.6.1"));
     for (more, wanted) in [
         (format!("{say}panel = \"vots\""), ["no panel `vots`", "did you mean `Votes`?"]),
         (format!("{say}node = \"n99\""), ["no node `n99`", "n1"]),
         (format!("{say}speed = \"1/3\""), ["no speed `1/3`", "1/1000, 1/500"]),
         (format!("{say}speed = 3"), ["no speed `3`", "1, 2, 5"]),
-        (note.replace("section = \"5.6.1\"\n", ""), ["which section of the textbook", "section = \"5.6.1\""]),
+        (
+            note.replace("section = \"5.6.1\"\n", ""),
+            ["which section of the textbook", "section = \"5.6.1\""],
+        ),
     ] {
         let mistakes = parse(&more).expect_err(&more).to_string();
         assert!(mistakes.contains("lesson.toml:"), "{mistakes}");
@@ -139,7 +146,10 @@ fn slotscope(words: &[&str]) -> (String, Option<i32>) {
 fn lists_prints_and_checks_lessons() {
     let (list, code) = slotscope(&["lessons", "--lang", "en"]);
     assert_eq!(code, Some(0));
-    assert!(list.contains("  1  01-one-node") && list.contains("Why one node is not enough"), "{list}");
+    assert!(
+        list.contains("  1  01-one-node") && list.contains("Why one node is not enough"),
+        "{list}"
+    );
     let (list, _) = slotscope(&["lessons"]);
     assert!(list.contains("为什么单机不够"), "LANG decides: {list}");
     let (told, code) = slotscope(&["lessons", "02-architecture"]);

@@ -1,4 +1,5 @@
-//! Shell completions. A scenario argument completes to files and to the names of built-in scenarios.
+//! Shell completions. A scenario argument completes to files and to the names of built-in
+//! scenarios.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +12,8 @@ const SCENARIO: &str = "file";
 
 /// Returns the names of the built-in scenarios. `clap` needs them to live as long as the program.
 fn names() -> BTreeSet<&'static str> {
-    let name = |path: String| path.leak().rsplit('/').next().map(|file| file.trim_end_matches(".toml"));
+    let name =
+        |path: String| path.leak().rsplit('/').next().map(|file| file.trim_end_matches(".toml"));
     slotscope::scenario::library::paths().filter_map(name).collect()
 }
 
@@ -56,8 +58,8 @@ pub fn zsh() -> String {
     assert!(body.contains(&list), "the format of clap_complete's zsh script has changed");
     let body = body.replace(&list, ":_slotscope_scenarios'");
     format!(
-        "{head}\n_slotscope_scenarios() {{\n    _alternative 'names:scenario:({names})' 'files:file:_files'\n}}\n\
-         \n_slotscope() {{{body}"
+        "{head}\n_slotscope_scenarios() {{\n    _alternative 'names:scenario:({names})' \
+         'files:file:_files'\n}}\n\n_slotscope() {{{body}"
     )
 }
 
@@ -74,6 +76,7 @@ pub fn fish() -> String {
     );
     let commands = commands.join(" ");
     format!(
-        "{text}complete -c slotscope -n \"__fish_slotscope_using_subcommand {commands}\" -a \"{names}\" -d scenario\n"
+        "{text}complete -c slotscope -n \"__fish_slotscope_using_subcommand {commands}\" -a \
+         \"{names}\" -d scenario\n"
     )
 }

@@ -10,7 +10,8 @@ use serde_json::Value;
 
 /// Returns the output of `cargo` in the checkout.
 fn cargo(arguments: &[&str]) -> Result<String, Box<dyn Error>> {
-    let done = Command::new("cargo").args(arguments).arg("--locked").current_dir(super::ROOT).output()?;
+    let done =
+        Command::new("cargo").args(arguments).arg("--locked").current_dir(super::ROOT).output()?;
     if !done.status.success() {
         return Err(String::from_utf8_lossy(&done.stderr).into());
     }
@@ -32,10 +33,19 @@ fn texts(folder: &Path, found: &mut Vec<String>) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Lists each library with its licence, then each distinct text once with the libraries it applies to.
+/// Lists each library with its licence, then each distinct text once with the libraries it applies
+/// to.
 pub fn of_libraries() -> Result<String, Box<dyn Error>> {
-    let tree =
-        ["tree", "--edges", "normal,no-proc-macro", "--prefix", "none", "--no-dedupe", "--format", "{p}"];
+    let tree = [
+        "tree",
+        "--edges",
+        "normal,no-proc-macro",
+        "--prefix",
+        "none",
+        "--no-dedupe",
+        "--format",
+        "{p}",
+    ];
     let linked = cargo(&tree)?;
     let linked: BTreeSet<&str> = linked.lines().skip(1).map(str::trim).collect();
     let known: Value = serde_json::from_str(&cargo(&["metadata", "--format-version", "1"])?)?;
@@ -52,7 +62,10 @@ pub fn of_libraries() -> Result<String, Box<dyn Error>> {
         let name = format!("{} {}", word("name"), word("version"));
         out.push_str(&format!("{name:<28} {}\n", word("license")));
         let mut found = Vec::new();
-        texts(Path::new(word("manifest_path")).parent().ok_or("a package has a folder")?, &mut found)?;
+        texts(
+            Path::new(word("manifest_path")).parent().ok_or("a package has a folder")?,
+            &mut found,
+        )?;
         for text in found {
             let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
             by_words.entry(words).or_insert((text, BTreeSet::new())).1.insert(name.clone());

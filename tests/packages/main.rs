@@ -1,5 +1,5 @@
-//! Writes `share/` of an installed Slotscope: man pages, completions for bash, zsh and fish, and licences. Man pages
-//! and completions are generated from the command-line definition.
+//! Writes `share/` of an installed Slotscope: man pages, completions for bash, zsh and fish, and
+//! licences. Man pages and completions are generated from the command-line definition.
 
 mod completions;
 mod licences;
@@ -32,7 +32,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     write(&share, "zsh/site-functions/_slotscope", completions::zsh())?;
     write(&share, "fish/vendor_completions.d/slotscope.fish", completions::fish())?;
     for licence in ["LICENSE-APACHE", "LICENSE-MIT"] {
-        write(&share, &format!("doc/slotscope/{licence}"), fs::read(Path::new(ROOT).join(licence))?)?;
+        write(
+            &share,
+            &format!("doc/slotscope/{licence}"),
+            fs::read(Path::new(ROOT).join(licence))?,
+        )?;
     }
     write(&share, "doc/slotscope/LICENSES-OF-LIBRARIES", licences::of_libraries()?)?;
     Ok(())

@@ -8,13 +8,19 @@ use clap_mangen::roff::{Roff, bold, roman};
 
 const EXAMPLES: &[(&str, &str)] = &[
     ("slotscope", "Open the player with the lessons and a cluster to break."),
-    ("slotscope run chapter-cluster", "Kill one of six nodes, and print what happens and what is lost."),
+    (
+        "slotscope run chapter-cluster",
+        "Kill one of six nodes, and print what happens and what is lost.",
+    ),
     (
         "slotscope explain chapter-cluster",
         "Explain where the time of that failover goes, and why this replica wins.",
     ),
     ("slotscope play chapter-cluster", "Watch the same run, forwards and backwards."),
-    ("slotscope lab chapter-cluster --trials 1000", "Print statistics of a thousand such failovers."),
+    (
+        "slotscope lab chapter-cluster --trials 1000",
+        "Print statistics of a thousand such failovers.",
+    ),
     (
         "redis-cli -p 7000 cluster nodes | slotscope what-if -",
         "Find the losses that your own cluster would not survive.",
@@ -34,12 +40,21 @@ pub fn pages(date: &str) -> io::Result<Vec<(String, String)>> {
 }
 
 /// Adds the page of a command and of its subcommands.
-fn add(pages: &mut Vec<(String, String)>, of: &Command, above: Option<&str>, date: &str) -> io::Result<()> {
+fn add(
+    pages: &mut Vec<(String, String)>,
+    of: &Command,
+    above: Option<&str>,
+    date: &str,
+) -> io::Result<()> {
     let usage = of.clone().render_usage().to_string();
     let usage: Vec<&str> = usage.trim_start_matches("Usage:").lines().map(str::trim).collect();
-    let command =
-        of.clone().override_usage(usage.join("\n")).subcommand_help_heading("COMMANDS").mut_args(short);
-    let version = format!("slotscope {}", slotscope::cli::command().get_version().unwrap_or_default());
+    let command = of
+        .clone()
+        .override_usage(usage.join("\n"))
+        .subcommand_help_heading("COMMANDS")
+        .mut_args(short);
+    let version =
+        format!("slotscope {}", slotscope::cli::command().get_version().unwrap_or_default());
     let man = Man::new(command).date(date).source(version).manual("Slotscope");
     let mut text = Vec::new();
     man.render_title(&mut text)?;
@@ -79,13 +94,15 @@ fn short(arg: Arg) -> Arg {
         return arg.help("Print help").long_help("Print help");
     }
     let values = arg.get_possible_values();
-    let values: Vec<&str> = values.iter().filter(|v| !v.is_hide_set()).map(|v| v.get_name()).collect();
+    let values: Vec<&str> =
+        values.iter().filter(|v| !v.is_hide_set()).map(|v| v.get_name()).collect();
     let is_empty = arg.get_default_values().iter().all(|value| value.is_empty());
     let arg = arg.hide_default_value(is_empty);
     if values.is_empty() || !arg.get_action().takes_values() {
         return arg;
     }
-    let help = arg.get_long_help().or(arg.get_help()).map(|help| format!("{help}: ")).unwrap_or_default();
+    let help =
+        arg.get_long_help().or(arg.get_help()).map(|help| format!("{help}: ")).unwrap_or_default();
     arg.long_help(help + &values.join(", ")).hide_possible_values(true)
 }
 
@@ -101,8 +118,10 @@ fn sections(page: &mut Roff, markdown: &str) {
         if let Some(title) = block.strip_prefix("## ") {
             page.control("SH", [&title.to_uppercase()[..]]);
         } else if block.starts_with("| ") {
-            let rows =
-                block.lines().skip(2).filter_map(|line| line.trim_matches(['|', ' ']).split_once(" | "));
+            let rows = block
+                .lines()
+                .skip(2)
+                .filter_map(|line| line.trim_matches(['|', ' ']).split_once(" | "));
             rows.for_each(|(word, what)| row(page, word, what));
         } else {
             page.control("PP", []);

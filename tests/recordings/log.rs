@@ -1,4 +1,5 @@
-//! The log of each node in a simulated failover has the same lines, in the same order, as a recorded one.
+//! The log of each node in a simulated failover has the same lines, in the same order, as a
+//! recorded one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +10,8 @@ use slotscope::world::World;
 
 use super::worlds::{cluster, kill, run, start};
 
-const RECORDED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle/example_S1_nt2000");
+const RECORDED: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/oracle/example_S1_nt2000");
 
 /// Lines that depend on chance or on things that are not modelled.
 const IGNORED: [&str; 18] = [
@@ -20,8 +22,8 @@ const IGNORED: [&str; 18] = [
     "Accepting cluster node connection",
     // Failure reports may arrive before or after the FAIL message.
     " reported node ",
-    // The returning master may claim its old slots before or after it is heard again, or never if it has already
-    // learned better.
+    // The returning master may claim its old slots before or after it is heard again, or never if
+    // it has already learned better.
     " has old slots configuration",
     // Attempts of the old master's replica until it is elected.
     "Reconnecting to MASTER",
@@ -38,8 +40,8 @@ const IGNORED: [&str; 18] = [
     "DB saved on disk",
 ];
 
-/// Reduces a log line to the role letter, level and text. Node ids become roles, other numbers become `N`. How a node
-/// learned about FAIL is ignored because it depends on chance.
+/// Reduces a log line to the role letter, level and text. Node ids become roles, other numbers
+/// become `N`. How a node learned about FAIL is ignored because it depends on chance.
 fn essence(line: &str, roles: &BTreeMap<String, &str>) -> Option<String> {
     let (process, rest) = line.split_once(' ')?;
     let letter = process.split_once(':')?.1;
@@ -56,7 +58,8 @@ fn essence(line: &str, roles: &BTreeMap<String, &str>) -> Option<String> {
     let is_word = |c: char| c.is_ascii_alphanumeric();
     for word in text.split_inclusive(|c: char| !is_word(c)) {
         let (core, tail) = word.split_at(word.trim_end_matches(|c: char| !is_word(c)).len());
-        let number = core.bytes().any(|b| b.is_ascii_digit()) && core.bytes().all(|b| b.is_ascii_hexdigit());
+        let number =
+            core.bytes().any(|b| b.is_ascii_digit()) && core.bytes().all(|b| b.is_ascii_hexdigit());
         out.push_str(if number { "N" } else { core });
         out.push_str(tail);
     }
@@ -78,7 +81,10 @@ fn essences(log: &str, roles: &BTreeMap<String, &str>) -> Vec<String> {
         let mut i = 0;
         lines.retain(|l| {
             i += 1;
-            i > promoted || l.starts_with("M") || !tries.iter().any(|t| l.contains(t)) || is_victim(log)
+            i > promoted
+                || l.starts_with("M")
+                || !tries.iter().any(|t| l.contains(t))
+                || is_victim(log)
         });
     }
     lines
@@ -89,13 +95,17 @@ fn is_victim(log: &str) -> bool {
 }
 
 fn recorded() -> Vec<Vec<String>> {
-    let text = std::fs::read_to_string(format!("{RECORDED}/injection.txt")).expect("the fixture is there");
-    let nodes = text.lines().nth(1).and_then(|l| l.strip_prefix("nodes: ")).expect("it names its nodes");
+    let text =
+        std::fs::read_to_string(format!("{RECORDED}/injection.txt")).expect("the fixture is there");
+    let nodes =
+        text.lines().nth(1).and_then(|l| l.strip_prefix("nodes: ")).expect("it names its nodes");
     let ids: Vec<String> =
         nodes.split(", ").map(|n| n.rsplit('=').next().expect("an id").to_string()).collect();
     let names = roles(&ids, 4);
     (1..=6)
-        .map(|i| std::fs::read_to_string(format!("{RECORDED}/n{i}.log")).expect("the fixture is there"))
+        .map(|i| {
+            std::fs::read_to_string(format!("{RECORDED}/n{i}.log")).expect("the fixture is there")
+        })
         .map(|log| essences(&log, &names))
         .collect()
 }
@@ -113,7 +123,12 @@ fn roles(ids: &[String], winner: usize) -> BTreeMap<String, &'static str> {
 /// Returns the logs since the kill, in plan order, and the index of the winner.
 fn simulated(w: &World) -> (Vec<String>, usize) {
     let killed = w.trace.events.iter().position(|e| e.fact == Fact::Killed).expect("it was killed");
-    let won = w.trace.events.iter().find(|e| matches!(e.fact, Fact::ElectionWon { .. })).expect("a winner");
+    let won = w
+        .trace
+        .events
+        .iter()
+        .find(|e| matches!(e.fact, Fact::ElectionWon { .. }))
+        .expect("a winner");
     let mut logs = vec![String::new(); w.plan.nodes.len()];
     let mut logger = Logger::default();
     let mut lines = Vec::new();
@@ -127,8 +142,8 @@ fn simulated(w: &World) -> (Vec<String>, usize) {
     (logs, won.host.index())
 }
 
-/// The returning node answers pings and requests data on separate connections, in either order, so the line that
-/// clears FAIL is moved to the end.
+/// The returning node answers pings and requests data on separate connections, in either order, so
+/// the line that clears FAIL is moved to the end.
 fn cleared_last(mut lines: Vec<String>) -> Vec<String> {
     if let Some(i) = lines.iter().position(|l| l.contains("Clear FAIL")) {
         let line = lines.remove(i);
@@ -138,8 +153,8 @@ fn cleared_last(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-/// If the cron runs in the turn that reads the FAIL message, the election is scheduled before the state is updated.
-/// In the recording it was the other way round.
+/// If the cron runs in the turn that reads the FAIL message, the election is scheduled before the
+/// state is updated. In the recording it was the other way round.
 fn state_before_plan(mut lines: Vec<String>) -> Vec<String> {
     let planned = lines.iter().position(|l| l.contains("Start of election delayed"));
     if let Some(i) = planned
@@ -162,7 +177,8 @@ fn logs_a_failover_like_redis() {
             .map(|h| w.names.node_name(w.node_id(h).expect("it has an id")).to_string())
             .collect();
         let names = roles(&ids, winner);
-        // The seed decides which replica belongs to the victim. Nodes with the same role have the same log.
+        // The seed decides which replica belongs to the victim. Nodes with the same role have the
+        // same log.
         let class = |host: usize, log: &str| match (host == winner, is_victim(log)) {
             (true, _) => "winner",
             (_, true) => "victim",
@@ -184,7 +200,12 @@ fn logs_a_failover_like_redis() {
             // A FAIL message may arrive before the node suspects anything itself.
             let suspects = got.iter().any(|l| l.contains("possibly failing"));
             want.retain(|l| suspects || !l.contains("possibly failing"));
-            assert_eq!(got, want, "seed {seed}, {} ({class}):\n{log}", w.names.host_name(HostId::new(host)));
+            assert_eq!(
+                got,
+                want,
+                "seed {seed}, {} ({class}):\n{log}",
+                w.names.host_name(HostId::new(host))
+            );
         }
         assert_eq!(seen.len(), 4, "all parts are played");
     }

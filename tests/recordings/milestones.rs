@@ -1,5 +1,5 @@
-//! The order of the important log lines, compared with recordings: two replicas of one master (S2), the three forms
-//! of CLUSTER FAILOVER (S4), and a majority that returns (S5).
+//! The order of the important log lines, compared with recordings: two replicas of one master (S2),
+//! the three forms of CLUSTER FAILOVER (S4), and a majority that returns (S5).
 
 use std::collections::BTreeMap;
 
@@ -44,8 +44,8 @@ fn milestones(log: &str, kinds: &[&[(&'static str, &'static str)]]) -> Vec<&'sta
     let kinds = kinds.concat();
     let name = |line: &str| kinds.iter().find(|(words, _)| line.contains(words)).map(|k| k.1);
     let mut all: Vec<&str> = log.lines().filter_map(name).collect();
-    // If the cron runs in the turn that reads the FAIL message, the election is scheduled before the state is
-    // updated.
+    // If the cron runs in the turn that reads the FAIL message, the election is scheduled before
+    // the state is updated.
     for i in 1..all.len() {
         if (all[i - 1], all[i]) == ("scheduled", "state fail") {
             all.swap(i - 1, i);
@@ -84,8 +84,9 @@ fn formed(replicas: u32, seed: u64) -> World {
 
 fn replica_of(w: &World, master: &str) -> String {
     let id = w.host(master).and_then(|h| w.node_id(h)).expect("it has an id");
-    let follows =
-        |h: &HostId| w.bus(*h).is_some_and(|b| !b.me().is_master() && b.row(b.me().slaveof).id == id);
+    let follows = |h: &HostId| {
+        w.bus(*h).is_some_and(|b| !b.me().is_master() && b.row(b.me().slaveof).id == id)
+    };
     let host = w.node_hosts().find(follows).expect("it has a replica");
     w.names.host_name(host).to_string()
 }
@@ -112,7 +113,8 @@ fn by_part(
         let list: &mut Vec<_> = out.entry(part(log)).or_default();
         let mut got = milestones(log, kinds);
         if part(log) == "victim" {
-            // Whether it receives the vote request before it learns about its successor depends on chance.
+            // Whether it receives the vote request before it learns about its successor depends on
+            // chance.
             got.retain(|m| *m != "vote");
         }
         if !list.contains(&got) {
@@ -123,12 +125,17 @@ fn by_part(
 }
 
 fn command(w: &mut World, node: &str, words: &[&str]) {
-    w.act(&Action::Command { node: node.into(), words: words.iter().map(|w| w.to_string()).collect() });
+    w.act(&Action::Command {
+        node: node.into(),
+        words: words.iter().map(|w| w.to_string()).collect(),
+    });
 }
 
 #[test]
 fn manual_failovers_follow_the_recorded_order() {
-    for (variant, words) in [("manual", &[][..]), ("force", &["FORCE"]), ("takeover", &["TAKEOVER"])] {
+    for (variant, words) in
+        [("manual", &[][..]), ("force", &["FORCE"]), ("takeover", &["TAKEOVER"])]
+    {
         let kinds: &[&[_]] = &[&ELECTION, &RESYNC];
         let want = by_part(&recorded(&format!("example_S4/{variant}")), kinds);
         assert!(want.contains_key("winner"), "{variant}: {want:?}");
@@ -152,7 +159,8 @@ fn manual_failovers_follow_the_recorded_order() {
     }
 }
 
-/// The beginning of the winner's recorded log is missing, so the comparison starts with the election.
+/// The beginning of the winner's recorded log is missing, so the comparison starts with the
+/// election.
 #[test]
 fn an_election_between_two_replicas_follows_the_recorded_order() {
     let kinds: &[&[_]] = &[&ELECTION[2..], &RESYNC];
@@ -187,8 +195,8 @@ fn an_election_between_two_replicas_follows_the_recorded_order() {
     assert!(split < 3, "{split} of 8 elections were split");
 }
 
-/// The cluster state goes to ok when the majority returns, then to fail because only now can the dead master be
-/// marked FAIL, and back to ok after the promotion.
+/// The cluster state goes to ok when the majority returns, then to fail because only now can the
+/// dead master be marked FAIL, and back to ok after the promotion.
 #[test]
 fn a_returning_majority_follows_the_recorded_order() {
     // The middle of the recorded logs is missing, so only their last events are compared.
@@ -205,8 +213,9 @@ fn a_returning_majority_follows_the_recorded_order() {
         w.run_for(Dur::ms(5500));
         let got = by_part(&simulated(&w, from), kinds);
         for (part, recorded) in &want {
-            let ends =
-                |have: &Vec<&str>| recorded.iter().any(|r| have.ends_with(&r[r.len().saturating_sub(5)..]));
+            let ends = |have: &Vec<&str>| {
+                recorded.iter().any(|r| have.ends_with(&r[r.len().saturating_sub(5)..]))
+            };
             let same = got.get(part).is_some_and(|list| list.iter().all(ends));
             assert!(same, "seed {seed}, {part}: {got:?}\n{want:?}");
         }

@@ -8,19 +8,21 @@ use std::sync::Arc;
 use slotscope::fidelity::sentinel::{Recorder, Setup};
 use slotscope::scenario;
 
-/// The seeds to try for each recorded trial. Some orders of events are rare, but the rarest appears early in this range.
+/// The seeds to try for each recorded trial. Some orders of events are rare, but the rarest appears
+/// early in this range.
 const SEEDS: RangeInclusive<u64> = 111..=350;
 
-/// Maps `scenario/variant`, or `scenario/variant/remark` for a rare case, to the lines of one recorded trial as
-/// `[node, text]`.
+/// Maps `scenario/variant`, or `scenario/variant/remark` for a rare case, to the lines of one
+/// recorded trial as `[node, text]`.
 fn recorded() -> BTreeMap<String, Vec<(String, String)>> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/oracle/sentinel/events.json");
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/oracle/sentinel/events.json");
     let text = std::fs::read_to_string(path).expect("the fixture is there");
     serde_json::from_str(&text).expect("the fixture is JSON")
 }
 
-/// Returns the lines of each sentinel with names and addresses replaced by roles. `L` leads the failover, `F` does
-/// not. `P` is promoted, `R` is another replica.
+/// Returns the lines of each sentinel with names and addresses replaced by roles. `L` leads the
+/// failover, `F` does not. `P` is promoted, `R` is another replica.
 fn by_role(lines: &[(String, String)]) -> Vec<Vec<String>> {
     let address = |text: &str| text.split(' ').nth(2).unwrap_or("").to_string();
     let find = |tag: &str| lines.iter().find(|(_, text)| text.starts_with(tag));
@@ -63,8 +65,8 @@ fn by_role(lines: &[(String, String)]) -> Vec<Vec<String>> {
     all
 }
 
-/// Runs trials until every sentinel has the recorded lines, and returns the seed. The error is the number of
-/// sentinels whose lines appeared in some trial.
+/// Runs trials until every sentinel has the recorded lines, and returns the seed. The error is the
+/// number of sentinels whose lines appeared in some trial.
 fn repeat(setup: &Setup, variant: &str, rare: bool, want: &[Vec<String>]) -> Result<u64, usize> {
     let mut found: BTreeSet<usize> = BTreeSet::new();
     for seed in SEEDS {
@@ -88,17 +90,20 @@ fn repeat(setup: &Setup, variant: &str, rare: bool, want: &[Vec<String>]) -> Res
     Err(found.len())
 }
 
-/// Removes details that depend on which reply arrives first: the number of sentinels that agree, and who saw the new
-/// role or the end of the old master's failure before the new configuration. Used for rare cases, such as two
-/// candidates in one epoch, which appeared in 4 of 60 recorded trials.
+/// Removes details that depend on which reply arrives first: the number of sentinels that agree,
+/// and who saw the new role or the end of the old master's failure before the new configuration.
+/// Used for rare cases, such as two candidates in one epoch, which appeared in 4 of 60 recorded
+/// trials.
 fn without_chance(lines: Vec<String>) -> Vec<String> {
-    let kept = lines.into_iter().filter(|l| !l.starts_with("-role-change") && !l.starts_with("-odown"));
+    let kept =
+        lines.into_iter().filter(|l| !l.starts_with("-role-change") && !l.starts_with("-odown"));
     kept.map(|l| l.split(" #quorum").next().unwrap_or("").to_string()).collect()
 }
 
 #[test]
 fn sentinels_log_the_same_events_as_real_ones() {
-    let base = scenario::load(Path::new("scenarios/oracle/T1.toml")).expect("the scenario is right");
+    let base =
+        scenario::load(Path::new("scenarios/oracle/T1.toml")).expect("the scenario is right");
     let mut report = Vec::new();
     for (name, lines) in recorded() {
         let (file, variant) = name.split_once('/').expect("scenario/variant");

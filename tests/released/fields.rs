@@ -20,7 +20,8 @@ fn kind(value: &Value) -> &'static str {
     }
 }
 
-/// Collects the fields of an output. The file extension gives its format: `.json`, `.jsonl` or `.csv`.
+/// Collects the fields of an output. The file extension gives its format: `.json`, `.jsonl` or
+/// `.csv`.
 pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
     let mut found = Fields::new();
     let read = |text: &str| serde_json::from_str::<Value>(text).map_err(|e| format!("{name}: {e}"));
@@ -34,7 +35,8 @@ pub fn of_output(name: &str, text: &str) -> Result<Fields, String> {
         Some((_, "csv")) => {
             let mut table = Rows::new(text.as_bytes(), b',', false);
             let columns = table.next().map_err(|e| format!("{name}: {e}"))?;
-            let name = |c: &[u8]| (String::from_utf8_lossy(c).into_owned(), BTreeSet::from(["column"]));
+            let name =
+                |c: &[u8]| (String::from_utf8_lossy(c).into_owned(), BTreeSet::from(["column"]));
             found.extend(columns.into_iter().flat_map(Row::cells).map(name));
         }
         _ => return Err(format!("{name}: is neither .json nor .jsonl nor .csv")),
@@ -60,9 +62,12 @@ fn below(value: &Value, at: &str, found: &mut Fields) {
 fn fields_have_paths_and_types() {
     let text = "{\"a\":[{\"b\":1},{\"b\":null}],\"c.d\":{\"e\":\"x\"}}\n{\"f\":true}\n";
     let found = of_output("x.jsonl", text).expect("two lines of JSON");
-    let seen: Vec<String> =
-        found.iter().map(|(at, k)| format!("{at} {}", Vec::from_iter(k.iter().copied()).join("|"))).collect();
-    let expected = ["a array", "a[] object", "a[].b null|number", "c.d object", "c.d.e string", "f boolean"];
+    let seen: Vec<String> = found
+        .iter()
+        .map(|(at, k)| format!("{at} {}", Vec::from_iter(k.iter().copied()).join("|")))
+        .collect();
+    let expected =
+        ["a array", "a[] object", "a[].b null|number", "c.d object", "c.d.e string", "f boolean"];
     assert_eq!(seen, expected);
     let columns = of_output("x.csv", "trial,\"phase, first\"\n1,2\n").expect("a table");
     assert!(columns.keys().eq(["phase, first", "trial"]));

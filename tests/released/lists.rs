@@ -1,7 +1,8 @@
 //! Lists of released names. None of them may disappear; new names are fine.
 //!
-//! A list is a text file with one name per line. Create a new one with only its first line, which starts with `#`,
-//! and fill it with `SLOTSCOPE_BLESS=1 cargo test --test main released`. Existing lists are never rewritten.
+//! A list is a text file with one name per line. Create a new one with only its first line, which
+//! starts with `#`, and fill it with `SLOTSCOPE_BLESS=1 cargo test --test main released`. Existing
+//! lists are never rewritten.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,12 +16,18 @@ use super::{copied, slotscope, versions};
 fn read(path: &Path) -> (String, Vec<String>) {
     let text = fs::read_to_string(path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
     let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
-    let first = first.strip_prefix("# ").unwrap_or_else(|| panic!("{}: no `# ` line", path.display()));
+    let first =
+        first.strip_prefix("# ").unwrap_or_else(|| panic!("{}: no `# ` line", path.display()));
     (first.to_string(), rest.lines().map(str::to_string).collect())
 }
 
-/// Returns the names in the list that `is_there` rejects. An empty list is filled with `now` when blessing.
-pub fn missing(path: &Path, now: &BTreeSet<String>, is_there: impl Fn(&str) -> bool) -> Vec<String> {
+/// Returns the names in the list that `is_there` rejects. An empty list is filled with `now` when
+/// blessing.
+pub fn missing(
+    path: &Path,
+    now: &BTreeSet<String>,
+    is_there: impl Fn(&str) -> bool,
+) -> Vec<String> {
     let (first, names) = read(path);
     if names.is_empty() && std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
         let lines: Vec<&str> = now.iter().map(String::as_str).collect();
@@ -34,12 +41,14 @@ pub fn missing(path: &Path, now: &BTreeSet<String>, is_there: impl Fn(&str) -> b
 
 /// Compares the lists of all versions with the current names.
 fn assert_released(list: &str, now: &BTreeSet<String>) {
-    let missing: Vec<String> =
-        versions().iter().flat_map(|v| missing(&v.join(list), now, |name| now.contains(name))).collect();
+    let missing: Vec<String> = versions()
+        .iter()
+        .flat_map(|v| missing(&v.join(list), now, |name| now.contains(name)))
+        .collect();
     assert!(missing.is_empty(), "Released names that no longer exist:\n  {}", missing.join("\n  "));
 }
 
-// ---- fields of outputs -----------------------------------------------------------------------------
+// ---- fields of outputs --------------------------------------------------------------------------
 
 /// Formats a field for a list: `number|null failovers[].won`.
 fn line(at: &str, kinds: &BTreeSet<&str>) -> String {
@@ -49,7 +58,9 @@ fn line(at: &str, kinds: &BTreeSet<&str>) -> String {
 /// Whether the field exists with the released types. Null matches any type.
 fn is_there(name: &str, now: &Fields) -> bool {
     let (kinds, at) = name.split_once(' ').unwrap_or(("", name));
-    let has = |now: &BTreeSet<&str>, kind: &str| now.contains(kind) || kind == "null" || now.contains("null");
+    let has = |now: &BTreeSet<&str>, kind: &str| {
+        now.contains(kind) || kind == "null" || now.contains("null")
+    };
     now.get(at).is_some_and(|now| kinds.split('|').all(|kind| has(now, kind)))
 }
 
@@ -77,7 +88,8 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
         let out = slotscope(dir.path(), words.iter().map(String::as_str));
         let new = files(dir.path()).into_iter().filter_map(|path| {
             let inside = path.strip_prefix(dir.path()).expect("below the folder").to_path_buf();
-            (!version.join(&inside).exists()).then(|| (inside, text(fs::read(&path).expect("a file"))))
+            (!version.join(&inside).exists())
+                .then(|| (inside, text(fs::read(&path).expect("a file"))))
         });
         let files = new.collect();
         Arc::new(Finished {
@@ -90,7 +102,8 @@ pub fn run(version: &Path, command: &str) -> Arc<Finished> {
     Arc::clone(run.get_or_init(go))
 }
 
-/// Returns the fields of a command's output: of the file it wrote under this name, or else of stdout.
+/// Returns the fields of a command's output: of the file it wrote under this name, or else of
+/// stdout.
 pub fn fields_of(version: &Path, command: &str, file: &str) -> Result<Fields, String> {
     let made = run(version, command);
     let text = made.files.get(Path::new(file)).unwrap_or(&made.stdout);
@@ -148,17 +161,23 @@ fn detects_missing_fields_and_changed_types() {
     }
 }
 
-// ---- commands and their options --------------------------------------------------------------------
+// ---- commands and their options -----------------------------------------------------------------
 
-/// Collects everything that can be typed: `lab`, `lab --trials VALUE`, `lab --format json`, `lab --resume`, `lab
-/// argument 1`.
+/// Collects everything that can be typed: `lab`, `lab --trials VALUE`, `lab --format json`,
+/// `lab --resume`, `lab argument 1`.
 fn options(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
     for a in command.get_arguments() {
         let takes = a.get_num_args().is_some_and(|n| n.takes_values());
-        let mut names: Vec<String> =
-            a.get_long_and_visible_aliases().into_iter().flatten().map(|l| format!("--{l}")).collect();
+        let mut names: Vec<String> = a
+            .get_long_and_visible_aliases()
+            .into_iter()
+            .flatten()
+            .map(|l| format!("--{l}"))
+            .collect();
         names.extend(a.get_all_aliases().into_iter().flatten().map(|l| format!("--{l}")));
-        names.extend(a.get_short_and_visible_aliases().into_iter().flatten().map(|s| format!("-{s}")));
+        names.extend(
+            a.get_short_and_visible_aliases().into_iter().flatten().map(|s| format!("-{s}")),
+        );
         names.extend(a.get_index().map(|i| format!("argument {i}")));
         for name in names {
             let name = format!("{path} {name}");
@@ -166,7 +185,11 @@ fn options(command: &clap::Command, path: &str, found: &mut BTreeSet<String>) {
                 let values = a.get_possible_values();
                 found.extend(values.iter().map(|v| format!("{} {}", name.trim(), v.get_name())));
             }
-            found.insert(if takes { format!("{} VALUE", name.trim()) } else { name.trim().to_string() });
+            found.insert(if takes {
+                format!("{} VALUE", name.trim())
+            } else {
+                name.trim().to_string()
+            });
         }
     }
     for below in command.get_subcommands() {
@@ -182,15 +205,19 @@ fn released_commands_and_options_still_exist() {
     program.build();
     let mut now = BTreeSet::new();
     options(&program, "", &mut now);
-    for some in
-        ["lab merge", "lab --trials VALUE", "lab --format jsonl", "lab --resume", "run argument 1 VALUE"]
-    {
+    for some in [
+        "lab merge",
+        "lab --trials VALUE",
+        "lab --format jsonl",
+        "lab --resume",
+        "run argument 1 VALUE",
+    ] {
         assert!(now.contains(some), "{some} was not found");
     }
     assert_released("options.txt", &now);
 }
 
-// ---- words of scenario files -----------------------------------------------------------------------
+// ---- words of scenario files --------------------------------------------------------------------
 
 /// Headings that have changed since a release, with their old text.
 const OLD_HEADINGS: [(&str, &str); 4] = [
@@ -205,8 +232,13 @@ fn words(page: &str) -> BTreeSet<String> {
     let (mut found, mut title) = (BTreeSet::new(), "");
     for text in page.lines() {
         if let Some(heading) = text.strip_prefix("## ") {
-            title = OLD_HEADINGS.iter().find(|(new, _)| *new == heading).map_or(heading, |(_, old)| old);
-        } else if let Some((word, _)) = text.strip_prefix("| `").and_then(|rest| rest.split_once('`')) {
+            title = OLD_HEADINGS
+                .iter()
+                .find(|(new, _)| *new == heading)
+                .map_or(heading, |(_, old)| old);
+        } else if let Some((word, _)) =
+            text.strip_prefix("| `").and_then(|rest| rest.split_once('`'))
+        {
             found.insert(format!("{title}: {word}"));
         }
     }

@@ -1,7 +1,8 @@
 //! Files that earlier releases stored still open, and the names that they offered still exist.
 //!
-//! `tests/fixtures/released` has a folder for each format version; its README explains how to add one. A program that
-//! uses the library, `released/1/library.rs`, is a separate test in `Cargo.toml`.
+//! `tests/fixtures/released` has a folder for each format version; its README explains how to add
+//! one. A program that uses the library, `released/1/library.rs`, is a separate test in
+//! `Cargo.toml`.
 
 pub mod fields;
 pub mod lists;
@@ -54,7 +55,11 @@ pub fn slotscope<'a>(dir: &Path, words: impl IntoIterator<Item = &'a str>) -> Ou
 fn json(dir: &Path, words: &[&str], codes: &[i32]) -> Value {
     let out = slotscope(dir, words.iter().copied());
     let stderr = String::from_utf8_lossy(&out.stderr);
-    assert!(out.status.code().is_some_and(|c| codes.contains(&c)), "{words:?}: {}: {stderr}", out.status);
+    assert!(
+        out.status.code().is_some_and(|c| codes.contains(&c)),
+        "{words:?}: {}: {stderr}",
+        out.status
+    );
     serde_json::from_slice(&out.stdout).unwrap_or_else(|e| panic!("{words:?}: {e}: {stderr}"))
 }
 
@@ -126,7 +131,8 @@ fn merges_the_parts_of_an_experiment() {
             let file = version.join(format!("shard{part}/trials-{part}-of-2.jsonl"));
             stored.extend(rows(&whole_lines(&file)));
         }
-        let report = json(dir.path(), &["lab", "merge", "shard0", "shard1", "--format", "json"], &[0]);
+        let report =
+            json(dir.path(), &["lab", "merge", "shard0", "shard1", "--format", "json"], &[0]);
         assert_complete(
             report["trials"].as_array().expect("trials"),
             asked(&version.join("shard0")),
@@ -156,7 +162,8 @@ fn a_saved_branch_keeps_its_actions() {
         let failed = verdicts.iter().filter(|v| v["ok"] == false).count();
         assert!((1..verdicts.len()).contains(&failed), "{failed} of {}", verdicts.len());
         let trace = rows(&whole_lines(&dir.path().join("trace.jsonl")));
-        let has = |host: &str, fact: &str| trace.iter().any(|e| e["host"] == host && e["fact"] == fact);
+        let has =
+            |host: &str, fact: &str| trace.iter().any(|e| e["host"] == host && e["fact"] == fact);
         assert!(has("n2", "Killed") && has("n3", "Command") && has("world", "LinkCut"));
     }
 }
@@ -164,13 +171,15 @@ fn a_saved_branch_keeps_its_actions() {
 #[test]
 fn compares_with_a_stored_recording() {
     for version in versions() {
-        let command = "lab S1.toml --trials 12 --compare recording.json --format json --report compared.json";
+        let command =
+            "lab S1.toml --trials 12 --compare recording.json --format json --report compared.json";
         let finished = lists::run(&version, command);
         assert!(matches!(finished.code, Some(0 | 3)), "{}", finished.stderr);
         let report: Value = serde_json::from_str(&finished.stdout).expect("JSON");
         assert_eq!(report["source"]["file"], "recording.json");
-        let compared =
-            |row: &&Value| row["verdict"] != "not_compared" && row["recorded"]["n"].as_u64() > Some(0);
+        let compared = |row: &&Value| {
+            row["verdict"] != "not_compared" && row["recorded"]["n"].as_u64() > Some(0)
+        };
         let rows = report["rows"].as_array().expect("rows");
         assert!(rows.iter().filter(compared).count() >= 5, "{report:#}");
     }

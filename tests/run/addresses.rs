@@ -57,8 +57,10 @@ fn sentinels_on_ipv6_fail_over() {
 fn traces_have_ipv6_addresses() {
     let dir = tempfile::tempdir().expect("a folder");
     let trace = dir.path().join("trace.ndjson");
-    let output =
-        in_inputs("addresses", &["run", "ipv6-cluster.toml", "--trace", trace.to_str().expect("a path")]);
+    let output = in_inputs(
+        "addresses",
+        &["run", "ipv6-cluster.toml", "--trace", trace.to_str().expect("a path")],
+    );
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
     let text = std::fs::read_to_string(trace).expect("a trace");
     assert!(text.contains(r#""ip":"fd00::2""#), "no address of n2");
@@ -69,15 +71,26 @@ fn loopback_alone_keeps_other_machines_out() {
     never_forms(
         "run",
         "auth.toml",
-        &["n2 has no connection to n1 at 10.0.0.1:6379, which listens only on loopback", "masterauth"],
+        &[
+            "n2 has no connection to n1 at 10.0.0.1:6379, which listens only on loopback",
+            "masterauth",
+        ],
     );
 }
 
 #[test]
 fn reports_a_wrong_password_of_a_replica() {
     let wrong = "WRONGPASS invalid username-password pair or user is disabled.";
-    never_forms("addresses", "wrong-password.toml", &["n2 has no sync with n1 at 10.0.0.1:6379", wrong]);
-    never_forms("addresses", "no-password.toml", &["n2 has no sync", "NOAUTH Authentication required."]);
+    never_forms(
+        "addresses",
+        "wrong-password.toml",
+        &["n2 has no sync with n1 at 10.0.0.1:6379", wrong],
+    );
+    never_forms(
+        "addresses",
+        "no-password.toml",
+        &["n2 has no sync", "NOAUTH Authentication required."],
+    );
 }
 
 #[test]
@@ -113,7 +126,11 @@ fn a_cluster_needs_connections_between_machines() {
         "cluster-on-loopback.toml",
         &["n1 cannot reach n2, which listens only on loopback"],
     );
-    never_forms("addresses", "cluster-protected.toml", &["DENIED Redis is running in protected mode"]);
+    never_forms(
+        "addresses",
+        "cluster-protected.toml",
+        &["DENIED Redis is running in protected mode"],
+    );
 }
 
 /// The configuration files name a host that no node of the scenario has.

@@ -10,9 +10,9 @@ use slotscope::world::{World, plan::Action, timeline::Timeline};
 
 use crate::support::program::slotscope;
 
-const KILL: &str = "title = \"t\"\nend = \"8s\"\n\
-                    [cluster]\nform = \"nodes.conf\"\nmasters = 3\nreplicas-per-master = 1\nconfig = { cluster-node-timeout = 1000 }\n\
-                    [[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
+const KILL: &str = "title = \"t\"\nend = \"8s\"\n[cluster]\nform = \"nodes.conf\"\nmasters = \
+                    3\nreplicas-per-master = 1\nconfig = { cluster-node-timeout = 1000 \
+                    }\n[[step]]\nat = \"1s\"\ndo.kill = \"n1\"\n";
 
 fn parse(steps: &str) -> Result<Scenario, String> {
     scenario::parse("t", &format!("{KILL}{steps}"), Path::new("")).map_err(|e| e.to_string())
@@ -28,8 +28,9 @@ fn times(w: &World, what: &str, on: &str) -> Vec<SimTime> {
     w.trace.events.iter().filter(|e| pattern.matches(w, e)).map(|e| e.at).collect()
 }
 
-const PAUSE: &str = "[[step]]\nafter = { what = \"promoted\", about = \"n1\", by = \"5ms\" }\nsay = \"now\"\ndo.pause = [\"n5\", \"n6\"]\n\
-                     [[step]]\nat = \"1s\"\ndo.busy = { node = \"n2\", time = \"1ms\" }\n";
+const PAUSE: &str = "[[step]]\nafter = { what = \"promoted\", about = \"n1\", by = \"5ms\" }\nsay \
+                     = \"now\"\ndo.pause = [\"n5\", \"n6\"]\n[[step]]\nat = \"1s\"\ndo.busy = { \
+                     node = \"n2\", time = \"1ms\" }\n";
 
 #[test]
 fn a_step_follows_its_event_in_every_seed_and_at_every_level() {
@@ -47,8 +48,8 @@ fn a_step_follows_its_event_in_every_seed_and_at_every_level() {
 #[test]
 fn a_step_waits_from_its_own_time_and_only_once() {
     let s = with(
-        "[[step]]\nat = \"2s\"\nafter = { what = \"killed\" }\ndo.restart = { node = \"n6\" }\n\
-         [[step]]\nat = \"3s\"\ndo.kill = \"n5\"\n",
+        "[[step]]\nat = \"2s\"\nafter = { what = \"killed\" }\ndo.restart = { node = \"n6\" \
+         }\n[[step]]\nat = \"3s\"\ndo.kill = \"n5\"\n",
     );
     let w = s.run(1, Level::Headline).world;
     assert_eq!(times(&w, "killed", "n6"), times(&w, "killed", "n5"));
@@ -58,7 +59,8 @@ fn a_step_waits_from_its_own_time_and_only_once() {
 fn a_cut_without_delay_stops_the_news_of_the_event() {
     let heard = |by: &str| {
         let step = format!(
-            "[[step]]\nafter = {{ what = \"promoted\", by = \"{by}\" }}\ndo.cut = {{ from = \"n4\" }}\n"
+            "[[step]]\nafter = {{ what = \"promoted\", by = \"{by}\" }}\ndo.cut = {{ from = \
+             \"n4\" }}\n"
         );
         let w = with(&step).run(1, Level::Headline).world;
         let promoted = times(&w, "promoted", "n4")[0];
@@ -95,7 +97,9 @@ fn the_player_can_go_back_and_act_before_the_event() {
 
 #[test]
 fn waiting_steps_are_written_back() {
-    let s = with(&format!("{PAUSE}[[step]]\nafter = {{ what = \"fail\", on = \"n2\" }}\nsay = \"failed\"\n"));
+    let s = with(&format!(
+        "{PAUSE}[[step]]\nafter = {{ what = \"fail\", on = \"n2\" }}\nsay = \"failed\"\n"
+    ));
     let text = scenario::write(&s).unwrap_or_else(|e| panic!("{e}"));
     let again = scenario::parse("t", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
     assert_eq!(format!("{:?}", again.plan.steps), format!("{:?}", s.plan.steps), "{text}");

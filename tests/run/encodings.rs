@@ -70,12 +70,20 @@ fn reads_scenarios_and_configurations_in_every_encoding() {
         }
         let (code, got, errors) = slotscope(dir.path(), &["run", "s.toml"]);
         assert_eq!(code, Some(0), "{way}: {errors}");
-        let (notes, rest): (Vec<&str>, Vec<&str>) = got.lines().partition(|l| l.contains("read as"));
+        let (notes, rest): (Vec<&str>, Vec<&str>) =
+            got.lines().partition(|l| l.contains("read as"));
         assert_eq!(rest, plain.lines().collect::<Vec<_>>(), "{way}");
         // One note per file, with its name.
-        assert_eq!(notes.len(), if encoding.is_empty() { 0 } else { files.len() }, "{way}: {notes:?}");
+        assert_eq!(
+            notes.len(),
+            if encoding.is_empty() { 0 } else { files.len() },
+            "{way}: {notes:?}"
+        );
         for (name, _) in files.iter().filter(|_| !encoding.is_empty()) {
-            assert!(notes.iter().any(|n| n.contains(name) && n.contains(encoding)), "{name}: {notes:?}");
+            assert!(
+                notes.iter().any(|n| n.contains(name) && n.contains(encoding)),
+                "{name}: {notes:?}"
+            );
         }
     }
 }
@@ -92,7 +100,9 @@ fn shows_where_an_unclosed_quote_starts() {
             "port 26379\nsentinel monitor 'm 127.0.0.1 7000 1\nsentinel down-after-milliseconds m 1000\n",
         ),
     ] {
-        CONFS.iter().for_each(|(name, text)| fs::write(dir.path().join(name), text).expect("written"));
+        CONFS
+            .iter()
+            .for_each(|(name, text)| fs::write(dir.path().join(name), text).expect("written"));
         fs::write(dir.path().join(file), text).expect("written");
         for command in ["run", "explain", "lab"] {
             let (code, _, errors) = slotscope(dir.path(), &[command, "s.toml"]);
@@ -135,14 +145,24 @@ fn reads_host_maps_from_spreadsheets() {
     fs::write(path("nodes.txt"), nodes()).expect("written");
     let what_if = |map: &[u8]| {
         fs::write(path("map"), map).expect("written");
-        let words =
-            ["what-if", "nodes.txt", "--single", "--trials", "1", "--node-timeout", "1000", "--hosts", "map"];
+        let words = [
+            "what-if",
+            "nodes.txt",
+            "--single",
+            "--trials",
+            "1",
+            "--node-timeout",
+            "1000",
+            "--hosts",
+            "map",
+        ];
         let (code, text, errors) = slotscope(dir.path(), &words);
         assert_eq!(code, Some(0), "{}\n{errors}", map.escape_ascii());
         text
     };
-    let typed =
-        what_if("10.0.0.1 主机1 r1 z1\n10.0.0.2 主机2 r1 z2 # a comment\n10.0.0.3 主机3 r2 z2\n".as_bytes());
+    let typed = what_if(
+        "10.0.0.1 主机1 r1 z1\n10.0.0.2 主机2 r1 z2 # a comment\n10.0.0.3 主机3 r2 z2\n".as_bytes(),
+    );
     assert!(typed.contains("rack r1") && typed.contains("host 主机1"), "{typed}");
     let table = "机房;;;\n;;;\n地址;主机;机架;可用区\n10.0.0.1;主机1;r1;z1\n10.0.0.2;主机2;r1;z2\n10.0.0.3;主机3;r2;z2\n;;;\n";
     assert_eq!(what_if(table.as_bytes()), typed);
@@ -155,8 +175,9 @@ fn reads_host_maps_from_spreadsheets() {
         assert_eq!(what_if(table.as_bytes()), typed);
     }
     // Names with spaces, and empty cells.
-    let spaced =
-        what_if(b"Node,Host,Rack,Zone\n10.0.0.1,web 1,,z 1\n10.0.0.2,web 2,,z 2\n10.0.0.3,web 3,,z 2\n");
+    let spaced = what_if(
+        b"Node,Host,Rack,Zone\n10.0.0.1,web 1,,z 1\n10.0.0.2,web 2,,z 2\n10.0.0.3,web 3,,z 2\n",
+    );
     assert!(
         spaced.contains("host web 1") && spaced.contains("zone z 2") && !spaced.contains("rack"),
         "{spaced}"

@@ -29,7 +29,10 @@ fn summarises_the_loss_of_many_masters() {
     let tell = |command: &str| output(program([command]).arg(&file)).out;
 
     let run = tell("run");
-    assert!(run.contains("n1     is killed (kill -9)   and 20 more like this until 1.000s\n"), "{run}");
+    assert!(
+        run.contains("n1     is killed (kill -9)   and 20 more like this until 1.000s\n"),
+        "{run}"
+    );
     assert!(run.lines().count() < 200, "{} lines", run.lines().count());
 
     for text in [run, tell("explain")] {
@@ -37,7 +40,8 @@ fn summarises_the_loss_of_many_masters() {
         let row = |name: &str| {
             let line = text.lines().find(|l| l.trim_start().starts_with(name)).expect("a row");
             let numbers = line.trim_start()[name.len()..].split_whitespace().map(str::parse::<f64>);
-            let mut numbers = numbers.collect::<Result<Vec<_>, _>>().expect("four times in ms, and how many");
+            let mut numbers =
+                numbers.collect::<Result<Vec<_>, _>>().expect("four times in ms, and how many");
             assert_eq!(numbers.pop(), Some(21.0), "{line}");
             numbers
         };

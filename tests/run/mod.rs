@@ -61,7 +61,10 @@ fn a_master_without_slots_has_no_vote() {
     ran.has(&["move 5462 slots from n2 to n1 in their slot tables, one by one until "]);
     explained.has(&["n2     has no slots, so it has no vote"]);
     for output in [ran, explained] {
-        output.has(&["n1 was not replaced", "1 of 2 masters with slots can vote, and an election needs 2"]);
+        output.has(&[
+            "n1 was not replaced",
+            "1 of 2 masters with slots can vote, and an election needs 2",
+        ]);
         assert!(output.out.lines().count() < 200, "{} lines", output.out.lines().count());
     }
 }
@@ -89,10 +92,13 @@ fn notes_each_unsupported_valkey_directive_once() {
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
     let all = output.out.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
-        all.contains("note: valkey.conf: without effect in the simulator: `io-threads`, `locale-collate`"),
+        all.contains(
+            "note: valkey.conf: without effect in the simulator: `io-threads`, `locale-collate`"
+        ),
         "{all}"
     );
-    for name in ["`io-threads`", "`rdb-version-check`", "`set-max-listpack-value`", "`log-format`"] {
+    for name in ["`io-threads`", "`rdb-version-check`", "`set-max-listpack-value`", "`log-format`"]
+    {
         let files = if name == "`io-threads`" { 2 } else { 1 };
         assert_eq!(all.matches(name).count(), files, "{name} in {all}");
     }
@@ -133,7 +139,8 @@ fn counts_sentinels_that_no_longer_exist() {
         "1 more sentinel that it remembers",
         "2 votes are needed, but only 1 of the 2 sentinels that s1 knows are running",
         "s1 knows 2 sentinels, itself included, of which 1 is running and connected",
-        "cache when the run ends: 2 sentinels (1 missing: 127.0.0.1:26399), quorum 1 to detect, 2 votes to authorise",
+        "cache when the run ends: 2 sentinels (1 missing: 127.0.0.1:26399), quorum 1 to detect, 2 \
+         votes to authorise",
         "no failover: the sentinels cannot agree",
     ]);
     output.lacks(&["  failover\n", "a failover is possible\n", "1 of 1"]);
@@ -154,7 +161,11 @@ fn notes_a_sentinel_that_monitors_a_replica() {
     let ran = run("watches-a-replica.toml");
     assert_eq!(ran.code, Some(1), "{}", ran.out);
     for output in [ran, explain("watches-a-replica.toml")] {
-        assert!(output.out.lines().nth(1).is_some_and(|line| line.contains(note)), "{}", output.out);
+        assert!(
+            output.out.lines().nth(1).is_some_and(|line| line.contains(note)),
+            "{}",
+            output.out
+        );
         output.lacks(&["needless:", "no answer for 0 ms", "a failover is possible"]);
     }
 }
@@ -194,21 +205,27 @@ fn explains_why_a_replica_waits() {
 #[test]
 fn explains_a_missing_candidate() {
     let output = explain("no-candidate.toml");
-    output.has(&["given up", "its replica-priority is 0", "no failover: no replica can be promoted"]);
+    output.has(&[
+        "given up",
+        "its replica-priority is 0",
+        "no failover: no replica can be promoted",
+    ]);
     output.lacks(&["  failover\n", "a failover is possible\n"]);
 }
 
 #[test]
 fn explains_partitioned_sentinels() {
     let output = explain("sentinels-apart.toml");
-    output.has(&["s2 knows 3 sentinels, itself included, of which 1 is running and connected. 2 must agree"]);
+    output.has(&["s2 knows 3 sentinels, itself included, of which 1 is running and connected. 2 \
+                must agree"]);
     output.lacks(&["a later `end`"]);
 }
 
 #[test]
 fn says_when_a_replica_had_the_lost_writes() {
     let (_, text) = crate::support::program::slotscope(["run", "oldest-data-wins"]);
-    let line = text.lines().find(|line| line.ends_with("a replica had it, but another one was promoted"));
+    let line =
+        text.lines().find(|line| line.ends_with("a replica had it, but another one was promoted"));
     let count = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
     assert!(count >= Some(1000), "{text}");
 }

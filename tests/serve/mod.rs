@@ -32,7 +32,8 @@ impl Served {
     fn with(words: &[&str], node_words: impl Fn(u16) -> Vec<String>) -> Served {
         let ports = Ports::free(40).expect("free ports");
         // The nodes use the first ports, the control port is the last one.
-        let row = ports.0.windows(12).find(|w| w[11] - w[0] == 11).expect("free ports in a row").to_vec();
+        let row =
+            ports.0.windows(12).find(|w| w[11] - w[0] == 11).expect("free ports in a row").to_vec();
         let (port, control) = (row[0], row[11]);
         let mut program = program(["serve", "--control", &control.to_string()])
             .args(node_words(port))
@@ -81,7 +82,8 @@ fn a_failover_takes_seconds_and_loses_nothing() {
     let cluster = redis::cluster::ClusterClient::new(seeds).expect("a client");
     let mut app = cluster.get_connection().expect("it finds the cluster");
     for i in 0..100 {
-        let _: () = redis::cmd("SET").arg(format!("key:{i}")).arg(i).query(&mut app).expect("a write");
+        let _: () =
+            redis::cmd("SET").arg(format!("key:{i}")).arg(i).query(&mut app).expect("a write");
     }
 
     served.order("kill n1");
@@ -92,8 +94,10 @@ fn a_failover_takes_seconds_and_loses_nothing() {
 
     let mut app = cluster.get_connection().expect("a node that it knows still runs");
     for i in 0..100 {
-        let found: i64 =
-            redis::cmd("GET").arg(format!("key:{i}")).query(&mut app).expect("another master has it");
+        let found: i64 = redis::cmd("GET")
+            .arg(format!("key:{i}"))
+            .query(&mut app)
+            .expect("another master has it");
         assert_eq!(found, i);
     }
     // After each command the ports are in their new state.
@@ -138,15 +142,18 @@ fn options_choose_the_version_and_directives() {
     let mut node = served.to(served.port).expect("it answers");
     let info: String = redis::cmd("INFO").arg("server").query(&mut node).expect("a text");
     assert!(info.contains("redis_version:7.2.5\r\n"), "{info}");
-    let set: Vec<String> = redis::cmd("CONFIG").arg(&["GET", "maxmemory"]).query(&mut node).expect("a list");
+    let set: Vec<String> =
+        redis::cmd("CONFIG").arg(&["GET", "maxmemory"]).query(&mut node).expect("a list");
     assert_eq!(set[1], "104857600");
     redis::cmd("DEBUG").arg("RELOAD").exec(&mut node).expect("DEBUG is allowed");
     // A script that waits for a second gets the time while it runs.
-    let wait = "local t = redis.call('TIME')[1] + 1 while redis.call('TIME')[1] + 0 < t do end return 'done'";
+    let wait = "local t = redis.call('TIME')[1] + 1 while redis.call('TIME')[1] + 0 < t do end \
+                return 'done'";
     assert_eq!(redis::cmd("EVAL").arg(wait).arg(0).query(&mut node), Ok("done".to_string()));
 
     for (directive, why) in [("tls-port=7", "TLS"), ("unixsocket=s", "Unix sockets")] {
-        let output = output(&mut program(["serve", "--port", "0", "--control", "0", "--config", directive]));
+        let output =
+            output(&mut program(["serve", "--port", "0", "--control", "0", "--config", directive]));
         let wanted = format!("the simulator does not support {why}");
         assert!(output.code == Some(2) && output.text().contains(&wanted), "{}", output.text());
     }
@@ -173,7 +180,10 @@ fn requests_of_two_clients_run_in_the_order_of_their_arrival() {
         client.send_packed_command(&count).expect("it is sent");
     }
     programs::signal(&served.program, "-CONT");
-    assert_eq!([second.recv_response(), first.recv_response()], [Ok(Value::Int(1)), Ok(Value::Int(2))]);
+    assert_eq!(
+        [second.recv_response(), first.recv_response()],
+        [Ok(Value::Int(1)), Ok(Value::Int(2))]
+    );
 }
 
 #[test]
@@ -252,10 +262,13 @@ fn sentinels_return_reachable_addresses() {
             .expect("an address")
     };
     assert_eq!(master().1, at("n1"));
-    // Control commands work on a replica's port, even though it drops its clients when it is promoted.
+    // Control commands work on a replica's port, even though it drops its clients when it is
+    // promoted.
     let mut replica = served.to(at("n2")).expect("it answers");
-    let _: () = redis::cmd("SLOTSCOPE").arg("KILL").arg("n1").query(&mut replica).expect("it is done");
-    let _: () = redis::cmd("SLOTSCOPE").arg("STEP").arg("120s").query(&mut replica).expect("it has passed");
+    let _: () =
+        redis::cmd("SLOTSCOPE").arg("KILL").arg("n1").query(&mut replica).expect("it is done");
+    let _: () =
+        redis::cmd("SLOTSCOPE").arg("STEP").arg("120s").query(&mut replica).expect("it has passed");
     let (_, port) = master();
     assert_ne!(port, at("n1"));
     let mut new = served.to(port).expect("the new master answers");

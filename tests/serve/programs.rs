@@ -1,4 +1,5 @@
-//! The programs of `serve --install-shims` behave like `redis-server` and `redis-sentinel`: files, signals and exit codes.
+//! The programs of `serve --install-shims` behave like `redis-server` and `redis-sentinel`: files,
+//! signals and exit codes.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -32,7 +33,10 @@ impl Place {
 
     fn command(&self, program: &str, words: &[&str]) -> Command {
         let mut command = Command::new(self.path(program));
-        command.args(words).current_dir(self.dir.path()).env("SLOTSCOPE_UNIVERSE", self.path("universe"));
+        command
+            .args(words)
+            .current_dir(self.dir.path())
+            .env("SLOTSCOPE_UNIVERSE", self.path("universe"));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
         command
     }
@@ -59,14 +63,16 @@ fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
 }
 
 pub(super) fn signal(program: &Child, name: &str) {
-    let sent = Command::new("kill").args([name, &program.id().to_string()]).status().expect("kill runs");
+    let sent =
+        Command::new("kill").args([name, &program.id().to_string()]).status().expect("kill runs");
     assert!(sent.success());
 }
 
 fn universe_of(dir: &Path) -> Option<u32> {
     let holds = |pid: &u32| {
         let line = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        let here = fs::read_link(format!("/proc/{pid}/cwd")).is_ok_and(|at| at == dir.join("universe"));
+        let here =
+            fs::read_link(format!("/proc/{pid}/cwd")).is_ok_and(|at| at == dir.join("universe"));
         here && String::from_utf8_lossy(&line).contains("--while-used")
     };
     let all = fs::read_dir("/proc").expect("processes").flatten();
@@ -87,7 +93,8 @@ fn data_survives_every_kind_of_exit() {
     let set = |conn: &mut Connection, i: i32| {
         redis::cmd("SET").arg(format!("key:{i}")).arg(i).exec(conn).expect("a write");
     };
-    let size = |conn: &mut Connection| -> i32 { redis::cmd("DBSIZE").query(conn).expect("a number") };
+    let size =
+        |conn: &mut Connection| -> i32 { redis::cmd("DBSIZE").query(conn).expect("a number") };
 
     // SIGTERM: a clean exit.
     let (mut program, mut conn) = begin();
@@ -113,8 +120,15 @@ fn data_survives_every_kind_of_exit() {
     let (mut program, mut conn) = begin();
     assert_eq!(size(&mut conn), 2);
     set(&mut conn, 3);
-    let universe = until("a deployment runs", || universe_of(&fs::canonicalize(place.dir.path()).ok()?));
-    assert!(Command::new("kill").args(["-9", &universe.to_string()]).status().expect("kill runs").success());
+    let universe =
+        until("a deployment runs", || universe_of(&fs::canonicalize(place.dir.path()).ok()?));
+    assert!(
+        Command::new("kill")
+            .args(["-9", &universe.to_string()])
+            .status()
+            .expect("kill runs")
+            .success()
+    );
     assert_ne!(program.wait().expect("it ends").code(), Some(0));
 
     // A node killed through the simulator takes its process with it.
@@ -123,7 +137,10 @@ fn data_survives_every_kind_of_exit() {
     let _ = redis::cmd("SLOTSCOPE").arg("KILL").exec(&mut conn);
     assert_eq!(program.wait().expect("it ends").signal(), Some(9));
     let log = fs::read_to_string(place.path("log")).expect("its log");
-    assert!(log.contains("Ready to accept connections") && log.contains("User requested shutdown"), "{log}");
+    assert!(
+        log.contains("Ready to accept connections") && log.contains("User requested shutdown"),
+        "{log}"
+    );
     until("the deployment ends after its last program", || {
         universe_of(&fs::canonicalize(place.dir.path()).ok()?).is_none().then_some(())
     });
@@ -135,7 +152,8 @@ fn a_program_answers_and_shuts_down_as_soon_as_its_port_is_open() {
     let port = place.ports.0[0];
     for _ in 0..10 {
         let mut program = place.run("redis-server", &["--port", &port.to_string(), "--save", ""]);
-        let mut first = until("it listens", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
+        let mut first =
+            until("it listens", || std::net::TcpStream::connect(("127.0.0.1", port)).ok());
         let mut reply = [0; 5];
         first.write_all(b"PING\r\n").and_then(|()| first.read_exact(&mut reply)).expect("a reply");
         assert_eq!(&reply, b"+PONG");
@@ -154,7 +172,10 @@ fn reports_configuration_errors_and_used_ports() {
         String::from_utf8(out.stderr).expect("text")
     };
     let wrong = printed(&["--port", &port, "--cluster-enable", "yes"]);
-    assert!(wrong.contains("FATAL CONFIG FILE ERROR") && wrong.contains("'cluster-enabled'"), "{wrong}");
+    assert!(
+        wrong.contains("FATAL CONFIG FILE ERROR") && wrong.contains("'cluster-enabled'"),
+        "{wrong}"
+    );
     let wrong = printed(&["--port", &port, "--tls-port", "7"]);
     assert!(wrong.contains("tls-port: the simulator does not support TLS"), "{wrong}");
     let _taken = std::net::TcpListener::bind(("127.0.0.1", place.ports.0[0])).expect("the port");
@@ -176,15 +197,18 @@ fn programs_read_users_and_simulate_the_requested_version() {
     let mut program = command.env("SLOTSCOPE_VERSION", "valkey-8.1").spawn().expect("it starts");
     until("it listens", || std::net::TcpStream::connect(("127.0.0.1", place.ports.0[0])).ok());
     let log_in = |password: &str| {
-        let client = Client::open(format!("redis://ann:{password}@127.0.0.1:{port}")).expect("an address");
+        let client =
+            Client::open(format!("redis://ann:{password}@127.0.0.1:{port}")).expect("an address");
         client.get_connection_with_timeout(Duration::from_secs(5))
     };
     assert!(log_in("x").is_err());
     let mut conn = log_in("secret").expect("the password is right");
     let info: String = redis::cmd("INFO").arg("server").query(&mut conn).expect("a text");
     assert!(info.contains("valkey_version:8.1."), "{info}");
-    let wrong =
-        redis::cmd("GET").arg("b").query::<Option<String>>(&mut conn).expect_err("ann may not read b");
+    let wrong = redis::cmd("GET")
+        .arg("b")
+        .query::<Option<String>>(&mut conn)
+        .expect_err("ann may not read b");
     assert_eq!(wrong.code(), Some("NOPERM"));
     redis::cmd("GET").arg("a").exec(&mut conn).expect("ann may read a");
     let is_ready = |log: &String| log.contains("Ready to accept");
@@ -212,8 +236,8 @@ fn a_cluster_node_refuses_data_from_other_databases() {
     redis::cmd("SET").arg("a").arg(1).exec(&mut conn).expect("a write");
     let _ = redis::cmd("SHUTDOWN").arg("SAVE").exec(&mut conn);
     assert!(alone.wait().expect("it ends").success());
-    let mut node =
-        place.run("redis-server", &["--port", &port, "--cluster-enabled", "yes", "--logfile", "log"]);
+    let mut node = place
+        .run("redis-server", &["--port", &port, "--cluster-enabled", "yes", "--logfile", "log"]);
     assert_eq!(node.wait().expect("it ends").code(), Some(1));
     let log = fs::read_to_string(place.path("log")).expect("its log");
     assert!(log.contains("keys in a DB different than DB 0"), "{log}");

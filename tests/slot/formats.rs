@@ -14,8 +14,9 @@ fn slots(output: &Output) -> Vec<u16> {
     assert_eq!(output.code, Some(0), "{}", output.err);
     let report: serde_json::Value = serde_json::from_str(&output.out).expect("JSON");
     let counts = report["keys_per_slot"].as_array().expect("a count for each slot");
-    let used =
-        (0..).zip(counts).flat_map(|(slot, n)| std::iter::repeat_n(slot, n.as_u64().unwrap() as usize));
+    let used = (0..)
+        .zip(counts)
+        .flat_map(|(slot, n)| std::iter::repeat_n(slot, n.as_u64().unwrap() as usize));
     used.collect()
 }
 
@@ -49,7 +50,11 @@ fn recognises_every_key_format_with_a_note() {
     ] {
         let output = report(file, &[]);
         assert_eq!(slots(&output), slots_of(&KEYS), "{file}: {}", output.err);
-        assert!(output.err.contains(note) && output.err.lines().count() == 1, "{file}: {}", output.err);
+        assert!(
+            output.err.contains(note) && output.err.lines().count() == 1,
+            "{file}: {}",
+            output.err
+        );
     }
     // The options for each format find the same keys.
     for args in [
@@ -59,7 +64,8 @@ fn recognises_every_key_format_with_a_note() {
     ] {
         assert_eq!(slots(&report(args[0], &args[1..])), slots_of(&KEYS), "{args:?}");
     }
-    let sizes: serde_json::Value = serde_json::from_str(&report("memkeys.txt", &[]).out).expect("JSON");
+    let sizes: serde_json::Value =
+        serde_json::from_str(&report("memkeys.txt", &[]).out).expect("JSON");
     assert_eq!(sizes["bytes"], 56 + 64 + 72, "their memory");
 }
 
@@ -110,7 +116,9 @@ fn reads_owners_from_every_list_of_nodes() {
     }
     let output = in_inputs("slot", &["slot", "--nodes", "nodes-of-slots.txt", "foo"]);
     assert_eq!(output.code, Some(2));
-    output.has(&["this is the output of CLUSTER SLOTS; expected the output of CLUSTER NODES: redis-cli"]);
+    output.has(&[
+        "this is the output of CLUSTER SLOTS; expected the output of CLUSTER NODES: redis-cli",
+    ]);
 }
 
 #[test]
@@ -145,7 +153,8 @@ fn a_quoted_table_is_not_an_array_of_keys() {
 fn a_reply_that_is_cut_off_between_keys_is_rejected() {
     let whole = "*2\r\n$6\r\nuser:1\r\n$6\r\nuser:2\r\n";
     of_text(whole, &["--resp"]).has(&["2 keys"]);
-    for (announced, says) in [("*3", "1 more element should follow"), ("*9", "7 more elements should follow")]
+    for (announced, says) in
+        [("*3", "1 more element should follow"), ("*9", "7 more elements should follow")]
     {
         let output = of_text(&whole.replace("*2", announced), &["--resp"]);
         assert_eq!(output.code, Some(2), "{}", output.out);
@@ -174,8 +183,10 @@ fn judges_the_keys_per_master_of_cluster_info() {
 
 #[test]
 fn suggests_no_moves_if_one_slot_holds_too_much() {
-    let keys: String =
-        (0..500).map(|i| format!("job:{{main}}:{i}\n")).chain((0..300).map(|i| format!("s:{i}\n"))).collect();
+    let keys: String = (0..500)
+        .map(|i| format!("job:{{main}}:{i}\n"))
+        .chain((0..300).map(|i| format!("s:{i}\n")))
+        .collect();
     let output = of_text(&keys, &[]);
     output.has(&["alone holds 62 % of the keys", "Use several hash tags instead of {main}"]);
     output.lacks(&["--cluster reshard"]);

@@ -42,7 +42,14 @@ fn text(out: &Output) -> String {
 
 #[test]
 fn hashes_the_keys_in_the_specification() {
-    let out = run(&["{user1000}.following", "{user1000}.followers", "foo{}{bar}", "foo{{bar}}zap", "", "{}"]);
+    let out = run(&[
+        "{user1000}.following",
+        "{user1000}.followers",
+        "foo{}{bar}",
+        "foo{{bar}}zap",
+        "",
+        "{}",
+    ]);
     assert_eq!(out.status.code(), Some(0));
     let slots: Vec<String> = text(&out)
         .lines()
@@ -76,14 +83,20 @@ fn prints_json() {
 
 #[test]
 fn wrong_arguments_have_exit_code_2() {
-    for args in
-        [&[][..], &["--keys", "/no/such/file"], &["--keys", "."], &["--masters", "0", "a"], &["--null", "a"]]
-    {
+    for args in [
+        &[][..],
+        &["--keys", "/no/such/file"],
+        &["--keys", "."],
+        &["--masters", "0", "a"],
+        &["--null", "a"],
+    ] {
         let out = run(args);
         assert_eq!(out.status.code(), Some(2), "{args:?}");
         assert!(!out.stderr.is_empty() && out.stdout.is_empty(), "{args:?}");
     }
-    for (bytes, reason) in [(&b"\x1f\x8b\x08\0"[..], "zcat"), (b"REDIS0011\xfa", "ends in the middle")] {
+    for (bytes, reason) in
+        [(&b"\x1f\x8b\x08\0"[..], "zcat"), (b"REDIS0011\xfa", "ends in the middle")]
+    {
         let out = with_input(&["--keys", "-"], bytes);
         assert!(out.status.code() == Some(2) && errors(&out).contains(reason), "{}", errors(&out));
     }
@@ -115,7 +128,8 @@ fn accepts_empty_input() {
 
 /// Feeds `unit` repeatedly, up to `most` bytes. Also returns how many bytes were accepted.
 fn with_endless_input(args: &[&str], unit: &[u8], most: usize) -> (Output, usize) {
-    let block: Vec<u8> = unit.iter().copied().cycle().take(unit.len() * (65_536 / unit.len())).collect();
+    let block: Vec<u8> =
+        unit.iter().copied().cycle().take(unit.len() * (65_536 / unit.len())).collect();
     let mut child = piped(args);
     let mut stdin = child.stdin.take().unwrap();
     let feeder = std::thread::spawn(move || {
@@ -149,7 +163,8 @@ fn reads_csv_from_every_spreadsheet() {
     assert_eq!((&want["keys"], &want["bytes"], stderr.as_str()), (&4.into(), &1254.into(), ""));
     let saved = [
         "\u{feff}Key;Count;Bytes\r\nfoo;1;1200\r\na,b;2;50\r\n{x}1;1;\r\n;;\r\n;;\r\n".to_string(),
-        "sep=;\nKeys of the shop;;\n;;\nBytes;Key;Count;\n1 200,00;foo;1;\n50,0;a,b;2;\n;{x}1;1;\n".into(),
+        "sep=;\nKeys of the shop;;\n;;\nBytes;Key;Count;\n1 200,00;foo;1;\n50,0;a,b;2;\n;{x}1;1;\n"
+            .into(),
         "键\t数量\t大小 (字节)\nfoo\t1\t1200\na,b\t2\t50\n{x}1\t1\t\n".into(),
         plain.replace(',', ", ").replace("\"a, b\"", "\"a,b\""),
     ];
@@ -159,7 +174,10 @@ fn reads_csv_from_every_spreadsheet() {
     let (got, stderr) = counted(&["--csv"], &utf_16(&saved[2]));
     assert!(got == want && stderr.contains("note: -: read as UTF-16LE"), "{stderr}");
     let (got, stderr) = counted(&["--csv"], format!("{plain}\nTotal,4,1254\n").as_bytes());
-    assert!(got == want && stderr.contains("line 6 is the total of the lines above it"), "{stderr}");
+    assert!(
+        got == want && stderr.contains("line 6 is the total of the lines above it"),
+        "{stderr}"
+    );
     let (got, stderr) = counted(&["--csv"], b"foo;1;1200\na,b;2;50\n{x}1;1;\n");
     assert!(got == want && stderr.contains("separated by ';'"), "{stderr}");
 }
@@ -185,7 +203,10 @@ fn reads_csv_from_rdb_tools() {
 fn rejects_wrong_csv_with_the_line() {
     for (text, reason) in [
         ("key,count\nfoo,1\n\"bar,2\nbaz,3\n", "line 3: the quote that opens here is never closed"),
-        ("key;bytes\nfoo;1,200\n", "line 2: '1,200' is 1200 to some and 1 and a fraction to others"),
+        (
+            "key;bytes\nfoo;1,200\n",
+            "line 2: '1,200' is 1200 to some and 1 and a fraction to others",
+        ),
         ("key;bytes\nfoo;12,5\n", "line 2: '12,5' should be a whole number"),
     ] {
         let out = with_input(&["--keys", "-", "--csv"], text.as_bytes());
@@ -207,8 +228,8 @@ fn reads_lists_saved_by_editors() {
         let (got, stderr) = counted(&[], &list);
         assert!(got == want && stderr.contains(reason), "{stderr}");
     }
-    // GBK is not detected, because these two bytes could be a key. A single CR among other line ends belongs to its
-    // key.
+    // GBK is not detected, because these two bytes could be a key. A single CR among other line
+    // ends belongs to its key.
     let (got, stderr) = counted(&[], b"\xbc\xfc\nfoo\r\n");
     assert!(got["bytes"] == 6 && stderr.contains("1 of 2 keys end with a CR"), "{stderr}");
     let (got, stderr) = counted(&[], b"foo \nbar\n");
@@ -216,12 +237,18 @@ fn reads_lists_saved_by_editors() {
     // The whole list decides, not only its beginning.
     let mixed = [&b"foo\r\n".repeat(20_000)[..], b"bar\n"].concat();
     let (got, stderr) = counted(&[], &mixed);
-    assert!(got["bytes"] == 80_003 && stderr.contains("20000 of 20001 keys end with a CR"), "{stderr}");
+    assert!(
+        got["bytes"] == 80_003 && stderr.contains("20000 of 20001 keys end with a CR"),
+        "{stderr}"
+    );
     let shown = [&b"\"foo\"\n".repeat(20_000)[..], b"bar\n"].concat();
     let (got, stderr) = counted(&[], &shown);
     assert!(got["bytes"] == 100_003 && stderr.contains("line 20001 does not"), "{stderr}");
     let groups = with_input(&["--groups", "-"], &utf_16("{a}1 {a}2\r\n{b}1 {b}2\r\n"));
-    assert_eq!((groups.status.code(), text(&groups)), (Some(0), "2 groups, 0 of them cross slots\n".into()));
+    assert_eq!(
+        (groups.status.code(), text(&groups)),
+        (Some(0), "2 groups, 0 of them cross slots\n".into())
+    );
 }
 
 /// A file without line ends is rejected at the maximum line length, not when memory runs out.
@@ -234,7 +261,11 @@ fn rejects_endless_lines_early() {
         (&["--groups", "-"], b"{a}1 b ", "line 1 is longer than 4 MiB"),
     ] {
         let (out, taken) = with_endless_input(args, unit, 100 << 20);
-        assert!(out.status.code() == Some(2) && errors(&out).contains(reason), "{args:?} {}", errors(&out));
+        assert!(
+            out.status.code() == Some(2) && errors(&out).contains(reason),
+            "{args:?} {}",
+            errors(&out)
+        );
         assert!(taken < 18 << 20, "{args:?}: {taken} bytes");
     }
 }
@@ -265,7 +296,10 @@ fn streams_groups() {
         stdout.read_exact(&mut all).unwrap();
         // The pipe holds one block, and the program's buffers less.
         let before = fed.load(Ordering::SeqCst);
-        assert!(before < BLOCKS / 2, "{format}: the first answer came after {before} of {BLOCKS} blocks");
+        assert!(
+            before < BLOCKS / 2,
+            "{format}: the first answer came after {before} of {BLOCKS} blocks"
+        );
         stdout.read_to_end(&mut all).unwrap();
         feeder.join().unwrap();
         assert_eq!(child.wait().unwrap().code(), Some(1));
@@ -274,7 +308,10 @@ fn streams_groups() {
             assert!(all.ends_with("\n65536 groups, 65536 of them cross slots\n"), "{all:.100}");
         } else {
             let all: serde_json::Value = serde_json::from_str(&all).unwrap();
-            assert_eq!((all["crossing"].as_array().unwrap().len(), &all["groups"]), (65_536, &65_536.into()));
+            assert_eq!(
+                (all["crossing"].as_array().unwrap().len(), &all["groups"]),
+                (65_536, &65_536.into())
+            );
         }
     }
 }
@@ -283,16 +320,27 @@ fn streams_groups() {
 fn rejects_an_unwritable_picture_before_reading_keys() {
     let dir = tempfile::tempdir().unwrap();
     let nowhere = dir.path().join("no/such/folder.svg");
-    let (out, taken) =
-        with_endless_input(&["--keys", "-", "--svg", nowhere.to_str().unwrap()], b"foo\n", 64 << 20);
-    assert!(out.status.code() == Some(2) && errors(&out).contains("folder.svg"), "{}", errors(&out));
+    let (out, taken) = with_endless_input(
+        &["--keys", "-", "--svg", nowhere.to_str().unwrap()],
+        b"foo\n",
+        64 << 20,
+    );
+    assert!(
+        out.status.code() == Some(2) && errors(&out).contains("folder.svg"),
+        "{}",
+        errors(&out)
+    );
     assert!(taken < 1 << 20, "{taken} bytes");
 }
 
 #[test]
 fn escapes_keys_for_the_terminal() {
     let out = run(&["user:\u{202e}1", "\u{9b}2J"]);
-    assert!(text(&out).contains(r"'user:\u{202e}1'") && !text(&out).contains('\u{202e}'), "{}", text(&out));
+    assert!(
+        text(&out).contains(r"'user:\u{202e}1'") && !text(&out).contains('\u{202e}'),
+        "{}",
+        text(&out)
+    );
     assert!(!text(&out).contains('\u{9b}'));
     let out = run(&["--format", "json", "user:\u{202e}1"]);
     let value: serde_json::Value = serde_json::from_slice(&out.stdout).unwrap();
@@ -365,7 +413,8 @@ fn a_closed_pipe_is_not_an_error() {
     assert_eq!(errors, "");
 }
 
-/// The longest possible key, and one byte more. It consists of zeros, which is fast enough without optimisation.
+/// The longest possible key, and one byte more. It consists of zeros, which is fast enough without
+/// optimisation.
 #[test]
 fn accepts_keys_of_up_to_512_megabytes() {
     let dir = tempfile::tempdir().unwrap();
@@ -400,11 +449,17 @@ fn shows_owners_from_cluster_nodes() {
     );
     std::fs::write(&path, nodes).unwrap();
     let out = run(&["--nodes", path.to_str().unwrap(), "foo", "bar"]);
-    assert!(text(&out).contains("127.0.0.1:7001") && text(&out).contains("127.0.0.1:7000"), "{}", text(&out));
+    assert!(
+        text(&out).contains("127.0.0.1:7001") && text(&out).contains("127.0.0.1:7000"),
+        "{}",
+        text(&out)
+    );
     // With all load on the first master, the plan names both nodes and the command.
     let keys: String = (0..20_000).map(|i| format!("k{i}\n")).collect();
-    let low: Vec<&str> = keys.lines().filter(|k| slotscope::slot::key_slot(k.as_bytes()) <= 8000).collect();
-    let out = with_input(&["--nodes", path.to_str().unwrap(), "--keys", "-"], low.join("\n").as_bytes());
+    let low: Vec<&str> =
+        keys.lines().filter(|k| slotscope::slot::key_slot(k.as_bytes()) <= 8000).collect();
+    let out =
+        with_input(&["--nodes", path.to_str().unwrap(), "--keys", "-"], low.join("\n").as_bytes());
     let report = text(&out);
     let command = format!("--cluster-from {} --cluster-to {} --cluster-slots", id('a'), id('b'));
     assert!(report.contains("redis-cli --cluster reshard 127.0.0.1:7000"), "{report}");

@@ -14,8 +14,8 @@ use slotscope::trace::{HostId, Level};
 use slotscope::world::World;
 use slotscope::world::plan::{Action, Formation, NodeSpec, Plan, Start};
 
-/// Notes that a test is skipped because something is missing here. With `SLOTSCOPE_REQUIRE_TOOLS` set, as in CI, that
-/// is a failure.
+/// Notes that a test is skipped because something is missing here. With `SLOTSCOPE_REQUIRE_TOOLS`
+/// set, as in CI, that is a failure.
 #[track_caller]
 pub fn skip(why: &str) {
     assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{why}");
@@ -23,8 +23,8 @@ pub fn skip(why: &str) {
     let _ = writeln!(std::io::stderr(), "skipped: {why}");
 }
 
-/// Three masters and three replicas on one machine, as redis-cli creates them. Nodes are numbered from 0 in port
-/// order, masters first.
+/// Three masters and three replicas on one machine, as redis-cli creates them. Nodes are numbered
+/// from 0 in port order, masters first.
 pub struct Cluster {
     pub world: World,
 }
@@ -56,7 +56,8 @@ impl Cluster {
         Cluster::with_spares(ports, &[], seed)
     }
 
-    /// Returns a formed cluster and further nodes that are not part of it, given as port and `cluster-enabled`.
+    /// Returns a formed cluster and further nodes that are not part of it, given as port and
+    /// `cluster-enabled`.
     pub fn with_spares(ports: [u16; 6], spares: &[(u16, bool)], seed: u64) -> Cluster {
         let mut c = Cluster::started(ports, spares, Formation::RedisCli { replicas: 1 }, seed);
         for i in 6..6 + spares.len() {
@@ -72,9 +73,15 @@ impl Cluster {
         Cluster::started(ports, &[], Formation::None, seed)
     }
 
-    fn started(ports: [u16; 6], spares: &[(u16, bool)], formation: Formation, seed: u64) -> Cluster {
+    fn started(
+        ports: [u16; 6],
+        spares: &[(u16, bool)],
+        formation: Formation,
+        seed: u64,
+    ) -> Cluster {
         let start = |i: usize| if i < 6 { Start::At(Dur::ms(10 * i as u64)) } else { Start::Never };
-        let all: Vec<(u16, bool)> = ports.iter().map(|&p| (p, true)).chain(spares.iter().copied()).collect();
+        let all: Vec<(u16, bool)> =
+            ports.iter().map(|&p| (p, true)).chain(spares.iter().copied()).collect();
         let node = |(i, &(port, clustered)): (usize, &(u16, bool))| {
             let mut conf = Config::default();
             for (name, value) in SETTINGS {
@@ -84,7 +91,8 @@ impl Cluster {
             conf.cluster_enabled = clustered;
             NodeSpec { start: start(i), ..NodeSpec::new(format!("n{}", i + 1), conf) }
         };
-        let plan = Plan { formation, ..Plan::new("commands", all.iter().enumerate().map(node).collect()) };
+        let plan =
+            Plan { formation, ..Plan::new("commands", all.iter().enumerate().map(node).collect()) };
         let mut world = World::new(Arc::new(plan), seed, Level::Headline);
         assert!(world.run_until_formed(), "the cluster does not form");
         Cluster { world }
@@ -144,7 +152,8 @@ impl Cluster {
     }
 
     pub fn nodes(&mut self, n: usize) -> NodesText {
-        parse_nodes(self.ask(n, "CLUSTER NODES").as_bytes().expect("a text")).expect("CLUSTER NODES")
+        parse_nodes(self.ask(n, "CLUSTER NODES").as_bytes().expect("a text"))
+            .expect("CLUSTER NODES")
     }
 
     pub fn id(&mut self, n: usize) -> String {

@@ -64,13 +64,16 @@ pub fn in_inputs(folder: &str, args: &[&str]) -> Output {
     output(program(args).current_dir(format!("{inputs}/{folder}")))
 }
 
-/// Sends Ctrl-C to a running command, once it handles it. SIGTERM is the last handler that it installs.
+/// Sends Ctrl-C to a running command, once it handles it. SIGTERM is the last handler that it
+/// installs.
 #[cfg(target_os = "linux")]
 pub fn interrupt(child: &mut std::process::Child) {
     let catches_it = |id: u32| {
         let status = std::fs::read_to_string(format!("/proc/{id}/status")).unwrap_or_default();
         let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"));
-        caught.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 << 14 != 0))
+        caught.is_some_and(|mask| {
+            u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 << 14 != 0)
+        })
     };
     while !catches_it(child.id()) {
         assert!(child.try_wait().expect("a child").is_none(), "it ended by itself");

@@ -1,10 +1,11 @@
-//! Checks that programs written for earlier releases still find every public item, field, variant, method and trait
-//! implementation outside `redis`. The lists are `tests/fixtures/released/*/public-api.txt`; `withdrawn.txt` beside a
-//! list names the exceptions and the reason.
+//! Checks that programs written for earlier releases still find every public item, field, variant,
+//! method and trait implementation outside `redis`. The lists are
+//! `tests/fixtures/released/*/public-api.txt`; `withdrawn.txt` beside a list names the exceptions
+//! and the reason.
 //!
-//! Types are compared by what they are, not by how the source spells them: an alias, a re-export or a renamed type with
-//! its old name as an alias is no change. Parameter names don't count. For items that a macro makes, only the name is
-//! checked.
+//! Types are compared by what they are, not by how the source spells them: an alias, a re-export or
+//! a renamed type with its old name as an alias is no change. Parameter names don't count. For
+//! items that a macro makes, only the name is checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -23,7 +24,8 @@ fn plain(code: &impl Spanned) -> String {
     let text = code.span().source_text().unwrap_or_default();
     let mut out = String::new();
     for word in text.split_whitespace() {
-        let tight = out.is_empty() || out.ends_with(['(', '[', '<']) || word.starts_with([')', ']', '>']);
+        let tight =
+            out.is_empty() || out.ends_with(['(', '[', '<']) || word.starts_with([')', ']', '>']);
         if word.starts_with([')', ']', '>']) && out.ends_with(',') {
             out.pop();
         }
@@ -44,12 +46,14 @@ fn signature(s: &syn::Signature) -> String {
         syn::ReturnType::Default => String::new(),
         syn::ReturnType::Type(_, ty) => format!(" -> {}", plain(&**ty)),
     };
-    let limits = s.generics.where_clause.as_ref().map_or_else(String::new, |w| format!(" {}", plain(w)));
+    let limits =
+        s.generics.where_clause.as_ref().map_or_else(String::new, |w| format!(" {}", plain(w)));
     let constant = if s.constness.is_some() { "const " } else { "" };
     format!("{constant}{generics}({}){output}{limits}", inputs.collect::<Vec<_>>().join(", "))
 }
 
-/// Collects the names that a macro invocation declares: `NAME: ...`, `NAME = ...`, `NAME { ... }`, or the first one.
+/// Collects the names that a macro invocation declares: `NAME: ...`, `NAME = ...`, `NAME { ... }`,
+/// or the first one.
 fn declared(tokens: TokenStream, found: &mut Vec<String>) {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let opens = |before: Option<&TokenTree>| match before {
@@ -69,16 +73,20 @@ fn declared(tokens: TokenStream, found: &mut Vec<String>) {
             (TokenTree::Ident(name), Some(TokenTree::Group(_))) if opens(before) => {
                 found.push(name.to_string())
             }
-            (TokenTree::Group(g), _) if g.delimiter() == Delimiter::Brace => declared(g.stream(), found),
+            (TokenTree::Group(g), _) if g.delimiter() == Delimiter::Brace => {
+                declared(g.stream(), found)
+            }
             _ => {}
         }
     }
 }
 
-/// A type as a list of tokens, with full paths for the types of this crate: `Vec`, `<`, `base::time::Dur`, `>`.
+/// A type as a list of tokens, with full paths for the types of this crate: `Vec`, `<`,
+/// `base::time::Dur`, `>`.
 type Tokens = Vec<String>;
 
-/// Splits a line of a list into the declared name and its type: `fn slot::key_slot` and `(&[u8]) -> u16`.
+/// Splits a line of a list into the declared name and its type: `fn slot::key_slot` and
+/// `(&[u8]) -> u16`.
 fn split(line: &str) -> (String, &str) {
     let kind = line.split(' ').next().unwrap_or_default();
     let at = match kind {
@@ -97,7 +105,8 @@ fn split(line: &str) -> (String, &str) {
     (name.to_string(), ty.trim_start_matches([':', '=', ' ']))
 }
 
-/// Splits a type into tokens. `word` translates each path. Lifetimes other than `'static` are dropped.
+/// Splits a type into tokens. `word` translates each path. Lifetimes other than `'static` are
+/// dropped.
 fn tokens(ty: &str, word: &mut impl FnMut(&[String]) -> Tokens) -> Tokens {
     let stream: TokenStream = ty.parse().unwrap_or_else(|e| panic!("{ty}: {e}"));
     let mut out = Tokens::new();
@@ -107,7 +116,8 @@ fn tokens(ty: &str, word: &mut impl FnMut(&[String]) -> Tokens) -> Tokens {
 
 fn add_tokens(stream: TokenStream, word: &mut impl FnMut(&[String]) -> Tokens, out: &mut Tokens) {
     let all: Vec<TokenTree> = stream.into_iter().collect();
-    let is = |i: usize, c: char| matches!(all.get(i), Some(TokenTree::Punct(p)) if p.as_char() == c);
+    let is =
+        |i: usize, c: char| matches!(all.get(i), Some(TokenTree::Punct(p)) if p.as_char() == c);
     let mut i = 0;
     while let Some(token) = all.get(i) {
         i += 1;
@@ -129,7 +139,11 @@ fn add_tokens(stream: TokenStream, word: &mut impl FnMut(&[String]) -> Tokens, o
                 out.push(open.into());
                 // An array may get longer.
                 let length = |t: &TokenTree| matches!(t, TokenTree::Punct(p) if p.as_char() == ';');
-                add_tokens(group.stream().into_iter().take_while(|t| !length(t)).collect(), word, out);
+                add_tokens(
+                    group.stream().into_iter().take_while(|t| !length(t)).collect(),
+                    word,
+                    out,
+                );
                 out.push(close.into());
             }
             TokenTree::Punct(p) if p.as_char() == '\'' => {
@@ -139,8 +153,11 @@ fn add_tokens(stream: TokenStream, word: &mut impl FnMut(&[String]) -> Tokens, o
                 i += 1;
             }
             // Left over from a dropped lifetime.
-            TokenTree::Punct(p) if p.as_char() == ',' && out.last().is_some_and(|last| last == "<") => {}
-            TokenTree::Punct(p) if p.as_char() == '>' && out.last().is_some_and(|last| last == "<") => {
+            TokenTree::Punct(p)
+                if p.as_char() == ',' && out.last().is_some_and(|last| last == "<") => {}
+            TokenTree::Punct(p)
+                if p.as_char() == '>' && out.last().is_some_and(|last| last == "<") =>
+            {
                 out.pop();
             }
             other => out.push(other.to_string()),
@@ -157,7 +174,9 @@ fn resolved(library: &Library, module: &str, path: &[String]) -> Tokens {
     let syn::Item::Type(alias) = item else { return full_name(home, item) };
     let ty = plain(&*alias.ty);
     match &*alias.ty {
-        _ if alias.generics.params.is_empty() => tokens(&ty, &mut |path| resolved(library, home, path)),
+        _ if alias.generics.params.is_empty() => {
+            tokens(&ty, &mut |path| resolved(library, home, path))
+        }
         // Another name for a type with the same parameters.
         syn::Type::Path(of) if ty.ends_with(&plain(&alias.generics)) => {
             resolved(library, home, &segments(&of.path))
@@ -173,7 +192,8 @@ fn full_name(home: &str, item: &syn::Item) -> Tokens {
 /// The public items of the library.
 struct Listing<'a> {
     library: &'a Library,
-    /// The `impl` blocks of each type with the modules that they are in, by the type's module and name.
+    /// The `impl` blocks of each type with the modules that they are in, by the type's module and
+    /// name.
     impls: BTreeMap<(String, String), Vec<(&'a str, &'a syn::ItemImpl)>>,
     /// Lines for a new list.
     lines: BTreeSet<String>,
@@ -203,7 +223,8 @@ impl<'a> Listing<'a> {
                 }
             }
         }
-        let mut listing = Listing { library, impls, lines: BTreeSet::new(), types: BTreeMap::new(), names };
+        let mut listing =
+            Listing { library, impls, lines: BTreeSet::new(), types: BTreeMap::new(), names };
         listing.module("", "", None);
         listing
     }
@@ -222,14 +243,15 @@ impl<'a> Listing<'a> {
     /// Returns the type that `Self` refers to in `fn world::World::new`.
     fn own_type(&self, name: &str) -> Tokens {
         let path = name.rsplit(' ').next().and_then(|path| path.rsplit_once("::"));
-        let path: Vec<String> = path.map_or("", |(of, _)| of).split("::").map(str::to_string).collect();
+        let path: Vec<String> =
+            path.map_or("", |(of, _)| of).split("::").map(str::to_string).collect();
         self.library
             .find_type("", &path)
             .map_or_else(|| vec!["Self".into()], |(home, item)| full_name(home, item))
     }
 
-    /// Adds all public items of a module under the path `shown`. `by` is the module that re-exports them with a glob;
-    /// its own names take precedence.
+    /// Adds all public items of a module under the path `shown`. `by` is the module that re-exports
+    /// them with a glob; its own names take precedence.
     fn module(&mut self, module: &str, shown: &str, by: Option<&str>) {
         let library = self.library;
         let hidden = |name: &str| by.is_some_and(|by| library.modules[by].declares(name));
@@ -238,9 +260,13 @@ impl<'a> Listing<'a> {
                 syn::Item::Macro(m) if !m.mac.path.is_ident("macro_rules") => {
                     let mut names = Vec::new();
                     declared(m.mac.tokens.clone(), &mut names);
-                    names.iter().for_each(|name| self.add(module, format!("made {}", join(shown, name))));
+                    names
+                        .iter()
+                        .for_each(|name| self.add(module, format!("made {}", join(shown, name))));
                 }
-                item if head(item).is_some_and(|(_, vis, name)| is_public(vis) && !hidden(&name)) => {
+                item if head(item)
+                    .is_some_and(|(_, vis, name)| is_public(vis) && !hidden(&name)) =>
+                {
                     self.item(module, item, shown, None)
                 }
                 _ => {}
@@ -322,7 +348,8 @@ impl<'a> Listing<'a> {
                 Ok(())
             });
         }
-        let blocks = self.impls.get(&(home.to_string(), own.to_string())).cloned().unwrap_or_default();
+        let blocks =
+            self.impls.get(&(home.to_string(), own.to_string())).cloned().unwrap_or_default();
         for (module, block) in blocks {
             if let Some((of, _)) = &block.trait_ {
                 self.add(module, format!("impl {} for {path}", plain(of)));
@@ -331,7 +358,10 @@ impl<'a> Listing<'a> {
             for part in &block.items {
                 match part {
                     syn::ImplItem::Fn(f) if is_public(&f.vis) => {
-                        self.add(module, format!("fn {path}::{}{}", f.sig.ident, signature(&f.sig)));
+                        self.add(
+                            module,
+                            format!("fn {path}::{}{}", f.sig.ident, signature(&f.sig)),
+                        );
                     }
                     syn::ImplItem::Const(c) if is_public(&c.vis) => {
                         self.add(module, format!("const {path}::{}: {}", c.ident, plain(&c.ty)));
@@ -346,8 +376,9 @@ impl<'a> Listing<'a> {
     fn has(&self, line: &str) -> bool {
         let (name, ty) = split(line);
         let (kind, path) = name.split_once(' ').unwrap_or_default();
-        let any =
-            |kinds: &[&str]| kinds.iter().any(|kind| self.types.contains_key(&format!("{kind} {path}")));
+        let any = |kinds: &[&str]| {
+            kinds.iter().any(|kind| self.types.contains_key(&format!("{kind} {path}")))
+        };
         let old = tokens(ty, &mut |path| match path {
             [me] if me == "Self" => self.own_type(&name),
             _ => path.last().cloned().into_iter().collect(),
@@ -405,7 +436,8 @@ fn released_items_still_exist() {
     };
     let missing: Vec<String> = versions().iter().flat_map(missing).collect();
     super::no_mistakes(
-        "Programs that use these items no longer compile. Keep the old name in src/deprecated/, as its mod.rs describes:",
+        "Programs that use these items no longer compile. Keep the old name in src/deprecated/, \
+         as its mod.rs describes:",
         &missing,
     );
 }
@@ -420,7 +452,8 @@ fn accepts_changes_that_break_no_program() {
              pub use crate::clock::Time;
              pub mod plan {}
          }
-         pub mod clock { pub struct Time(pub u64); pub type Times = Vec<Time>; pub fn all() -> Times {} }
+         pub mod clock { pub struct Time(pub u64); pub type Times = Vec<Time>; pub fn all() -> \
+         Times {} }
          mod old {
              pub mod world {
                  pub type Node = crate::world::Host;

@@ -4,8 +4,8 @@ use proc_macro2::{TokenStream, TokenTree};
 
 use super::{files_ending, no_mistakes, read};
 
-/// Old names of public items. Its files may import from every layer, and nothing imports from it: `<module>` only
-/// re-exports `deprecated::<module>`.
+/// Old names of public items. Its files may import from every layer, and nothing imports from it:
+/// `<module>` only re-exports `deprecated::<module>`.
 const DEPRECATED: &str = "deprecated";
 
 /// One row of the layer table.
@@ -27,7 +27,8 @@ pub fn table() -> Vec<Row> {
     rows.collect()
 }
 
-/// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs` and old names, which belong to no layer.
+/// Returns the top-level module of a file. `None` for `lib.rs`, `main.rs` and old names, which
+/// belong to no layer.
 fn module_of(path: &str) -> Option<&str> {
     let inside = path.strip_prefix("src/").filter(|inside| !inside.starts_with("deprecated/"))?;
     match inside.split_once('/') {
@@ -45,8 +46,8 @@ fn depth_of(path: &str) -> usize {
 /// A reference to another top-level module: line and name.
 type Mention = (usize, String);
 
-/// Collects every `crate::name`, `crate::{a, b::c}`, and every `super` that reaches the crate root. `depth` is the
-/// module depth of the code.
+/// Collects every `crate::name`, `crate::{a, b::c}`, and every `super` that reaches the crate root.
+/// `depth` is the module depth of the code.
 fn mentions(code: TokenStream, depth: usize, found: &mut Vec<Mention>) {
     let tokens: Vec<TokenTree> = code.into_iter().collect();
     let word = |i: usize| match tokens.get(i) {
@@ -116,7 +117,8 @@ fn edges_down(path: &str, code: &str, table: &[Row]) -> Vec<String> {
     mentions(code.parse().unwrap_or_else(|e| panic!("{path}: {e}")), depth_of(path), &mut found);
     let re_export = format!("pub use crate::{DEPRECATED}::{from}::");
     let below = found.into_iter().filter_map(|(line, name)| {
-        if name == DEPRECATED && !code.lines().nth(line - 1).is_some_and(|l| l.contains(&re_export)) {
+        if name == DEPRECATED && !code.lines().nth(line - 1).is_some_and(|l| l.contains(&re_export))
+        {
             return Some(format!("{path}:{line}: only `{re_export}...` may name {DEPRECATED}"));
         }
         let to = table.iter().position(|row| row.module == name)?;
@@ -142,8 +144,11 @@ fn modules_import_only_from_modules_above_them() {
 
 #[test]
 fn finds_every_kind_of_import() {
-    let row =
-        |layer: &str, module: &str| Row { layer: layer.into(), module: module.into(), what: String::new() };
+    let row = |layer: &str, module: &str| Row {
+        layer: layer.into(),
+        module: module.into(),
+        what: String::new(),
+    };
     let table = [row("L0", "base"), row("L1", "slot"), row("L3", "world")];
     let down = |path: &str, code: &str| edges_down(path, code, &table).len();
     assert_eq!(down("src/slot/mod.rs", "use crate::base::Dur;"), 0);
@@ -154,10 +159,17 @@ fn finds_every_kind_of_import() {
     assert_eq!(down("src/slot/mod.rs", "use super::world::World;"), 1);
     assert_eq!(down("src/slot/tag.rs", "use super::world::World;"), 0, "a module of its own");
     assert_eq!(down("src/slot/tag.rs", "use super::super::world::World;"), 1);
-    assert_eq!(down("src/slot/mod.rs", "mod tests { use super::world; }"), 0, "a module of its own");
+    assert_eq!(
+        down("src/slot/mod.rs", "mod tests { use super::world; }"),
+        0,
+        "a module of its own"
+    );
     assert_eq!(down("src/slot/mod.rs", "mod tests { use super::super::world::World; }"), 1);
     assert_eq!(
-        down("src/slot/tag.rs", "// use crate::world::World;\nfn f() -> &str { \"crate::world::x\" }"),
+        down(
+            "src/slot/tag.rs",
+            "// use crate::world::World;\nfn f() -> &str { \"crate::world::x\" }"
+        ),
         0
     );
     assert_eq!(down("src/world/mod.rs", "use crate::{base, slot};"), 0);
@@ -189,13 +201,17 @@ fn layers_up_to_l4_enable_the_determinism_lint() {
     let lines: Vec<&str> = lib.lines().collect();
     let mut mistakes = Vec::new();
     for row in table().iter().filter(|row| row.layer.as_str() <= "L4") {
-        let at = lines.iter().position(|l| *l == format!("pub mod {};", row.module)).expect("in the table");
+        let at = lines
+            .iter()
+            .position(|l| *l == format!("pub mod {};", row.module))
+            .expect("in the table");
         if lines[at - 1] != "#[deny(clippy::disallowed_types, clippy::disallowed_methods)]" {
             mistakes.push(format!("{} ({})", row.module, row.layer));
         }
     }
     no_mistakes(
-        "These modules of src/lib.rs need #[deny(clippy::disallowed_types, clippy::disallowed_methods)]:",
+        "These modules of src/lib.rs need #[deny(clippy::disallowed_types, \
+         clippy::disallowed_methods)]:",
         &mistakes,
     );
 }

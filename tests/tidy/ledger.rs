@@ -1,10 +1,11 @@
-//! The fidelity ledger: a page of the book that lists which functions of Redis the code follows, and where it
-//! differs. It is generated from doc comments.
+//! The fidelity ledger: a page of the book that lists which functions of Redis the code follows,
+//! and where it differs. It is generated from doc comments.
 //!
-//! A doc comment names its source as `redis: cluster.c clusterGetSlaveRank @7.0.15`, and differences as `deviates:
-//! ...` up to the end of the paragraph. The file name can be omitted if the function name is unique. All names are
-//! checked against a list of the names in Redis 7.0.15. Functions of later versions name the version: `redis: asmCron
-//! @8.4`, `valkey: proceedWithSlotMigration @9.1`.
+//! A doc comment names its source as `redis: cluster.c clusterGetSlaveRank @7.0.15`, and
+//! differences as `deviates: ...` up to the end of the paragraph. The file name can be omitted if
+//! the function name is unique. All names are checked against a list of the names in Redis 7.0.15.
+//! Functions of later versions name the version: `redis: asmCron @8.4`,
+//! `valkey: proceedWithSlotMigration @9.1`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -14,7 +15,8 @@ use super::{files_ending, no_mistakes, page, read};
 
 const VERSION: &str = "@7.0.15";
 /// Later versions that can be named: server, version, title.
-const LATER: [(&str, &str, &str); 2] = [("redis", "8.4", "Redis 8.4"), ("valkey", "9.1", "Valkey 9.1")];
+const LATER: [(&str, &str, &str); 2] =
+    [("redis", "8.4", "Redis 8.4"), ("valkey", "9.1", "Valkey 9.1")];
 static LATER_NAMES: LazyLock<[Names; LATER.len()]> =
     LazyLock::new(|| LATER.map(|(server, version, title)| Names::of(server, version, title)));
 
@@ -46,7 +48,10 @@ impl Names {
         match name.split_once('*') {
             None => self.files_of.get(name).into_iter().flatten().cloned().collect(),
             Some((start, end)) => {
-                let from = self.files_of.range(start.to_string()..).take_while(|(n, _)| n.starts_with(start));
+                let from = self
+                    .files_of
+                    .range(start.to_string()..)
+                    .take_while(|(n, _)| n.starts_with(start));
                 from.filter(|(n, _)| n.ends_with(end)).flat_map(|(_, f)| f.clone()).collect()
             }
         }
@@ -69,7 +74,8 @@ struct Source {
 
 /// Whether a word looks like an identifier, and so must exist in Redis.
 fn is_code(word: &str) -> bool {
-    let hump = word.as_bytes().windows(2).any(|w| w[0].is_ascii_lowercase() && w[1].is_ascii_uppercase());
+    let hump =
+        word.as_bytes().windows(2).any(|w| w[0].is_ascii_lowercase() && w[1].is_ascii_uppercase());
     word.contains('_') || hump || word.contains('*')
 }
 
@@ -130,16 +136,24 @@ fn entry(item: Item, names: &Names, mistakes: &mut Vec<String>) -> Option<Entry>
         let text = paragraph.split_whitespace().collect::<Vec<_>>().join(" ");
         for ((server, version, title), names) in LATER.iter().zip(&*LATER_NAMES) {
             let mark = format!("{server}: ");
-            let parts = text.split(&mark).skip(1).filter_map(|part| part.split_once(&format!(" @{version}")));
+            let parts = text
+                .split(&mark)
+                .skip(1)
+                .filter_map(|part| part.split_once(&format!(" @{version}")));
             for (words, _) in parts.filter(|(words, _)| !words.contains('@')) {
                 match source(words, names) {
-                    Ok(found) => sources.push(Source { text: format!("{} ({title})", found.text), ..found }),
+                    Ok(found) => {
+                        sources.push(Source { text: format!("{} ({title})", found.text), ..found })
+                    }
                     Err(e) => mistakes.push(format!("{at}: {e}")),
                 }
             }
         }
         for part in text.split("redis: ").skip(1) {
-            if LATER.iter().any(|(_, version, _)| part.split(' ').any(|word| word == format!("@{version}"))) {
+            if LATER
+                .iter()
+                .any(|(_, version, _)| part.split(' ').any(|word| word == format!("@{version}")))
+            {
                 continue;
             }
             let Some((words, _)) = part.split_once(VERSION) else {
@@ -164,7 +178,8 @@ fn entry(item: Item, names: &Names, mistakes: &mut Vec<String>) -> Option<Entry>
 
 /// Finds remarks outside doc comments, which the ledger would miss.
 fn stray_deviations(file: &str, text: &str) -> Vec<String> {
-    let lines = text.lines().enumerate().filter(|(_, line)| line.trim_start().starts_with("// deviates:"));
+    let lines =
+        text.lines().enumerate().filter(|(_, line)| line.trim_start().starts_with("// deviates:"));
     lines.map(|(i, _)| format!("{file}:{}: `deviates:` must be in a doc comment", i + 1)).collect()
 }
 
@@ -175,7 +190,11 @@ struct Test {
 
 impl Test {
     fn new(item: Item) -> Test {
-        let words = item.text.split(|c: char| !c.is_alphanumeric() && c != '_').map(str::to_string).collect();
+        let words = item
+            .text
+            .split(|c: char| !c.is_alphanumeric() && c != '_')
+            .map(str::to_string)
+            .collect();
         Test { item, words }
     }
 }
@@ -213,15 +232,14 @@ fn cell(text: &str) -> String {
 fn ledger(entries: &[Entry], tests: &[Test]) -> String {
     let deviating = entries.iter().filter(|e| !e.deviations.is_empty()).count();
     let mut out = format!(
-        "<!-- Generated from the doc comments in src/ by tests/tidy/ledger.rs. Do not edit. -->\n\
-         # Fidelity ledger\n\n\
-         The functions of Redis 7.0.15 that the simulator follows, and the known differences. This page is generated from\n\
-         doc comments, which name the source of a function (`redis: cluster.c clusterGetSlaveRank @7.0.15`) and how it\n\
-         differs (`deviates: ...`). A test checks every name against the source of Redis. Functions of later versions are\n\
-         marked with the version.\n\n\
-         {} mechanisms, {deviating} of them with known differences.\n\n\
-         ## Differences\n\n\
-         | Slotscope | Redis 7.0.15 | difference |\n| --- | --- | --- |\n",
+        "<!-- Generated from the doc comments in src/ by tests/tidy/ledger.rs. Do not edit. \
+         -->\n# Fidelity ledger\n\nThe functions of Redis 7.0.15 that the simulator follows, and \
+         the known differences. This page is generated from\ndoc comments, which name the source \
+         of a function (`redis: cluster.c clusterGetSlaveRank @7.0.15`) and how it\ndiffers \
+         (`deviates: ...`). A test checks every name against the source of Redis. Functions of \
+         later versions are\nmarked with the version.\n\n{} mechanisms, {deviating} of them with \
+         known differences.\n\n## Differences\n\n| Slotscope | Redis 7.0.15 | difference |\n| --- \
+         | --- | --- |\n",
         entries.len()
     );
     for entry in entries.iter().filter(|e| !e.deviations.is_empty()) {
@@ -230,10 +248,10 @@ fn ledger(entries: &[Entry], tests: &[Test]) -> String {
         out.push_str(&format!("| {place} | {} | {} |\n", sources(entry), cell(&text)));
     }
     out.push_str(
-        "\n## Every mechanism\n\n\
-         The last column lists tests that mention the function of Redis or call ours from the same file. Whole runs are\n\
-         tested as well: every scenario, comparisons with recordings of real clusters, and commands sent to real and\n\
-         simulated servers.\n",
+        "\n## Every mechanism\n\nThe last column lists tests that mention the function of Redis \
+         or call ours from the same file. Whole runs are\ntested as well: every scenario, \
+         comparisons with recordings of real clusters, and commands sent to real and\nsimulated \
+         servers.\n",
     );
     let mut file = "";
     for entry in entries {
@@ -244,9 +262,15 @@ fn ledger(entries: &[Entry], tests: &[Test]) -> String {
                 short(file)
             ));
         }
-        let tests: BTreeSet<String> = tests_of(entry, tests).iter().map(|t| words(&t.name)).collect();
+        let tests: BTreeSet<String> =
+            tests_of(entry, tests).iter().map(|t| words(&t.name)).collect();
         let tests: Vec<String> = tests.into_iter().collect();
-        out.push_str(&format!("| {} | {} | {} |\n", ours(&entry.item), sources(entry), tests.join("; ")));
+        out.push_str(&format!(
+            "| {} | {} | {} |\n",
+            ours(&entry.item),
+            sources(entry),
+            tests.join("; ")
+        ));
     }
     out
 }
@@ -274,7 +298,8 @@ fn the_fidelity_ledger_is_up_to_date() {
             tests.extend(of_tests.into_iter().map(Test::new));
         }
         if file.starts_with("src/") {
-            entries.extend(others.into_iter().filter_map(|item| entry(item, &names, &mut mistakes)));
+            entries
+                .extend(others.into_iter().filter_map(|item| entry(item, &names, &mut mistakes)));
         }
     }
     no_mistakes("Wrong remarks about functions of Redis:", &mistakes);
@@ -287,11 +312,17 @@ fn checks_names_of_redis_functions() {
     let read = |text: &str| source(text, &names);
     let ok = |text: &str| read(text).expect("a known name");
     assert_eq!(ok("cluster.c clusterGetSlaveRank").text, "cluster.c clusterGetSlaveRank");
-    assert_eq!(ok("clusterGetSlaveRank, clusterCron").text, "cluster.c clusterGetSlaveRank, clusterCron");
+    assert_eq!(
+        ok("clusterGetSlaveRank, clusterCron").text,
+        "cluster.c clusterGetSlaveRank, clusterCron"
+    );
     assert_eq!(ok("the AUTH_ACK branch of clusterProcessPacket").names, ["clusterProcessPacket"]);
     assert_eq!(ok("CLUSTER_TODO_*").text, "cluster.h CLUSTER_TODO_*");
     assert_eq!(ok("server.c main").names, ["main"]);
-    assert_eq!(read("clusterGetSlaveRang").unwrap_err(), "Redis 7.0.15 has no `clusterGetSlaveRang`");
+    assert_eq!(
+        read("clusterGetSlaveRang").unwrap_err(),
+        "Redis 7.0.15 has no `clusterGetSlaveRang`"
+    );
     let moved = read("replication.c clusterCron").unwrap_err();
     assert_eq!(moved, "`clusterCron` is not in replication.c but in cluster.c");
     assert!(read("the main loop").is_err(), "no name at all");
@@ -300,17 +331,23 @@ fn checks_names_of_redis_functions() {
 #[test]
 fn finds_remarks_in_doc_comments() {
     let names = Names::read();
-    let text = "/// Does it. redis: cluster.c clusterCron @7.0.15: the third part.\n///\n\
-                /// deviates: less\n/// of it.\n///\n/// More.\nfn f() {}\n\
-                /// deviates: alone\nfn g() {}\n/// redis: clusterCron\nfn h() {}\n";
+    let text = "/// Does it. redis: cluster.c clusterCron @7.0.15: the third part.\n///\n/// \
+                deviates: less\n/// of it.\n///\n/// More.\nfn f() {}\n/// deviates: alone\nfn \
+                g() {}\n/// redis: clusterCron\nfn h() {}\n";
     let mut mistakes = Vec::new();
-    let entries: Vec<Entry> =
-        items("src/x.rs", text).into_iter().filter_map(|i| entry(i, &names, &mut mistakes)).collect();
+    let entries: Vec<Entry> = items("src/x.rs", text)
+        .into_iter()
+        .filter_map(|i| entry(i, &names, &mut mistakes))
+        .collect();
     assert_eq!(entries.len(), 1);
     assert_eq!(entries[0].deviations, ["less of it."]);
     assert_eq!(mistakes.len(), 2, "{mistakes:?}");
-    let tests = items("src/x.rs", "#[test]\nfn a_b() { f(); }\n#[test]\nfn c() { /* clusterCrone */ }");
+    let tests =
+        items("src/x.rs", "#[test]\nfn a_b() { f(); }\n#[test]\nfn c() { /* clusterCrone */ }");
     let tests: Vec<Test> = tests.into_iter().filter(|i| i.is_test).map(Test::new).collect();
-    assert_eq!(tests_of(&entries[0], &tests).iter().map(|t| words(&t.name)).collect::<Vec<_>>(), ["a b"]);
+    assert_eq!(
+        tests_of(&entries[0], &tests).iter().map(|t| words(&t.name)).collect::<Vec<_>>(),
+        ["a b"]
+    );
     assert_eq!(stray_deviations("x", "fn f() {\n    // deviates: x\n}").len(), 1);
 }

@@ -40,7 +40,8 @@ pub fn join(module: &str, name: &str) -> String {
 
 /// Whether an item exists only in tests.
 fn for_tests(attributes: &[syn::Attribute]) -> bool {
-    let is_test = |a: &syn::Attribute| a.parse_args::<syn::Path>().is_ok_and(|p| p.is_ident("test"));
+    let is_test =
+        |a: &syn::Attribute| a.parse_args::<syn::Path>().is_ok_and(|p| p.is_ident("test"));
     attributes.iter().any(|a| a.path().is_ident("cfg") && is_test(a))
 }
 
@@ -67,7 +68,9 @@ fn imports(tree: &syn::UseTree, path: &[String], public: bool, found: &mut Vec<I
     let with = |name: &syn::Ident| [path, &[name.to_string()]].concat();
     let (name, path) = match tree {
         syn::UseTree::Path(p) => return imports(&p.tree, &with(&p.ident), public, found),
-        syn::UseTree::Group(g) => return g.items.iter().for_each(|t| imports(t, path, public, found)),
+        syn::UseTree::Group(g) => {
+            return g.items.iter().for_each(|t| imports(t, path, public, found));
+        }
         syn::UseTree::Glob(_) => ("*".to_string(), path.to_vec()),
         syn::UseTree::Rename(r) => (r.rename.to_string(), with(&r.ident)),
         syn::UseTree::Name(n) if n.ident == "self" => {
@@ -125,9 +128,13 @@ impl Library {
                         self.add(&join(path, &name), file, &below, items);
                     } else {
                         let flat = format!("{below}.rs");
-                        let file =
-                            if root().join(&flat).is_file() { flat } else { format!("{below}/mod.rs") };
-                        let code = syn::parse_file(&read(&file)).unwrap_or_else(|e| panic!("{file}: {e}"));
+                        let file = if root().join(&flat).is_file() {
+                            flat
+                        } else {
+                            format!("{below}/mod.rs")
+                        };
+                        let code =
+                            syn::parse_file(&read(&file)).unwrap_or_else(|e| panic!("{file}: {e}"));
                         self.add(&join(path, &name), &file, &below, code.items);
                     }
                     own.push(syn::Item::Mod(m));
@@ -135,7 +142,8 @@ impl Library {
                 item => own.push(item),
             }
         }
-        let names = own.iter().enumerate().rev().filter_map(|(i, item)| Some((head(item)?.2, i))).collect();
+        let names =
+            own.iter().enumerate().rev().filter_map(|(i, item)| Some((head(item)?.2, i))).collect();
         let module = Module { file: file.to_string(), items: own, names, imports: used };
         self.modules.insert(path.to_string(), module);
     }

@@ -1,5 +1,5 @@
-//! Rules for the repository: which layer may import which, that released names still exist, that generated pages are
-//! up to date, and that texts are translated.
+//! Rules for the repository: which layer may import which, that released names still exist, that
+//! generated pages are up to date, and that texts are translated.
 //!
 //! `SLOTSCOPE_BLESS=1 cargo test --test main tidy` updates the generated pages.
 
@@ -28,8 +28,8 @@ fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|e| panic!("{path}: {e}"))
 }
 
-/// Returns all files below a folder, or the file itself, as sorted paths from the package root. A missing folder has
-/// no files.
+/// Returns all files below a folder, or the file itself, as sorted paths from the package root. A
+/// missing folder has no files.
 fn files(below: &str) -> Vec<String> {
     let mut found = Vec::new();
     let mut open: Vec<PathBuf> = vec![root().join(below)];
@@ -56,7 +56,8 @@ fn files_ending(below: &str, ending: &str) -> Vec<String> {
 fn page(path: &str, text: &str) {
     let full = root().join(path);
     if std::env::var_os("SLOTSCOPE_BLESS").is_some_and(|v| v == "1") {
-        fs::create_dir_all(full.parent().expect("a file has a folder")).expect("can make the folder");
+        fs::create_dir_all(full.parent().expect("a file has a folder"))
+            .expect("can make the folder");
         return fs::write(full, text).expect("can write the page");
     }
     let have = fs::read_to_string(full).unwrap_or_default();
@@ -64,8 +65,8 @@ fn page(path: &str, text: &str) {
         let line = have.lines().zip(text.lines()).position(|(a, b)| a != b);
         let line = line.unwrap_or(have.lines().count().min(text.lines().count()));
         panic!(
-            "{path} is out of date at line {}:\n  is:        {}\n  should be: {}\n\
-             Update it with: SLOTSCOPE_BLESS=1 cargo test --test main tidy",
+            "{path} is out of date at line {}:\n  is:        {}\n  should be: {}\nUpdate it with: \
+             SLOTSCOPE_BLESS=1 cargo test --test main tidy",
             line + 1,
             have.lines().nth(line).unwrap_or("(end of file)"),
             text.lines().nth(line).unwrap_or("(end of file)"),

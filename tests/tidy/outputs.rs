@@ -1,6 +1,6 @@
-//! The book's page on machine-readable output. `outputs.toml` lists the outputs, and the doc comments of the printed
-//! structs describe their fields. Short runs check that every field is described and that every described field
-//! exists.
+//! The book's page on machine-readable output. `outputs.toml` lists the outputs, and the doc
+//! comments of the printed structs describe their fields. Short runs check that every field is
+//! described and that every described field exists.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,13 @@ fn outputs() -> Outputs {
 }
 
 fn reader<'a>(library: &'a Library, all: &Outputs) -> Reader<'a> {
-    Reader { library, glossary: all.facts.clone(), rows: Vec::new(), mistakes: Vec::new(), depth: 0 }
+    Reader {
+        library,
+        glossary: all.facts.clone(),
+        rows: Vec::new(),
+        mistakes: Vec::new(),
+        depth: 0,
+    }
 }
 
 impl Output {
@@ -49,7 +55,12 @@ impl Output {
                 [path, name] => reader.named(name, path),
                 [path, kind, meaning, rare @ ..] if rare.is_empty() || rare == ["rare"] => {
                     let rare = !rare.is_empty();
-                    let row = Row { path: path.clone(), kind: kind.clone(), meaning: meaning.clone(), rare };
+                    let row = Row {
+                        path: path.clone(),
+                        kind: kind.clone(),
+                        meaning: meaning.clone(),
+                        rare,
+                    };
                     match reader.rows.iter_mut().find(|r| r.path == *path) {
                         Some(have) => *have = row,
                         None => reader.rows.push(row),
@@ -62,7 +73,7 @@ impl Output {
     }
 }
 
-// ---- what runs show --------------------------------------------------------------------------------
+// ---- what runs show -----------------------------------------------------------------------------
 
 /// Whether a path matches a pattern, in which `<...>` is any name.
 fn fits(pattern: &str, path: &str) -> bool {
@@ -77,7 +88,8 @@ fn fits(pattern: &str, path: &str) -> bool {
 fn allowed(row: &Row) -> Vec<(String, BTreeSet<&str>)> {
     let (mut found, mut path, mut kind) = (Vec::new(), row.path.clone(), row.kind.as_str());
     loop {
-        let (own, inner) = kind.split_once(" of ").map_or((kind, None), |(own, inner)| (own, Some(inner)));
+        let (own, inner) =
+            kind.split_once(" of ").map_or((kind, None), |(own, inner)| (own, Some(inner)));
         let kinds = own.split(" or ").map(|k| if k == "integer" { "number" } else { k });
         found.push((path.clone(), kinds.collect()));
         let Some(inner) = inner else { return found };
@@ -86,7 +98,8 @@ fn allowed(row: &Row) -> Vec<(String, BTreeSet<&str>)> {
     }
 }
 
-/// Returns fields that are missing or wrong in the description, and described fields that no output has.
+/// Returns fields that are missing or wrong in the description, and described fields that no output
+/// has.
 fn differences(rows: &[Row], seen: &Fields) -> Vec<String> {
     let described: Vec<_> = rows.iter().flat_map(allowed).collect();
     let holds_others = |path: &str| {
@@ -100,7 +113,8 @@ fn differences(rows: &[Row], seen: &Fields) -> Vec<String> {
     for (path, kinds) in seen {
         // An exact path takes precedence over a pattern.
         let is_named = described.iter().any(|(pattern, _)| pattern == path);
-        let rows = described.iter().filter(|(p, _)| if is_named { p == path } else { fits(p, path) });
+        let rows =
+            described.iter().filter(|(p, _)| if is_named { p == path } else { fits(p, path) });
         let allowed: BTreeSet<&str> = rows.flat_map(|(_, kinds)| kinds).copied().collect();
         if kinds.is_subset(&allowed) || (kinds.contains("object") && holds_others(path)) {
             continue;
@@ -143,23 +157,25 @@ fn printed_fields_are_described() {
             let printed = if o.name.contains("jsonl") { "x.jsonl" } else { "x.json" };
             let name = if o.columns { "x.csv" } else { printed };
             match fields_of(&version, command, if file.is_empty() { name } else { file }) {
-                Ok(fields) => {
-                    fields.into_iter().for_each(|(at, kinds)| seen.entry(at).or_default().extend(kinds))
-                }
+                Ok(fields) => fields
+                    .into_iter()
+                    .for_each(|(at, kinds)| seen.entry(at).or_default().extend(kinds)),
                 Err(e) => mistakes.push(format!("{run}: {e}")),
             }
         }
         mistakes.extend(differences(&rows, &seen).iter().map(|d| format!("{}: {d}", o.name)));
     }
     no_mistakes(
-        "Describe these fields in the doc comments of the printed structs, or in tests/tidy/outputs.toml:",
+        "Describe these fields in the doc comments of the printed structs, or in \
+         tests/tidy/outputs.toml:",
         &mistakes,
     );
 }
 
 #[test]
 fn finds_undescribed_fields() {
-    let row = |path: &str, kind: &str| Row { path: path.into(), kind: kind.into(), ..Row::default() };
+    let row =
+        |path: &str, kind: &str| Row { path: path.into(), kind: kind.into(), ..Row::default() };
     let rows = [
         row("a", "integer"),
         row("b", "array"),
@@ -178,15 +194,22 @@ fn finds_undescribed_fields() {
     ] {
         assert_eq!(of(&wrong).len(), 1, "{wrong}: {:?}", of(&wrong));
     }
-    assert!(fits("<point>.<metric>", "lab.phase: votes") && !fits("<a>", "b.c") && !fits("a", "ab"));
+    assert!(
+        fits("<point>.<metric>", "lab.phase: votes") && !fits("<a>", "b.c") && !fits("a", "ab")
+    );
 }
 
-// ---- the page --------------------------------------------------------------------------------------
+// ---- the page -----------------------------------------------------------------------------------
 
 fn table(rows: &[Row]) -> String {
     let mut out = String::from("| field | type | meaning |\n| --- | --- | --- |\n");
     for r in rows {
-        out.push_str(&format!("| `{}` | {} | {} |\n", r.path, r.kind, r.meaning.replace('|', "\\|")));
+        out.push_str(&format!(
+            "| `{}` | {} | {} |\n",
+            r.path,
+            r.kind,
+            r.meaning.replace('|', "\\|")
+        ));
     }
     out
 }
@@ -199,7 +222,9 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Row> {
     for f in fact.filter(|e| e.ident == "Fact").flat_map(|e| &e.variants).flat_map(|v| &v.fields) {
         let Some(name) = f.ident.as_ref().map(ToString::to_string) else { continue };
         let Some(meaning) = reader.glossary.get(&name).cloned() else {
-            reader.mistakes.push(format!("tests/tidy/outputs.toml: [facts] does not describe `{name}`"));
+            reader
+                .mistakes
+                .push(format!("tests/tidy/outputs.toml: [facts] does not describe `{name}`"));
             continue;
         };
         reader.field("trace::fact", &f.ty, &name, &meaning);
@@ -212,7 +237,9 @@ fn facts<'a>(library: &'a Library, reader: &mut Reader<'a>) -> Vec<Row> {
                 have.kind = format!("{} or {kind}", have.kind);
             }
         }
-        if row.meaning.len() > meaning.len() && !have.meaning.contains(&row.meaning[meaning.len()..]) {
+        if row.meaning.len() > meaning.len()
+            && !have.meaning.contains(&row.meaning[meaning.len()..])
+        {
             have.meaning.push_str(&row.meaning[meaning.len()..]);
         }
     }
@@ -224,25 +251,32 @@ fn the_page_of_outputs_is_up_to_date() {
     let (library, all) = (Library::read(), outputs());
     let mut reader = reader(&library, &all);
     let mut text = String::from(
-        "<!-- Generated from the printed structs and tests/tidy/outputs.toml by tests/tidy/outputs.rs. Do not edit. -->\n\
-         # Machine-readable output\n\n\
-         The fields of JSON, JSON lines and CSV. `rows[].n` is the field `n` of each element of `rows`. Names in `<>` are\n\
-         placeholders. New versions may add fields, but never remove them or change their meaning.\n",
+        "<!-- Generated from the printed structs and tests/tidy/outputs.toml by \
+         tests/tidy/outputs.rs. Do not edit. -->\n# Machine-readable output\n\nThe fields of \
+         JSON, JSON lines and CSV. `rows[].n` is the field `n` of each element of `rows`. Names \
+         in `<>` are\nplaceholders. New versions may add fields, but never remove them or change \
+         their meaning.\n",
     );
     for o in &all.output {
-        text.push_str(&format!("\n## {}\n\n{}\n\n{}", o.name, o.about, table(&o.rows(&mut reader))));
+        text.push_str(&format!(
+            "\n## {}\n\n{}\n\n{}",
+            o.name,
+            o.about,
+            table(&o.rows(&mut reader))
+        ));
     }
     text.push_str(
-        "\n## Fields of facts\n\n\
-         The list of [facts](facts.md) shows which fact has which fields. Nodes are host names, or 40 hex digits if no host\n\
-         has the id. Null means no node. Durations are in microseconds unless the name ends in another unit.\n\n",
+        "\n## Fields of facts\n\nThe list of [facts](facts.md) shows which fact has which fields. \
+         Nodes are host names, or 40 hex digits if no host\nhas the id. Null means no node. \
+         Durations are in microseconds unless the name ends in another unit.\n\n",
     );
     text.push_str(&table(&facts(&library, &mut reader)));
     let measure = syn::parse_file(&read("src/lab/measure.rs")).expect("Rust");
     let about = doc(&measure.attrs);
     let (_, metrics) = about.split_once("\n\n").expect("the table of metrics");
     text.push_str(&format!(
-        "\n## Metrics\n\nThe metrics of a trial, except for scenarios that repeat a recording.\n\n{}\n",
+        "\n## Metrics\n\nThe metrics of a trial, except for scenarios that repeat a \
+         recording.\n\n{}\n",
         metrics.trim()
     ));
     no_mistakes("Machine-readable output:", &reader.mistakes);

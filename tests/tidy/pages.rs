@@ -58,7 +58,10 @@ fn manual(out: &mut String, command: &mut clap::Command) {
     let help = command.render_long_help().to_string();
     let lines: Vec<&str> = help.lines().map(str::trim_end).collect();
     out.push_str(&format!("\n## `{name}`\n\n```text\n{}\n```\n", lines.join("\n").trim_end()));
-    command.get_subcommands_mut().filter(|below| !below.is_hide_set()).for_each(|below| manual(out, below));
+    command
+        .get_subcommands_mut()
+        .filter(|below| !below.is_hide_set())
+        .for_each(|below| manual(out, below));
 }
 
 #[test]
@@ -104,10 +107,10 @@ fn facts() -> String {
     let mut sections = sections(&text).into_iter().peekable();
     let mut out = made_by("src/trace/fact.rs");
     out.push_str(
-        "# Facts\n\n\
-         Everything that can happen in a run. Each fact has a time, a host and the fact that caused it. A trace keeps\n\
-         facts up to its level: headline, notice, debug or packet. \"Self\" is the host of the fact. The fields are\n\
-         explained with the [outputs](outputs.md#fields-of-facts).\n",
+        "# Facts\n\nEverything that can happen in a run. Each fact has a time, a host and the \
+         fact that caused it. A trace keeps\nfacts up to its level: headline, notice, debug or \
+         packet. \"Self\" is the host of the fact. The fields are\nexplained with the \
+         [outputs](outputs.md#fields-of-facts).\n",
     );
     for variant in &fact.expect("the enum Fact").variants {
         let line = variant.ident.span().start().line;
@@ -116,7 +119,8 @@ fn facts() -> String {
             let mut letters = title.chars();
             let first = letters.next().map(|c| c.to_uppercase().to_string()).unwrap_or_default();
             out.push_str(&format!(
-                "\n## {first}{}\n\n| fact | fields | level | description |\n| --- | --- | --- | --- |\n",
+                "\n## {first}{}\n\n| fact | fields | level | description |\n| --- | --- | --- | \
+                 --- |\n",
                 letters.as_str()
             ));
         }
@@ -125,7 +129,12 @@ fn facts() -> String {
         let fields: Vec<String> = fields.map(|f| format!("`{f}`")).collect();
         let level = level(&table, &name);
         let what = doc(&variant.attrs).replace('\n', " ");
-        out.push_str(&format!("| `{name}` | {} | {} | {} |\n", fields.join(", "), level, what.trim()));
+        out.push_str(&format!(
+            "| `{name}` | {} | {} | {} |\n",
+            fields.join(", "),
+            level,
+            what.trim()
+        ));
     }
     out
 }
@@ -141,9 +150,11 @@ fn the_page_of_facts_is_up_to_date() {
 /// Replaces the text between `<!-- NAME: ... -->` and `<!-- end of NAME -->` on a page.
 fn part(path: &str, name: &str, made: &str) {
     let text = read(path);
-    let (head, rest) = text.split_once(&format!("<!-- {name}: ")).expect("the mark before the part");
+    let (head, rest) =
+        text.split_once(&format!("<!-- {name}: ")).expect("the mark before the part");
     let (from, rest) = rest.split_once(" -->\n").expect("the end of the mark");
-    let (_, tail) = rest.split_once(&format!("<!-- end of {name} -->")).expect("the mark after the part");
+    let (_, tail) =
+        rest.split_once(&format!("<!-- end of {name} -->")).expect("the mark after the part");
     page(path, &format!("{head}<!-- {name}: {from} -->\n{made}<!-- end of {name} -->{tail}"));
 }
 
@@ -158,7 +169,9 @@ fn the_map_has_the_table_of_layers() {
 
 #[test]
 fn the_page_of_real_clients_has_the_examples_that_ci_runs() {
-    for (file, language) in [("failover.py", "python"), ("failover.js", "js"), ("failover.rs", "rust")] {
+    for (file, language) in
+        [("failover.py", "python"), ("failover.js", "js"), ("failover.rs", "rust")]
+    {
         let text = read(&format!("tests/packages/examples/{file}"));
         part("book/src/serve.md", file, &format!("```{language}\n{text}```\n"));
     }
@@ -167,12 +180,13 @@ fn the_page_of_real_clients_has_the_examples_that_ci_runs() {
 #[test]
 fn the_network_page_has_all_presets() {
     let mut rows = String::from(
-        "| preset | one-way latency in a zone, microseconds: min, median, p90, p99, max | between zones | lost per million | bytes/s |\n\
-         | --- | --- | --- | --- | --- |\n",
+        "| preset | one-way latency in a zone, microseconds: min, median, p90, p99, max | between \
+         zones | lost per million | bytes/s |\n| --- | --- | --- | --- | --- |\n",
     );
     for preset in NetModel::PRESETS {
-        let times =
-            |q: Quantiles| [q.min(), q.p50(), q.p90(), q.p99(), q.max()].map(|d| d.0.to_string()).join(", ");
+        let times = |q: Quantiles| {
+            [q.min(), q.p50(), q.p90(), q.p99(), q.max()].map(|d| d.0.to_string()).join(", ")
+        };
         let speed = match preset.bandwidth {
             0 => "unlimited".to_string(),
             bytes => bytes.to_string(),
@@ -201,7 +215,9 @@ fn the_pictures_of_the_readme_are_up_to_date() {
     let svg = printed(&["play", file, "--picture", "-", "--at", "28s", "--size", "120x36"]);
     page("book/src/images/failover.svg", &svg);
     let size = ["--size", "110x32", "--speed", "2", "--frames", "4"];
-    let cast = printed(&[&["shot", file, "--cast", "-", "--at", "4s", "--until", "26s"], &size[..]].concat());
+    let cast = printed(
+        &[&["shot", file, "--cast", "-", "--at", "4s", "--until", "26s"], &size[..]].concat(),
+    );
     page("book/src/images/failover.cast", &cast);
 }
 
@@ -213,7 +229,14 @@ fn the_pages_of_lessons_are_up_to_date() {
         let step = |s: &Step| format!("{:<6} {}\n", s.at.to_string(), steps::line(&s.action));
         let solution: String = lesson.exercise.solution.iter().map(step).collect();
         for lang in Lang::ALL {
-            let made = lesson_page::markdown(name, lesson, truths, lang, "../../images/lessons", &solution);
+            let made = lesson_page::markdown(
+                name,
+                lesson,
+                truths,
+                lang,
+                "../../images/lessons",
+                &solution,
+            );
             page(&format!("book/src/lessons/{}/{name}.md", lang.name()), &(made_by(&file) + &made));
         }
     }
@@ -222,10 +245,15 @@ fn the_pages_of_lessons_are_up_to_date() {
 #[test]
 fn the_glossary_is_up_to_date() {
     let mut text = made_by("src/scenario/lesson/glossary.rs");
-    text += "# Glossary 术语表\n\nThe terms in the lessons, in order of appearance. 课程中的术语，按出现的先后排列。\n\n\
-             | term 术语 | meaning | 含义 |\n| --- | --- | --- |\n";
+    text += "# Glossary 术语表\n\nThe terms in the lessons, in order of appearance. \
+             课程中的术语，按出现的先后排列。\n\n| term 术语 | meaning | 含义 |\n| --- | --- | \
+             --- |\n";
     for Term { word, meaning } in GLOSSARY {
-        let both = if word.en == word.zh { word.en.to_string() } else { format!("{} {}", word.en, word.zh) };
+        let both = if word.en == word.zh {
+            word.en.to_string()
+        } else {
+            format!("{} {}", word.en, word.zh)
+        };
         text += &format!("| {both} | {} | {} |\n", meaning.en, meaning.zh);
     }
     page("book/src/reference/glossary.md", &text);
@@ -249,7 +277,18 @@ fn the_pictures_of_lessons_are_up_to_date() {
     for Taught { name, scenario, .. } in taught() {
         let Some(picture) = &scenario.lesson.as_ref().expect("a lesson").picture else { continue };
         let (at, keys) = (picture.at.to_string(), &picture.keys);
-        let svg = printed(&["play", name, "--picture", "-", "--size", "110x30", "--at", &at, "--keys", keys]);
+        let svg = printed(&[
+            "play",
+            name,
+            "--picture",
+            "-",
+            "--size",
+            "110x30",
+            "--at",
+            &at,
+            "--keys",
+            keys,
+        ]);
         page(&format!("book/src/images/lessons/{name}.svg"), &svg);
     }
 }

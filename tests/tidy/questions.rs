@@ -39,7 +39,9 @@ impl Question {
     fn shown(&self, output: &str) -> String {
         let lines: Vec<&str> = output.lines().map(str::trim_end).collect();
         let from = match &self.from {
-            Some(text) => lines.iter().position(|l| l.contains(text)).expect("a line to begin with"),
+            Some(text) => {
+                lines.iter().position(|l| l.contains(text)).expect("a line to begin with")
+            }
             None => 0,
         };
         let part = lines[from..].iter().take(self.lines.unwrap_or(usize::MAX));
@@ -69,11 +71,14 @@ impl Question {
 
 /// Returns the outputs on the current page.
 fn old_blocks(page: &str) -> Vec<&str> {
-    page.split("```console\n").skip(1).filter_map(|p| p.split_once("\n```").map(|(block, _)| block)).collect()
+    page.split("```console\n")
+        .skip(1)
+        .filter_map(|p| p.split_once("\n```").map(|(block, _)| block))
+        .collect()
 }
 
-/// Slow commands run only if `SLOTSCOPE_BIN` names a release build. Otherwise their output is copied from the current
-/// page.
+/// Slow commands run only if `SLOTSCOPE_BIN` names a release build. Otherwise their output is
+/// copied from the current page.
 #[test]
 fn answers_in_the_book_match_the_program() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -84,9 +89,9 @@ fn answers_in_the_book_match_the_program() {
     let release = std::env::var_os("SLOTSCOPE_BIN").map(PathBuf::from);
     let program = release.clone().unwrap_or_else(|| PROGRAM.into());
     let mut made = String::from(
-        "<!-- Generated from book/questions.toml by tests/tidy/questions.rs. Do not edit. -->\n# Operators' FAQ\n\n\
-         Questions of Redis operators, each with a command that answers it and the relevant part of the output.\n\
-         Every command prints the same on all machines.\n",
+        "<!-- Generated from book/questions.toml by tests/tidy/questions.rs. Do not edit. -->\n# \
+         Operators' FAQ\n\nQuestions of Redis operators, each with a command that answers it and \
+         the relevant part of the output.\nEvery command prints the same on all machines.\n",
     );
     for (i, q) in file.question.iter().enumerate() {
         let line = format!("$ slotscope {}", q.command);
@@ -94,7 +99,10 @@ fn answers_in_the_book_match_the_program() {
         let block = match (q.slow && release.is_none(), known) {
             (true, Some(known)) => known.to_string(),
             (true, None) => {
-                panic!("{PAGE} has no output for {line}: add it with SLOTSCOPE_BIN and SLOTSCOPE_BLESS=1")
+                panic!(
+                    "{PAGE} has no output for {line}: add it with SLOTSCOPE_BIN and \
+                     SLOTSCOPE_BLESS=1"
+                )
             }
             (false, _) => format!("{line}\n{}", q.shown(&q.run(&program))),
         };

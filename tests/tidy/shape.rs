@@ -40,8 +40,8 @@ pub struct Reader<'a> {
     pub depth: usize,
 }
 
-/// Returns the value of a serde option, such as `rename_all` in `#[serde(rename_all = "lowercase")]`. Empty for an
-/// option without a value.
+/// Returns the value of a serde option, such as `rename_all` in
+/// `#[serde(rename_all = "lowercase")]`. Empty for an option without a value.
 fn serde(attributes: &[syn::Attribute], option: &str) -> Option<String> {
     let mut found = None;
     for a in attributes.iter().filter(|a| a.path().is_ident("serde")) {
@@ -104,19 +104,26 @@ impl Kind<'_> {
     /// Wraps the type in a list (`array`, `[]`) or a map (`object`, `.<name>`).
     fn many(self, word: &str, step: &str) -> Self {
         match self.inside {
-            Some((rest, module, item)) => {
-                Kind { word: word.into(), inside: Some((format!("{step}{rest}"), module, item)), ..self }
-            }
+            Some((rest, module, item)) => Kind {
+                word: word.into(),
+                inside: Some((format!("{step}{rest}"), module, item)),
+                ..self
+            },
             None => Kind { word: format!("{word} of {}", self.word), ..self },
         }
     }
 
     fn or_null(self) -> Self {
-        if self.word.ends_with(" or null") { self } else { Kind { word: self.word + " or null", ..self } }
+        if self.word.ends_with(" or null") {
+            self
+        } else {
+            Kind { word: self.word + " or null", ..self }
+        }
     }
 }
 
-/// Lists the variants of an enum with their descriptions. Variants with fields have rows of their own.
+/// Lists the variants of an enum with their descriptions. Variants with fields have rows of their
+/// own.
 fn choices(e: &syn::ItemEnum) -> String {
     let rule = serde(&e.attrs, "rename_all");
     let one = |v: &syn::Variant| {
@@ -157,7 +164,8 @@ impl<'a> Reader<'a> {
                 for v in &e.variants {
                     let name = v.ident.to_string();
                     let whole = format!("{}::{name}", e.ident);
-                    let below = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
+                    let below =
+                        if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
                     match &v.fields {
                         syn::Fields::Unit => {}
                         syn::Fields::Named(_) => {
@@ -182,7 +190,9 @@ impl<'a> Reader<'a> {
             if serde(&f.attrs, "flatten").is_some() {
                 match self.kind(module, &f.ty).and_then(|kind| kind.inside) {
                     Some((_, module, item)) => self.item(module, item, path),
-                    None => self.mistakes.push(format!("{owner}.{ident}: is flattened but not a struct")),
+                    None => self
+                        .mistakes
+                        .push(format!("{owner}.{ident}: is flattened but not a struct")),
                 }
                 continue;
             }
@@ -197,7 +207,13 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the doc comment or the glossary entry. One of them must exist.
-    fn meaning(&mut self, module: &str, whole: &str, name: &str, attributes: &[syn::Attribute]) -> String {
+    fn meaning(
+        &mut self,
+        module: &str,
+        whole: &str,
+        name: &str,
+        attributes: &[syn::Attribute],
+    ) -> String {
         let text = sentence(attributes);
         if !text.is_empty() {
             return text;
@@ -205,7 +221,8 @@ impl<'a> Reader<'a> {
         let known = self.glossary.get(name).filter(|_| module.starts_with("trace"));
         known.cloned().unwrap_or_else(|| {
             let file = &self.library.modules[module].file;
-            self.mistakes.push(format!("{file}: `{whole}` is printed as JSON and has no doc comment"));
+            self.mistakes
+                .push(format!("{file}: `{whole}` is printed as JSON and has no doc comment"));
             String::new()
         })
     }
@@ -214,8 +231,9 @@ impl<'a> Reader<'a> {
     pub fn field(&mut self, module: &'a str, ty: &'a syn::Type, path: &str, meaning: &str) {
         let Some(kind) = self.kind(module, ty) else {
             let file = &self.library.modules[module].file;
-            self.mistakes
-                .push(format!("{file}: tests/tidy/shape.rs does not know the JSON type of `{path}`"));
+            self.mistakes.push(format!(
+                "{file}: tests/tidy/shape.rs does not know the JSON type of `{path}`"
+            ));
             return self.add(path, "", meaning);
         };
         self.add(path, &kind.word, &format!("{meaning} {}", kind.choices));
@@ -232,7 +250,9 @@ impl<'a> Reader<'a> {
             syn::Type::Slice(s) => return Some(self.kind(module, &s.elem)?.many("array", "[]")),
             // 20-byte ids are serialised as 40 hex digits.
             syn::Type::Array(_) => return Some(Kind::plain("string")),
-            syn::Type::Tuple(t) => return Some(self.kind(module, t.elems.first()?)?.many("array", "[]")),
+            syn::Type::Tuple(t) => {
+                return Some(self.kind(module, t.elems.first()?)?.many("array", "[]"));
+            }
             syn::Type::Path(p) => &p.path,
             _ => return None,
         };
@@ -248,7 +268,9 @@ impl<'a> Reader<'a> {
         match (name.as_str(), inner) {
             ("Option", Some(t)) => return Some(self.kind(module, t)?.or_null()),
             ("Box" | "Arc", Some(t)) => return self.kind(module, t),
-            ("Vec" | "BTreeSet", Some(t)) => return Some(self.kind(module, t)?.many("array", "[]")),
+            ("Vec" | "BTreeSet", Some(t)) => {
+                return Some(self.kind(module, t)?.many("array", "[]"));
+            }
             ("BTreeMap", Some(t)) => return Some(self.kind(module, t)?.many("object", ".<name>")),
             ("u8" | "u16" | "u32" | "u64" | "usize" | "i32" | "i64", _) => {
                 return Some(Kind::plain("integer"));

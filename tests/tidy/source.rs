@@ -22,8 +22,10 @@ pub struct Item {
 
 /// Returns all items of a file, starting with the file itself.
 pub fn items(file: &str, text: &str) -> Vec<Item> {
-    let code = syn::parse_file(text).unwrap_or_else(|e| panic!("{file}:{}: {e}", e.span().start().line));
-    let mut walk = Walk { file, lines: text.lines().collect(), path: Vec::new(), found: Vec::new() };
+    let code =
+        syn::parse_file(text).unwrap_or_else(|e| panic!("{file}:{}: {e}", e.span().start().line));
+    let mut walk =
+        Walk { file, lines: text.lines().collect(), path: Vec::new(), found: Vec::new() };
     walk.found.push(Item {
         file: file.to_string(),
         path: String::new(),
@@ -42,7 +44,9 @@ pub fn doc(attributes: &[syn::Attribute]) -> String {
     let lines = attributes.iter().filter_map(|a| {
         let syn::Meta::NameValue(pair) = &a.meta else { return None };
         match (&pair.value, pair.path.is_ident("doc")) {
-            (syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(line), .. }), true) => Some(line.value()),
+            (syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Str(line), .. }), true) => {
+                Some(line.value())
+            }
             _ => None,
         }
     });
@@ -140,8 +144,8 @@ impl<'ast> Visit<'ast> for Walk<'_> {
 
 #[test]
 fn finds_items_with_docs_and_lines() {
-    let text = "//! File.\n\n/// One.\n/// Two.\nfn a() {}\nimpl B {\n    /// C.\n    fn c(&self) {}\n}\n\
-                enum E { /** v */ V }\nmod tests {\n    #[test]\n    fn t() { a(); }\n}\n";
+    let text = "//! File.\n\n/// One.\n/// Two.\nfn a() {}\nimpl B {\n    /// C.\n    fn c(&self) \
+                {}\n}\nenum E { /** v */ V }\nmod tests {\n    #[test]\n    fn t() { a(); }\n}\n";
     let found = items("src/x.rs", text);
     let seen: Vec<(&str, &str, usize)> =
         found.iter().map(|i| (i.path.as_str(), i.doc.trim(), i.line)).collect();

@@ -6,14 +6,16 @@ use super::{files_ending, no_mistakes, read};
 
 /// Returns the source files with texts for the screen.
 fn sources() -> Vec<String> {
-    let mut all: Vec<String> = ["src/tui/view", "src/tui/model", "src/tui/lesson", "src/player", "src/web"]
-        .iter()
-        .flat_map(|folder| files_ending(folder, ".rs"))
-        .filter(|path| path != "src/web/tests.rs") // a test
-        .collect();
-    for name in
-        ["home", "keys", "layout", "library", "palette", "panel", "picker", "session", "theme", "words"]
-    {
+    let mut all: Vec<String> =
+        ["src/tui/view", "src/tui/model", "src/tui/lesson", "src/player", "src/web"]
+            .iter()
+            .flat_map(|folder| files_ending(folder, ".rs"))
+            .filter(|path| path != "src/web/tests.rs") // a test
+            .collect();
+    for name in [
+        "home", "keys", "layout", "library", "palette", "panel", "picker", "session", "theme",
+        "words",
+    ] {
         all.push(format!("src/tui/{name}.rs"));
     }
     all
@@ -35,7 +37,8 @@ const NOT_SHOWN: [&str; 10] = [
 /// A function that writes a page of the book.
 const PAGE: &str = "reference_markdown";
 
-/// Identifiers that are translated where they are shown, and texts that only the command line prints.
+/// Identifiers that are translated where they are shown, and texts that only the command line
+/// prints.
 const NAMES: [&str; 9] = [
     "cannot take over",
     "manual failover",
@@ -65,7 +68,8 @@ fn is_english(text: &str) -> bool {
 
 /// Returns what is wrong with a translation.
 fn mistake(en: &str, zh: &str) -> Option<&'static str> {
-    let places = |t: &str| (0..6).map(|i| t.matches(&format!("{{{i}}}")).count()).collect::<Vec<_>>();
+    let places =
+        |t: &str| (0..6).map(|i| t.matches(&format!("{{{i}}}")).count()).collect::<Vec<_>>();
     match () {
         () if en.trim().is_empty() || zh.trim().is_empty() => Some("one of the texts is empty"),
         // A translation may consist of placeholders alone.
@@ -90,7 +94,8 @@ fn pairs(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
     let count = pairs.len();
     for pair in pairs {
         if let Some(what) = mistake(&pair[0].1, &pair[1].1) {
-            mistakes.push(format!("{path}:{}: {what}: “{}”, “{}”", pair[0].0, pair[0].1, pair[1].1));
+            mistakes
+                .push(format!("{path}:{}: {what}: “{}”, “{}”", pair[0].0, pair[0].1, pair[1].1));
         }
     }
     count
@@ -110,8 +115,12 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
             TokenTree::Group(g) if in_page && g.delimiter() == Delimiter::Brace => in_page = false,
             // Keeps the name of the macro.
             TokenTree::Punct(p) if p.as_char() == '!' => {}
-            TokenTree::Punct(p) => name = if p.as_char() == '#' { "#".into() } else { String::new() },
-            TokenTree::Group(g) if name == "#" && g.delimiter() == Delimiter::Bracket => name.clear(),
+            TokenTree::Punct(p) => {
+                name = if p.as_char() == '#' { "#".into() } else { String::new() }
+            }
+            TokenTree::Group(g) if name == "#" && g.delimiter() == Delimiter::Bracket => {
+                name.clear()
+            }
             TokenTree::Group(g) if name == "localized" || name == "Localized" => {
                 found += pairs(path, g.stream(), mistakes);
                 name.clear();
@@ -126,8 +135,10 @@ fn walk(path: &str, tokens: TokenStream, mistakes: &mut Vec<String>) -> usize {
                 name.clear();
             }
             TokenTree::Literal(l) => {
-                if let Some(t) = text(&l).filter(|t| is_english(t) && !NAMES.contains(&t.as_str())) {
-                    mistakes.push(format!("{path}:{}: no translation: “{t}”", l.span().start().line));
+                if let Some(t) = text(&l).filter(|t| is_english(t) && !NAMES.contains(&t.as_str()))
+                {
+                    mistakes
+                        .push(format!("{path}:{}: no translation: “{t}”", l.span().start().line));
                 }
                 name.clear();
             }
@@ -165,8 +176,8 @@ fn finds_missing_translations() {
         walk("it", tokens("it", text), &mut mistakes);
         assert_eq!(mistakes.len(), 1, "{text}: {mistakes:?}");
     }
-    let right = "#[doc = \"as it is\"] fn f() { x.expect(\"it is there\"); localized(\"{0} is so\", \"{0} 如此\"); } \
-                 mod tests { fn g() { h(\"not on a screen\"); } }";
+    let right = "#[doc = \"as it is\"] fn f() { x.expect(\"it is there\"); localized(\"{0} is \
+                 so\", \"{0} 如此\"); } mod tests { fn g() { h(\"not on a screen\"); } }";
     let mut mistakes = Vec::new();
     assert_eq!(walk("it", tokens("it", right), &mut mistakes), 1);
     assert!(mistakes.is_empty(), "{mistakes:?}");
@@ -177,15 +188,24 @@ const MADE: [(&str, &[&str]); 8] = [
     ("src/world/probe/view.rs", &["health", "view_of", "true_view", "no_view"]),
     ("src/world/probe/no_cluster.rs", &["watched_health"]),
     ("src/world/probe/health.rs", &["described_in", "text"]),
-    ("src/world/probe/inspect.rs", &["link_state", "inspect_node_in", "inspect_server", "inspect_bus"]),
+    (
+        "src/world/probe/inspect.rs",
+        &["link_state", "inspect_node_in", "inspect_server", "inspect_bus"],
+    ),
     ("src/explain/anatomy.rs", &["phases", "automatic", "by_command"]),
     ("src/explain/sentinel/attempt.rs", &["phases"]),
     ("src/check/expect.rs", &["text"]),
     ("src/check/judge.rs", &["answer", "each", "tool", "slots", "failover", "order", "agreement"]),
 ];
 
-/// Checks the string literals in functions with these names. Returns the number of translated texts.
-fn walk_functions(path: &str, tokens: TokenStream, functions: &[&str], mistakes: &mut Vec<String>) -> usize {
+/// Checks the string literals in functions with these names. Returns the number of translated
+/// texts.
+fn walk_functions(
+    path: &str,
+    tokens: TokenStream,
+    functions: &[&str],
+    mistakes: &mut Vec<String>,
+) -> usize {
     let (mut found, mut inside) = (0, false);
     let mut words = [String::new(), String::new()];
     for token in tokens {
@@ -199,7 +219,9 @@ fn walk_functions(path: &str, tokens: TokenStream, functions: &[&str], mistakes:
                 inside = false;
                 found += walk(path, g.stream(), mistakes);
             }
-            TokenTree::Group(g) if !inside => found += walk_functions(path, g.stream(), functions, mistakes),
+            TokenTree::Group(g) if !inside => {
+                found += walk_functions(path, g.stream(), functions, mistakes)
+            }
             _ => {}
         }
     }
@@ -212,7 +234,9 @@ fn literals(tokens: TokenStream, found: &mut Vec<String>) {
         match token {
             TokenTree::Ident(i) => name = i.to_string(),
             TokenTree::Literal(l) => found.extend(text(&l)),
-            TokenTree::Group(g) if !NOT_SHOWN.contains(&name.as_str()) => literals(g.stream(), found),
+            TokenTree::Group(g) if !NOT_SHOWN.contains(&name.as_str()) => {
+                literals(g.stream(), found)
+            }
             _ => {}
         }
     }
@@ -232,7 +256,8 @@ fn texts_about_a_run_are_translated() {
 #[test]
 fn events_are_translated() {
     let (mut mistakes, mut count) = (Vec::new(), 0);
-    for path in ["table", "text", "sentinel", "thought"].map(|name| format!("src/trace/{name}.rs")) {
+    for path in ["table", "text", "sentinel", "thought"].map(|name| format!("src/trace/{name}.rs"))
+    {
         let mut all = Vec::new();
         literals(tokens(&path, &read(&path)), &mut all);
         for pair in all.windows(2).filter(|pair| pair[1].chars().any(|c| c > '\u{2e80}')) {

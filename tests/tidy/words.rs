@@ -7,8 +7,12 @@ fn texts() -> Vec<String> {
     let folders = [".ci", "benches", "scenarios", "src", "tests"];
     let mut all: Vec<String> = folders.iter().flat_map(|f| files(f)).collect();
     let made = ["book/book/", "book/src/replays/"];
-    all.extend(files("book").into_iter().filter(|f| !made.iter().any(|folder| f.starts_with(folder))));
-    for name in ["README.md", "Cargo.toml", "Cargo.lock", ".clippy.toml", "rustfmt.toml", ".gitignore"] {
+    all.extend(
+        files("book").into_iter().filter(|f| !made.iter().any(|folder| f.starts_with(folder))),
+    );
+    for name in
+        ["README.md", "Cargo.toml", "Cargo.lock", ".clippy.toml", "rustfmt.toml", ".gitignore"]
+    {
         all.extend(files(name));
     }
     all
@@ -26,8 +30,8 @@ fn every_module_file_has_a_header() {
     no_mistakes("Module files without a `//! ` header:", &mistakes);
 }
 
-/// Words that mean something only on the machine where the code was written, with the reason. They are split so that
-/// this list does not match itself.
+/// Words that mean something only on the machine where the code was written, with the reason. They
+/// are split so that this list does not match itself.
 const WORKPLACE: &[(&str, &str, &str)] = &[
     ("/wo", "rk/", "a path of one machine"),
     ("/t", "mp/", "a path of one machine: use a temporary folder of the test"),
@@ -55,9 +59,9 @@ fn workplace_words(path: &str, text: &str) -> Vec<String> {
             }
         }
         let source = low.split_once("source = \"registry");
-        if source
-            .is_some_and(|(_, from)| !from.starts_with("+https://github.com/rust-lang/crates.io-index\""))
-        {
+        if source.is_some_and(|(_, from)| {
+            !from.starts_with("+https://github.com/rust-lang/crates.io-index\"")
+        }) {
             found.push(format!("{path}:{}: a package registry other than crates.io", i + 1));
         }
     }
@@ -87,16 +91,22 @@ fn finds_words_of_the_workplace() {
     );
 }
 
-/// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, and the exports for the
-/// browser.
-const UNSAFE_ALLOWED: &[&str] =
-    &["src/slot/arm/", "src/slot/lookup.rs", "src/slot/tests/edges.rs", "src/slot/x86/", "src/web/wasm.rs"];
+/// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, and the
+/// exports for the browser.
+const UNSAFE_ALLOWED: &[&str] = &[
+    "src/slot/arm/",
+    "src/slot/lookup.rs",
+    "src/slot/tests/edges.rs",
+    "src/slot/x86/",
+    "src/web/wasm.rs",
+];
 
 #[test]
 fn unsafe_is_used_only_in_allowed_files() {
     let mut mistakes = Vec::new();
     for path in files_ending("src", ".rs").into_iter().chain(files_ending("tests", ".rs")) {
-        let code: proc_macro2::TokenStream = read(&path).parse().unwrap_or_else(|e| panic!("{path}: {e}"));
+        let code: proc_macro2::TokenStream =
+            read(&path).parse().unwrap_or_else(|e| panic!("{path}: {e}"));
         if !UNSAFE_ALLOWED.iter().any(|allowed| path.starts_with(allowed)) {
             mistakes.extend(unsafe_lines(code).iter().map(|line| format!("{path}:{line}")));
         }
@@ -109,7 +119,9 @@ fn unsafe_lines(code: proc_macro2::TokenStream) -> Vec<usize> {
     let mut lines = Vec::new();
     for token in code {
         match token {
-            proc_macro2::TokenTree::Ident(word) if word == "unsafe" => lines.push(word.span().start().line),
+            proc_macro2::TokenTree::Ident(word) if word == "unsafe" => {
+                lines.push(word.span().start().line)
+            }
             proc_macro2::TokenTree::Group(group) => lines.extend(unsafe_lines(group.stream())),
             _ => {}
         }
@@ -117,21 +129,26 @@ fn unsafe_lines(code: proc_macro2::TokenStream) -> Vec<usize> {
     lines
 }
 
-/// Returns what is missing in a scenario. Files that are not TOML, such as redis.conf, are not scenarios.
+/// Returns what is missing in a scenario. Files that are not TOML, such as redis.conf, are not
+/// scenarios.
 fn scenario_mistakes(path: &str, text: &str) -> Vec<String> {
     let mut table: toml::Table = match text.parse() {
         Ok(table) => table,
         Err(e) => return vec![format!("{path}: {e}")],
     };
     let mut mistakes = Vec::new();
-    // Lessons have a title in each language, and the expectations of their questions don't judge the run.
+    // Lessons have a title in each language, and the expectations of their questions don't judge
+    // the run.
     let lesson = table.remove("lesson");
     if lesson.is_none()
-        && table.get("title").is_none_or(|title| title.as_str().is_some_and(|title| title.trim().is_empty()))
+        && table
+            .get("title")
+            .is_none_or(|title| title.as_str().is_some_and(|title| title.trim().is_empty()))
     {
         mistakes.push(format!("{path}: no title"));
     }
-    // A scenario with `[oracle]` is judged by comparison with a recording. One with `breaks` expects a broken check.
+    // A scenario with `[oracle]` is judged by comparison with a recording. One with `breaks`
+    // expects a broken check.
     let judged = table.contains_key("oracle") || table.contains_key("breaks");
     if !judged && !expects(&toml::Value::Table(table)) {
         mistakes.push(format!("{path}: has no expectations, so it cannot fail"));
@@ -156,7 +173,10 @@ fn scenarios_have_titles_and_expectations() {
     }
     no_mistakes("Scenarios:", &mistakes);
     assert_eq!(scenario_mistakes("x", "[[step]]\nat = \"1s\"").len(), 2);
-    assert_eq!(scenario_mistakes("x", "title = 'T'\n[[step]]\nexpect.cluster-state = 'ok'").len(), 0);
+    assert_eq!(
+        scenario_mistakes("x", "title = 'T'\n[[step]]\nexpect.cluster-state = 'ok'").len(),
+        0
+    );
 }
 
 /// Returns the file targets of `[text](target)` and `<img src="target">`.
@@ -194,7 +214,10 @@ fn links_between_pages_are_valid() {
         }
     }
     no_mistakes("Broken links:", &mistakes);
-    assert_eq!(links("[a](b.md#c) ![p](d.svg) [x](https://e)\n```\n[f](g)\n```"), ["b.md", "d.svg"]);
+    assert_eq!(
+        links("[a](b.md#c) ![p](d.svg) [x](https://e)\n```\n[f](g)\n```"),
+        ["b.md", "d.svg"]
+    );
 }
 
 #[test]

@@ -83,7 +83,11 @@ fn keeps_both_branches_and_saves_the_same_run() {
     assert_eq!(saved.model, Some(MODEL));
     // A mistyped folder is not created.
     line(&mut m, &format!("save {}", dir.path().join("fodler/forked.toml").display()));
-    assert!(m.note.as_ref().is_some_and(|note| note.contains("There is no folder")), "{:?}", m.note);
+    assert!(
+        m.note.as_ref().is_some_and(|note| note.contains("There is no folder")),
+        "{:?}",
+        m.note
+    );
     let mut straight = World::new(Arc::clone(&saved.plan), m.seed, Level::Headline);
     straight.run_until(m.now());
     assert_eq!(straight.trace.digest, m.timeline().world().trace.digest);
@@ -117,8 +121,8 @@ fn put(place: &Path, text: &str) {
     std::fs::write(place, text).expect("written");
 }
 
-/// The configuration files have the same name and are above the scenario, elsewhere on the disk and next to it. Other
-/// files with that name exist where the branch is saved.
+/// The configuration files have the same name and are above the scenario, elsewhere on the disk and
+/// next to it. Other files with that name exist where the branch is saved.
 #[test]
 fn a_saved_branch_includes_its_files_and_overwrites_none() {
     let dir = tempfile::tempdir().expect("a folder");
@@ -131,15 +135,21 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
     put(&at("mine/conf/redis.conf"), &conf(7002, 3000));
     let far = at("far/redis.conf");
     let files = format!("[\"../shared/redis.conf\", '{}', \"conf/redis.conf\"]", far.display());
-    let text =
-        format!("title = \"t\"\nend = \"20s\"\n[cluster]\nreplicas-per-master = 0\nconf-files = {files}\n");
+    let text = format!(
+        "title = \"t\"\nend = \"20s\"\n[cluster]\nreplicas-per-master = 0\nconf-files = {files}\n"
+    );
     put(&at("mine/plan.toml"), &text);
     let theirs = ["theirs/deep/redis.conf", "theirs/deep/conf/redis.conf"].map(at);
     theirs.iter().for_each(|place| put(place, &conf(7777, 9000)));
     let (m, branch) = saved(&at("mine/plan.toml"), "n2", &at("theirs/deep/branch.toml"));
     same_run(&m, &branch);
     for place in theirs {
-        assert_eq!(std::fs::read_to_string(&place).expect("there"), conf(7777, 9000), "{}", place.display());
+        assert_eq!(
+            std::fs::read_to_string(&place).expect("there"),
+            conf(7777, 9000),
+            "{}",
+            place.display()
+        );
     }
     assert!(!at("theirs/shared").exists(), "nothing lies outside the folder that was named");
     // The saved branch does not need the original files.
@@ -152,7 +162,10 @@ fn a_saved_branch_includes_its_files_and_overwrites_none() {
 #[test]
 fn a_saved_branch_of_sentinels_has_their_files() {
     let dir = tempfile::tempdir().expect("a folder");
-    put(&dir.path().join("conf/26379.conf"), "port 26379\nsentinel monitor mymaster 127.0.0.1 6379 3\n");
+    put(
+        &dir.path().join("conf/26379.conf"),
+        "port 26379\nsentinel monitor mymaster 127.0.0.1 6379 3\n",
+    );
     let file = Path::new("@/sentinel/chapter-sentinel.toml");
     let (m, branch) = saved(file, "n1", &dir.path().join("branch.toml"));
     same_run(&m, &branch);
@@ -179,14 +192,16 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
     assert_eq!(std::fs::read_dir(dir.path().join("other")).expect("a folder").count(), 1);
 }
 
-/// Kills a node at 11 s in a lesson, compares both branches, and saves the new one, which has the same digest.
+/// Kills a node at 11 s in a lesson, compares both branches, and saves the new one, which has the
+/// same digest.
 #[test]
 fn branches_of_a_lesson_save_the_same_run() {
     for (name, victim) in [("01-one-node", "n1"), ("02-architecture", "n5")] {
         let s = scenario::load(Path::new(name)).expect("a lesson");
         let file = scenario::library::find(name).expect("a lesson of the program");
         let theme = Theme::new(Depth::Sixteen);
-        let mut c = LessonPlayer::new(&s, s.seed, 23, Lang::En, theme, (120, 40)).expect("a lesson");
+        let mut c =
+            LessonPlayer::new(&s, s.seed, 23, Lang::En, theme, (120, 40)).expect("a lesson");
         c.model.source = scenario::source(Path::new(&file)).ok();
         let finish = |c: &mut LessonPlayer| {
             while c.model.is_working() {
@@ -198,7 +213,9 @@ fn branches_of_a_lesson_save_the_same_run() {
             c.update(Msg::Term(TermEvent::Key(KeyEvent::from(code))));
             finish(c);
         };
-        let write = |c: &mut LessonPlayer, text: &str| text.chars().for_each(|x| press(c, KeyCode::Char(x)));
+        let write = |c: &mut LessonPlayer, text: &str| {
+            text.chars().for_each(|x| press(c, KeyCode::Char(x)))
+        };
         finish(&mut c);
         press(&mut c, KeyCode::Enter);
         // Plays to the end of the run, skipping questions.
@@ -231,7 +248,8 @@ fn branches_of_a_lesson_save_the_same_run() {
             ratatui::Terminal::new(ratatui::backend::TestBackend::new(120, 40)).expect("memory");
         terminal.draw(|frame| c.draw(frame)).expect("memory");
         let text = rows(terminal.backend().buffer()).join("\n");
-        let parted = text.contains("the original run") && text.contains("first difference at +11.0000");
+        let parted =
+            text.contains("the original run") && text.contains("first difference at +11.0000");
         assert!(parted && text.contains(&format!("kill {victim}")), "{name}:\n{text}");
         let other = c.model.compared().expect("the other future");
         assert_eq!(other.now(), c.model.now(), "{name}: aligned on time");
@@ -273,7 +291,8 @@ fn the_console_runs_commands_and_redis_cli() {
     type_keys(&mut m, ":7003> cluster my");
     key(&mut m, KeyCode::Tab);
     key(&mut m, KeyCode::Enter);
-    let transcript = |m: &Model| m.transcript().into_iter().map(|(_, _, l)| l).collect::<Vec<_>>().join("\n");
+    let transcript =
+        |m: &Model| m.transcript().into_iter().map(|(_, _, l)| l).collect::<Vec<_>>().join("\n");
     assert!(transcript(&m).contains("n4> CLUSTER MYID"), "{}", transcript(&m));
     let id = m.timeline().world().node_id(HostId(3)).expect("an id");
     let name = m.timeline().world().names.node_name(id).to_string();

@@ -78,14 +78,19 @@ fn lists_only_events_that_the_observer_knows() {
     assert!(m.listed.len() > 3 && m.listed.len() < all, "{} of {all}", m.listed.len());
     let record = m.record();
     assert!(
-        m.listed.iter().all(|&i| record[i].host == HostId(2) || matches!(record[i].fact, Fact::Say { .. }))
+        m.listed
+            .iter()
+            .all(|&i| record[i].host == HostId(2) || matches!(record[i].fact, Fact::Say { .. }))
     );
     assert!(
         m.listed
             .iter()
             .any(|&i| matches!(record[i].fact, Fact::FailQuorum { .. } | Fact::FailMessage { .. }))
     );
-    assert!(!m.listed.iter().any(|&i| matches!(record[i].fact, Fact::Killed)), "nobody tells n3 of the kill");
+    assert!(
+        !m.listed.iter().any(|&i| matches!(record[i].fact, Fact::Killed)),
+        "nobody tells n3 of the kill"
+    );
     assert!(rows(&draw(&m)).join("\n").contains("of n3"));
     type_keys(&mut m, "t");
     assert_eq!(m.listed.len(), all);
@@ -124,7 +129,11 @@ fn a_search_without_a_result_does_not_move() {
     let (now, window) = (m.now(), m.window());
     for key in ['e', 'f'] {
         type_keys(&mut m, &key.to_string());
-        assert!(m.note.as_ref().is_some_and(|n| n.contains("in the next 10 minutes")), "{key}: {:?}", m.note);
+        assert!(
+            m.note.as_ref().is_some_and(|n| n.contains("in the next 10 minutes")),
+            "{key}: {:?}",
+            m.note
+        );
         assert_eq!((m.now(), m.window()), (now, window), "{key}");
     }
 }
@@ -140,7 +149,10 @@ fn wraps_long_notes() {
     assert!(rows(&draw(&m))[28].ends_with("n1> CONFIG SET appendonly ye… at +0.000 s"));
     m.note = Some(format!("what is wrong is said {}to its end", "at length ".repeat(8)));
     let screen = rows(&draw(&m));
-    assert!(screen[27].contains("what is wrong") && screen[28].ends_with("to its end"), "{screen:#?}");
+    assert!(
+        screen[27].contains("what is wrong") && screen[28].ends_with("to its end"),
+        "{screen:#?}"
+    );
 }
 
 /// The console wraps long output, and commands to a dead node fail as in redis-cli.
@@ -356,7 +368,8 @@ fn every_panel_survives_any_terminal_size() {
         m.show_panel(p);
         settle(&mut m);
         let before = rows(&draw(&m));
-        for size in [(200, 60), (80, 24), (59, 17), (20, 5), (1, 1), (400, 3), (61, 200), (120, 40)] {
+        for size in [(200, 60), (80, 24), (59, 17), (20, 5), (1, 1), (400, 3), (61, 200), (120, 40)]
+        {
             update(&mut m, Msg::Term(TermEvent::Resize(size.0, size.1)));
             settle(&mut m);
             assert_drawn(size, &rows(&draw(&m)).join("\n"));
@@ -384,7 +397,8 @@ fn lanes_show_what_the_observer_sees() {
 
 #[test]
 fn any_key_sequence_leaves_a_consistent_screen() {
-    let all = "nfp F$0zzxatvvo?w/x\u{1b}lKSK1 23+-=\\,.<>gl9wwh][]mb]Z]]!k]]eEdDrRcCybb'\"X||PsZ]U:kill n2\n";
+    let all = "nfp F$0zzxatvvo?w/x\u{1b}lKSK1 \
+               23+-=\\,.<>gl9wwh][]mb]Z]]!k]]eEdDrRcCybb'\"X||PsZ]U:kill n2\n";
     let mut m = chapter();
     for (i, c) in all.chars().cycle().take(118).enumerate() {
         press(&mut m, c);

@@ -29,7 +29,8 @@ use crate::lessons::taught;
 
 fn class(name: &str, lang: Lang, size: (u16, u16)) -> LessonPlayer {
     let s = slotscope::scenario::load(std::path::Path::new(name)).expect("a lesson");
-    let mut c = LessonPlayer::new(&s, s.seed, 23, lang, Theme::new(Depth::True), size).expect("a lesson");
+    let mut c =
+        LessonPlayer::new(&s, s.seed, 23, lang, Theme::new(Depth::True), size).expect("a lesson");
     settle(&mut c);
     c
 }
@@ -71,7 +72,8 @@ fn play(c: &mut LessonPlayer) {
 }
 
 fn drawn(c: &LessonPlayer) -> Buffer {
-    let mut terminal = Terminal::new(TestBackend::new(c.size.0, c.size.1)).expect("a terminal in memory");
+    let mut terminal =
+        Terminal::new(TestBackend::new(c.size.0, c.size.1)).expect("a terminal in memory");
     terminal.draw(|frame| c.draw(frame)).expect("a terminal in memory");
     terminal.backend().buffer().clone()
 }
@@ -114,8 +116,9 @@ fn shows(c: &LessonPlayer, text: &str) {
 /// Answers the current question correctly.
 fn answer(c: &mut LessonPlayer) {
     let Stage::Ask(i) = c.stage else { panic!("{:?}", c.stage) };
-    let lesson =
-        taught().iter().find(|t| t.scenario.lesson.as_ref().is_some_and(|l| l.order == c.lesson.order));
+    let lesson = taught()
+        .iter()
+        .find(|t| t.scenario.lesson.as_ref().is_some_and(|l| l.order == c.lesson.order));
     let truth = lesson.expect("the lesson").truths[i].expect("an answer");
     match (&c.lesson.predictions[i].answer, truth) {
         (Answer::Choice(_), Truth::Choice(n)) => {
@@ -192,9 +195,15 @@ fn plays_a_lesson_from_goal_to_summary_at_three_sizes() {
         press(&mut c, KeyCode::Enter);
         assert_eq!(c.stage, Stage::Summary);
         let first = panel_text(&c).lines().nth(1).expect("a first line").replace(' ', "");
-        assert!(first.contains(if lang == Lang::En { "Exercisesolved." } else { "练习完成了。" }), "{first}");
+        assert!(
+            first.contains(if lang == Lang::En { "Exercisesolved." } else { "练习完成了。" }),
+            "{first}"
+        );
         seen(&c);
-        insta::assert_snapshot!(format!("lesson_{}_{}x{}", lang.name(), size.0, size.1), pictures.join("\n"));
+        insta::assert_snapshot!(
+            format!("lesson_{}_{}x{}", lang.name(), size.0, size.1),
+            pictures.join("\n")
+        );
     }
 }
 
@@ -205,8 +214,8 @@ fn showing(name: &str, shown: &[Shown]) -> LessonPlayer {
     for (i, say) in lesson.says.iter_mut().enumerate() {
         say.shown = shown.get(i).copied().unwrap_or_default();
     }
-    let mut c =
-        LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::True), (80, 24)).expect("a lesson");
+    let mut c = LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::True), (80, 24))
+        .expect("a lesson");
     settle(&mut c);
     press(&mut c, KeyCode::Enter);
     c
@@ -236,7 +245,8 @@ fn texts_select_a_panel_and_the_learner_can_change_it() {
     assert_eq!(now(&c), chosen);
 }
 
-/// The run pauses until a text has been read. Enter continues immediately, and earlier texts can be scrolled back to.
+/// The run pauses until a text has been read. Enter continues immediately, and earlier texts can be
+/// scrolled back to.
 #[test]
 fn the_run_pauses_until_a_text_is_read() {
     let mut c = class("01-one-node", Lang::En, (80, 24));
@@ -266,7 +276,8 @@ fn the_run_pauses_until_a_text_is_read() {
     assert!(whole(&c, &second.text.en));
 }
 
-/// The question states the tolerance, near misses are called close, and the measured value is shown.
+/// The question states the tolerance, near misses are called close, and the measured value is
+/// shown.
 #[test]
 fn judges_numbers_as_right_close_or_wrong() {
     let t = taught().iter().find(|t| t.name == "18-automatic-failover").expect("the lesson");
@@ -299,7 +310,9 @@ fn judges_numbers_as_right_close_or_wrong() {
 /// An exercise starts when the servers accept commands, and Enter has no effect there.
 #[test]
 fn servers_are_ready_when_an_exercise_starts() {
-    for (name, command) in [("03-config", "CLUSTER ADDSLOTSRANGE 0 16383"), ("04-create", "CLUSTER MYID")] {
+    for (name, command) in
+        [("03-config", "CLUSTER ADDSLOTSRANGE 0 16383"), ("04-create", "CLUSTER MYID")]
+    {
         let mut c = class(name, Lang::En, (80, 24));
         press(&mut c, KeyCode::Enter);
         press(&mut c, KeyCode::Char('L'));
@@ -323,7 +336,9 @@ fn replays_a_solved_exercise_with_its_effect() {
     }
     assert_eq!((c.stage, c.passed), (Stage::Proof, true), "{:?}", c.verdicts);
     let lost = c.changes.iter().find_map(|change| match change {
-        Change::Number { what: Measure::Writes { count: 2, .. }, before, after } => Some((*before, *after)),
+        Change::Number { what: Measure::Writes { count: 2, .. }, before, after } => {
+            Some((*before, *after))
+        }
         _ => None,
     });
     let (before, after) = lost.expect("lost writes");
@@ -345,8 +360,8 @@ fn replays_a_solved_exercise_with_its_effect() {
 #[test]
 fn a_key_carries_out_the_next_step_of_the_solution() {
     library::lessons().into_iter().step_by(5).for_each(|(name, s)| {
-        let mut c =
-            LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::Mono), (80, 24)).expect("a lesson");
+        let mut c = LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::Mono), (80, 24))
+            .expect("a lesson");
         settle(&mut c);
         press(&mut c, KeyCode::Enter);
         press(&mut c, KeyCode::Char('L'));
@@ -371,7 +386,11 @@ fn saves_progress_immediately_or_shows_the_error() {
     let last = || kept.lock().expect("one thread").last().cloned();
     let name = "02-architecture".to_string();
     press(&mut c, KeyCode::Enter);
-    assert_eq!(last(), Some((name.clone(), Mark { right: 0, questions: 2, passed: false })), "it is begun");
+    assert_eq!(
+        last(),
+        Some((name.clone(), Mark { right: 0, questions: 2, passed: false })),
+        "it is begun"
+    );
     play(&mut c);
     answer(&mut c);
     play(&mut c);
@@ -445,7 +464,11 @@ fn a_question_waits_for_an_open_text_field() {
     assert_eq!((c.stage, c.now(), c.replies[0].given), (Stage::Ask(0), at, None));
     answer(&mut c);
     play(&mut c);
-    assert_eq!((c.stage, c.model.timeline().actions().len()), (Stage::Known(0), 1), "the deed stays");
+    assert_eq!(
+        (c.stage, c.model.timeline().actions().len()),
+        (Stage::Known(0), 1),
+        "the deed stays"
+    );
 }
 
 /// A click in a box continues, and a click on a choice answers.
@@ -477,7 +500,11 @@ fn clicks_answer_and_continue() {
     let at = c.now();
     let (x, y) = place(&c, "At 6 s somebody");
     click(&mut c, x, y);
-    assert_eq!((c.stage, c.now()), (Stage::Ask(0), at), "the question is no answer, and time stands still");
+    assert_eq!(
+        (c.stage, c.now()),
+        (Stage::Ask(0), at),
+        "the question is no answer, and time stands still"
+    );
     let (x, y) = place(&c, "No answer yet");
     click(&mut c, x, y);
     play(&mut c);
@@ -509,7 +536,8 @@ fn confirms_an_answer() {
 
 #[test]
 fn a_lesson_asks_for_a_larger_terminal() {
-    for (size, fits) in [((60, 18), false), ((79, 40), false), ((80, 23), false), ((80, 24), true)] {
+    for (size, fits) in [((60, 18), false), ((79, 40), false), ((80, 23), false), ((80, 24), true)]
+    {
         let mut c = class("01-one-node", Lang::En, size);
         press(&mut c, KeyCode::Enter);
         let screen = screen(&c).join("\n");

@@ -1,7 +1,7 @@
 //! The player: what it draws, what its keys do, and time travel.
 //!
-//! Screenshots show a made-up failover, so that they change with the screen and not with the engine.
-//! `INSTA_UPDATE=always cargo test --test main tui` updates them.
+//! Screenshots show a made-up failover, so that they change with the screen and not with the
+//! engine. `INSTA_UPDATE=always cargo test --test main tui` updates them.
 
 mod futures;
 mod keys;
@@ -38,7 +38,8 @@ fn type_keys(m: &mut Model, keys: &str) {
 
 /// Draws the model.
 fn draw(m: &Model) -> Buffer {
-    let mut terminal = Terminal::new(TestBackend::new(m.size.0, m.size.1)).expect("a terminal in memory");
+    let mut terminal =
+        Terminal::new(TestBackend::new(m.size.0, m.size.1)).expect("a terminal in memory");
     terminal.draw(|frame| view(m, frame)).expect("a terminal in memory");
     terminal.backend().buffer().clone()
 }
@@ -64,7 +65,8 @@ fn rows(b: &Buffer) -> Vec<String> {
 }
 
 fn look(cell: &Cell) -> String {
-    let mut out = format!("{:?} on {:?} {:?}", cell.fg, cell.bg, cell.modifier).replace("Reset", "default");
+    let mut out =
+        format!("{:?} on {:?} {:?}", cell.fg, cell.bg, cell.modifier).replace("Reset", "default");
     for empty in [" on default", " NONE"] {
         out = out.replace(empty, "");
     }
@@ -85,7 +87,11 @@ fn picture(b: &Buffer) -> String {
                 looks.len() - 1
             });
             let plain = name == "default" || cell.symbol() == " " && !name.contains("REVERSED");
-            line.push(if plain { ' ' } else { char::from_u32('A' as u32 + i as u32).unwrap_or('~') });
+            line.push(if plain {
+                ' '
+            } else {
+                char::from_u32('A' as u32 + i as u32).unwrap_or('~')
+            });
         }
         styles.push_str(line.trim_end());
         styles.push('\n');

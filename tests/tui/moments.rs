@@ -63,6 +63,8 @@ fn links_include_replication() {
 #[test]
 fn writes_are_listed_for_each_client() {
     let text = at("21-wait", 14_000, Panel::Writes);
-    let of = |client: &str| text.lines().find(|l| l.contains(client) && l.contains("kept")).expect(client);
+    let of = |client: &str| {
+        text.lines().find(|l| l.contains(client) && l.contains("kept")).expect(client)
+    };
     assert!(of("careful").contains("lost 0") && !of("careless").contains("lost 0"), "{text}");
 }

@@ -32,7 +32,8 @@ fn writes_reproducible_asciinema_recordings() {
     let text = make();
     assert_eq!(text, make());
     let mut lines = text.lines();
-    let head: serde_json::Value = serde_json::from_str(lines.next().expect("a head")).expect("JSON");
+    let head: serde_json::Value =
+        serde_json::from_str(lines.next().expect("a head")).expect("JSON");
     assert_eq!(
         (head["version"].as_u64(), head["width"].as_u64(), head["height"].as_u64()),
         (Some(2), Some(80), Some(24))
@@ -50,7 +51,8 @@ fn writes_reproducible_asciinema_recordings() {
     assert!(whole.contains("is killed"), "what happens is in it");
     let mut m = chapter((80, 24));
     let from = m.now();
-    let endless = Recording { from, to: from + Dur::secs(3600), per_second: Dur::ms(1), frames: 60 };
+    let endless =
+        Recording { from, to: from + Dur::secs(3600), per_second: Dur::ms(1), frames: 60 };
     assert_eq!(cast(&mut m, endless), None);
 }
 
@@ -60,9 +62,10 @@ fn chromium() -> Option<PathBuf> {
     std::env::split_paths(&path).flat_map(|dir| names.map(|n| dir.join(n))).find(|p| p.is_file())
 }
 
-/// Keeps Chromium busy until the page is ready. Its virtual time would otherwise run out while the recording is decompressed.
-const WAIT: &str =
-    "<script>(async () => { while (!document.body.dataset.ready) await fetch('data:,'); })()</script>";
+/// Keeps Chromium busy until the page is ready. Its virtual time would otherwise run out while the
+/// recording is decompressed.
+const WAIT: &str = "<script>(async () => { while (!document.body.dataset.ready) await \
+                    fetch('data:,'); })()</script>";
 
 /// Returns the page's DOM after its scripts have run.
 fn dom(browser: &Path, dir: &Path, url: &str, more: &[&str]) -> String {
@@ -70,7 +73,13 @@ fn dom(browser: &Path, dir: &Path, url: &str, more: &[&str]) -> String {
     let out = Command::new("timeout")
         .args(["-k", "5", "60"])
         .arg(browser)
-        .args(["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run"])
+        .args([
+            "--headless",
+            "--no-sandbox",
+            "--disable-gpu",
+            "--disable-dev-shm-usage",
+            "--no-first-run",
+        ])
         .arg(format!("--user-data-dir={}", profile.display()))
         .args([
             "--host-resolver-rules=MAP * ~NOTFOUND",
@@ -90,7 +99,8 @@ fn the_exported_page_plays_offline() {
     let mut chinese = chapter((120, 40));
     chinese.lang = Lang::Zh;
     let fetched = ["src=\"", "href=\"", "url("].iter().flat_map(|p| page.match_indices(p));
-    let others: Vec<&str> = fetched.map(|(i, p)| &page[i + p.len()..(i + 40).min(page.len())]).collect();
+    let others: Vec<&str> =
+        fetched.map(|(i, p)| &page[i + p.len()..(i + 40).min(page.len())]).collect();
     assert!(others.iter().all(|u| u.starts_with("data:")), "{others:?}");
     let Some(browser) = chromium() else {
         return skip("chromium is not installed");
@@ -101,7 +111,8 @@ fn the_exported_page_plays_offline() {
     let url = format!("file://{}", file.display());
     let in_chinese = dir.path().join("zh.html");
     std::fs::write(&in_chinese, html::page(&mut chinese) + WAIT).expect("written");
-    let in_chinese = dom(&browser, dir.path(), &format!("file://{}", in_chinese.display()), &["--dump-dom"]);
+    let in_chinese =
+        dom(&browser, dir.path(), &format!("file://{}", in_chinese.display()), &["--dump-dom"]);
     assert!(in_chinese.contains("被杀死"), "{}", tail(&in_chinese));
     let before = dom(&browser, dir.path(), &format!("{url}#t=2"), &["--dump-dom"]);
     assert!(before.contains("n1: master, up, 5,461 slots"), "{}", tail(&before));

@@ -57,7 +57,10 @@ fn compares_branches_by_outage_and_lost_writes() {
     go(&mut m, 30_000);
     type_keys(&mut m, "|");
     let head = row(&m, "failovers");
-    assert!(["outage", "lost", "refused", "unknown"].iter().all(|what| head.contains(what)), "{head}");
+    assert!(
+        ["outage", "lost", "refused", "unknown"].iter().all(|what| head.contains(what)),
+        "{head}"
+    );
     let (as_written, killed, handed) =
         (row(&m, "the original run"), row(&m, "kill n1"), row(&m, "CLUSTER FAIL"));
     assert!(as_written.contains("none") && as_written.ends_with("nobody"), "{as_written}");
@@ -72,11 +75,19 @@ fn compares_branches_by_outage_and_lost_writes() {
         let timeline = m.futures[i].timeline.as_ref().unwrap_or(m.timeline());
         let script = check::Script { end: since(&m), ..Default::default() };
         let alone = check::run(&timeline.plan(), &script, m.seed, Level::Headline);
-        assert_eq!(sum.writes, Some(&check::ledger(&alone.world, &alone.book, None)), "{}", m.future_name(i));
+        assert_eq!(
+            sum.writes,
+            Some(&check::ledger(&alone.world, &alone.book, None)),
+            "{}",
+            m.future_name(i)
+        );
         let longest = check::ledger::longest_gaps(&alone.world).filter_map(|(_, gap)| gap).max();
         assert_eq!(sum.outage, longest, "{}", m.future_name(i));
     }
-    assert!(m.totals(1).outage > Some(Dur::secs(5)) && m.totals(1).writes.is_some_and(|w| w.refused > 100));
+    assert!(
+        m.totals(1).outage > Some(Dur::secs(5))
+            && m.totals(1).writes.is_some_and(|w| w.refused > 100)
+    );
 }
 
 #[test]
@@ -114,7 +125,11 @@ fn time_runs_until_a_command_has_finished() {
     go(&mut m, 5_000);
     // n1 has fewer replicas.
     line(&mut m, "n1> WAIT 5 3000");
-    assert!(m.playing && m.note.as_ref().is_some_and(|n| n.contains("at most 120 s")), "{:?}", m.note);
+    assert!(
+        m.playing && m.note.as_ref().is_some_and(|n| n.contains("at most 120 s")),
+        "{:?}",
+        m.note
+    );
     assert!(watch(&mut m) >= 2, "it is seen to pass");
     assert!((Dur::ms(8_000)..Dur::ms(8_200)).contains(&since(&m)), "{}", since(&m));
     let lines: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
@@ -128,15 +143,21 @@ fn time_runs_until_a_command_has_finished() {
     line(&mut m, "n4> CLUSTER FAILOVER");
     watch(&mut m);
     assert_eq!(m.timeline().world().view_role(HostId(3)), Role::Master);
-    let promoted = m.record().iter().rfind(|e| matches!(e.fact, Fact::Promoted { .. })).expect("one");
+    let promoted =
+        m.record().iter().rfind(|e| matches!(e.fact, Fact::Promoted { .. })).expect("one");
     assert!(m.now().since(promoted.at) <= Dur::ms(1), "it stands still there");
 
     line(
         &mut m,
-        "redis-cli --cluster reshard {n4} --cluster-from all --cluster-to {n2.id} --cluster-slots 50 --cluster-yes",
+        "redis-cli --cluster reshard {n4} --cluster-from all --cluster-to {n2.id} --cluster-slots \
+         50 --cluster-yes",
     );
     watch(&mut m);
-    assert!(m.record().iter().any(|e| matches!(e.fact, Fact::ToolEnded { code: 0 })), "{:?}", m.transcript());
+    assert!(
+        m.record().iter().any(|e| matches!(e.fact, Fact::ToolEnded { code: 0 })),
+        "{:?}",
+        m.transcript()
+    );
     assert_eq!(m.now(), m.timeline().known_to());
 }
 
@@ -151,7 +172,11 @@ fn waiting_ends_with_a_key_or_at_its_limit() {
     });
     assert!(m.playing);
     key(&mut m, KeyCode::Esc);
-    assert!(!m.playing && m.note.as_ref().is_some_and(|n| n.contains("Not done after")), "{:?}", m.note);
+    assert!(
+        !m.playing && m.note.as_ref().is_some_and(|n| n.contains("Not done after")),
+        "{:?}",
+        m.note
+    );
     assert!(since(&m) < Dur::secs(6));
     // The console is still open, and the node answers the next command.
     type_keys(&mut m, "n1> ECHO hello\n");
@@ -164,7 +189,8 @@ fn waiting_ends_with_a_key_or_at_its_limit() {
     assert!(!m.playing && m.timeline().world().process(HostId(1)) == Process::Paused);
 }
 
-/// Changes a run, saves the branch, and checks that the saved scenario meets its expectations. Returns its text.
+/// Changes a run, saves the branch, and checks that the saved scenario meets its expectations.
+/// Returns its text.
 fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
     let mut m = play(file);
     m.lang = lang;
@@ -173,7 +199,8 @@ fn saved(file: &str, lang: Lang, keys: &str, place: &Path) -> String {
     line(&mut m, &format!("save {}", place.display()));
     let s = load(place).unwrap_or_else(|e| panic!("{file}: {:?}: {e}", m.note));
     let outcome = s.run(s.seed, Level::Headline);
-    let wrong: Vec<String> = outcome.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
+    let wrong: Vec<String> =
+        outcome.verdicts.iter().filter(|v| !v.ok).map(|v| v.to_string()).collect();
     assert!(outcome.ok(), "{file}: {wrong:?}");
     // The saved run is the one that was played.
     let mut alone = slotscope::world::World::new(Arc::clone(&s.plan), s.seed, Level::Headline);

@@ -79,7 +79,10 @@ fn each_panel_at_three_sizes() {
     for &p in Panel::ALL.iter().filter(|p| **p != Panel::Events) {
         for (w, h) in [(80, 24), (120, 40), (200, 60)] {
             let m = panel(p, (w, h), Depth::True);
-            insta::assert_snapshot!(format!("{}_{w}x{h}", p.name().to_lowercase()), picture(&draw(&m)));
+            insta::assert_snapshot!(
+                format!("{}_{w}x{h}", p.name().to_lowercase()),
+                picture(&draw(&m))
+            );
         }
     }
 }
@@ -92,7 +95,10 @@ fn panels_without_colours_use_none_at_any_size() {
             for expanded in [false, true] {
                 m.expanded = expanded;
                 let b = draw(&m);
-                assert!(b.content.iter().all(|c| c.fg == Color::Reset && c.bg == Color::Reset), "{p:?}");
+                assert!(
+                    b.content.iter().all(|c| c.fg == Color::Reset && c.bg == Color::Reset),
+                    "{p:?}"
+                );
             }
         }
     }
@@ -124,8 +130,7 @@ fn the_main_panels_in_every_colour_mode() {
             m.theme = theme;
             let b = draw(&m);
             if theme.palette == Palette::Brightness {
-                let hue =
-                    |c: Color| matches!(c, Color::Rgb(r, g, b) if r.max(g).max(b) - r.min(g).min(b) > 15);
+                let hue = |c: Color| matches!(c, Color::Rgb(r, g, b) if r.max(g).max(b) - r.min(g).min(b) > 15);
                 assert!(!b.content.iter().any(|c| hue(c.fg) || hue(c.bg)), "{p:?}");
             }
             pictures.push(picture(&b));
@@ -234,7 +239,8 @@ fn the_playhead_is_highlighted_in_every_lane() {
     settle(&mut m);
     let b = draw(&m);
     let chart = layout::areas(&m).chart;
-    let reversed = chart.positions().filter(|p| b[*p].modifier.contains(Modifier::REVERSED)).count();
+    let reversed =
+        chart.positions().filter(|p| b[*p].modifier.contains(Modifier::REVERSED)).count();
     assert_eq!(reversed, 6, "one cell of each lane");
 }
 

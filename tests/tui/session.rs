@@ -91,7 +91,8 @@ impl Visitor {
     }
 
     fn screen(&self) -> String {
-        let mut terminal = Terminal::new(TestBackend::new(self.size.0, self.size.1)).expect("in memory");
+        let mut terminal =
+            Terminal::new(TestBackend::new(self.size.0, self.size.1)).expect("in memory");
         terminal.draw(|frame| self.session.draw(frame)).expect("in memory");
         rows(terminal.backend().buffer()).join("\n")
     }
@@ -114,13 +115,20 @@ fn explains_the_first_kill_step_by_step() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.sees("Press K to kill a master.").sees("lesson 1").sees("lessons");
     v.wait(3.0).sees_no("×");
-    v.type_in("K").wait(1.0).sees("n1 is down, but no other node knows yet").sees("×").sees("K: start");
+    v.type_in("K")
+        .wait(1.0)
+        .sees("n1 is down, but no other node knows yet")
+        .sees("×")
+        .sees("K: start");
     v.until("others suspect it (PFAIL)")
         .until("A majority of the masters agrees")
         .until("n4 took over from n1");
     let screen = v.screen();
-    let took =
-        screen.split("from n1 after ").nth(1).and_then(|rest| rest.split(" s").next()).expect("how long");
+    let took = screen
+        .split("from n1 after ")
+        .nth(1)
+        .and_then(|rest| rest.split(" s").next())
+        .expect("how long");
     let took: f64 = took.parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
     // The sentence and the steps say where the seconds went.
@@ -176,8 +184,14 @@ fn a_solved_lesson_leads_to_the_next() {
 #[test]
 fn tab_switches_between_picture_and_tables() {
     let mut v = Visitor::new(Lang::En, (120, 36));
-    v.press(KeyCode::Tab).sees("Nodes and time").press(KeyCode::Esc).sees("Press K to kill a master.");
-    v.press(KeyCode::Tab).sees("Nodes and time").press(KeyCode::Tab).sees("Press K to kill a master.");
+    v.press(KeyCode::Tab)
+        .sees("Nodes and time")
+        .press(KeyCode::Esc)
+        .sees("Press K to kill a master.");
+    v.press(KeyCode::Tab)
+        .sees("Nodes and time")
+        .press(KeyCode::Tab)
+        .sees("Press K to kill a master.");
     // Panels fit below the picture. The view of a node needs the tables.
     v.type_in(":").sees("slots 0-5460").sees("n1>").type_in("PING").press(KeyCode::Enter);
     v.press(KeyCode::Esc).press(KeyCode::Esc).sees_no("n1>").sees("slots 0-5460");
@@ -194,7 +208,11 @@ fn glossary_and_lessons_open_on_every_screen() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     for screen in ["cluster/sandbox", "two-clusters", "lost writes"] {
         v.palette().type_in(screen).press(KeyCode::Enter);
-        v.type_in("G").sees("Glossary").sees("acknowledged").press(KeyCode::Esc).sees_no("Glossary:");
+        v.type_in("G")
+            .sees("Glossary")
+            .sees("acknowledged")
+            .press(KeyCode::Esc)
+            .sees_no("Glossary:");
         v.type_in("l").sees("lessons completed").press(KeyCode::Esc).sees_no("lessons completed");
     }
 }
@@ -208,18 +226,32 @@ fn shows_votes_on_their_way() {
     let killed = screen.lines().find(|l| l.contains("n1 goes down")).expect("the first step");
     let at = killed.split_whitespace().nth(1).expect("its time");
     assert!(at.starts_with("+1.") && screen.matches(at).count() >= 2, "{at}:\n{screen}");
-    v.until("refuses writes").sees("0.2x").until("vote?").sees("0.0002x").until("yes").until("1 of 2 votes");
-    v.until("replaced by n4").until("writes to its slots succeed again").until("  1x").sees_no("vote?");
+    v.until("refuses writes")
+        .sees("0.2x")
+        .until("vote?")
+        .sees("0.0002x")
+        .until("yes")
+        .until("1 of 2 votes");
+    v.until("replaced by n4")
+        .until("writes to its slots succeed again")
+        .until("  1x")
+        .sees_no("vote?");
 }
 
 #[test]
 fn explains_a_partition() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
-    v.until("n4 took over from n1 after").sees("n1 becomes unreachable").sees("the other masters elect it");
+    v.until("n4 took over from n1 after")
+        .sees("n1 becomes unreachable")
+        .sees("the other masters elect it");
     // Now the client is on the side of the old master.
     let mut v = Visitor::new(Lang::En, (80, 24));
-    v.type_in(":cut n1 app").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc).wait(1.5);
+    v.type_in(":cut n1 app")
+        .press(KeyCode::Enter)
+        .press(KeyCode::Esc)
+        .press(KeyCode::Esc)
+        .wait(1.5);
     v.sees("n1 is cut off").sees("no connection: n1 app  ╳  n2 n3 n4 n5 n6").sees("app: ");
     v.until("n4 asks the masters").sees("all refuse writes");
 }
@@ -232,7 +264,11 @@ fn names_the_node_that_has_to_be_started() {
         v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
     }
     v.until("n4 does not take over, because its data is too old. Press K on n1");
-    v.type_in(":start n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc).until("healthy");
+    v.type_in(":start n1")
+        .press(KeyCode::Enter)
+        .press(KeyCode::Esc)
+        .press(KeyCode::Esc)
+        .until("healthy");
 }
 
 #[test]
@@ -244,15 +280,20 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
         .sees("n1 is subjectively down")
         .sees("enough Sentinels agree")
         .sees_no("PFAIL");
-    let writes =
-        |v: &Visitor| v.screen().lines().any(|l| l.contains("✓") && l.contains("writes succeed again"));
+    let writes = |v: &Visitor| {
+        v.screen().lines().any(|l| l.contains("✓") && l.contains("writes succeed again"))
+    };
     assert!((0..60).any(|_| writes(v.wait(0.5))), "{}", v.screen());
 }
 
 #[test]
 fn shows_a_slot_on_its_way_and_the_redirection() {
     let mut v = Visitor::new(Lang::En, (80, 24));
-    v.palette().type_in("half-moved").press(KeyCode::Enter).until("slot 5061").until("answers ASK: n2");
+    v.palette()
+        .type_in("half-moved")
+        .press(KeyCode::Enter)
+        .until("slot 5061")
+        .until("answers ASK: n2");
     v.sees("·slot 5061");
 }
 
@@ -289,13 +330,22 @@ fn lists_lessons_and_groups() {
 #[test]
 fn searches_names_titles_and_numbers_in_both_languages() {
     let mut v = Visitor::new(Lang::En, (120, 36));
-    for (query, found) in
-        [("frozen", "frozen-master"), ("split-vote", "split-vote"), ("18", "18"), ("丢失的写", "20")]
-    {
+    for (query, found) in [
+        ("frozen", "frozen-master"),
+        ("split-vote", "split-vote"),
+        ("18", "18"),
+        ("丢失的写", "20"),
+    ] {
         v.type_in("l/").type_in(query).sees(&format!("slotscope play {found}"));
-        v.press(KeyCode::Esc).sees("lessons completed").press(KeyCode::Esc).sees("Press K to kill a master.");
+        v.press(KeyCode::Esc)
+            .sees("lessons completed")
+            .press(KeyCode::Esc)
+            .sees("Press K to kill a master.");
     }
-    v.type_in("l/nothing like this").sees("No name or title contains").press(KeyCode::Enter).sees("search:");
+    v.type_in("l/nothing like this")
+        .sees("No name or title contains")
+        .press(KeyCode::Enter)
+        .sees("search:");
 }
 
 #[test]
@@ -323,7 +373,11 @@ fn the_palette_runs_actions_panels_and_scenarios() {
         .sees("A master dies and its replica takes over");
     v.palette().type_in("lost writes").press(KeyCode::Enter).sees("Lesson 20/");
     // Opening the palette changes nothing.
-    v.palette().sees("lesson").press(KeyCode::Esc).sees_no("Commands: type a few letters").sees("Lesson 20/");
+    v.palette()
+        .sees("lesson")
+        .press(KeyCode::Esc)
+        .sees_no("Commands: type a few letters")
+        .sees("Lesson 20/");
     v.palette().palette().sees_no("Commands: type a few letters");
 }
 
@@ -333,7 +387,11 @@ fn esc_returns_to_the_previous_screen() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.press(KeyCode::Enter).press(KeyCode::Enter).wait(2.0);
     v.palette().type_in("all lessons").press(KeyCode::Enter).sees("lessons completed");
-    v.type_in("/").sees("search:").press(KeyCode::Esc).sees("lessons completed").press(KeyCode::Esc);
+    v.type_in("/")
+        .sees("search:")
+        .press(KeyCode::Esc)
+        .sees("lessons completed")
+        .press(KeyCode::Esc);
     v.sees("Lesson 1/").sees_no("About this lesson");
 }
 

@@ -18,7 +18,8 @@ use slotscope::world::probe::inspect::{Entry, LinkView};
 use slotscope::world::probe::messages::Flight;
 use slotscope::world::probe::sentinels::{GroupView, SentinelView, Wait, WatchedView};
 use slotscope::world::probe::view::{
-    ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, SlotRun, SlotState,
+    ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, SlotRun,
+    SlotState,
 };
 use slotscope::world::timeline::Timeline;
 
@@ -71,7 +72,8 @@ fn world() -> World {
             t.tell(0, n, none, Fact::Promoted { from: id(n) });
         }
     }
-    let said = "n1 is killed. Nobody knows yet: watch the ping column, then the suspicions on its lane.";
+    let said =
+        "n1 is killed. Nobody knows yet: watch the ping column, then the suspicions on its lane.";
     t.tell(3000, 0, none, Fact::Say { text: said.into() });
     let killed = t.tell(3000, 1, none, Fact::Killed);
     let lost = t.tell(3001, 5, killed, Fact::MasterLinkLost);
@@ -80,14 +82,19 @@ fn world() -> World {
         t.tell(ms, n, killed, Fact::Pfail { node: id(1) });
     }
     let suspected = t.tell(4800, 3, killed, Fact::Pfail { node: id(1) });
-    let failed = t.tell(4801, 3, suspected, Fact::FailQuorum { node: id(1), reports: 2, needed: 2 });
+    let failed =
+        t.tell(4801, 3, suspected, Fact::FailQuorum { node: id(1), reports: 2, needed: 2 });
     t.tell(4801, 3, failed, Fact::StateChanged { ok: false });
     for n in [2, 4, 5, 6] {
         let heard = t.tell(4802, n, failed, Fact::FailMessage { from: id(3), node: id(1) });
         t.tell(4802, n, heard, Fact::StateChanged { ok: false });
     }
-    let scheduled =
-        t.tell(4840, 5, lost, Fact::ElectionScheduled { delay_ms: 620, rank: 0, offset: 37, shard_rank: 0 });
+    let scheduled = t.tell(
+        4840,
+        5,
+        lost,
+        Fact::ElectionScheduled { delay_ms: 620, rank: 0, offset: 37, shard_rank: 0 },
+    );
     let started = t.tell(5460, 5, scheduled, Fact::ElectionStarted { epoch: 7, config_epoch: 0 });
     t.tell(5461, 2, started, Fact::VoteGranted { to: id(5), epoch: 7 });
     t.tell(5461, 3, started, Fact::VoteGranted { to: id(5), epoch: 7 });
@@ -138,7 +145,11 @@ pub fn as_n3_sees_it() -> ClusterView {
             lag: (master > 0).then_some(if n == 6 { 14 } else { 0 }),
             slots: if n <= 3 { 5461 } else { 0 },
             link: (n != 3).then_some(n != 1),
-            pong_age: (n != 3).then_some(if n == 1 { Dur::ms(2210) } else { Dur::ms(u64::from(n) * 130) }),
+            pong_age: (n != 3).then_some(if n == 1 {
+                Dur::ms(2210)
+            } else {
+                Dur::ms(u64::from(n) * 130)
+            }),
             state_ok: (n != 1).then_some(true),
         }
     });
@@ -195,7 +206,8 @@ pub fn details() -> Details {
         cut: [a == 3 && b == 4, false],
         slow: Dur::ZERO,
     };
-    let entry = |name: &str, value: &str| Entry { name: name.into(), value: value.into(), level: None };
+    let entry =
+        |name: &str, value: &str| Entry { name: name.into(), value: value.into(), level: None };
     let at = |us: u64| Some(SimTime(4_750_000 + us));
     let flight = |from: u32, to: u32, kind: u16, sent: u64| Flight {
         from: HostId(from - 1),
@@ -229,7 +241,11 @@ pub fn details() -> Details {
         leader_epoch: 1,
         promoted: None,
         replicas: vec![watched("n2", false)],
-        sentinels: vec![WatchedView { agrees: true, voted_for: Some("n5".into()), ..watched("n5", false) }],
+        sentinels: vec![WatchedView {
+            agrees: true,
+            voted_for: Some("n5".into()),
+            ..watched("n5", false)
+        }],
         waits: vec![Wait { name: "no new try", passed: Dur::secs(20), whole: Dur::secs(60) }],
     };
     let sentinel = |n: u32| SentinelView {
@@ -245,7 +261,10 @@ pub fn details() -> Details {
         owners: vec![(0, owners(1)), (5461, owners(2)), (10923, owners(3))],
         slot: owners(1),
         slot_keys: vec!["{user:7}:name".into(), "{user:7}:mail".into()],
-        links: (1..=6).flat_map(|a| (a + 1..=6).map(move |b| (a, b))).map(|(a, b)| link(a, b)).collect(),
+        links: (1..=6)
+            .flat_map(|a| (a + 1..=6).map(move |b| (a, b)))
+            .map(|(a, b)| link(a, b))
+            .collect(),
         node: vec![
             entry("process", ""),
             entry("state", "up"),
@@ -264,7 +283,11 @@ pub fn details() -> Details {
         ],
         health: (0..6)
             .map(|i| {
-                let info = ClusterInfo { state_ok: i != 2, slots_assigned: 16384, ..ClusterInfo::default() };
+                let info = ClusterInfo {
+                    state_ok: i != 2,
+                    slots_assigned: 16384,
+                    ..ClusterInfo::default()
+                };
                 (i > 0).then(|| health::Health::of(&info))
             })
             .collect(),

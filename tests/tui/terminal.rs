@@ -1,4 +1,5 @@
-//! The program on a real terminal, created with `script`. However it ends, the terminal is restored.
+//! The program on a real terminal, created with `script`. However it ends, the terminal is
+//! restored.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // the program runs on real time
 
@@ -21,7 +22,12 @@ const TAKES: &str = "\u{1b}[?1049h";
 const GIVES: [&str; 3] = ["\u{1b}[?1049l", "\u{1b}[?1000l", "\u{1b}[?25h"];
 
 fn has_script() -> bool {
-    Command::new("script").arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).status().is_ok()
+    Command::new("script")
+        .arg("--version")
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .status()
+        .is_ok()
 }
 
 /// Plays a scenario on a terminal whose output goes into `out`.
@@ -90,11 +96,14 @@ fn restores_the_terminal_however_the_player_ends() {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
         let mut script = play(&out);
-        let drawn = wait_for(|| text(&out).contains(TAKES) && text(&out).contains("replica, receives"));
+        let drawn =
+            wait_for(|| text(&out).contains(TAKES) && text(&out).contains("replica, receives"));
         assert!(drawn, "{how:?}: {}", text(&out));
         if how == "TERM" {
             let pid = child_of(script.id()).expect("the player runs");
-            assert!(Command::new("kill").args(["-TERM", &pid]).status().expect("kill runs").success());
+            assert!(
+                Command::new("kill").args(["-TERM", &pid]).status().expect("kill runs").success()
+            );
         } else {
             press(&mut script, how);
         }
@@ -108,7 +117,8 @@ fn restores_the_terminal_however_the_player_ends() {
     }
 }
 
-/// A closed terminal normally ends its programs with SIGHUP, but they can inherit that the signal is ignored.
+/// A closed terminal normally ends its programs with SIGHUP, but they can inherit that the signal
+/// is ignored.
 #[test]
 fn ends_with_its_terminal_even_if_sighup_is_ignored() {
     if !has_script() || !Path::new("/proc/self/task").exists() {
@@ -116,8 +126,10 @@ fn ends_with_its_terminal_even_if_sighup_is_ignored() {
     }
     let dir = tempfile::tempdir().expect("a folder");
     let out = dir.path().join("typescript");
-    let mut script =
-        on_terminal(&format!("sh -c \"trap '' HUP; exec {PROGRAM} play cluster/chapter-cluster\""), &out);
+    let mut script = on_terminal(
+        &format!("sh -c \"trap '' HUP; exec {PROGRAM} play cluster/chapter-cluster\""),
+        &out,
+    );
     assert!(wait_for(|| text(&out).contains("replica, receives")), "{}", text(&out));
     let player = child_of(script.id()).expect("the player runs");
     script.kill().and_then(|()| script.wait()).expect("it runs");
@@ -162,7 +174,8 @@ fn a_solved_exercise_survives_a_kill() {
     let mut script = on_terminal(&program, &out);
     assert!(wait_for(|| text(&out).contains("About this lesson")), "{}", text(&out));
     press(&mut script, "\rL");
-    let progress = || std::fs::read_to_string(dir.path().join("slotscope/lessons")).unwrap_or_default();
+    let progress =
+        || std::fs::read_to_string(dir.path().join("slotscope/lessons")).unwrap_or_default();
     let solved = wait_for(|| {
         // One step of the solution, and a check whether it was the last.
         for key in ["W", "V"] {

@@ -1,5 +1,5 @@
-//! Goes through every lesson at three sizes, using only the keys that the screen names, and checks that no text is
-//! cut off in either language, and that each stays long enough to be read.
+//! Goes through every lesson at three sizes, using only the keys that the screen names, and checks
+//! that no text is cut off in either language, and that each stays long enough to be read.
 
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent};
 use rayon::prelude::*;
@@ -46,7 +46,8 @@ const TO_SUMMARY: Named = ("enter summary", "enter 看小结");
 struct Learner<'a> {
     name: &'a str,
     c: LessonPlayer,
-    /// The language in which the run plays. Lessons take turns, because every text is shown in both.
+    /// The language in which the run plays. Lessons take turns, because every text is shown in
+    /// both.
     lang: Lang,
     /// How long each text was visible.
     visible: Vec<Dur>,
@@ -65,7 +66,8 @@ pub(super) fn squeezed(text: &str) -> String {
 fn full_text(c: &mut LessonPlayer) -> String {
     let has_box = matches!(c.stage, Stage::Goal | Stage::Summary);
     let mut lines = rows(&part(c));
-    let scrolls = |l: &String| l.contains("press up or down to scroll") || squeezed(l).contains("看全部");
+    let scrolls =
+        |l: &String| l.contains("press up or down to scroll") || squeezed(l).contains("看全部");
     if let (true, Some(end)) = (has_box, lines.iter().position(scrolls)) {
         let below = lines.split_off(end);
         loop {
@@ -88,9 +90,15 @@ impl Learner<'_> {
         settle(&mut self.c);
     }
 
-    /// Checks that the screen contains these texts and key hints: at the smallest size in both languages, at larger ones in one.
+    /// Checks that the screen contains these texts and key hints: at the smallest size in both
+    /// languages, at larger ones in one.
     fn reads(&mut self, texts: &dyn Fn(&LessonPlayer) -> Vec<String>, keys: &[Named]) {
-        let shown = [(SIZES[2], Lang::En), (SIZES[1], Lang::Zh), (SIZES[0], Lang::Zh), (SIZES[0], Lang::En)];
+        let shown = [
+            (SIZES[2], Lang::En),
+            (SIZES[1], Lang::Zh),
+            (SIZES[0], Lang::Zh),
+            (SIZES[0], Lang::En),
+        ];
         for (size, lang) in shown {
             let at = format!("{}, {:?} at {size:?}", self.name, self.c.stage);
             (self.c.lang, self.c.model.lang) = (lang, lang);
@@ -120,7 +128,8 @@ impl Learner<'_> {
         self.c.lang = Lang::Zh;
         self.keys("V");
         // Single words are Redis terms.
-        let same = self.c.verdicts.iter().find(|v| v.text.contains(' ') && english.contains(&v.text));
+        let same =
+            self.c.verdicts.iter().find(|v| v.text.contains(' ') && english.contains(&v.text));
         self.mistakes.extend(same.map(|v| format!("{}: no Chinese: {}", self.name, v.text)));
         self.c.lang = Lang::En;
     }
@@ -167,7 +176,10 @@ impl Learner<'_> {
             let text = say.text.get(self.lang);
             let needed = needed(text, self.lang);
             if !(needed..=needed + PATIENCE).contains(&visible) {
-                self.mistakes.push(format!("{}: visible for {visible}, read in {needed}: {text}", self.name));
+                self.mistakes.push(format!(
+                    "{}: visible for {visible}, read in {needed}: {text}",
+                    self.name
+                ));
             }
         }
     }
@@ -179,7 +191,10 @@ impl Learner<'_> {
             let mut all = vec![p.question.get(c.lang).to_string()];
             if let Answer::Choice(choices) = &p.answer {
                 all.extend(
-                    choices.iter().enumerate().map(|(n, x)| format!("{} {}", n + 1, x.text.get(c.lang))),
+                    choices
+                        .iter()
+                        .enumerate()
+                        .map(|(n, x)| format!("{} {}", n + 1, x.text.get(c.lang))),
                 );
             }
             all
@@ -254,12 +269,17 @@ fn line(action: &Action) -> String {
 /// Goes through a lesson.
 fn walk(taught: &Taught) -> Learner<'_> {
     let (s, name) = (&taught.scenario, taught.name.as_str());
-    let c = LessonPlayer::new(s, s.seed, 23, Lang::En, Theme::new(Depth::True), SIZES[0]).expect("a lesson");
+    let c = LessonPlayer::new(s, s.seed, 23, Lang::En, Theme::new(Depth::True), SIZES[0])
+        .expect("a lesson");
     let (lang, visible) =
         (Lang::ALL[(c.lesson.order as usize + 1) % 2], vec![Dur::ZERO; c.lesson.says.len()]);
-    let mut l = Learner { name, c, lang, visible, pictures: Default::default(), mistakes: Vec::new() };
+    let mut l =
+        Learner { name, c, lang, visible, pictures: Default::default(), mistakes: Vec::new() };
     settle(&mut l.c);
-    l.reads(&|c| vec![c.lesson.title.get(c.lang).into(), c.lesson.goal.get(c.lang).into()], &[BEGIN]);
+    l.reads(
+        &|c| vec![c.lesson.title.get(c.lang).into(), c.lesson.goal.get(c.lang).into()],
+        &[BEGIN],
+    );
     l.key(KeyCode::Enter);
 
     let mut told = Vec::new();
@@ -315,9 +335,14 @@ fn walk(taught: &Taught) -> Learner<'_> {
     assert_eq!(l.c.stage, Stage::Summary, "{name}");
     let summary = |c: &LessonPlayer| {
         let n = c.replies.len();
-        let score = if c.lang == Lang::En { format!("{n} of {n}") } else { format!("{n} 题中的 {n} 题") };
+        let score = if c.lang == Lang::En {
+            format!("{n} of {n}")
+        } else {
+            format!("{n} 题中的 {n} 题")
+        };
         // Comments on commands are translated, so only the command itself is checked.
-        let commands = c.lesson.commands.iter().filter_map(|c| Some(c.split('#').next()?.to_string()));
+        let commands =
+            c.lesson.commands.iter().filter_map(|c| Some(c.split('#').next()?.to_string()));
         commands.chain([score, c.lesson.summary.get(c.lang).to_string()]).collect()
     };
     l.reads(&summary, &[FINISH]);
@@ -331,7 +356,8 @@ fn every_lesson_can_be_played_at_three_sizes() {
     assert_eq!(taught().len(), 23);
     let walks: Vec<Learner> = taught().par_iter().map(walk).collect();
     for Learner { name, pictures, .. } in &walks {
-        for ((width, height), pictures) in SIZES.iter().zip(pictures).filter(|(_, p)| !p.is_empty()) {
+        for ((width, height), pictures) in SIZES.iter().zip(pictures).filter(|(_, p)| !p.is_empty())
+        {
             insta::assert_snapshot!(format!("walk_{name}_{width}x{height}"), pictures.join("\n"));
         }
     }

@@ -18,9 +18,9 @@ fn subject(text: &str) -> Result<Subject, Vec<String>> {
     Subject::new(&scenario::parse("test", text, Path::new("")).expect("a scenario"))
 }
 
-const KILL: &str = "title = \"t\"\nend = \"3500ms\"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n\
-                    config = { cluster-node-timeout = 800, save = \"\" }\nform = \"nodes.conf\"\n\
-                    [[step]]\nat = \"200ms\"\ndo.kill = \"n1\"\n";
+const KILL: &str = "title = \"t\"\nend = \"3500ms\"\n[cluster]\nmasters = 3\nreplicas-per-master \
+                    = 1\nconfig = { cluster-node-timeout = 800, save = \"\" }\nform = \
+                    \"nodes.conf\"\n[[step]]\nat = \"200ms\"\ndo.kill = \"n1\"\n";
 
 #[test]
 fn exports_valid_configuration_files() {
@@ -38,15 +38,22 @@ fn exports_valid_configuration_files() {
         assert!(shell.success(), "{scenario}");
         assert!(std::fs::read_to_string(&script).expect("the script").contains(form), "{scenario}");
         let mut ports = Vec::new();
-        for home in std::fs::read_dir(&out).expect("a folder").filter_map(|d| d.ok().map(|d| d.path())) {
+        for home in
+            std::fs::read_dir(&out).expect("a folder").filter_map(|d| d.ok().map(|d| d.path()))
+        {
             let Ok(text) = std::fs::read_to_string(home.join("redis.conf")) else { continue };
             let conf = parse_conf("redis.conf", &text).expect("Redis's own syntax");
             ports.push(conf.config.port);
         }
-        let Ok(text) = std::fs::read_to_string(Path::new(&out).join("s1/sentinel.conf")) else { continue };
+        let Ok(text) = std::fs::read_to_string(Path::new(&out).join("s1/sentinel.conf")) else {
+            continue;
+        };
         let conf = parse_sentinel_conf("sentinel.conf", &text).expect("Redis's own syntax");
         let watched = &conf.sentinel.as_ref().expect("a sentinel").masters[0];
-        assert!(watched.host == "127.0.0.1" && ports.contains(&watched.port), "{watched:?} {ports:?}");
+        assert!(
+            watched.host == "127.0.0.1" && ports.contains(&watched.port),
+            "{watched:?} {ports:?}"
+        );
         // Existing files are not overwritten.
         let (code, text) = slotscope(["export", scenario, "--deploy", &out]);
         assert!(code == Some(2) && text.contains("already exists"), "{text}");
@@ -64,9 +71,10 @@ fn rejects_steps_that_are_impossible_on_loopback() {
         let wrong = subject(&text).expect_err(step).join("\n");
         assert!(wrong.contains(reason), "{wrong}");
     }
-    for (file, reason) in
-        [("scenarios/oracle/S1.toml", "slotscope verify --compare"), ("no-such.toml", "no-such.toml")]
-    {
+    for (file, reason) in [
+        ("scenarios/oracle/S1.toml", "slotscope verify --compare"),
+        ("no-such.toml", "no-such.toml"),
+    ] {
         let (code, text) = slotscope(["verify", file, "--trials", "1"]);
         assert!(code == Some(2) && text.contains(reason), "{file}: {text}");
     }
@@ -74,12 +82,22 @@ fn rejects_steps_that_are_impossible_on_loopback() {
 
 #[test]
 fn reports_missing_redis() {
-    let out = program(["verify", "scenarios/verify/cluster-kill.toml", "--trials", "1", "--simulated", "1"])
-        .env("PATH", "/nonexistent")
-        .output()
-        .expect("slotscope runs");
+    let out = program([
+        "verify",
+        "scenarios/verify/cluster-kill.toml",
+        "--trials",
+        "1",
+        "--simulated",
+        "1",
+    ])
+    .env("PATH", "/nonexistent")
+    .output()
+    .expect("slotscope runs");
     let text = String::from_utf8_lossy(&out.stderr).into_owned();
-    assert!(out.status.code() == Some(2) && text.contains("redis-server is not installed"), "{text}");
+    assert!(
+        out.status.code() == Some(2) && text.contains("redis-server is not installed"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -99,11 +117,15 @@ fn real_and_simulated_trials_have_the_same_metrics() {
             assert!((100.0..most).contains(&at), "{metric}: {m:?}");
         }
     }
-    assert_eq!((real.metrics["n_failovers"], simulated.metrics["n_failovers"]), (Some(1.0), Some(1.0)));
+    assert_eq!(
+        (real.metrics["n_failovers"], simulated.metrics["n_failovers"]),
+        (Some(1.0), Some(1.0))
+    );
 }
 
-/// The replica never gets the writes after the cut, and replaces its master before the link is healed. The cluster has only one
-/// master and no timer has to expire, so the order of events does not depend on chance.
+/// The replica never gets the writes after the cut, and replaces its master before the link is
+/// healed. The cluster has only one master and no timer has to expire, so the order of events does
+/// not depend on chance.
 #[test]
 fn writes_behind_a_cut_link_are_lost_on_both_sides() {
     if let Some(why) = servers::missing() {
@@ -138,10 +160,19 @@ fn writes_behind_a_cut_link_are_lost_on_both_sides() {
         for (text, lost) in [(cut, 10.0..=100.0), (&both, 0.0..=5.0)] {
             scope.spawn(move || {
                 let s = subject(text).expect("possible");
-                assert!(s.left_out.iter().all(|what| !what.contains("clients")), "{:?}", s.left_out);
-                for trial in [trial::simulated(&s, 0, 1), trial::real(&s, 0, 1, &AtomicBool::new(false))] {
+                assert!(
+                    s.left_out.iter().all(|what| !what.contains("clients")),
+                    "{:?}",
+                    s.left_out
+                );
+                for trial in
+                    [trial::simulated(&s, 0, 1), trial::real(&s, 0, 1, &AtomicBool::new(false))]
+                {
                     let metrics = trial.expect("a trial").metrics;
-                    assert!(metrics["n_lost_writes"].is_some_and(|n| lost.contains(&n)), "{metrics:?}");
+                    assert!(
+                        metrics["n_lost_writes"].is_some_and(|n| lost.contains(&n)),
+                        "{metrics:?}"
+                    );
                 }
             });
         }
@@ -170,14 +201,18 @@ fn uses_only_the_given_ports() {
     let port = servers::Ports::free(1).expect("a port");
     let _taken = std::net::TcpListener::bind(("127.0.0.1", port.0[0])).expect("a free port");
     let (code, text) = verify(&format!("{}..{}", port.0[0], port.0[0] + 5));
-    assert!(code == Some(2) && text.contains(&format!("no 6 free ports between {}", port.0[0])), "{text}");
+    assert!(
+        code == Some(2) && text.contains(&format!("no 6 free ports between {}", port.0[0])),
+        "{text}"
+    );
 }
 
 #[test]
 fn a_report_needs_a_defect() {
     let dir = tempfile::tempdir().expect("a folder");
     let folder = dir.path().join("report").display().to_string();
-    let (code, text) = slotscope(["explain", "scenarios/verify/cluster-kill.toml", "--report", &folder]);
+    let (code, text) =
+        slotscope(["explain", "scenarios/verify/cluster-kill.toml", "--report", &folder]);
     assert!(code == Some(2) && text.contains("shows no defect with seed 1"), "{text}");
     assert!(!Path::new(&folder).exists());
 }
@@ -189,7 +224,11 @@ fn measures_both_manual_failovers_in_every_version() {
     for version in [Version::REDIS_62, Version::VALKEY_91] {
         let s = Subject::new(&s).expect("possible").on(Path::new("redis-server"), version);
         let trial = trial::simulated(&s, 0, 1).expect("a trial");
-        assert!(trial.metrics["won"].is_some() && trial.metrics["#2 won"].is_some(), "{:?}", trial.metrics);
+        assert!(
+            trial.metrics["won"].is_some() && trial.metrics["#2 won"].is_some(),
+            "{:?}",
+            trial.metrics
+        );
     }
 }
 
@@ -212,7 +251,8 @@ fn a_stopped_trial_ends_with_an_error() {
 /// Counts the processes with a working directory below `dir`.
 fn working_in(dir: &Path) -> usize {
     let all = std::fs::read_dir("/proc").expect("processes").filter_map(Result::ok);
-    all.filter(|p| std::fs::read_link(p.path().join("cwd")).is_ok_and(|cwd| cwd.starts_with(dir))).count()
+    all.filter(|p| std::fs::read_link(p.path().join("cwd")).is_ok_and(|cwd| cwd.starts_with(dir)))
+        .count()
 }
 
 /// Polls until `is` accepts the number of processes.
@@ -236,13 +276,19 @@ fn a_killed_run_leaves_no_servers() {
     // Servers without a cluster keep their files below TMPDIR.
     let dir = tempfile::tempdir().expect("a folder");
     let within = dir.path().canonicalize().expect("a path");
-    let mut run =
-        program(["verify", "scenarios/verify/sentinel-pause.toml", "--trials", "1", "--simulated", "1"])
-            .env("TMPDIR", &within)
-            .stdout(std::process::Stdio::null())
-            .stderr(std::process::Stdio::null())
-            .spawn()
-            .expect("slotscope runs");
+    let mut run = program([
+        "verify",
+        "scenarios/verify/sentinel-pause.toml",
+        "--trials",
+        "1",
+        "--simulated",
+        "1",
+    ])
+    .env("TMPDIR", &within)
+    .stdout(std::process::Stdio::null())
+    .stderr(std::process::Stdio::null())
+    .spawn()
+    .expect("slotscope runs");
     let begun = until(&within, |n| n >= 4);
     run.kill().expect("it runs");
     run.wait().expect("it is a child");

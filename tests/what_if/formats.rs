@@ -27,18 +27,29 @@ fn fatal(all: &Value) -> Vec<&str> {
 
 #[test]
 fn skips_text_around_cluster_nodes() {
-    for file in ["nodes-with-prompt.txt", "nodes-in-fence.txt", "nodes-quoted.txt", "nodes-of-session.txt"] {
+    for file in
+        ["nodes-with-prompt.txt", "nodes-in-fence.txt", "nodes-quoted.txt", "nodes-of-session.txt"]
+    {
         let output = what_if(&[file]);
-        output.has(&["6 nodes on 6 hosts: 3 masters with slots", "left out", "No single loss is fatal."]);
+        output.has(&[
+            "6 nodes on 6 hosts: 3 masters with slots",
+            "left out",
+            "No single loss is fatal.",
+        ]);
     }
 }
 
 #[test]
 fn assumes_the_worst_host_for_a_loopback_address() {
     let output = what_if(&["--single", "check-by-loopback.txt"]);
-    output.has(&["127.0.0.1:7000 is where the cluster was asked", "--hosts", "FATAL  host 10.0.0.1 "]);
+    output.has(&[
+        "127.0.0.1:7000 is where the cluster was asked",
+        "--hosts",
+        "FATAL  host 10.0.0.1 ",
+    ]);
     output.lacks(&["No single loss is fatal", "FATAL  host 10.0.0.2", "FATAL  host 10.0.0.3"]);
-    let placed = what_if(&["--single", "check-by-loopback.txt", "--hosts", "check-by-loopback.hosts"]);
+    let placed =
+        what_if(&["--single", "check-by-loopback.txt", "--hosts", "check-by-loopback.hosts"]);
     placed.has(&["No single loss is fatal."]);
     placed.lacks(&["is where the cluster was asked"]);
 }
@@ -46,7 +57,10 @@ fn assumes_the_worst_host_for_a_loopback_address() {
 #[test]
 fn lists_failed_nodes_first() {
     let output = what_if(&["--single", "one-master-down.nodes"]);
-    output.has(&["already failing, and treated as lost: 10.0.0.1:7000", "First bring back 10.0.0.1:7000"]);
+    output.has(&[
+        "already failing, and treated as lost: 10.0.0.1:7000",
+        "First bring back 10.0.0.1:7000",
+    ]);
     output.lacks(&["No single loss is fatal"]);
     let (first, losses) = (output.out.find("already failing"), output.out.find("single losses:"));
     assert!(first < losses, "{}", output.out);
@@ -143,7 +157,8 @@ fn assumes_the_worst_host_for_the_sentinel_that_was_asked() {
 fn accepts_empty_replies_and_values() {
     what_if(&["--single", "no-replicas.txt"])
         .has(&["cache: 0 replicas, 2 sentinels", "no replica may be promoted"]);
-    what_if(&["--single", "empty-runid.raw"]).has(&["already down, and treated as lost: 10.0.0.1:6379"]);
+    what_if(&["--single", "empty-runid.raw"])
+        .has(&["already down, and treated as lost: 10.0.0.1:6379"]);
     what_if(&["--single", "masters.json"]).has(&["cache: 0 replicas, 1 sentinels; quorum 1"]);
 }
 

@@ -13,7 +13,8 @@ use serde_json::Value;
 
 use crate::support::program::program;
 
-/// Returns CLUSTER NODES and a map of hosts. The first two masters share a host with their replicas.
+/// Returns CLUSTER NODES and a map of hosts. The first two masters share a host with their
+/// replicas.
 fn cluster(masters: usize, replicas: usize, hosts: usize) -> (String, String) {
     let id = |i: usize| format!("{i:040x}");
     let ip = |i: usize| format!("10.0.{}.{}", i / 250, i % 250 + 1);
@@ -52,7 +53,8 @@ fn what_if(words: &[&str], input: &str) -> (Option<i32>, String) {
 
 fn wait(child: Child) -> (Option<i32>, String) {
     let out = child.wait_with_output().expect("slotscope ends");
-    let text = String::from_utf8_lossy(&out.stdout).into_owned() + &String::from_utf8_lossy(&out.stderr);
+    let text =
+        String::from_utf8_lossy(&out.stdout).into_owned() + &String::from_utf8_lossy(&out.stderr);
     (out.status.code(), text)
 }
 
@@ -79,13 +81,15 @@ fn proposed_moves_remove_the_fatal_losses() {
         map.lines().map(|l| l.split(' ').take(2).collect::<Vec<_>>().join(" ") + "\n").collect();
     file.write_all(map.as_bytes()).expect("a file");
     let hosts = file.path().display().to_string();
-    let (code, text) = what_if(&quick(&["-", "--single", "--hosts", &hosts, "--format", "json"]), &nodes);
+    let (code, text) =
+        what_if(&quick(&["-", "--single", "--hosts", &hosts, "--format", "json"]), &nodes);
     assert_eq!(code, Some(0), "{text}");
     let all: Value = serde_json::from_str(&text).expect("JSON");
     let commands = all["commands"].as_array().expect("moves");
     assert!(!commands.is_empty() && commands.len() <= 4, "{commands:?}");
     assert_eq!(all["proof"], serde_json::json!({"losses": 2, "served_again": 2}));
-    let (code, text) = what_if(&quick(&["-", "--single", "--hosts", &hosts, "--gate", "fatal = 0"]), &nodes);
+    let (code, text) =
+        what_if(&quick(&["-", "--single", "--hosts", &hosts, "--gate", "fatal = 0"]), &nodes);
     assert!(code == Some(1) && text.contains("gate: 2 single losses are fatal"), "{text}");
     let (code, text) = what_if(&quick(&["-", "--single", "--gate", "p99 outage < 1s"]), &nodes);
     assert!(code == Some(1) && text.contains("`p99 outage < 1s` does not hold"), "{text}");
@@ -99,8 +103,12 @@ fn redis_cli_check_gives_the_same_as_cluster_nodes() {
     let mut check = String::from(">>> Performing Cluster Check (using node 10.0.0.1:7000)\n");
     for m in 0..3 {
         let (a, b) = (m * 16_384 / 3, (m + 1) * 16_384 / 3 - 1);
-        check +=
-            &format!("M: {} 10.0.0.{}:7000\n   slots:[{a}-{b}] ({} slots) master\n", id(m), m + 1, b - a + 1);
+        check += &format!(
+            "M: {} 10.0.0.{}:7000\n   slots:[{a}-{b}] ({} slots) master\n",
+            id(m),
+            m + 1,
+            b - a + 1
+        );
         check += "   1 additional replica(s)\n";
     }
     for r in 0..3 {
@@ -132,8 +140,14 @@ fn sentinels() -> String {
 #[test]
 fn judges_replies_of_a_sentinel() {
     let (code, text) = what_if(&quick(&["-"]), &sentinels());
-    assert!(code == Some(0) && text.contains("mymaster: 1 replicas, 3 sentinels; quorum 2"), "{text}");
-    assert!(text.contains("outage 10.0.0.1:6379") && text.contains("outage host 10.0.0.1"), "{text}");
+    assert!(
+        code == Some(0) && text.contains("mymaster: 1 replicas, 3 sentinels; quorum 2"),
+        "{text}"
+    );
+    assert!(
+        text.contains("outage 10.0.0.1:6379") && text.contains("outage host 10.0.0.1"),
+        "{text}"
+    );
     // The master and two sentinels share a host, so its loss also costs the majority.
     let mut file = tempfile::NamedTempFile::new().expect("a file");
     writeln!(file, "10.0.0.1 a\n10.0.0.2 b\n10.0.0.3 a\nasked c").expect("a file");
@@ -142,7 +156,8 @@ fn judges_replies_of_a_sentinel() {
         what_if(&quick(&["-", "--single", "--hosts", &hosts, "--gate", "fatal = 0"]), &sentinels());
     assert!(code == Some(1) && text.contains("FATAL  host a"), "{text}");
     assert!(text.contains("1 sentinels left, the quorum is 2"), "{text}");
-    // The advice moves a sentinel. A failover would not help, because the next one could bring the master back.
+    // The advice moves a sentinel. A failover would not help, because the next one could bring the
+    // master back.
     assert!(text.contains("1 change leaves no fatal single loss of 1:"), "{text}");
     assert!(
         text.contains("on b: start a sentinel with `sentinel monitor mymaster 10.0.0.1 6379 2`"),

@@ -1,15 +1,22 @@
-//! `what-if` with texts from clusters in trouble: incomplete tables, nodes that disagree, and leftovers.
+//! `what-if` with texts from clusters in trouble: incomplete tables, nodes that disagree, and
+//! leftovers.
 
 use super::{quick, what_if};
 
 /// Three masters and their replicas, each on its own host.
 const NODES: &str = "\
-0101010101010101010101010101010101010101 10.0.0.1:6379@16379 myself,master - 0 1790000000000 1 connected 0-5460
-0202020202020202020202020202020202020202 10.0.0.2:6379@16379 master - 0 1790000000000 2 connected 5461-10922
-0303030303030303030303030303030303030303 10.0.0.3:6379@16379 master - 0 1790000000000 3 connected 10923-16383
-0404040404040404040404040404040404040404 10.0.0.4:6379@16379 slave 0101010101010101010101010101010101010101 0 1790000000000 1 connected
-0505050505050505050505050505050505050505 10.0.0.5:6379@16379 slave 0202020202020202020202020202020202020202 0 1790000000000 2 connected
-0606060606060606060606060606060606060606 10.0.0.6:6379@16379 slave 0303030303030303030303030303030303030303 0 1790000000000 3 connected
+0101010101010101010101010101010101010101 10.0.0.1:6379@16379 myself,master - 0 1790000000000 1 \
+                     connected 0-5460
+0202020202020202020202020202020202020202 10.0.0.2:6379@16379 master - 0 1790000000000 2 connected \
+                     5461-10922
+0303030303030303030303030303030303030303 10.0.0.3:6379@16379 master - 0 1790000000000 3 connected \
+                     10923-16383
+0404040404040404040404040404040404040404 10.0.0.4:6379@16379 slave \
+                     0101010101010101010101010101010101010101 0 1790000000000 1 connected
+0505050505050505050505050505050505050505 10.0.0.5:6379@16379 slave \
+                     0202020202020202020202020202020202020202 0 1790000000000 2 connected
+0606060606060606060606060606060606060606 10.0.0.6:6379@16379 slave \
+                     0303030303030303030303030303030303030303 0 1790000000000 3 connected
 ";
 
 /// Runs `what-if --single` and checks the exit code and the output.
@@ -27,10 +34,10 @@ fn line(number: usize) -> &'static str {
 
 #[test]
 fn never_recommends_fix_while_a_master_is_missing() {
-    let check =
-        "M: 0101010101010101010101010101010101010101 10.0.0.1:6379\n   slots:[0-5460] (5461 slots) master\n";
-    let orphan = "S: 0505050505050505050505050505050505050505 10.0.0.5:6379\n   slots: (0 slots) slave\n   \
-                  replicates 0202020202020202020202020202020202020202\n";
+    let check = "M: 0101010101010101010101010101010101010101 10.0.0.1:6379\n   slots:[0-5460] \
+                 (5461 slots) master\n";
+    let orphan = "S: 0505050505050505050505050505050505050505 10.0.0.5:6379\n   slots: (0 slots) \
+                  slave\n   replicates 0202020202020202020202020202020202020202\n";
     let missing = [
         "10923 slots have no owner",
         "Next: start it",
@@ -63,7 +70,10 @@ fn begins_with_the_present_outage() {
         (
             "master,fail",
             2,
-            &["silent since 21 Sep 2026 14:13:18 UTC (2 s): 10.0.0.5:6379 takes over", "Next: wait"],
+            &[
+                "silent since 21 Sep 2026 14:13:18 UTC (2 s): 10.0.0.5:6379 takes over",
+                "Next: wait",
+            ],
         ),
         ("master,fail", 9, &["should have taken over", force[0], force[1]]),
         ("master,fail", 60, &["its data is too old", force[0], force[1]]),
@@ -77,9 +87,14 @@ fn begins_with_the_present_outage() {
         says(&down(flags, seconds), 0, has, &["--cluster fix", "takeover"]);
     }
     // Without a majority, a replica needs the last resort.
-    let two =
-        down("master,fail?", 60).replace("10.0.0.3:6379@16379 master", "10.0.0.3:6379@16379 master,fail?");
-    says(&two, 0, &["1 of 3 masters with slots can vote", "start 10.0.0", "cluster failover takeover"], &[]);
+    let two = down("master,fail?", 60)
+        .replace("10.0.0.3:6379@16379 master", "10.0.0.3:6379@16379 master,fail?");
+    says(
+        &two,
+        0,
+        &["1 of 3 masters with slots can vote", "start 10.0.0", "cluster failover takeover"],
+        &[],
+    );
 }
 
 #[test]
@@ -106,7 +121,8 @@ fn begins_with_the_present_outage_of_a_watched_master() {
         &["only the sentinel that was asked", "on another sentinel"],
         &["sentinel failover"],
     );
-    let alone = down("s_down,master", "60000").replace("flags\nsentinel\n", "flags\ns_down,sentinel\n");
+    let alone =
+        down("s_down,master", "60000").replace("flags\nsentinel\n", "flags\ns_down,sentinel\n");
     says(
         &alone,
         0,
@@ -121,14 +137,23 @@ fn compares_the_tables_of_several_nodes() {
     let other = NODES
         .replace("myself,master", "master")
         .replace("10.0.0.6:6379@16379 slave", "10.0.0.6:6379@16379 myself,slave");
-    let differ = ["Believe 10.0.0.6:6379", "10.0.0.1:6379 cannot reach 10.0.0.2:6379, but 10.0.0.6:6379 can"];
+    let differ = [
+        "Believe 10.0.0.6:6379",
+        "10.0.0.1:6379 cannot reach 10.0.0.2:6379, but 10.0.0.6:6379 can",
+    ];
     says(&format!("--- a\n{cut}--- b\n{other}"), 0, &differ, &["already failing"]);
     says(&[&*cut, &*other].concat(), 0, &differ, &[]);
-    let hosts: String = cut.lines().zip(other.lines()).map(|(a, b)| format!("a: {a}\nb: {b}\n")).collect();
+    let hosts: String =
+        cut.lines().zip(other.lines()).map(|(a, b)| format!("a: {a}\nb: {b}\n")).collect();
     says(&hosts, 0, &differ, &[]);
     // Another node, asked later.
     let later = other.replace("0 1790000000000", "0 1790000060000");
-    says(&[&*cut, &*later].concat(), 0, &["10.0.0.1:6379 was asked 60 s earlier"], &["cannot reach"]);
+    says(
+        &[&*cut, &*later].concat(),
+        0,
+        &["10.0.0.1:6379 was asked 60 s earlier"],
+        &["cannot reach"],
+    );
     // The same node, asked twice.
     says(
         &format!("{cut}\nlater:\n{NODES}"),
@@ -148,18 +173,29 @@ fn reads_rows_after_other_words() {
 
 #[test]
 fn names_leftovers_at_the_address_of_another_node() {
-    let old =
-        "0707070707070707070707070707070707070707 10.0.0.2:6379@16379 master,fail - 1 1 7 disconnected\n";
-    says(&[NODES, old].concat(), 0, &["6 nodes", "CLUSTER FORGET 07070707", "No single loss is fatal."], &[]);
+    let old = "0707070707070707070707070707070707070707 10.0.0.2:6379@16379 master,fail - 1 1 7 \
+               disconnected\n";
+    says(
+        &[NODES, old].concat(),
+        0,
+        &["6 nodes", "CLUSTER FORGET 07070707", "No single loss is fatal."],
+        &[],
+    );
 }
 
 #[test]
 fn closes_a_slot_on_the_master_of_the_node_that_was_asked() {
     let open = " connected [100->-0202020202020202020202020202020202020202]\n0505";
-    let asked =
-        NODES.replace("myself,", "").replace("10.0.0.4:6379@16379 slave", "10.0.0.4:6379@16379 myself,slave");
+    let asked = NODES
+        .replace("myself,", "")
+        .replace("10.0.0.4:6379@16379 slave", "10.0.0.4:6379@16379 myself,slave");
     let text = asked.replacen(" connected\n0505", open, 1);
-    says(&text, 0, &["`redis-cli -h 10.0.0.1 -p 6379 cluster setslot 100 stable`"], &["--cluster fix"]);
+    says(
+        &text,
+        0,
+        &["`redis-cli -h 10.0.0.1 -p 6379 cluster setslot 100 stable`"],
+        &["--cluster fix"],
+    );
 }
 
 #[test]
@@ -181,7 +217,12 @@ fn leaves_open_slots_alone_while_a_master_cannot_be_reached() {
 #[test]
 fn explains_a_loopback_address_of_another_node() {
     let text = NODES.replace("10.0.0.2:6379@16379", "127.0.0.1:6380@16380");
-    says(&text, 0, &["127.0.0.1:6380 runs on 10.0.0.1", "cluster meet 10.0.0.1 6380"], &["was asked"]);
+    says(
+        &text,
+        0,
+        &["127.0.0.1:6380 runs on 10.0.0.1", "cluster meet 10.0.0.1 6380"],
+        &["was asked"],
+    );
 }
 
 #[test]
@@ -207,7 +248,10 @@ fn names_texts_for_other_commands() {
             "`redis-cli --cluster info`; expected the output of CLUSTER NODES",
         ),
         ("# Sentinel\nsentinel_masters:1\n", "expected the output of SENTINEL MASTERS"),
-        ("port 26379\nsentinel monitor a 10.0.0.1 6379 2\n", "`conf-files` in the `[sentinel]` table"),
+        (
+            "port 26379\nsentinel monitor a 10.0.0.1 6379 2\n",
+            "`conf-files` in the `[sentinel]` table",
+        ),
         ("1:M 20 Dec 2026 10:00:00.000 * Ready\n", "for `slotscope ingest`"),
     ] {
         says(text, 2, &[part], &[]);
@@ -223,6 +267,7 @@ fn waits_for_a_sentinel_that_has_just_started() {
 #[test]
 fn clients_wait_until_a_sentinel_names_the_new_master() {
     // A second after the promotion, which takes another second to be seen.
-    let (code, text) = what_if(&quick(&["-", "--single", "--gate", "p50 outage < 2s"]), &super::sentinels());
+    let (code, text) =
+        what_if(&quick(&["-", "--single", "--gate", "p50 outage < 2s"]), &super::sentinels());
     assert_eq!(code, Some(1), "{text}");
 }

@@ -18,7 +18,8 @@ use slotscope::world::plan::{Formation, NodeSpec, Plan, Start};
 /// Returns every scenario that describes a single run.
 fn scenarios() -> Vec<Scenario> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-    let dirs = ["cluster", "incidents", "lessons", "operations", "regressions", "replication", "sentinel"];
+    let dirs =
+        ["cluster", "incidents", "lessons", "operations", "regressions", "replication", "sentinel"];
     let mut files: Vec<_> = dirs
         .iter()
         .flat_map(|dir| std::fs::read_dir(root.join(dir)).expect("the scenarios are there"))
@@ -46,8 +47,9 @@ fn runs_alike_at_every_level(s: &Scenario, time: Dur) {
 pub fn assert_same_data(name: &str, a: &World, b: &World) {
     for ((host, a), (_, b)) in a.servers().zip(b.servers()) {
         assert!(a.db == b.db, "{name}: different data in {host:?}");
-        let counts =
-            |s: &Server| (s.repl.offset, s.repl.reploff, s.dirty, s.stats.commands, s.persist.aof.bytes);
+        let counts = |s: &Server| {
+            (s.repl.offset, s.repl.reploff, s.dirty, s.stats.commands, s.persist.aof.bytes)
+        };
         assert_eq!(counts(a), counts(b), "{name}: {host:?}");
     }
 }
@@ -79,7 +81,8 @@ fn memory_per_pair_of_nodes_is_small() {
     assert!(size_of::<Row>() <= 104, "{}", size_of::<Row>());
     assert!(size_of::<Conn>() <= 88, "{}", size_of::<Conn>());
     let w = idle(60);
-    let bytes: usize = w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.table_bytes()).sum();
+    let bytes: usize =
+        w.servers().filter_map(|(_, s)| s.bus.as_ref()).map(|b| b.table_bytes()).sum();
     assert!(bytes / (60 * 60) <= 150, "{}", bytes / (60 * 60));
 }
 
@@ -118,7 +121,8 @@ fn an_idle_cluster_dispatches_only_ticks_and_messages() {
     let (events, messages) = (now.0 - events, now.1 - messages);
     // Each node pings one node a second and gets a pong.
     assert!((6 * 60 * 2 - 12..=6 * 60 * 2 + 60).contains(&messages), "{messages} messages");
-    // A packet that wakes a node can delay its next tick by up to a millisecond, which costs a second event.
+    // A packet that wakes a node can delay its next tick by up to a millisecond, which costs a
+    // second event.
     let ticks = 6 * 60 * 10;
     assert!(events < ticks + 3 * messages, "{events} events");
 }

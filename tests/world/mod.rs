@@ -1,5 +1,5 @@
-//! A plan and a seed determine the run: every time, in every process, and however one moves through it. Tested with
-//! every scenario in the repository.
+//! A plan and a seed determine the run: every time, in every process, and however one moves through
+//! it. Tested with every scenario in the repository.
 //!
 //! `.ci/run` also compares the traces of debug and release builds.
 
@@ -16,8 +16,8 @@ use slotscope::world::timeline::Timeline;
 
 use crate::support::program::{output, program};
 
-/// Moments at which runs are compared, in milliseconds. Most scenarios have had their first fault by the last one, and
-/// `.ci/run` compares whole runs.
+/// Moments at which runs are compared, in milliseconds. Most scenarios have had their first fault
+/// by the last one, and `.ci/run` compares whole runs.
 const MOMENTS: [u64; 5] = [1, 2_000, 7_300, 9_111, 14_000];
 
 fn files() -> Vec<PathBuf> {
@@ -35,7 +35,10 @@ fn files() -> Vec<PathBuf> {
         .collect();
     assert!(files.len() > 30, "{}", files.len());
     // Scenarios for recordings have no steps of their own, so one is enough.
-    files.into_iter().filter(|f| !f.to_string_lossy().contains("oracle") || f.ends_with("S2.toml")).collect()
+    files
+        .into_iter()
+        .filter(|f| !f.to_string_lossy().contains("oracle") || f.ends_with("S2.toml"))
+        .collect()
 }
 
 fn load(file: &Path) -> Scenario {
@@ -62,7 +65,8 @@ fn every_run_of_a_scenario_is_identical() {
     files().par_iter().for_each(|file| compare_runs(file));
 }
 
-/// Compares a straight run with one that has another trace level and is cloned half way, and with seeking to and fro.
+/// Compares a straight run with one that has another trace level and is cloned half way, and with
+/// seeking to and fro.
 fn compare_runs(file: &Path) {
     let (s, name) = (load(file), file.display().to_string());
     let run = |seed: u64, level: Level| World::new(s.plan.clone(), seed, level);
@@ -109,7 +113,17 @@ fn another_process_gives_the_same_run() {
 fn reports_do_not_depend_on_the_number_of_threads() {
     for file in ["scenarios/cluster/chapter-cluster.toml", "scenarios/oracle/S4.toml"] {
         let report = |threads| {
-            output(&mut program(["lab", file, "--trials", "4", "--format", "csv", "--threads", threads])).out
+            output(&mut program([
+                "lab",
+                file,
+                "--trials",
+                "4",
+                "--format",
+                "csv",
+                "--threads",
+                threads,
+            ]))
+            .out
         };
         let one = report("1");
         assert!(!one.is_empty());

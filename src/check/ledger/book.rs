@@ -1,8 +1,10 @@
-//! Detects lost writes during a run, checking whenever a slot changes owner or keys may have been deleted.
+//! Detects lost writes during a run, checking whenever a slot changes owner or keys may have been
+//! deleted.
 //!
-//! A client numbers its writes to each key, and the value contains the number ([`crate::redis::tools::clients::history`]). So
-//! the value on a node identifies the last write it has, and all later ones are lost. Between checks, a write is safe if the
-//! owner of its slot acknowledged it.
+//! A client numbers its writes to each key, and the value contains the number
+//! ([`crate::redis::tools::clients::history`]). So the value on a node identifies the last write it
+//! has, and all later ones are lost. Between checks, a write is safe if the owner of its slot
+//! acknowledged it.
 
 use std::collections::BTreeMap;
 
@@ -68,7 +70,8 @@ pub struct Book {
     owners: Owners,
     begun: bool,
     faults: BTreeMap<HostId, Fault>,
-    /// Nodes that received CLUSTER FAILOVER with FORCE or TAKEOVER, and have not taken over any slots since.
+    /// Nodes that received CLUSTER FAILOVER with FORCE or TAKEOVER, and have not taken over any
+    /// slots since.
     forced: Vec<HostId>,
     promoted: Vec<HostId>,
     /// Promoted replicas that did not have their shard's data.
@@ -76,12 +79,14 @@ pub struct Book {
     shards: Shards,
     pages: BTreeMap<HostId, Page>,
     cuts: Vec<Cut>,
-    /// For each write by a client without a [`History`], the number of leading entries in `cuts` that it is known to have
-    /// survived.
+    /// For each write by a client without a [`History`], the number of leading entries in `cuts`
+    /// that it is known to have survived.
     survived: BTreeMap<HostId, Vec<usize>>,
-    /// The dispatched and recorded event counts at the time [`Book::close`] last settled all writes.
+    /// The dispatched and recorded event counts at the time [`Book::close`] last settled all
+    /// writes.
     closed: Option<(u64, usize)>,
-    /// Number of application writes lost to [`Cause::DiedFirst`] that had reached a replica other than the promoted one.
+    /// Number of application writes lost to [`Cause::DiedFirst`] that had reached a replica other
+    /// than the promoted one.
     pub(crate) on_other_replica: u64,
 }
 
@@ -107,7 +112,9 @@ impl Book {
                 Fact::LinkCut { from, to } => {
                     self.faults.extend([(*from, Fault::Cut), (*to, Fault::Cut)]);
                 }
-                Fact::TakingOver | Fact::ManualAccepted { forced: true } => self.forced.push(e.host),
+                Fact::TakingOver | Fact::ManualAccepted { forced: true } => {
+                    self.forced.push(e.host)
+                }
                 Fact::Promoted { .. } => self.promoted.push(e.host),
                 Fact::Command { text, .. } => deleted |= may_delete(text),
                 Fact::DirtySlotsDeleted { .. } => given_up = true,
@@ -117,8 +124,8 @@ impl Book {
         }
         self.seen = events.len();
         if moved {
-            // A node has moved to another address. Process the clients' histories now, because they identify nodes by address, and another node may
-            // soon get the old one.
+            // A node has moved to another address. Process the clients' histories now, because they
+            // identify nodes by address, and another node may soon get the old one.
             apps(w).for_each(|(host, app)| self.pages.entry(host).or_default().read(w, app));
         }
         let moves = self.owners.update(w);
@@ -131,8 +138,8 @@ impl Book {
             self.verify(w, Cause::Deleted);
         }
         if given_up && self.begun {
-            // If two nodes each believe that the other one owns a slot, no node claims it. Then `moves` does not contain the
-            // slot, although its keys are gone.
+            // If two nodes each believe that the other one owns a slot, no node claims it. Then
+            // `moves` does not contain the slot, although its keys are gone.
             self.verify(w, Cause::LeftBehind);
         }
     }
@@ -182,9 +189,14 @@ impl Book {
                     let has = holds(w, c.to, app, n);
                     if c.cause == Cause::DiedFirst && has < r.acked {
                         let is_other = |host| c.from.is_none_or(|from| from.host != host);
-                        let replicas = w.servers().filter(|(host, s)| s.repl.is_replica() && is_other(*host));
-                        let best = replicas.map(|(host, _)| version_on(w, host, app, n)).max().unwrap_or(0);
-                        self.on_other_replica += page.lose(&app.history, n, has, best.min(r.acked), c.cause);
+                        let replicas =
+                            w.servers().filter(|(host, s)| s.repl.is_replica() && is_other(*host));
+                        let best = replicas
+                            .map(|(host, _)| version_on(w, host, app, n))
+                            .max()
+                            .unwrap_or(0);
+                        self.on_other_replica +=
+                            page.lose(&app.history, n, has, best.min(r.acked), c.cause);
                     }
                     page.cut(&app.history, n, has, c, self.comes_back(c, r.slot));
                 }
@@ -199,7 +211,8 @@ impl Book {
         self.forced.retain(|h| !taken.contains(h));
     }
 
-    /// Records which writes survived this ownership change, so that a later loss is not blamed on it.
+    /// Records which writes survived this ownership change, so that a later loss is not blamed on
+    /// it.
     fn note_survivors(&mut self, w: &World) {
         let upto = self.cuts.len();
         for (host, h) in w.hosts.enumerate() {
@@ -209,26 +222,34 @@ impl Book {
                     let ClientSpec::Writer { key, .. } = &c.spec else { continue };
                     let writes = c.writes.iter().enumerate();
                     writes
-                        .map(|(i, write)| owner(write.slot).is_some_and(|o| has_member(w, o, key, i)))
+                        .map(|(i, write)| {
+                            owner(write.slot).is_some_and(|o| has_member(w, o, key, i))
+                        })
                         .collect()
                 }
                 Some(Program::SentinelClient(c)) => {
-                    let has =
-                        |key: String| owner(key_slot(key.as_bytes())).is_some_and(|o| has_key(w, o, &key));
+                    let has = |key: String| {
+                        owner(key_slot(key.as_bytes())).is_some_and(|o| has_key(w, o, &key))
+                    };
                     c.acks.iter().map(|(n, ..)| has(format!("{}:{n}", c.spec.prefix))).collect()
                 }
                 _ => continue,
             };
             let survived = self.survived.entry(host).or_default();
             survived.resize(has.len(), 0);
-            survived.iter_mut().zip(has).filter(|(_, has)| *has).for_each(|(survived, _)| *survived = upto);
+            survived
+                .iter_mut()
+                .zip(has)
+                .filter(|(_, has)| *has)
+                .for_each(|(survived, _)| *survived = upto);
         }
     }
 
     /// Returns whether a former owner got the slot back without an orderly handover.
     fn comes_back(&self, c: &Cut, slot: u16) -> bool {
         let was = |before: &Cut| {
-            before.from.is_some_and(|f| f.host == c.to.host) && before.slots.binary_search(&slot).is_ok()
+            before.from.is_some_and(|f| f.host == c.to.host)
+                && before.slots.binary_search(&slot).is_ok()
         };
         let other = c.from.is_some_and(|f| f.host != c.to.host);
         other
@@ -263,9 +284,17 @@ impl Book {
         }
     }
 
-    /// Decides whether the writes to a key that were acknowledged since the last call are kept or lost. They are kept if the
-    /// slot's current or next owner acknowledged them, or if the current owner already had them when it became the owner.
-    fn settle(&self, page: &mut Page, h: &History, key: u32, owner: Option<Process>, next: Option<HostId>) {
+    /// Decides whether the writes to a key that were acknowledged since the last call are kept or
+    /// lost. They are kept if the slot's current or next owner acknowledged them, or if the current
+    /// owner already had them when it became the owner.
+    fn settle(
+        &self,
+        page: &mut Page,
+        h: &History,
+        key: u32,
+        owner: Option<Process>,
+        next: Option<HostId>,
+    ) {
         let acked = h.registers[key as usize].acked;
         let s = page.keys[key as usize];
         if acked <= s.upto {
@@ -273,7 +302,8 @@ impl Book {
         }
         for (from, to, by) in page.runs(key, s.upto, acked) {
             let stale = owner.is_none_or(|o| o.host != by) && next != Some(by);
-            // Writes up to `base` are safe, because the current owner already had them when it became the owner.
+            // Writes up to `base` are safe, because the current owner already had them when it
+            // became the owner.
             let from = from.max(s.base);
             if stale && from < to {
                 page.lose(h, key, from, to, self.fault(by));
@@ -282,8 +312,8 @@ impl Book {
         page.keys[key as usize].upto = acked;
     }
 
-    /// Compares every key with the data of its slot's owner. Missing writes count as lost due to `cause`, or due to
-    /// [`Cause::Overtaken`] if an older write replaced them.
+    /// Compares every key with the data of its slot's owner. Missing writes count as lost due to
+    /// `cause`, or due to [`Cause::Overtaken`] if an older write replaced them.
     fn verify(&mut self, w: &World, cause: Cause) {
         for (host, app) in apps(w) {
             let mut page = self.pages.remove(&host).unwrap_or_default();
@@ -298,7 +328,8 @@ impl Book {
                 match owner.filter(|&o| self.owners.serves(w, o)) {
                     Some(o) => {
                         let has = holds(w, o, app, n);
-                        // An unacknowledged write can arrive after newer, acknowledged ones and replace them.
+                        // An unacknowledged write can arrive after newer, acknowledged ones and
+                        // replace them.
                         let late = has > 0 && app.history.acked_between(n, has - 1, has) == 0;
                         let cause = if late { Cause::Overtaken } else { cause };
                         page.lose(&app.history, n, has, r.acked, cause);
@@ -344,7 +375,13 @@ impl Book {
     }
 
     /// Adds a Sentinel client's write counts to `out`.
-    pub(super) fn count_sentinels(&self, w: &World, host: HostId, c: &SentinelClient, out: &mut Ledger) {
+    pub(super) fn count_sentinels(
+        &self,
+        w: &World,
+        host: HostId,
+        c: &SentinelClient,
+        out: &mut Ledger,
+    ) {
         let acked = c.acks.len() as u64;
         let unknown = c.unacked.len() as u64;
         out.sent += c.sent;
@@ -370,8 +407,8 @@ impl Book {
         self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
     }
 
-    /// Returns why a write that `by` acknowledged at time `at` was lost. The write is known to have survived the first
-    /// `survived` ownership changes in `cuts`.
+    /// Returns why a write that `by` acknowledged at time `at` was lost. The write is known to have
+    /// survived the first `survived` ownership changes in `cuts`.
     fn killer(&self, by: Option<HostId>, slot: u16, at: SimTime, survived: usize) -> Cause {
         let of_slot = |c: &&Cut| c.slots.binary_search(&slot).is_ok();
         let (by, at) = match self.cuts[..survived].iter().rfind(of_slot) {
@@ -406,7 +443,8 @@ impl Page {
         self.changes_read = app.history.changes.len();
     }
 
-    /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged them.
+    /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
+    /// them.
     fn runs(&self, key: u32, from: u32, to: u32) -> SmallVec<[(u32, u32, HostId); 1]> {
         let changes = &self.changes[key as usize];
         let mut out = SmallVec::new();
@@ -420,13 +458,15 @@ impl Page {
         out
     }
 
-    /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The new owner has all writes up
-    /// to number `has`. `back` is set if a former owner regained the slot without an orderly handover.
+    /// Marks the key's acknowledged writes as lost if they do not survive an ownership change. The
+    /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
+    /// slot without an orderly handover.
     fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
         let acked = h.registers[key as usize].acked;
         let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
         if back && by == Some(c.to.host) {
-            // The returning owner has the writes that it accepted itself, but none that others accepted in the meantime.
+            // The returning owner has the writes that it accepted itself, but none that others
+            // accepted in the meantime.
             for (from, to, by) in self.runs(key, self.keys[key as usize].base, has.min(acked)) {
                 if by != c.to.host {
                     self.lose(h, key, from, to, c.cause);
@@ -437,7 +477,8 @@ impl Page {
         self.keys[key as usize] = Settled { upto: acked, base: has };
     }
 
-    /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked writes.
+    /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
+    /// writes.
     fn lose(&mut self, h: &History, key: u32, from: u32, to: u32, cause: Cause) -> u64 {
         if from >= to {
             return 0;
@@ -467,7 +508,8 @@ impl Page {
 
     /// Returns the number of acknowledged writes to the key that are not lost.
     fn held(&self, h: &History, key: u32) -> u64 {
-        let lost = self.lost.get(&key).into_iter().flatten().map(|&(a, b)| h.acked_between(key, a, b));
+        let lost =
+            self.lost.get(&key).into_iter().flatten().map(|&(a, b)| h.acked_between(key, a, b));
         h.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
     }
 }
@@ -476,12 +518,14 @@ fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {
     clients(w).filter_map(|(host, c)| Some((host, c.app()?)))
 }
 
-/// Returns the number of the write that produced the key's value on this node. If the slot is being migrated and the target
-/// node has a later write, returns the number of that write. Zero if the key does not exist.
+/// Returns the number of the write that produced the key's value on this node. If the slot is being
+/// migrated and the target node has a later write, returns the number of that write. Zero if the
+/// key does not exist.
 fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
     let at = |host| version_on(w, host, app, key);
     let slot = app.history.registers[key as usize].slot;
-    let target = w.bus(p.host).and_then(|b| b.migrating_to.get(&slot)).and_then(|&id| w.names.owner(id));
+    let target =
+        w.bus(p.host).and_then(|b| b.migrating_to.get(&slot)).and_then(|&id| w.names.owner(id));
     at(p.host).max(target.map_or(0, at))
 }
 
@@ -495,7 +539,9 @@ fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
 /// Returns whether an operator's command may change data.
 fn may_delete(text: &str) -> bool {
     let first = text.split(' ').next().unwrap_or("");
-    !["CLUSTER", "INFO", "CONFIG", "PING", "GET", "DBSIZE"].iter().any(|c| first.eq_ignore_ascii_case(c))
+    !["CLUSTER", "INFO", "CONFIG", "PING", "GET", "DBSIZE"]
+        .iter()
+        .any(|c| first.eq_ignore_ascii_case(c))
 }
 
 fn has_key(w: &World, p: Process, key: &str) -> bool {

@@ -1,11 +1,13 @@
-//! The write ledger: the outcome of every write, why acknowledged writes were lost, and how to prevent that.
+//! The write ledger: the outcome of every write, why acknowledged writes were lost, and how to
+//! prevent that.
 //!
-//! A write is **kept** as long as the owner of its slot has it. It is **lost** when a replica without it is promoted, when its master
-//! restarts with less data, when its key is deleted, or when the node that acknowledged it no longer owned the slot. It stays lost even if a
-//! later write restores the same value.
+//! A write is **kept** as long as the owner of its slot has it. It is **lost** when a replica
+//! without it is promoted, when its master restarts with less data, when its key is deleted, or
+//! when the node that acknowledged it no longer owned the slot. It stays lost even if a later write
+//! restores the same value.
 //!
-//! [`Book`] watches a run for such events. Most clients number their writes to a key, so it compares two numbers instead of
-//! storing every write. Start with [`Cause`], then `book`.
+//! [`Book`] watches a run for such events. Most clients number their writes to a key, so it
+//! compares two numbers instead of storing every write. Start with [`Cause`], then `book`.
 
 mod book;
 mod owners;
@@ -26,15 +28,18 @@ pub enum Cause {
     DiedFirst,
     /// An operator forced a failover before the replica had received the write.
     Forced,
-    /// A frozen master had not replicated the write when another node took over, or acknowledged it only after waking up.
+    /// A frozen master had not replicated the write when another node took over, or acknowledged it
+    /// only after waking up.
     Frozen,
     /// A master acknowledged the write while partitioned from its successor.
     Partitioned,
-    /// A master acknowledged the write after another node had taken over its slot, although the master had no known fault.
+    /// A master acknowledged the write after another node had taken over its slot, although the
+    /// master had no known fault.
     Superseded,
     /// The slot was assigned to another node, but the key was not moved there.
     LeftBehind,
-    /// The master became a replica of another master, and the full synchronisation replaced its data.
+    /// The master became a replica of another master, and the full synchronisation replaced its
+    /// data.
     Resynced,
     /// The master restarted without data.
     EmptyRestart,
@@ -42,8 +47,8 @@ pub enum Cause {
     OldFile,
     /// A command deleted the written data.
     Deleted,
-    /// An older write to the same key overwrote this one: the client had given up on the older write, but the kernel
-    /// retransmitted it.
+    /// An older write to the same key overwrote this one: the client had given up on the older
+    /// write, but the kernel retransmitted it.
     Overtaken,
     /// The loss matches none of the known causes.
     Unexplained,
@@ -73,7 +78,9 @@ impl Cause {
     /// Returns the name in every language.
     pub(crate) const fn text(self) -> Localized {
         match self {
-            Cause::DiedFirst => localized("died before its replica had it", "从节点还没收到，主节点就宕机了"),
+            Cause::DiedFirst => {
+                localized("died before its replica had it", "从节点还没收到，主节点就宕机了")
+            }
             Cause::Forced => localized("forced failover", "强制故障转移"),
             Cause::Frozen => localized("frozen master", "卡住的主节点"),
             Cause::Partitioned => localized("partitioned master", "被隔离的主节点"),
@@ -88,7 +95,8 @@ impl Cause {
         }
     }
 
-    /// Returns advice on how to prevent this kind of loss, or how the client could have detected it.
+    /// Returns advice on how to prevent this kind of loss, or how the client could have detected
+    /// it.
     pub fn remedy(self) -> &'static str {
         self.advice().en
     }
@@ -101,43 +109,53 @@ impl Cause {
                 "写入后执行 WAIT 1：从节点收到之后它才返回",
             ),
             Cause::Forced => localized(
-                "use CLUSTER FAILOVER without FORCE or TAKEOVER, so that the master pauses writes and hands over all data",
+                "use CLUSTER FAILOVER without FORCE or TAKEOVER, so that the master pauses writes \
+                 and hands over all data",
                 "CLUSTER FAILOVER 不带 FORCE 或 TAKEOVER：主节点先暂停写入，把数据全部交给从节点",
             ),
             Cause::Frozen => localized(
-                "run WAIT 1 after the write, or set a client timeout below cluster-node-timeout, so that the write counts \
-                 as unknown and not as acknowledged",
-                "写入后执行 WAIT 1，或让客户端超时小于 cluster-node-timeout：这次写入就是“未知”，而不是“已确认”",
+                "run WAIT 1 after the write, or set a client timeout below cluster-node-timeout, \
+                 so that the write counts as unknown and not as acknowledged",
+                "写入后执行 WAIT 1，或让客户端超时小于 \
+                 cluster-node-timeout：这次写入就是“未知”，而不是“已确认”",
             ),
             Cause::Partitioned => localized(
-                "set min-replicas-to-write 1 and a small min-replicas-max-lag, so that an isolated master refuses writes; with \
-                 WAIT 1 the client notices immediately",
-                "min-replicas-to-write 1 加上较小的 min-replicas-max-lag：主节点会自己停止写入；WAIT 1 会马上告诉客户端",
+                "set min-replicas-to-write 1 and a small min-replicas-max-lag, so that an \
+                 isolated master refuses writes; with WAIT 1 the client notices immediately",
+                "min-replicas-to-write 1 加上较小的 \
+                 min-replicas-max-lag：主节点会自己停止写入；WAIT 1 会马上告诉客户端",
             ),
             Cause::Superseded => localized(
-                "run WAIT 1 after the write, which fails on a replaced master because it has no replicas",
+                "run WAIT 1 after the write, which fails on a replaced master because it has no \
+                 replicas",
                 "写入后执行 WAIT 1：已被取代的主节点没有从节点，所以会失败",
             ),
             Cause::LeftBehind => localized(
-                "move every key with MIGRATE, or run redis-cli --cluster fix, before CLUSTER SETSLOT NODE",
-                "在 CLUSTER SETSLOT NODE 之前执行 redis-cli --cluster fix，或用 MIGRATE 迁完所有的键",
+                "move every key with MIGRATE, or run redis-cli --cluster fix, before CLUSTER \
+                 SETSLOT NODE",
+                "在 CLUSTER SETSLOT NODE 之前执行 redis-cli --cluster fix，或用 MIGRATE \
+                 迁完所有的键",
             ),
             Cause::Resynced => localized(
-                "use FAILOVER instead of REPLICAOF, so that the master pauses writes and hands over all data first",
+                "use FAILOVER instead of REPLICAOF, so that the master pauses writes and hands \
+                 over all data first",
                 "用 FAILOVER 代替 REPLICAOF：主节点先暂停写入，交出全部数据，再变成从节点",
             ),
             Cause::EmptyRestart => localized(
-                "set appendonly yes. With a replica, restart the master only after cluster-node-timeout, so that the replica \
-                 takes over first",
-                "设置 appendonly yes。有从节点时，也可以过了 cluster-node-timeout 再重启主节点：从节点会先接管",
+                "set appendonly yes. With a replica, restart the master only after \
+                 cluster-node-timeout, so that the replica takes over first",
+                "设置 appendonly yes。有从节点时，也可以过了 cluster-node-timeout \
+                 再重启主节点：从节点会先接管",
             ),
             Cause::OldFile => localized(
-                "set appendonly yes and appendfsync always, or restart the master only after the failover",
+                "set appendonly yes and appendfsync always, or restart the master only after the \
+                 failover",
                 "设置 appendonly yes 和 appendfsync always，或在故障转移之后再重启主节点",
             ),
             Cause::Deleted => localized("restore a backup", "从备份恢复"),
             Cause::Overtaken => localized(
-                "store a version in the value and keep the larger one with a script, because a write may arrive after its client gave up",
+                "store a version in the value and keep the larger one with a script, because a \
+                 write may arrive after its client gave up",
                 "在值里带上版本号，用脚本只保留较大的：客户端放弃的写入仍可能到达",
             ),
             Cause::Unexplained => localized("", ""),
@@ -145,8 +163,8 @@ impl Cause {
     }
 }
 
-/// Counts of writes. `sent` is the sum of `acked`, `refused`, `unknown` and the writes in flight. `acked` is the sum of
-/// `kept`, `lost` and `unserved`.
+/// Counts of writes. `sent` is the sum of `acked`, `refused`, `unknown` and the writes in flight.
+/// `acked` is the sum of `kept`, `lost` and `unserved`.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Ledger {
     /// Writes that clients issued, not counting retries.
@@ -163,18 +181,28 @@ pub struct Ledger {
     pub lost: u64,
     /// Lost writes by cause.
     pub lost_by_cause: BTreeMap<Cause, u64>,
-    /// Acknowledged writes whose slot no running node serves at the moment. They may become available again.
+    /// Acknowledged writes whose slot no running node serves at the moment. They may become
+    /// available again.
     pub unserved: u64,
     /// Successful reads.
     pub reads: u64,
-    /// Reads that returned an old value, although a newer one had been acknowledged before the read started.
+    /// Reads that returned an old value, although a newer one had been acknowledged before the read
+    /// started.
     pub stale_reads: u64,
 }
 
 impl Ledger {
     /// Returns the counts in the order of [`WRITE_COUNTS`](super::expect::WRITE_COUNTS).
     pub(crate) fn counts(&self) -> [u64; 7] {
-        [self.acked, self.kept, self.lost, self.refused, self.unknown, self.unserved, self.stale_reads]
+        [
+            self.acked,
+            self.kept,
+            self.lost,
+            self.refused,
+            self.unknown,
+            self.unserved,
+            self.stale_reads,
+        ]
     }
     fn add(&mut self, c: &Counts) {
         self.sent += c.sent;
@@ -192,8 +220,8 @@ impl Ledger {
     }
 }
 
-/// Returns the ledger of a client or of a group of clients, or of all clients if `client` is `None`. [`Book::watch`] must
-/// have been called throughout the run.
+/// Returns the ledger of a client or of a group of clients, or of all clients if `client` is
+/// `None`. [`Book::watch`] must have been called throughout the run.
 pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
     let mut out = Ledger::default();
     let mut book = Cow::Borrowed(book);
@@ -213,7 +241,8 @@ pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
     out
 }
 
-/// Returns whether the client has this name or belongs to the group with this name, as `app-3` belongs to `app`.
+/// Returns whether the client has this name or belongs to the group with this name, as `app-3`
+/// belongs to `app`.
 fn is_called(client: &str, name: &str) -> bool {
     client == name || client.rsplit_once('-').is_some_and(|(of, _)| of == name)
 }
@@ -226,8 +255,9 @@ pub fn clients(w: &World) -> impl Iterator<Item = (HostId, &Client)> {
     })
 }
 
-/// Returns each client and its longest gap between successful writes so far. An application tracks gaps per shard and reports
-/// the longest. If no write has ever succeeded, the gap is zero for an application and `None` for other clients.
+/// Returns each client and its longest gap between successful writes so far. An application tracks
+/// gaps per shard and reports the longest. If no write has ever succeeded, the gap is zero for an
+/// application and `None` for other clients.
 pub fn longest_gaps(w: &World) -> impl Iterator<Item = (HostId, Option<Dur>)> {
     w.hosts.enumerate().filter_map(|(host, h)| {
         let now = h.clock.read(w.now());

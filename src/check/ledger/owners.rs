@@ -23,8 +23,9 @@ struct Claim {
     slots: Option<ClaimId>,
 }
 
-/// The owner of each slot. A slot belongs to the running master that claims it with the highest configEpoch. Without cluster
-/// mode, all slots belong to the first running master. A slot that no running master claims stays with its last owner.
+/// The owner of each slot. A slot belongs to the running master that claims it with the highest
+/// configEpoch. Without cluster mode, all slots belong to the first running master. A slot that no
+/// running master claims stays with its last owner.
 #[derive(Clone, Debug, Default)]
 pub struct Owners {
     claims: Vec<Claim>,
@@ -61,12 +62,14 @@ impl Owners {
             let claim = Claim { process, epoch: me.config_epoch, slots: Some(me.slots) };
             (me.is_master() && me.slots != ClaimId::EMPTY).then_some(claim)
         };
-        let mut claims: Vec<Claim> = w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
+        let mut claims: Vec<Claim> =
+            w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
         if claims == self.claims {
             return Vec::new();
         }
         self.claims.clone_from(&claims);
-        // On an epoch tie, a slot stays with its current owner. If it has no owner, the first claim wins.
+        // On an epoch tie, a slot stays with its current owner. If it has no owner, the first claim
+        // wins.
         claims.sort_by_key(|c| std::cmp::Reverse(c.epoch));
         let mut free = SlotSet::from_range(0..=SLOTS - 1);
         let mut moves = Vec::new();

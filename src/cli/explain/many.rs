@@ -22,7 +22,8 @@ pub fn names<T: AsRef<str>>(all: &[T]) -> String {
 }
 
 pub fn summarise(out: &mut impl Write, w: &World, all: &[Failover]) -> io::Result<()> {
-    let (won, open): (Vec<&Failover>, Vec<&Failover>) = all.iter().partition(|f| f.winner.is_some());
+    let (won, open): (Vec<&Failover>, Vec<&Failover>) =
+        all.iter().partition(|f| f.winner.is_some());
     let whole = if open.is_empty() { ", all that were lost" } else { "" };
     writeln!(out, "{} masters were replaced{whole}", won.len())?;
     if !open.is_empty() {
@@ -49,13 +50,18 @@ pub fn summarise(out: &mut impl Write, w: &World, all: &[Failover]) -> io::Resul
     for (name, values) in &phases {
         let values = sorted(values);
         let of = |q: f64| quantile(&values, q).map_or("-".to_string(), |ms| format!("{ms:.1}"));
-        let ([shortest, median, p99, longest], masters) = ([0.0, 0.5, 0.99, 1.0].map(of), values.len());
-        writeln!(out, "  {name:<16} {shortest:>10} {median:>10} {p99:>10} {longest:>10} {masters:>8}")?;
+        let ([shortest, median, p99, longest], masters) =
+            ([0.0, 0.5, 0.99, 1.0].map(of), values.len());
+        writeln!(
+            out,
+            "  {name:<16} {shortest:>10} {median:>10} {p99:>10} {longest:>10} {masters:>8}"
+        )?;
     }
     if unserved > 0 {
         writeln!(
             out,
-            "  {unserved} of the new masters never served a request because their cluster_state was not ok"
+            "  {unserved} of the new masters never served a request because their cluster_state \
+             was not ok"
         )?;
     }
     let slowest = won.iter().max_by_key(|f| (f.times.won, f.outage()));

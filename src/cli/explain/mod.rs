@@ -38,10 +38,12 @@ pub struct ExplainArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
-    /// Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script for real servers
+    /// Write a bug report instead, as `hunt --report` does: a page, the scenario, and a script for
+    /// real servers
     #[arg(long, value_name = "DIR", conflicts_with = "format")]
     report: Option<PathBuf>,
-    /// Run the script against this redis-server or valkey-server, and add its success rate to the page
+    /// Run the script against this redis-server or valkey-server, and add its success rate to the
+    /// page
     #[arg(long, value_name = "PATH", requires = "report")]
     verify: Vec<PathBuf>,
     /// Number of times that --verify runs the script
@@ -71,7 +73,9 @@ fn try_run(args: &ExplainArgs) -> Result<ExitCode, String> {
     let outcome = scenario.run(seed, scenario.explained_at());
     let w = &outcome.world;
     match args.format {
-        Format::Text => output::print(|out| text(out, &scenario, (seed, lessons::language(args.lang)), w)),
+        Format::Text => {
+            output::print(|out| text(out, &scenario, (seed, lessons::language(args.lang)), w))
+        }
         Format::Json => output::json(&as_json(&scenario.title, seed, w)),
     }
     .map(|()| ExitCode::SUCCESS)
@@ -82,10 +86,12 @@ fn report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<ExitCode, Stri
     let programs: Vec<Program> =
         args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
     let outcome = hunt::run(s);
-    let broken: Vec<_> = outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
+    let broken: Vec<_> =
+        outcome.findings.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
     if broken.is_empty() && !(outcome.ok() && Cost::least(s, &outcome).lost > 0) {
         return Err(format!(
-            "{} shows no defect with seed {}. The run must violate an invariant, or lose writes as `expect.writes` says",
+            "{} shows no defect with seed {}. The run must violate an invariant, or lose writes \
+             as `expect.writes` says",
             args.file.display(),
             s.seed
         ));
@@ -96,13 +102,15 @@ fn report(args: &ExplainArgs, s: &Scenario, dir: &Path) -> Result<ExitCode, Stri
     Ok(ExitCode::from(if stop.load(Ordering::Relaxed) { 130 } else { 0 }))
 }
 
-/// Prints the scenario's title, seed and notes, and the server versions unless every node runs the default.
+/// Prints the scenario's title, seed and notes, and the server versions unless every node runs the
+/// default.
 pub(super) fn heading(
     out: &mut impl Write,
     scenario: &Scenario,
     (seed, lang): (u64, Lang),
 ) -> io::Result<()> {
-    let mut versions: Vec<String> = scenario.plan.nodes.iter().map(|n| n.rules.version.name()).collect();
+    let mut versions: Vec<String> =
+        scenario.plan.nodes.iter().map(|n| n.rules.version.name()).collect();
     versions.dedup();
     let rules = match &versions[..] {
         [] => String::new(),
@@ -118,7 +126,12 @@ pub(super) fn heading(
     Ok(())
 }
 
-fn text(out: &mut impl Write, scenario: &Scenario, (seed, lang): (u64, Lang), w: &World) -> io::Result<()> {
+fn text(
+    out: &mut impl Write,
+    scenario: &Scenario,
+    (seed, lang): (u64, Lang),
+    w: &World,
+) -> io::Result<()> {
     heading(out, scenario, (seed, lang))?;
     pairs(out, &scenario.plan, seed)?;
     if w.formed_at.is_none() {
@@ -140,7 +153,9 @@ fn text(out: &mut impl Write, scenario: &Scenario, (seed, lang): (u64, Lang), w:
     for f in &all {
         let victim = w.names.host_name(f.victim);
         match f.winner {
-            Some(winner) => writeln!(out, "\n{victim} was replaced by {}", w.names.host_name(winner))?,
+            Some(winner) => {
+                writeln!(out, "\n{victim} was replaced by {}", w.names.host_name(winner))?
+            }
             None => {
                 writeln!(out, "\n{victim} was not replaced")?;
                 hindrances(f, w).iter().try_for_each(|why| writeln!(out, "  {why}"))?;
@@ -153,14 +168,16 @@ fn text(out: &mut impl Write, scenario: &Scenario, (seed, lang): (u64, Lang), w:
     Ok(())
 }
 
-/// Returns all completed and attempted failovers, followed by the lost masters for which none was attempted.
+/// Returns all completed and attempted failovers, followed by the lost masters for which none was
+/// attempted.
 pub(super) fn failovers(w: &World) -> Vec<Failover> {
     let mut all = explain::failovers(&w.trace, &w.names, &w.plan);
     all.extend(explain::unreplaced(&w.trace, &w.names, &w.plan, &all));
     all
 }
 
-/// Returns why the master was not replaced and how to fix that, or an empty list if it was replaced.
+/// Returns why the master was not replaced and how to fix that, or an empty list if it was
+/// replaced.
 pub(super) fn hindrances(f: &Failover, w: &World) -> Vec<String> {
     if f.winner.is_some() {
         return Vec::new();
@@ -175,7 +192,9 @@ fn causes_and_advice(lost: &LostMaster<'_>) -> Vec<String> {
     let mut out: Vec<String> = lost.obstacles().iter().map(Obstacle::cause).collect();
     out.push(match lost.advice() {
         Some(advice) => format!("what helps: {advice}"),
-        None => "the run ends before a replica takes over. Set a later `end` to see the failover".into(),
+        None => {
+            "the run ends before a replica takes over. Set a later `end` to see the failover".into()
+        }
     });
     out
 }
@@ -188,11 +207,17 @@ pub(super) struct Unserved {
     hindrances: Vec<String>,
 }
 
-/// Returns the masters whose slots are not served when the run ends, except those with an unsuccessful failover in `told`.
-/// Masters with the same causes are combined into one outage.
-fn unserved(w: &World, owners: &[(HostId, NodeId)], told: &[Failover], away: &[Absence]) -> Vec<Unserved> {
+/// Returns the masters whose slots are not served when the run ends, except those with an
+/// unsuccessful failover in `told`. Masters with the same causes are combined into one outage.
+fn unserved(
+    w: &World,
+    owners: &[(HostId, NodeId)],
+    told: &[Failover],
+    away: &[Absence],
+) -> Vec<Unserved> {
     let mut lost: Vec<_> = owners.iter().map(|&(host, node)| (host, Some(node))).collect();
-    let gone = away.iter().filter(|a| a.to.is_none() && !lost.iter().any(|(host, _)| *host == a.host));
+    let gone =
+        away.iter().filter(|a| a.to.is_none() && !lost.iter().any(|(host, _)| *host == a.host));
     lost.extend(gone.map(|a| (a.host, w.node_id(a.host))).collect::<Vec<_>>());
     lost.retain(|&(host, _)| !told.iter().any(|f| f.victim == host && f.winner.is_none()));
     let mut out: Vec<Unserved> = Vec::new();
@@ -211,7 +236,8 @@ fn unserved(w: &World, owners: &[(HostId, NodeId)], told: &[Failover], away: &[A
     out
 }
 
-/// Returns a paragraph for each outage that the failovers in `told` do not explain, and one for slots without an owner.
+/// Returns a paragraph for each outage that the failovers in `told` do not explain, and one for
+/// slots without an owner.
 pub(super) fn absences(w: &World, told: &[Failover]) -> Vec<String> {
     let away = explain::absences(&w.trace, &w.names, &w.plan, told);
     let (owners, free) = explain::last_owners(w);
@@ -222,24 +248,31 @@ pub(super) fn absences(w: &World, told: &[Failover]) -> Vec<String> {
         let is_back = !unserved.iter().any(|o| o.masters.iter().any(|lost| lost == name));
         let (from, to) = (at(a.from), at(a.to.filter(|_| is_back)?));
         Some(format!(
-            "{name} was down from {from} to {to}, and no replica replaced it. Its unsaved data is lost, and its replicas \
-             copy what remains"
+            "{name} was down from {from} to {to}, and no replica replaced it. Its unsaved data is \
+             lost, and its replicas copy what remains"
         ))
     });
     let lasting = unserved.iter().map(|o| {
-        let since =
-            o.since.map_or("when the run ends".into(), |t| format!("from {} until the run ends", at(t)));
-        format!("{} did not serve {since}\n  {}", many::names(&o.masters), o.hindrances.join("\n  "))
+        let since = o
+            .since
+            .map_or("when the run ends".into(), |t| format!("from {} until the run ends", at(t)));
+        format!(
+            "{} did not serve {since}\n  {}",
+            many::names(&o.masters),
+            o.hindrances.join("\n  ")
+        )
     });
     let unowned = (!owners.is_empty() && !free.is_empty()).then(|| {
         format!(
-            "No master owns these slots when the run ends: {free}\n  what helps: run CLUSTER ADDSLOTS on the master that has their keys"
+            "No master owns these slots when the run ends: {free}\n  what helps: run CLUSTER \
+             ADDSLOTS on the master that has their keys"
         )
     });
     back.chain(lasting).chain(unowned).collect()
 }
 
-/// Prints each replica's master, if `redis-cli` assigned replicas at random and the assignment may affect the run.
+/// Prints each replica's master, if `redis-cli` assigned replicas at random and the assignment may
+/// affect the run.
 fn pairs(out: &mut impl Write, plan: &Arc<Plan>, seed: u64) -> io::Result<()> {
     if !plan.has_random_pairs() {
         return Ok(());
@@ -262,15 +295,22 @@ pub(super) fn not_formed(out: &mut impl Write, w: &World) -> io::Result<()> {
     writeln!(out)
 }
 
-/// Explains why no replica took over in any run: the deployment did not form, no master was lost, or a failover was
-/// impossible.
+/// Explains why no replica took over in any run: the deployment did not form, no master was lost,
+/// or a failover was impossible.
 pub(super) fn no_takeover(scenario: &Scenario, seed: u64) -> String {
     let w = scenario.run(seed, scenario.explained_at()).world;
     if w.formed_at.is_none() {
-        return format!("the deployment does not form. It is waiting for:\n  {}", waits_for(&w).join("\n  "));
+        return format!(
+            "the deployment does not form. It is waiting for:\n  {}",
+            waits_for(&w).join("\n  ")
+        );
     }
     let why = match failovers(&w).first() {
-        Some(f) => format!("{} was lost.\n  {}", w.names.host_name(f.victim), hindrances(f, &w).join("\n  ")),
+        Some(f) => format!(
+            "{} was lost.\n  {}",
+            w.names.host_name(f.victim),
+            hindrances(f, &w).join("\n  ")
+        ),
         None => "the scenario must lose a master".into(),
     };
     format!("no replica took over in any run: {why}")
@@ -302,7 +342,8 @@ fn as_json(title: &str, seed: u64, w: &World) -> Value {
     let all = failovers(w);
     let away = explain::absences(&w.trace, &w.names, &w.plan, &all);
     let unserved = unserved(w, &explain::last_owners(w).0, &all, &away);
-    let unserved = unserved.iter().map(|o| json!({ "masters": o.masters, "hindrances": o.hindrances }));
+    let unserved =
+        unserved.iter().map(|o| json!({ "masters": o.masters, "hindrances": o.hindrances }));
     json!({
         "scenario": title, "seed": seed,
         "failovers": all.iter().map(|f| failover_json(f, w)).collect::<Vec<_>>(),
@@ -349,10 +390,13 @@ fn why(w: &World, e: &Event) -> Option<String> {
     explain::why_by(&e.fact, &rules, node.conf.cluster_node_timeout)
 }
 
-/// Returns the rules for the version run by a failover's first candidate, or by the old master if there was no candidate.
+/// Returns the rules for the version run by a failover's first candidate, or by the old master if
+/// there was no candidate.
 fn rules_of(w: &World, f: &Failover) -> Arc<Rules> {
-    let (host, at) =
-        f.ballots.first().map_or((f.victim, f.injected_at), |ballot| (ballot.candidate, ballot.started));
+    let (host, at) = f
+        .ballots
+        .first()
+        .map_or((f.victim, f.injected_at), |ballot| (ballot.candidate, ballot.started));
     explain::rules_at(&w.trace, &w.plan, host, at)
 }
 
@@ -385,7 +429,8 @@ fn votes(out: &mut impl Write, f: &Failover, w: &World) -> io::Result<()> {
             writeln!(out, "  {:>10.1} {:<6} no: {}", ms(f, r.at), name(r.by), denied(&r.why))?;
         }
         for &h in &b.silent {
-            let empty = w.bus(h).is_some_and(|bus| bus.me().is(flag::MASTER) && bus.me().numslots == 0);
+            let empty =
+                w.bus(h).is_some_and(|bus| bus.me().is(flag::MASTER) && bus.me().numslots == 0);
             let what = if empty { "has no slots, so it has no vote" } else { "does not answer" };
             writeln!(out, "  {:>10} {:<6} {what}", "-", name(h))?;
         }

@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 use super::BAR;
 use crate::base::{SimTime, address};
 use crate::explain::Phase;
-use crate::explain::sentinel::{Attempt, Clock, Placement, attempts, placements_now, strays, stuck};
+use crate::explain::sentinel::{
+    Attempt, Clock, Placement, attempts, placements_now, strays, stuck,
+};
 use crate::trace::{HostId, text::headline};
 use crate::world::World;
 
@@ -40,9 +42,14 @@ fn attempt(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
     let name = |h: HostId| w.names.host_name(h).to_string();
     let how = if a.manual { ", by command" } else { "" };
     let (Attempt { group, master, epoch, .. }, by, outcome) = (a, name(a.by), a.outcome.text());
-    writeln!(out, "\n{by} runs the failover of {group} ({master}) in epoch {epoch}{how}: {outcome}")?;
+    writeln!(
+        out,
+        "\n{by} runs the failover of {group} ({master}) in epoch {epoch}{how}: {outcome}"
+    )?;
     match a.injected.and_then(|id| w.trace.get(id)) {
-        Some(e) => writeln!(out, "  ms count from: {} {}", name(e.host), headline(&e.fact, &w.names))?,
+        Some(e) => {
+            writeln!(out, "  ms count from: {} {}", name(e.host), headline(&e.fact, &w.names))?
+        }
         None => writeln!(out, "  ms count from the first sentinel that saw {} as down", a.master)?,
     }
     super::bars(out, &a.phases, a.injected_at)?;
@@ -66,7 +73,11 @@ fn votes(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
     let gone = a.known.saturating_sub(a.votes.len());
     if gone > 0 {
         let (s, it) = if gone == 1 { ("", "it counts") } else { ("s", "they count") };
-        writeln!(out, "  {:>10} {gone} more sentinel{s} that it remembers: {it} until SENTINEL RESET", "-")?;
+        writeln!(
+            out,
+            "  {:>10} {gone} more sentinel{s} that it remembers: {it} until SENTINEL RESET",
+            "-"
+        )?;
     }
     Ok(())
 }
@@ -77,7 +88,8 @@ fn choice(out: &mut impl Write, a: &Attempt) -> io::Result<()> {
     }
     writeln!(
         out,
-        "\n  replicas: the lowest priority value first, then the most data, then the smallest run id:"
+        "\n  replicas: the lowest priority value first, then the most data, then the smallest run \
+         id:"
     )?;
     for r in &a.choice {
         let at = format!("{}:{}", address::shown(r.at.ip), r.at.port);
@@ -88,8 +100,8 @@ fn choice(out: &mut impl Write, a: &Attempt) -> io::Result<()> {
     Ok(())
 }
 
-/// Prints the timers of a failover as bars: `#` while a timer ran, `!` where it expired, `.` for the remaining time
-/// of a timer that was stopped.
+/// Prints the timers of a failover as bars: `#` while a timer ran, `!` where it expired, `.` for
+/// the remaining time of a timer that was stopped.
 fn clocks(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
     if a.clocks.is_empty() {
         return Ok(());
@@ -98,7 +110,12 @@ fn clocks(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
     let to = a.clocks.iter().map(|c| c.ended).max().unwrap_or(a.ended).max(a.ended);
     let span = (to.0 - from.0).max(1);
     let column = |t: SimTime| t.0.saturating_sub(from.0) * BAR / span;
-    writeln!(out, "\n  timers, {:.1} to {:.1} ms (# ran, ! expired, . was left):", ms(a, from), ms(a, to))?;
+    writeln!(
+        out,
+        "\n  timers, {:.1} to {:.1} ms (# ran, ! expired, . was left):",
+        ms(a, from),
+        ms(a, to)
+    )?;
     for c in &a.clocks {
         let (host, bar) = (w.names.host_name(c.host), bar(c, column));
         let (length, how) = (c.due.since(c.from), if c.struck() { "expired" } else { "stopped" });
@@ -129,7 +146,8 @@ fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
     let [s, votes] = [*sentinels, *needed].map(|n| if n == 1 { "" } else { "s" });
     writeln!(
         out,
-        "\n{group} when the run ends: {sentinels} sentinel{s}{gone}, quorum {quorum} to detect, {needed} vote{votes} to authorise"
+        "\n{group} when the run ends: {sentinels} sentinel{s}{gone}, quorum {quorum} to detect, \
+         {needed} vote{votes} to authorise"
     )?;
     let state = |name: &String| match w.host(name).is_some_and(|h| w.hosts[h].is_up()) {
         true => name.clone(),
@@ -138,18 +156,24 @@ fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
     for (host, what) in &p.hosts {
         writeln!(out, "  {host:<12} {}", what.iter().map(state).collect::<Vec<_>>().join(", "))?;
     }
-    writeln!(out, "  {:<24} {:>9}  {:<7} {:<10}", "lost hosts", "sentinels", "detect", "authorise")?;
+    writeln!(
+        out,
+        "  {:<24} {:>9}  {:<7} {:<10}",
+        "lost hosts", "sentinels", "detect", "authorise"
+    )?;
     for r in &p.rows {
         let lost = if r.lost.is_empty() { "none".into() } else { r.lost.join(", ") };
-        let [detects, authorises] = [r.detects, r.authorises].map(|it| if it { "yes" } else { "no" });
+        let [detects, authorises] =
+            [r.detects, r.authorises].map(|it| if it { "yes" } else { "no" });
         let (left, verdict) = (r.sentinels_left, r.verdict());
         writeln!(out, "  {lost:<24} {left:>9}  {detects:<7} {authorises:<10} {verdict}")?;
     }
     Ok(())
 }
 
-/// Returns the failover attempts as JSON, along with a table for each monitored master that shows which hosts can fail without
-/// blocking a failover. Times are in ms since the event that triggered each attempt.
+/// Returns the failover attempts as JSON, along with a table for each monitored master that shows
+/// which hosts can fail without blocking a failover. Times are in ms since the event that triggered
+/// each attempt.
 pub(super) fn as_json(w: &World) -> Value {
     let all = attempts(&w.trace, &w.names, &w.plan);
     let attempts: Vec<Value> = all.iter().map(|a| attempt_json(a, w)).collect();
@@ -176,7 +200,8 @@ fn attempt_json(a: &Attempt, w: &World) -> Value {
     let name = |h: HostId| w.names.host_name(h).to_string();
     let at = |t: SimTime| json!((ms(a, t) * 10.0).round() / 10.0);
     let cause = a.injected.and_then(|id| w.trace.get(id));
-    let phase = |p: &Phase| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what });
+    let phase =
+        |p: &Phase| json!({ "name": p.name, "from": at(p.from), "to": at(p.to), "what": p.what });
     let votes = a.votes.iter().map(|v| {
         json!({
             "of": name(v.of), "at": v.at.map(at), "granted": v.granted, "heard": v.heard.map(at), "why": v.why,

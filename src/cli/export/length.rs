@@ -1,4 +1,5 @@
-//! Limits on runs exported as a page, a picture or a recording. The limits are checked before the run starts.
+//! Limits on runs exported as a page, a picture or a recording. The limits are checked before the
+//! run starts.
 
 use crate::base::Dur;
 use crate::redis::tools::clients::{ClientSpec, workload::Load};
@@ -9,7 +10,8 @@ pub const MAX_TIME: Dur = Dur::secs(7 * 86_400);
 /// Maximum number of client commands in an exported run.
 pub const MAX_COMMANDS: u64 = 100_000_000;
 
-/// Rejects a run that lasts too long or has too many client commands. `advice` tells the user how to shorten it.
+/// Rejects a run that lasts too long or has too many client commands. `advice` tells the user how
+/// to shorten it.
 pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
     if to > MAX_TIME {
         let days = MAX_TIME.0 / Dur::secs(86_400).0;
@@ -18,7 +20,8 @@ pub(super) fn check(plan: &Plan, to: Dur, advice: &str) -> Result<(), String> {
     let commands = plan.clients.iter().fold(0, |n: u64, c| n.saturating_add(commands(&c.spec, to)));
     if commands > MAX_COMMANDS {
         return Err(format!(
-            "the clients would send {commands} commands, but the limit is {MAX_COMMANDS}: {advice}, or lower their `rate`"
+            "the clients would send {commands} commands, but the limit is {MAX_COMMANDS}: \
+             {advice}, or lower their `rate`"
         ));
     }
     Ok(())
@@ -36,7 +39,9 @@ fn commands(spec: &ClientSpec, time: Dur) -> u64 {
         ClientSpec::Outside(session) => session.0.len() as u64,
         ClientSpec::App(app) => match app.load {
             Load::Open { interval, .. } => every(interval),
-            Load::Closed { workers, think } => every(think + ROUND_TRIP).saturating_mul(u64::from(workers)),
+            Load::Closed { workers, think } => {
+                every(think + ROUND_TRIP).saturating_mul(u64::from(workers))
+            }
         },
     }
 }

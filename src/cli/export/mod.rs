@@ -1,5 +1,5 @@
-//! `slotscope export`: saves a run as a web page, a website, a picture or a recording, or writes files to deploy it on real
-//! servers.
+//! `slotscope export`: saves a run as a web page, a website, a picture or a recording, or writes
+//! files to deploy it on real servers.
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -22,8 +22,8 @@ pub mod picture;
 
 /// Save a run as a web page, a picture or files for real servers
 ///
-/// A page or picture covers at most 7 days of the run and 100 million client commands. A page is limited to 256 MiB, and a
-/// recording to 20,000 frames.
+/// A page or picture covers at most 7 days of the run and 100 million client commands. A page is
+/// limited to 256 MiB, and a recording to 20,000 frames.
 #[derive(Args, Debug)]
 #[command(group(ArgGroup::new("output").required(true).multiple(true).args(["html", "site", "deploy", "svg", "cast"])))]
 pub struct ExportArgs {
@@ -40,8 +40,8 @@ pub struct ExportArgs {
     site: Option<PathBuf>,
     /// Write configuration files and a script for running real servers
     ///
-    /// Each node gets a folder with its redis.conf or sentinel.conf. The script starts the servers on loopback, forms the
-    /// cluster and stops them
+    /// Each node gets a folder with its redis.conf or sentinel.conf. The script starts the servers
+    /// on loopback, forms the cluster and stops them
     #[arg(long, value_name = "DIR")]
     deploy: Option<PathBuf>,
     /// Language of the page or picture: en or zh
@@ -72,21 +72,27 @@ fn export(args: &ExportArgs) -> Result<(), String> {
 
 /// Returns whether the scenario can run in a browser, where only built-in files are available.
 fn can_run(source: &Source) -> bool {
-    scenario::library::has(&source.shown) || scenario::named(source).is_ok_and(|files| files.is_empty())
+    scenario::library::has(&source.shown)
+        || scenario::named(source).is_ok_and(|files| files.is_empty())
 }
 
 fn site(dir: &Path, source: Source, s: &Scenario, seed: u64) -> Result<(), String> {
     if !can_run(&source) {
         let file = source.shown;
-        return Err(format!("{file}: a web site cannot open a scenario that refers to other files"));
+        return Err(format!(
+            "{file}: a web site cannot open a scenario that refers to other files"
+        ));
     }
     let files = page::site(&mut Session::of(s.clone(), source, Some(seed), Lang::En))?;
     let files = files.ok_or(
-        "this program was built without the engine of the page: run book/engine.sh, then build it again",
+        "this program was built without the engine of the page: run book/engine.sh, then build it \
+         again",
     )?;
     fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
     files.iter().try_for_each(|(name, text)| write_whole(&dir.join(name), text.as_bytes()))?;
-    output::print(|out| writeln!(out, "Wrote {}. Copy the folder to any static host.", dir.display()))
+    output::print(|out| {
+        writeln!(out, "Wrote {}. Copy the folder to any static host.", dir.display())
+    })
 }
 
 fn web_page(source: Source, s: &Scenario, seed: u64, lang: Lang) -> Result<String, String> {
@@ -99,7 +105,10 @@ fn web_page(source: Source, s: &Scenario, seed: u64, lang: Lang) -> Result<Strin
     }
     let session = Session::of(s.clone(), source, Some(seed), lang);
     page::page(session, can_run, html::MAX_PAGE)?.ok_or_else(|| {
-        format!("the page would exceed {} MiB: give the scenario an earlier `end`", html::MAX_PAGE >> 20)
+        format!(
+            "the page would exceed {} MiB: give the scenario an earlier `end`",
+            html::MAX_PAGE >> 20
+        )
     })
 }
 
@@ -130,12 +139,16 @@ fn deploy(dir: &Path, s: &Scenario, seed: u64) -> Result<(), String> {
         let (nodes, dir) = (plan.nodes.len(), dir.display());
         writeln!(out, "Wrote {nodes} nodes to {dir}. Start them with: {start} start")?;
         left_out(&s.plan).iter().try_for_each(|what| writeln!(out, "not written: {what}"))?;
-        let why = "it rewrites its configuration without the quotes that its master's password needs";
-        starts_once(&plan).iter().try_for_each(|node| writeln!(out, "{node} starts only once: {why}"))
+        let why =
+            "it rewrites its configuration without the quotes that its master's password needs";
+        starts_once(&plan)
+            .iter()
+            .try_for_each(|node| writeln!(out, "{node} starts only once: {why}"))
     })
 }
 
-/// Checks that an output file is writable, so that errors surface before a long computation. `-` means standard output.
+/// Checks that an output file is writable, so that errors surface before a long computation. `-`
+/// means standard output.
 pub(super) fn check_out(out: &Path) -> Result<(), String> {
     if out == Path::new("-") { Ok(()) } else { check_writable(out) }
 }

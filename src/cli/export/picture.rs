@@ -1,4 +1,5 @@
-//! The player's screen as an SVG picture or as a terminal recording: `slotscope export --svg` and `--cast`.
+//! The player's screen as an SVG picture or as a terminal recording: `slotscope export --svg` and
+//! `--cast`.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -86,7 +87,8 @@ pub(super) struct PictureArgs {
 }
 
 pub fn run(args: &ShotArgs) -> ExitCode {
-    let drawn = load(&args.file).and_then(|s| args.picture.draw(&s, args.seed.unwrap_or(s.seed), args.lang));
+    let drawn = load(&args.file)
+        .and_then(|s| args.picture.draw(&s, args.seed.unwrap_or(s.seed), args.lang));
     finish("shot", drawn.map(|()| ExitCode::SUCCESS))
 }
 
@@ -114,7 +116,8 @@ impl PictureArgs {
 
     /// Returns how long the run must last, counted from the formation of the deployment.
     fn last_moment(&self, s: &Scenario) -> Result<Dur, String> {
-        let time = |option: &str, t: &str| text::parse_time(t).map_err(|e| format!("{option}: {e}"));
+        let time =
+            |option: &str, t: &str| text::parse_time(t).map_err(|e| format!("{option}: {e}"));
         let at = time("--at", &self.at)?.saturating_add(time("--then", &self.then)?.max(0));
         let until = match (&self.cast, &self.until) {
             (None, _) => 0,
@@ -134,7 +137,8 @@ impl PictureArgs {
         let (frames, most) = (recording.pictures(), cast::MAX_FRAMES);
         if frames > most {
             return Err(format!(
-                "the recording would have {frames} frames, but the limit is {most}: raise --speed or choose a shorter time"
+                "the recording would have {frames} frames, but the limit is {most}: raise --speed \
+                 or choose a shorter time"
             ));
         }
         if out == Path::new("-") {
@@ -167,7 +171,8 @@ impl PictureArgs {
             m.node = find(m, name).map_err(|e| format!("--node: {e}"))?;
         }
         if let Some(name) = &self.observer {
-            m.observer = Observer::Node(HostId::new(find(m, name).map_err(|e| format!("--as: {e}"))?));
+            m.observer =
+                Observer::Node(HostId::new(find(m, name).map_err(|e| format!("--as: {e}"))?));
         }
         m.show_panel(Panel::named(&self.view).ok_or_else(|| {
             let names: Vec<String> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();

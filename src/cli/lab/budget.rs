@@ -1,5 +1,5 @@
-//! `slotscope lab budget`: compares the outage and the number of unnecessary failovers at different timeouts, and recommends a
-//! timeout.
+//! `slotscope lab budget`: compares the outage and the number of unnecessary failovers at different
+//! timeouts, and recommends a timeout.
 
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
@@ -16,9 +16,9 @@ use crate::scenario::vary::{Setting, varied_text};
 
 /// Choose a timeout that balances outages and unnecessary failovers
 ///
-/// For each value of cluster-node-timeout (or Sentinel's down-after-milliseconds), this measures the phases of the scenario's
-/// failover, the outage, and how many unnecessary failovers per week are caused by paused masters. It then recommends a
-/// timeout.
+/// For each value of cluster-node-timeout (or Sentinel's down-after-milliseconds), this measures
+/// the phases of the scenario's failover, the outage, and how many unnecessary failovers per week
+/// are caused by paused masters. It then recommends a timeout.
 #[derive(clap::Args, Debug)]
 pub struct BudgetArgs {
     /// Cluster or Sentinel scenario in which a master fails
@@ -90,12 +90,19 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
 /// Maximum length of a bar in characters.
 const BAR: f64 = 30.0;
 
-fn text(out: &mut Out, args: &BudgetArgs, judge: Detector, prices: &[Cost], stopped: bool) -> io::Result<()> {
+fn text(
+    out: &mut Out,
+    args: &BudgetArgs,
+    judge: Detector,
+    prices: &[Cost],
+    stopped: bool,
+) -> io::Result<()> {
     let Pauses { per_week, length: q, .. } = args.pauses;
     let (p50, p90, p99, max) = (q.p50(), q.p90(), q.p99(), q.max());
     writeln!(
         out,
-        "{per_week} pauses of each master per week: median {p50}, p90 {p90}, p99 {p99}, at most {max}\n"
+        "{per_week} pauses of each master per week: median {p50}, p90 {p90}, p99 {p99}, at most \
+         {max}\n"
     )?;
     for p in prices {
         writeln!(out, "{} {} ms", judge.directive(), p.timeout)?;
@@ -104,9 +111,17 @@ fn text(out: &mut Out, args: &BudgetArgs, judge: Detector, prices: &[Cost], stop
         writeln!(out, "  {:<15} {:<30} {:>9} {:>9} {:>9}", "phase", "", "median", "p90", "p99")?;
         for (name, lengths) in &p.phases {
             let at = |q| quantile(lengths, q).unwrap_or_default();
-            let (lead, width) = ((from / end * BAR).min(BAR), (at(0.5) / end * BAR).ceil().max(1.0));
-            let bar = " ".repeat(lead as usize) + &"#".repeat(width.min(BAR - lead.floor() + 1.0) as usize);
-            writeln!(out, "  {name:<15} {bar:<30} {:>9.1} {:>9.1} {:>9.1}", at(0.5), at(0.9), at(0.99))?;
+            let (lead, width) =
+                ((from / end * BAR).min(BAR), (at(0.5) / end * BAR).ceil().max(1.0));
+            let bar = " ".repeat(lead as usize)
+                + &"#".repeat(width.min(BAR - lead.floor() + 1.0) as usize);
+            writeln!(
+                out,
+                "  {name:<15} {bar:<30} {:>9.1} {:>9.1} {:>9.1}",
+                at(0.5),
+                at(0.9),
+                at(0.99)
+            )?;
             // These two phases run concurrently with the next one, so they do not advance `from`.
             if name != "first write" && name != "reconfiguration" {
                 from += at(0.5);
@@ -120,17 +135,24 @@ fn text(out: &mut Out, args: &BudgetArgs, judge: Detector, prices: &[Cost], stop
         let Cost { false_per_week, failovers, paused, .. } = p;
         writeln!(
             out,
-            "  unnecessary failovers: {false_per_week:.3} per week ({failovers} of {paused} pauses of at least {} ms)\n",
+            "  unnecessary failovers: {false_per_week:.3} per week ({failovers} of {paused} \
+             pauses of at least {} ms)\n",
             p.timeout / 2
         )?;
     }
     if stopped {
-        return writeln!(out, "Stopped: not all timeouts have been compared, so none is recommended.");
+        return writeln!(
+            out,
+            "Stopped: not all timeouts have been compared, so none is recommended."
+        );
     }
     let limit = args.limit;
     let Some(p) = recommended(prices, limit) else {
         let advice = "Try longer ones, or avoid the pauses.";
-        return writeln!(out, "No timeout stays below {limit} unnecessary failovers per week. {advice}");
+        return writeln!(
+            out,
+            "No timeout stays below {limit} unnecessary failovers per week. {advice}"
+        );
     };
     let (outage, rate) = (p.outage_at(0.99).unwrap_or_default() / 1000.0, p.false_per_week);
     write!(out, "Use {} {}: the p99 outage is {outage:.1} s, ", judge.directive(), p.timeout)?;
@@ -143,7 +165,8 @@ fn as_json(args: &BudgetArgs, judge: Detector, prices: &[Cost]) -> Value {
                "max": all.last()})
     };
     let one = |p: &Cost| {
-        let phases: serde_json::Map<_, _> = p.phases.iter().map(|(n, l)| (n.clone(), spread(l))).collect();
+        let phases: serde_json::Map<_, _> =
+            p.phases.iter().map(|(n, l)| (n.clone(), spread(l))).collect();
         json!({"timeout_ms": p.timeout, "phases_ms": phases, "outage_ms": spread(&p.outage),
                "unserved": p.unserved, "pauses_run": p.paused, "pauses_that_failed_over": p.failovers,
                "false_failovers_per_week": p.false_per_week})

@@ -21,9 +21,9 @@ use crate::scenario::{Source, vary::Setting};
 pub struct ExperimentArgs {
     /// Override a scenario setting. Can be repeated
     ///
-    /// KEY is a redis.conf directive, a key of [cluster] or [network], a path such as client.rate, the version of all servers
-    /// (version=valkey-9.1) or of one (node.n4.version=valkey-9.1), or a rule that differs between versions
-    /// (election.delay=scaled)
+    /// KEY is a redis.conf directive, a key of [cluster] or [network], a path such as client.rate,
+    /// the version of all servers (version=valkey-9.1) or of one (node.n4.version=valkey-9.1), or a
+    /// rule that differs between versions (election.delay=scaled)
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<Setting>,
     /// Run the trials at each of these values, with the same seeds. Several sweeps form a grid
@@ -34,11 +34,12 @@ pub struct ExperimentArgs {
     metric: Vec<String>,
     /// Stop a sweep point early once its median is this precise, such as 2%
     ///
-    /// Compares the 95% confidence interval with the median of the first --metric, or of slots_served. --trials is the maximum
+    /// Compares the 95% confidence interval with the median of the first --metric, or of
+    /// slots_served. --trials is the maximum
     #[arg(long, value_name = "SHARE", conflicts_with = "shard")]
     precision: Option<String>,
-    /// Run part I of N of the trials. `auto` or `auto/N` reads the part from a Slurm array or a Kubernetes indexed
-    /// job. `slotscope lab merge` joins the parts
+    /// Run part I of N of the trials. `auto` or `auto/N` reads the part from a Slurm array or a
+    /// Kubernetes indexed job. `slotscope lab merge` joins the parts
     #[arg(long, value_name = "I/N", requires = "out")]
     shard: Option<String>,
     /// Store finished trials and the reports in this folder
@@ -58,7 +59,8 @@ impl ExperimentArgs {
         self.set.is_empty() && self.sweep.is_empty()
     }
 
-    /// Returns the first given option, if any, that cannot be used with a scenario that reproduces a recording.
+    /// Returns the first given option, if any, that cannot be used with a scenario that reproduces
+    /// a recording.
     pub(super) fn given(&self) -> Option<&'static str> {
         [
             (!self.set.is_empty(), "--set"),
@@ -116,7 +118,8 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
 fn prepare(args: &LabArgs, source: Source) -> Result<(Experiment, Shard), String> {
     let a = &args.experiment;
     let metric = a.metric.first().cloned().unwrap_or_else(|| "slots_served".into());
-    let precision = a.precision.as_ref().map(|p| share(p).map(|_| (metric, p.clone()))).transpose()?;
+    let precision =
+        a.precision.as_ref().map(|p| share(p).map(|_| (metric, p.clone()))).transpose()?;
     let identity = Identity {
         format: FORMAT,
         scenario: source.name,
@@ -140,7 +143,8 @@ const REPORTS: [&str; 4] = ["report.json", "trials.csv", "report.txt", "report.h
 /// Checks that all outputs are writable before any trial runs.
 fn check_outputs(a: &ExperimentArgs, shard: Shard) -> Result<(), String> {
     a.html.as_deref().map_or(Ok(()), files::check_writable)?;
-    let reports = a.out.iter().filter(|_| shard.of == 1).flat_map(|dir| REPORTS.map(|name| dir.join(name)));
+    let reports =
+        a.out.iter().filter(|_| shard.of == 1).flat_map(|dir| REPORTS.map(|name| dir.join(name)));
     reports.into_iter().try_for_each(|path| {
         // This process has locked the folder, so nobody else is writing these files.
         files::remove_leftovers(&path);
@@ -206,13 +210,15 @@ fn trials(
     }
     job.bar.finish_and_clear();
     match broken.into_inner() {
-        Some(message) => Err(format!("{message}; finished trials are kept, continue with --resume")),
+        Some(message) => {
+            Err(format!("{message}; finished trials are kept, continue with --resume"))
+        }
         None => Ok(rows),
     }
 }
 
-/// Prints the report and writes it to `page` and `dir`, if given. Each output is tried even if another one fails. Returns
-/// exit code 1 if an expectation or an invariant failed in any trial.
+/// Prints the report and writes it to `page` and `dir`, if given. Each output is tried even if
+/// another one fails. Returns exit code 1 if an expectation or an invariant failed in any trial.
 fn report(
     r: &Results<'_>,
     format: Format,
@@ -230,12 +236,16 @@ fn report(
         wrong.push(format!("no trial has the metric `{m}`{help}"));
     }
     let html = page.map(|path| (path.to_path_buf(), render(r, "report.html", &metrics)));
-    let all = dir.into_iter().flat_map(|dir| REPORTS.map(|name| (dir.join(name), render(r, name, &metrics))));
+    let all = dir
+        .into_iter()
+        .flat_map(|dir| REPORTS.map(|name| (dir.join(name), render(r, name, &metrics))));
     for (path, bytes) in html.into_iter().chain(all) {
         wrong.extend(bytes.and_then(|bytes| files::write_whole(&path, &bytes)).err());
     }
     let printed = match format {
-        Format::Text => output::print(|out| write!(out, "{}", text(r, &metrics, RESAMPLES, glyphs()))),
+        Format::Text => {
+            output::print(|out| write!(out, "{}", text(r, &metrics, RESAMPLES, glyphs())))
+        }
         Format::Json => output::json_by(|out| write_json(r, out)),
         Format::Jsonl => output::json_by(|out| rows::write_json_lines(out, &r.rows)),
         Format::Csv => output::print(|out| rows::write_csv(out, &r.rows)),

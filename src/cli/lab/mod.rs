@@ -78,7 +78,9 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
     match scenario::load(file) {
         Ok(s) if s.oracle.is_some() => {
             if let Some(option) = args.experiment.given() {
-                return Err(format!("{option} does not work with scenarios that repeat recordings"));
+                return Err(format!(
+                    "{option} does not work with scenarios that repeat recordings"
+                ));
             }
             let repeat = Repeat {
                 trials: args.trials,
@@ -89,11 +91,12 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
             };
             repeat.run(&s)
         }
-        // If options modify the scenario, ignore its errors for now, because the modified scenario may be valid.
+        // If options modify the scenario, ignore its errors for now, because the modified scenario
+        // may be valid.
         Err(e) if args.experiment.changes_nothing() => Err(e.to_string()),
-        _ if args.compare.is_some() => {
-            Err("only scenarios with an [oracle] table repeat recordings: see scenarios/oracle".into())
-        }
+        _ if args.compare.is_some() => Err("only scenarios with an [oracle] table repeat \
+                                            recordings: see scenarios/oracle"
+            .into()),
         _ => experiment::run(args, source),
     }
 }

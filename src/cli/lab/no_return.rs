@@ -12,8 +12,8 @@ use crate::scenario;
 
 /// Find a run's point of no return
 ///
-/// Branches the run at many points in time with new random seeds, shows how many branches reach the same outcome, and names the
-/// events that changed the odds.
+/// Branches the run at many points in time with new random seeds, shows how many branches reach the
+/// same outcome, and names the events that changed the odds.
 #[derive(clap::Args, Debug)]
 pub struct NoReturnArgs {
     /// Scenario file, or name of a built-in scenario
@@ -21,8 +21,8 @@ pub struct NoReturnArgs {
     file: PathBuf,
     /// The outcome to explain
     ///
-    /// A condition on a `slotscope lab` metric (`n_writes_lost > 0`), an event that never happens (`won never`) or a violated
-    /// check (`breaks views-converge`)
+    /// A condition on a `slotscope lab` metric (`n_writes_lost > 0`), an event that never happens
+    /// (`won never`) or a violated check (`breaks views-converge`)
     #[arg(value_name = "ENDING")]
     ending: Ending,
     /// Random seed of the run [default: the scenario's]
@@ -53,7 +53,8 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let (futures, moments) = (args.futures, args.moments);
     let all = u64::from(moments) * u64::from(futures);
     let job = Job::new(all, "futures");
-    let question = Question { scenario: &scenario, seed, ending: args.ending.clone(), futures, moments };
+    let question =
+        Question { scenario: &scenario, seed, ending: args.ending.clone(), futures, moments };
     let answer = examine(&question, &|n| job.advance(n))?;
     job.bar.finish_and_clear();
     let done = part(job.bar.position(), all);
@@ -77,14 +78,22 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
 /// Maximum length of a bar in characters.
 const BAR: usize = 20;
 
-fn text(out: &mut impl Write, (title, seed): (&str, u64), args: &NoReturnArgs, a: &Answer) -> io::Result<()> {
+fn text(
+    out: &mut impl Write,
+    (title, seed): (&str, u64),
+    args: &NoReturnArgs,
+    a: &Answer,
+) -> io::Result<()> {
     writeln!(out, "{title}   (seed {seed})")?;
     writeln!(out, "{}: {}\n", args.ending, a.seen)?;
     let heading = format!("of {} futures", a.stopped.map_or(args.futures, |s| s.futures_run));
     writeln!(out, "{:>10}  {heading:<BAR$}  {:>4} {:>10}  latest event", "from", "", "95%")?;
     // Of consecutive branch points with equal odds, show only the first and the last.
     let same = |i: usize| {
-        i > 0 && a.moments.get(i - 1..=i + 1).is_some_and(|three| three.iter().all(|m| m.so == three[0].so))
+        i > 0
+            && a.moments
+                .get(i - 1..=i + 1)
+                .is_some_and(|three| three.iter().all(|m| m.so == three[0].so))
     };
     for (i, m) in a.moments.iter().enumerate() {
         if !same(i) {
@@ -110,10 +119,15 @@ fn text(out: &mut impl Write, (title, seed): (&str, u64), args: &NoReturnArgs, a
         return writeln!(out, "\nStopped after {} futures from each moment.", part(run, all));
     }
     if a.leaps.is_empty() {
-        writeln!(out, "\nThe odds never jump: the ending is decided gradually, or by the scenario.")?;
+        writeln!(
+            out,
+            "\nThe odds never jump: the ending is decided gradually, or by the scenario."
+        )?;
     }
     match a.certain_from_us {
-        Some(0) => writeln!(out, "\nIt was certain from the start: the scenario decides it, not chance."),
+        Some(0) => {
+            writeln!(out, "\nIt was certain from the start: the scenario decides it, not chance.")
+        }
         Some(at) => writeln!(out, "\nIt was certain from {} s on.", seconds(at as i64)),
         None => writeln!(out, "\nIt was never certain."),
     }

@@ -1,4 +1,5 @@
-//! `slotscope lab versions`: compares a failover across Redis and Valkey versions, and finds the rules behind the differences.
+//! `slotscope lab versions`: compares a failover across Redis and Valkey versions, and finds the
+//! rules behind the differences.
 
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
@@ -13,7 +14,8 @@ use crate::scenario::{self, Scenario};
 
 /// Compare the scenario's failover across versions of Redis and Valkey
 ///
-/// All versions run with the same random seeds. For each version, the report lists the changed rules that make the outage longer or shorter.
+/// All versions run with the same random seeds. For each version, the report lists the changed
+/// rules that make the outage longer or shorter.
 #[derive(clap::Args, Debug)]
 pub struct VersionsArgs {
     /// Scenario in which a master is lost
@@ -71,13 +73,15 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
     let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
     for &n in &args.killed {
-        let wrong = format!("--killed {n}: must be from 1 to the number of nodes that the scenario kills");
+        let wrong =
+            format!("--killed {n}: must be from 1 to the number of nodes that the scenario kills");
         subjects.push((Some(n), killing(&s, n).filter(|_| n > 0).ok_or(wrong)?));
     }
     if subjects.is_empty() {
         subjects.push((None, s.clone()));
     }
-    let versions = if args.versions.is_empty() { Version::ALL.to_vec() } else { args.versions.clone() };
+    let versions =
+        if args.versions.is_empty() { Version::ALL.to_vec() } else { args.versions.clone() };
     let job = Job::new(args.trials * (versions.len() * subjects.len()) as u64, "runs");
     let tick = || job.advance(1);
     let trials = Trials { count: args.trials, first_seed: args.seed };
@@ -87,8 +91,9 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
         for &version in &versions {
             let Some(found) = figures(&s, &Rules::of(version), trials, &tick) else { break };
             let least = found.outage_at(0.5).unwrap_or_default() * NOTICEABLE;
-            let differs =
-                |before: &Figures| found.longer_than(before).is_some_and(|change| change.abs() >= least);
+            let differs = |before: &Figures| {
+                found.longer_than(before).is_some_and(|change| change.abs() >= least)
+            };
             let why = match rows.last() {
                 Some((older, before, _)) if differs(before) => {
                     causes(&s, (*older, version), &found, least, trials, &tick)
@@ -139,7 +144,9 @@ fn text(out: &mut impl Write, title: &str, trials: u64, cases: &[Case]) -> io::R
     writeln!(out, "{title}: {trials} runs of each version, with the same seeds")?;
     let line = |cells: &[String; 7]| {
         let [version, outage, p99, none, lost, elections, messages] = cells;
-        format!("{version:<11} {outage:>9} {p99:>7} {none:>9} {lost:>11} {elections:>9} {messages:>10}")
+        format!(
+            "{version:<11} {outage:>9} {p99:>7} {none:>9} {lost:>11} {elections:>9} {messages:>10}"
+        )
     };
     for case in cases {
         writeln!(out, "{}", case.killed.map_or(String::new(), |n| format!("\n{}", masters(n))))?;
@@ -149,7 +156,11 @@ fn text(out: &mut impl Write, title: &str, trials: u64, cases: &[Case]) -> io::R
             writeln!(out, "\nRules that changed the median outage:")?;
         }
         for (version, c) in case.causes() {
-            writeln!(out, "  {version:<11} {} ({} → {}): {:+.0} ms", c.key, c.from, c.to, -c.worth)?;
+            writeln!(
+                out,
+                "  {version:<11} {} ({} → {}): {:+.0} ms",
+                c.key, c.from, c.to, -c.worth
+            )?;
         }
     }
     Ok(())

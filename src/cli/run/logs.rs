@@ -42,7 +42,8 @@ impl Threshold {
                 if !config.eq_ignore_ascii_case("config") || !set.eq_ignore_ascii_case("set") {
                     return;
                 }
-                let level = pairs.chunks_exact(2).find(|pair| pair[0].eq_ignore_ascii_case("loglevel"));
+                let level =
+                    pairs.chunks_exact(2).find(|pair| pair[0].eq_ignore_ascii_case("loglevel"));
                 self.now = level.and_then(|pair| LogLevel::named(pair[1])).or(self.now);
             }
             _ => {}
@@ -50,7 +51,8 @@ impl Threshold {
     }
 }
 
-/// Writes one log file per node. Files from an earlier run are replaced only once all the new ones are written.
+/// Writes one log file per node. Files from an earlier run are replaced only once all the new ones
+/// are written.
 pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
     let fail = |e: io::Error| format!("{}: cannot be written: {e}", dir.display());
     let mut logger = Logger::default();
@@ -67,10 +69,14 @@ pub(super) fn write(dir: &Path, w: &World) -> Result<(), String> {
         }
         lines.clear();
     }
-    let part = tempfile::Builder::new().prefix(".logs.").suffix(".part").tempdir_in(dir).map_err(fail)?;
+    let part =
+        tempfile::Builder::new().prefix(".logs.").suffix(".part").tempdir_in(dir).map_err(fail)?;
     let names: Vec<String> = w.node_hosts().map(|host| name(w.names.host_name(host))).collect();
     for ((_, text), name) in nodes.iter().zip(&names) {
         fs::write(part.path().join(name), text).map_err(fail)?;
     }
-    names.iter().try_for_each(|name| fs::rename(part.path().join(name), dir.join(name))).map_err(fail)
+    names
+        .iter()
+        .try_for_each(|name| fs::rename(part.path().join(name), dir.join(name)))
+        .map_err(fail)
 }

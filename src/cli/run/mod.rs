@@ -35,8 +35,8 @@ pub struct RunArgs {
     /// Write every event to FILE, one JSON object per line
     #[arg(long, value_name = "FILE")]
     trace: Option<PathBuf>,
-    /// Write a log file per node into DIR, in Redis's format. `loglevel` filters the lines; without that setting, all
-    /// are written
+    /// Write a log file per node into DIR, in Redis's format. `loglevel` filters the lines; without
+    /// that setting, all are written
     #[arg(long, value_name = "DIR")]
     log: Option<PathBuf>,
     #[arg(from_global)]
@@ -49,7 +49,8 @@ pub fn run(args: &RunArgs) -> ExitCode {
         Err(d) => {
             let colour = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
             let text = if colour { d.fancy(true, 100) } else { d.to_string() };
-            // Escaping this text would strip its colours. Its excerpts from the scenario are already escaped.
+            // Escaping this text would strip its colours. Its excerpts from the scenario are
+            // already escaped.
             let _ = writeln!(io::stderr(), "{}", text.trim_end());
             return ExitCode::from(2);
         }
@@ -61,10 +62,15 @@ fn try_run(args: &RunArgs, scenario: &Scenario) -> Result<ExitCode, String> {
     args.trace.as_deref().map_or(Ok(()), check_writable)?;
     if let Some(dir) = &args.log {
         fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
-        scenario.plan.nodes.iter().try_for_each(|n| check_writable(&dir.join(logs::name(&n.name))))?;
+        scenario
+            .plan
+            .nodes
+            .iter()
+            .try_for_each(|n| check_writable(&dir.join(logs::name(&n.name))))?;
     }
     let seed = args.seed.unwrap_or(scenario.seed);
-    let level = if args.trace.is_some() || args.log.is_some() { Level::Debug } else { Level::Headline };
+    let level =
+        if args.trace.is_some() || args.log.is_some() { Level::Debug } else { Level::Headline };
     let outcome = scenario.run(seed, level);
     // The result is printed even if the files cannot be written.
     let written = write_files(args, &outcome.world);
@@ -93,19 +99,27 @@ fn seconds(w: &World, at: crate::base::SimTime) -> String {
     format!("{sign}{}.{:03}", us.unsigned_abs() / 1_000_000, us.unsigned_abs() / 1000 % 1000)
 }
 
-fn write_text(out: &mut impl Write, scenario: &Scenario, lang: Lang, outcome: &Outcome) -> io::Result<()> {
+fn write_text(
+    out: &mut impl Write,
+    scenario: &Scenario,
+    lang: Lang,
+    outcome: &Outcome,
+) -> io::Result<()> {
     let w = &outcome.world;
     super::explain::heading(out, scenario, (w.seed, lang))?;
     writeln!(out)?;
     timeline::write(out, w)?;
-    let marks: Vec<String> = Topic::ALL.iter().map(|t| format!("{} {}", t.mark(), t.name())).collect();
+    let marks: Vec<String> =
+        Topic::ALL.iter().map(|t| format!("{} {}", t.mark(), t.name())).collect();
     writeln!(out, "\n{}\n", marks.join("  "))?;
     if w.formed_at.is_none() {
         super::explain::not_formed(out, w)?;
     }
     let mut failovers = super::explain::failovers(w);
     if !w.plan.has_sentinels() {
-        super::explain::absences(w, &failovers).iter().try_for_each(|line| writeln!(out, "{line}\n"))?;
+        super::explain::absences(w, &failovers)
+            .iter()
+            .try_for_each(|line| writeln!(out, "{line}\n"))?;
     }
     if failovers.len() > many::MOST_IN_DETAIL {
         many::summarise(out, w, &std::mem::take(&mut failovers))?;
@@ -114,7 +128,9 @@ fn write_text(out: &mut impl Write, scenario: &Scenario, lang: Lang, outcome: &O
     for f in failovers {
         let victim = w.names.host_name(f.victim);
         match f.winner {
-            Some(winner) => writeln!(out, "{victim} was replaced by {}", w.names.host_name(winner))?,
+            Some(winner) => {
+                writeln!(out, "{victim} was replaced by {}", w.names.host_name(winner))?
+            }
             None => writeln!(out, "{victim} was not replaced")?,
         }
         super::explain::hindrances(&f, w).iter().try_for_each(|why| writeln!(out, "  {why}"))?;
@@ -131,8 +147,8 @@ fn write_text(out: &mut impl Write, scenario: &Scenario, lang: Lang, outcome: &O
     writeln!(out, "digest {digest:016x}  {events} events to {end}s  model {MODEL}")
 }
 
-/// Prints each node's final CLUSTER INFO health, omitting nodes that report a healthy cluster. If many nodes agree, they are
-/// grouped on one line.
+/// Prints each node's final CLUSTER INFO health, omitting nodes that report a healthy cluster. If
+/// many nodes agree, they are grouped on one line.
 fn write_health(out: &mut impl Write, w: &World) -> io::Result<()> {
     let seen = w.node_hosts().filter_map(|host| {
         let health = w.health(host).filter(|h| h.overall != Overall::Healthy)?;
@@ -154,7 +170,8 @@ fn write_health(out: &mut impl Write, w: &World) -> io::Result<()> {
     Ok(())
 }
 
-/// Prints a line for each invariant that was violated or was expected to be. The rest are listed by name only.
+/// Prints a line for each invariant that was violated or was expected to be. The rest are listed by
+/// name only.
 fn write_findings(out: &mut impl Write, findings: &[Finding]) -> io::Result<()> {
     let (violated, rest): (Vec<&Finding>, Vec<&Finding>) =
         findings.iter().partition(|f| f.expected || f.is_broken());
@@ -195,14 +212,23 @@ fn write_writes(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
         writeln!(
             out,
             "{name:<12} {:>9} {:>9} {:>9} {:>7} {:>8} {:>8} {:>8} {:>9} {:>7} {gap:>12}",
-            l.sent, l.acked, l.kept, l.lost, l.unserved, l.refused, l.unknown, l.reads, l.stale_reads
+            l.sent,
+            l.acked,
+            l.kept,
+            l.lost,
+            l.unserved,
+            l.refused,
+            l.unknown,
+            l.reads,
+            l.stale_reads
         )
     };
     let each: Vec<_> = check::ledger::longest_gaps(w).collect();
     for (host, gap) in &each {
         let name = w.names.host_name(*host);
         let l = check::ledger(w, &outcome.book, Some(name));
-        let gap = gap.map_or(String::new(), |d| format!("{}.{:03}s", d.0 / 1_000_000, d.0 / 1000 % 1000));
+        let gap =
+            gap.map_or(String::new(), |d| format!("{}.{:03}s", d.0 / 1_000_000, d.0 / 1000 % 1000));
         if l.sent > 0 || l.reads > 0 {
             line(name, &l, gap)?;
         }
@@ -215,9 +241,10 @@ fn write_writes(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
         let other = outcome.book.on_other_replica;
         let own = |cause| if cause == check::Cause::DiedFirst { other } else { 0 };
         let causes = all.lost_by_cause.iter().map(|(&c, n)| (n - own(c), c.name(), c.remedy()));
-        let remedy =
-            "run WAIT with the number of all replicas after the write, because any of them may be promoted";
-        let rows = causes.chain([(other, "a replica had it, but another one was promoted", remedy)]);
+        let remedy = "run WAIT with the number of all replicas after the write, because any of \
+                      them may be promoted";
+        let rows =
+            causes.chain([(other, "a replica had it, but another one was promoted", remedy)]);
         for (n, cause, remedy) in rows.filter(|(n, ..)| *n > 0) {
             writeln!(out, "{n:>9}  {cause}")?;
             if !remedy.is_empty() {
@@ -259,10 +286,8 @@ fn writes_json(w: &World, outcome: &Outcome) -> Value {
 
 fn as_json(scenario: &Scenario, seed: u64, outcome: &Outcome) -> Value {
     let w = &outcome.world;
-    let expectation =
-        |v: &Verdict| json!({"at_ms": v.at.0 as f64 / 1000.0, "text": v.text, "ok": v.ok, "seen": v.seen});
-    let check =
-        |f: &Finding| json!({"name": f.invariant.name, "kind": f.invariant.kind.name(), "ok": f.is_ok()});
+    let expectation = |v: &Verdict| json!({"at_ms": v.at.0 as f64 / 1000.0, "text": v.text, "ok": v.ok, "seen": v.seen});
+    let check = |f: &Finding| json!({"name": f.invariant.name, "kind": f.invariant.kind.name(), "ok": f.is_ok()});
     let failover = |f: &Failover| {
         let mut metrics = serde_json::Map::new();
         for (name, t) in f.times.moments() {

@@ -16,7 +16,8 @@ const MOST_LINES: usize = 5_000;
 
 pub(super) fn write(out: &mut impl Write, w: &World) -> io::Result<()> {
     // Events from before the deployment was formed appear only in the --trace and --log output.
-    let is_shown = |e: &&Event| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline;
+    let is_shown =
+        |e: &&Event| w.formed_at.is_none_or(|t| e.at >= t) && e.fact.level() == Level::Headline;
     let shown: Vec<&Event> = w.trace.events.iter().filter(is_shown).collect();
     let moves = moves(&shown);
     if shown.iter().filter(|e| move_of(&moves, e).is_none()).count() > MOST_LINES {
@@ -56,8 +57,11 @@ fn write_in_short(out: &mut impl Write, w: &World, events: &[&Event]) -> io::Res
     for (e, more, last) in groups {
         let (mark, host) = (Topic::of(&e.fact).mark(), w.names.host_name(e.host));
         let text = headline(&e.fact, &w.names);
-        let more =
-            if more > 0 { &format!("   and {more} more like this until {}s", seconds(w, last)) } else { "" };
+        let more = if more > 0 {
+            &format!("   and {more} more like this until {}s", seconds(w, last))
+        } else {
+            ""
+        };
         writeln!(out, "{:>10}s {mark} {host:<6} {text}{more}", seconds(w, e.at))?;
     }
     Ok(())
@@ -69,18 +73,24 @@ struct Move {
     pair: (NodeId, NodeId),
     first: SimTime,
     last: SimTime,
-    /// For each node, how many slots moved in its slot table, and how many events reported those moves.
+    /// For each node, how many slots moved in its slot table, and how many events reported those
+    /// moves.
     seen: BTreeMap<HostId, (u32, u32)>,
 }
 
 impl Move {
     fn text(&self, w: &World) -> String {
-        let name =
-            |node| w.names.owner(node).map_or_else(|| "a node".into(), |h| w.names.host_name(h).to_string());
+        let name = |node| {
+            w.names
+                .owner(node)
+                .map_or_else(|| "a node".into(), |h| w.names.host_name(h).to_string())
+        };
         let slots = self.seen.values().map(|seen| seen.0).max().unwrap_or(0);
         let (from, to) = (name(self.pair.0), name(self.pair.1));
         let last = seconds(w, self.last);
-        format!("move {slots} slots from {from} to {to} in their slot tables, one by one until {last}s")
+        format!(
+            "move {slots} slots from {from} to {to} in their slot tables, one by one until {last}s"
+        )
     }
 }
 
@@ -91,8 +101,8 @@ fn pair(e: &Event) -> Option<((NodeId, NodeId), u16)> {
     }
 }
 
-/// Finds slots that are migrated one at a time between two nodes and would otherwise each take up a line. Ignores slots that
-/// move together, as in a failover.
+/// Finds slots that are migrated one at a time between two nodes and would otherwise each take up a
+/// line. Ignores slots that move together, as in a failover.
 fn moves(events: &[&Event]) -> Vec<Move> {
     let mut all: Vec<Move> = Vec::new();
     let mut latest: BTreeMap<(NodeId, NodeId), usize> = BTreeMap::new();

@@ -1,4 +1,5 @@
-//! `slotscope serve --install-shims`: creates links named `redis-server` and `redis-sentinel` that point to this program.
+//! `slotscope serve --install-shims`: creates links named `redis-server` and `redis-sentinel` that
+//! point to this program.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -10,9 +11,10 @@ use crate::files::shell_quote;
 
 /// Install simulated `redis-server` and `redis-sentinel` programs
 ///
-/// Same as `slotscope serve --install-shims`. The programs accept the same configuration files and options as Redis, write the
-/// same files and handle the same signals. With their folder first in PATH, scripts that start servers work unchanged. All of a
-/// user's programs join one simulated deployment. Set SLOTSCOPE_UNIVERSE to another folder to start a separate one, and
+/// Same as `slotscope serve --install-shims`. The programs accept the same configuration files and
+/// options as Redis, write the same files and handle the same signals. With their folder first in
+/// PATH, scripts that start servers work unchanged. All of a user's programs join one simulated
+/// deployment. Set SLOTSCOPE_UNIVERSE to another folder to start a separate one, and
 /// SLOTSCOPE_VERSION to simulate another version of Redis or Valkey.
 #[derive(clap::Args, Debug)]
 pub struct InstallShimsArgs {

@@ -1,4 +1,5 @@
-//! `slotscope serve`: a simulated deployment for real clients, or for scripts that start `redis-server` themselves.
+//! `slotscope serve`: a simulated deployment for real clients, or for scripts that start
+//! `redis-server` themselves.
 
 use std::fmt::Write as _;
 use std::hash::{BuildHasher as _, RandomState};
@@ -21,14 +22,15 @@ pub(super) mod shim;
 
 /// Simulate a cluster for redis-cli, your application and your scripts
 ///
-/// You control failures and time through a control port. Without a scenario, the options describe the deployment: by
-/// default, a cluster of three masters with a replica each.
+/// You control failures and time through a control port. Without a scenario, the options describe
+/// the deployment: by default, a cluster of three masters with a replica each.
 #[derive(clap::Args, Debug)]
 pub struct ServeArgs {
     /// Scenario file, or name of a built-in scenario
     #[arg(value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Number of masters. One gives a standalone server, three or more a cluster [default: 3, or 1 with --sentinels]
+    /// Number of masters. One gives a standalone server, three or more a cluster [default: 3, or 1
+    /// with --sentinels]
     #[arg(long, value_name = "N", conflicts_with = "file")]
     masters: Option<u32>,
     /// Number of replicas per master [default: 1 in a cluster, 2 with --sentinels, else 0]
@@ -37,8 +39,8 @@ pub struct ServeArgs {
     /// Number of sentinels, all monitoring one master
     #[arg(long, value_name = "N", conflicts_with = "file")]
     sentinels: Option<u32>,
-    /// Port of the first node. The other nodes and then the sentinels use the ports after it; 0 finds free ports
-    /// [default: 7000 for a cluster, else 6379, and 26379 for sentinels]
+    /// Port of the first node. The other nodes and then the sentinels use the ports after it; 0
+    /// finds free ports [default: 7000 for a cluster, else 6379, and 26379 for sentinels]
     #[arg(long, value_name = "PORT", conflicts_with = "file")]
     port: Option<u16>,
     /// Redis or Valkey version to simulate, such as redis-7.2.5 or valkey-9.1 [default: redis-7.0]
@@ -50,7 +52,8 @@ pub struct ServeArgs {
     /// Password for all nodes
     #[arg(long, value_name = "PASSWORD", conflicts_with = "file")]
     password: Option<String>,
-    /// Clock: real (real time), leap (real time, but skips ahead while all clients wait), stop, or a multiple of real time
+    /// Clock: real (real time), leap (real time, but skips ahead while all clients wait), stop, or
+    /// a multiple of real time
     #[arg(long, value_name = "SPEED", default_value = "real", value_parser = Pace::read)]
     speed: Pace,
     /// Port for simulator commands such as `kill n1`; 0 picks a free port
@@ -62,7 +65,8 @@ pub struct ServeArgs {
     /// Random seed [default: the scenario's]
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Put simulated `redis-server` and `redis-sentinel` programs into DIR, for scripts that start servers themselves
+    /// Put simulated `redis-server` and `redis-sentinel` programs into DIR, for scripts that start
+    /// servers themselves
     #[arg(long, value_name = "DIR", conflicts_with_all = ["file", "masters", "replicas", "sentinels", "port", "password", "version", "config"])]
     install_shims: Option<PathBuf>,
     /// Start with no nodes, and let the programs from --install-shims join
@@ -85,8 +89,11 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
         return serve_programs(args);
     }
     let (scenario, source) = deployment(args)?;
-    let options =
-        Options { seed: args.seed.unwrap_or(scenario.seed), pace: args.speed, control: args.control };
+    let options = Options {
+        seed: args.seed.unwrap_or(scenario.seed),
+        pace: args.speed,
+        control: args.control,
+    };
     let stop = stop_on_ctrl_c();
     let mut server = Server::open(&scenario, source, options)?;
     if args.maintenance {
@@ -112,7 +119,8 @@ fn serve_programs(args: &ServeArgs) -> Result<(), String> {
         writeln!(out, "Ready for the programs of `slotscope serve --install-shims`.")?;
         writeln!(
             out,
-            "Faults and clock: redis-cli -p {control} nodes   (`slotscope` lists all commands)\nPress Ctrl-C to stop."
+            "Faults and clock: redis-cli -p {control} nodes   (`slotscope` lists all \
+             commands)\nPress Ctrl-C to stop."
         )
     })?;
     server.run(&stop).map(drop)
@@ -124,7 +132,8 @@ pub(super) fn universe() -> Result<PathBuf, String> {
     let named = std::env::var_os("SLOTSCOPE_UNIVERSE").map(PathBuf::from);
     let found = universe::folder(named, progress::path(var("XDG_STATE_HOME"), var("HOME")));
     found.ok_or_else(|| {
-        "cannot find the simulated deployment: set HOME, or set SLOTSCOPE_UNIVERSE to its folder".into()
+        "cannot find the simulated deployment: set HOME, or set SLOTSCOPE_UNIVERSE to its folder"
+            .into()
     })
 }
 
@@ -149,8 +158,8 @@ fn deployment(args: &ServeArgs) -> Result<(Scenario, Source), String> {
     Ok((scenario::read(&source).map_err(|e| e.to_string())?, source))
 }
 
-/// Sets `unix-time` so that the simulated clocks show the current time once the deployment is formed. Otherwise, absolute
-/// expiry times from clients would be wrong.
+/// Sets `unix-time` so that the simulated clocks show the current time once the deployment is
+/// formed. Otherwise, absolute expiry times from clients would be wrong.
 fn with_current_time(scenario: &Scenario, mut source: Source) -> Source {
     let mut world = World::new(scenario.plan.clone(), scenario.seed, Level::Headline);
     world.run_until_formed();
@@ -167,7 +176,9 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
         return Err("--sentinels works with one master; for more, write a scenario file".into());
     }
     if masters == 2 {
-        return Err("--masters 2: a cluster needs at least three masters, a standalone server is one".into());
+        return Err("--masters 2: a cluster needs at least three masters, a standalone server is \
+                    one"
+        .into());
     }
     let replicas = match (args.replicas, args.sentinels, masters) {
         (Some(n), ..) => n,
@@ -192,8 +203,10 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
     }
     config.extend(args.config.iter().cloned());
     let quoted = |text: &str| toml::Value::String(text.into()).to_string();
-    let config: Vec<String> =
-        config.iter().map(|(name, value)| format!("{} = {}", quoted(name), quoted(value))).collect();
+    let config: Vec<String> = config
+        .iter()
+        .map(|(name, value)| format!("{} = {}", quoted(name), quoted(value)))
+        .collect();
     let mut config = format!("config = {{ {} }}", config.join(", "));
     if let Some(version) = args.version {
         let _ = write!(config, "\nversion = \"{version}\"");
@@ -208,8 +221,8 @@ fn from_options(args: &ServeArgs) -> Result<Source, String> {
         1 => writeln!(text, "[replication]\nreplicas = {replicas}\nbase-port = {port}\n{config}"),
         _ => writeln!(
             text,
-            "[cluster]\nmasters = {masters}\nreplicas-per-master = {replicas}\nbase-port = {port}\n{config}\n\
-             form = \"nodes.conf\""
+            "[cluster]\nmasters = {masters}\nreplicas-per-master = {replicas}\nbase-port = \
+             {port}\n{config}\nform = \"nodes.conf\""
         ),
     };
     if let Some(sentinels) = args.sentinels {
@@ -249,14 +262,15 @@ fn greeting(plan: &Plan, control: u16) -> String {
         ports(false)
     );
     if plan.has_sentinels() {
-        let group = plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters).next();
+        let group =
+            plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters).next();
         let name = group.map_or("", |m| m.name.as_str());
         let _ = writeln!(out, "Sentinels of {name}: {}", ports(true));
     }
     let _ = writeln!(
         out,
-        "Faults and clock: redis-cli -p {control} kill n1   (`slotscope` instead of `kill n1` lists all commands)\n\
-         Press Ctrl-C to stop."
+        "Faults and clock: redis-cli -p {control} kill n1   (`slotscope` instead of `kill n1` \
+         lists all commands)\nPress Ctrl-C to stop."
     );
     out
 }
@@ -264,7 +278,8 @@ fn greeting(plan: &Plan, control: u16) -> String {
 fn print_summary(out: &mut output::Out, summary: &Summary) -> io::Result<()> {
     writeln!(out, "{} connections, {} requests", summary.connections, summary.requests)?;
     if !summary.unknown.is_empty() {
-        let all: Vec<String> = summary.unknown.iter().map(|(name, n)| format!("{name} ({n})")).collect();
+        let all: Vec<String> =
+            summary.unknown.iter().map(|(name, n)| format!("{name} ({n})")).collect();
         writeln!(out, "Commands that are not simulated: {}", all.join(", "))?;
     }
     Ok(())

@@ -1,6 +1,6 @@
-//! The simulated `redis-server` and `redis-sentinel` programs. Each process represents a node of a simulated deployment: it
-//! reads its command line and configuration like Redis, joins the deployment, writes the node's log, and exits when the node
-//! stops.
+//! The simulated `redis-server` and `redis-sentinel` programs. Each process represents a node of a
+//! simulated deployment: it reads its command line and configuration like Redis, joins the
+//! deployment, writes the node's log, and exits when the node stops.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -25,9 +25,11 @@ use crate::serve::universe::{Address, find};
 
 /// The names under which this program acts as a node of a simulated deployment.
 pub const NAMES: [&str; 2] = ["redis-server", "redis-sentinel"];
-/// Environment variable that preserves the original command line when the process re-executes to change its title.
+/// Environment variable that preserves the original command line when the process re-executes to
+/// change its title.
 const WORDS: &str = "SLOTSCOPE_PROGRAM";
-/// Environment variable that preserves standard input across the re-exec, since it can be read only once.
+/// Environment variable that preserves standard input across the re-exec, since it can be read only
+/// once.
 const INPUT: &str = "SLOTSCOPE_PROGRAM_INPUT";
 /// Environment variable with the version to simulate.
 const VERSION: &str = "SLOTSCOPE_VERSION";
@@ -50,13 +52,15 @@ pub fn run(name: &'static str) -> ExitCode {
         Some(line) => split_args(line).unwrap_or_default(),
         None => std::env::args_os().skip(1).map(OsString::into_encoded_bytes).collect(),
     };
-    let words: Vec<String> = words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
+    let words: Vec<String> =
+        words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
     let done = match words.first().map(String::as_str) {
         Some("-v" | "--version") => version().map(Version::release).and_then(|release| {
             output::print(|out| {
                 writeln!(
                     out,
-                    "{} server v={} sha=00000000:0 malloc=libc bits=64 build=0 (simulated by slotscope {})",
+                    "{} server v={} sha=00000000:0 malloc=libc bits=64 build=0 (simulated by \
+                     slotscope {})",
                     release.title(),
                     release.version_text(),
                     env!("CARGO_PKG_VERSION")
@@ -113,7 +117,8 @@ fn read_line(name: &str, words: &[String]) -> Line {
         line.file = Some(first.clone());
         rest = after;
     }
-    // Whether a following `--` word starts a new option, rather than being the value of the previous one.
+    // Whether a following `--` word starts a new option, rather than being the value of the
+    // previous one.
     let mut whole = true;
     for (i, word) in rest.iter().enumerate() {
         let next_is_option = rest.get(i + 1).is_none_or(|next| next.starts_with("--"));
@@ -158,7 +163,8 @@ impl Settings {
             let path = Path::new(name);
             let fail = |why: String| format!("Fatal error, can't open config file '{name}': {why}");
             let whole = fs::canonicalize(path).map_err(|e| fail(e.to_string()))?;
-            let mut read = |path: &Path| read_text(path, MAX_CONF_BYTES as u64).map(|Text { text, .. }| text);
+            let mut read =
+                |path: &Path| read_text(path, MAX_CONF_BYTES as u64).map(|Text { text, .. }| text);
             let first = read(&whole).map_err(fail)?;
             let all = follow_includes(&whole, first, &mut read);
             if let Some(wrong) = all.mistakes.first() {
@@ -173,7 +179,8 @@ impl Settings {
         let name = line.file.as_deref().unwrap_or("command line");
         let mut read = read_conf(line.sentinel, name, &text)
             .map_err(|all| format!("\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n{all}"))?;
-        // ACL users take effect in simulated programs, unlike in scenarios, so don't report them as ignored.
+        // ACL users take effect in simulated programs, unlike in scenarios, so don't report them as
+        // ignored.
         read.unmodelled.retain(|directive| !["user", "aclfile"].contains(&&*directive.name));
         let note = without_effect(name, &read.unmodelled, &mut Vec::new());
         Ok(Settings { sentinel: line.sentinel, file, text, conf: read.config, note })
@@ -193,7 +200,8 @@ impl Settings {
 
 // ---- the process --------------------------------------------------------------------------------
 
-/// Starts the node. The process first re-executes itself, because that is the only way it can set its title.
+/// Starts the node. The process first re-executes itself, because that is the only way it can set
+/// its title.
 fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     let line = read_line(name, words);
     let mut input = std::env::var(INPUT).unwrap_or_default();
@@ -222,10 +230,11 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     if conf.daemonize {
         let _ = rustix::process::setsid();
     }
-    std::env::set_current_dir(&conf.dir).map_err(|e| format!("Can't chdir to '{}': {e}", conf.dir))?;
+    std::env::set_current_dir(&conf.dir)
+        .map_err(|e| format!("Can't chdir to '{}': {e}", conf.dir))?;
     let log = Log { file: Some(conf.logfile.clone()).filter(|f| !f.is_empty()) };
-    // Install the signal handlers before the port opens. Otherwise, a signal sent right after the first reply could be lost or
-    // bypass the shutdown.
+    // Install the signal handlers before the port opens. Otherwise, a signal sent right after the
+    // first reply could be lost or bypass the shutdown.
     let signals = Signals::new([SIGHUP, SIGINT, SIGTERM]).map_err(|e| format!("signals: {e}"))?;
     let mut stream = join(settings).inspect_err(|wrong| log.write(wrong))?;
     if let Some(note) = &settings.note {
@@ -242,7 +251,8 @@ fn run_node(settings: &Settings) -> Result<(), String> {
     });
     let code = write_log(&mut stream, &log)?;
     if code == KILLED {
-        let _ = rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::KILL);
+        let _ =
+            rustix::process::kill_process(rustix::process::getpid(), rustix::process::Signal::KILL);
     }
     if let Some(file) = pid_file {
         let _ = fs::remove_file(file);
@@ -284,7 +294,10 @@ fn join(settings: &Settings) -> Result<TcpStream, String> {
         let Address { port, word } = find(&dir, &mut || start_universe(&dir))?;
         let pid = std::process::id().to_string();
         let mut out = Vec::new();
-        encode_command(&["join", &word, &pid, &text(&here), kind, &file, &settings.text, &version], &mut out);
+        encode_command(
+            &["join", &word, &pid, &text(&here), kind, &file, &settings.text, &version],
+            &mut out,
+        );
         let asked = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).and_then(|mut stream| {
             stream.write_all(&out)?;
             let mut first = [0];
@@ -292,7 +305,9 @@ fn join(settings: &Settings) -> Result<TcpStream, String> {
         });
         match asked {
             Ok(Some(stream)) => return Ok(stream),
-            Err(e) if last => return Err(format!("cannot join the deployment on port {port}: {e}")),
+            Err(e) if last => {
+                return Err(format!("cannot join the deployment on port {port}: {e}"));
+            }
             Ok(None) if last => return Err("the simulated deployment has ended".into()),
             _ => std::thread::sleep(Duration::from_millis(20)),
         }
@@ -307,10 +322,17 @@ fn start_universe(dir: &Path) -> io::Result<()> {
         .args(["serve", "--programs", "--while-used", "--control", "0"])
         .env_remove(WORDS)
         .env_remove(INPUT);
-    command.current_dir(dir).stdin(Stdio::null()).stdout(Stdio::null()).stderr(stderr).spawn().map(drop)
+    command
+        .current_dir(dir)
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(stderr)
+        .spawn()
+        .map(drop)
 }
 
-/// Forwards SIGINT and SIGTERM to the node, and ignores SIGHUP. redis: server.c setupSignalHandlers @7.0.15
+/// Forwards SIGINT and SIGTERM to the node, and ignores SIGHUP. redis: server.c
+/// setupSignalHandlers @7.0.15
 fn forward_signals(mut signals: Signals, stream: &TcpStream) -> Result<(), String> {
     let mut stream = stream.try_clone().map_err(|e| format!("signals: {e}"))?;
     std::thread::spawn(move || {
@@ -360,12 +382,15 @@ mod tests {
         };
         let with_file = line("a.conf --port 7000 --save --replicaof 127.0.0.1 6379 -");
         assert_eq!(with_file.file.as_deref(), Some("a.conf"));
-        assert_eq!(with_file.options, "\nport \"7000\" \nsave \"\"\nreplicaof \"127.0.0.1\" \"6379\" ");
+        assert_eq!(
+            with_file.options,
+            "\nport \"7000\" \nsave \"\"\nreplicaof \"127.0.0.1\" \"6379\" "
+        );
         assert!(with_file.input && !with_file.sentinel);
         let sentinel = line("s.conf --sentinel --port 5");
         assert!(sentinel.sentinel);
-        let settings =
-            Settings::read(&Line { file: None, sentinel: false, ..with_file }, "").expect("valid options");
+        let settings = Settings::read(&Line { file: None, sentinel: false, ..with_file }, "")
+            .expect("valid options");
         assert_eq!((settings.conf.port, settings.conf.save.len()), (7000, 0));
         assert_eq!(settings.title(), "*:7000");
     }

@@ -1,4 +1,5 @@
-//! Benchmark of slot functions for `slotscope slot --bench`, and for `benches/slot.rs`, which adds other crates.
+//! Benchmark of slot functions for `slotscope slot --bench`, and for `benches/slot.rs`, which adds
+//! other crates.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
@@ -81,8 +82,8 @@ pub fn tagged() -> Workload {
     Workload::new("tagged", keys.collect::<Vec<_>>())
 }
 
-/// Returns realistic application keys: counters, sessions, UUIDs, tagged keys and a few long ones. Their mean length is 26.7
-/// bytes.
+/// Returns realistic application keys: counters, sessions, UUIDs, tagged keys and a few long ones.
+/// Their mean length is 26.7 bytes.
 pub fn mixed(count: usize) -> Workload {
     let mut draw = Draw(4711);
     let mut key = || {
@@ -92,13 +93,22 @@ pub fn mixed(count: usize) -> Workload {
             18..26 => format!("order:{:010}", n % 10_000_000_000),
             26..42 => format!("session:{:016x}{:016x}", n, draw.next()),
             42..54 => {
-                format!("{{user{}}}.{}", n % 1_000_000, ["following", "followers", "inbox"][n as usize % 3])
+                format!(
+                    "{{user{}}}.{}",
+                    n % 1_000_000,
+                    ["following", "followers", "inbox"][n as usize % 3]
+                )
             }
             54..64 => format!("cache:product:{}:v{}", n % 1_000_000, n % 9),
             64..72 => format!("rate:10.{}.{}.{}", n % 256, n / 256 % 256, n / 65536 % 256),
             72..84 => {
                 let (n, low) = (n as u32, draw.next() & 0xFFFF_FFFF_FFFF);
-                format!("{n:08x}-{:04x}-4{:03x}-a{:03x}-{low:012x}", low % 65536, n % 4096, n % 4095)
+                format!(
+                    "{n:08x}-{:04x}-4{:03x}-a{:03x}-{low:012x}",
+                    low % 65536,
+                    n % 4096,
+                    n % 4095
+                )
             }
             84..92 => format!("{{tenant:{}}}:cart:{:x}", n % 500, draw.next() as u32),
             92..95 => format!("queue:mail:{}", n % 1000),
@@ -124,7 +134,8 @@ pub fn workloads() -> Vec<Workload> {
 /// Lists the processor features that the kernels use, and whether this machine has them.
 pub fn processor() -> String {
     let named = |wanted: bool| {
-        let names = slot::features().into_iter().filter(|&(_, here)| here == wanted).map(|(name, _)| name);
+        let names =
+            slot::features().into_iter().filter(|&(_, here)| here == wanted).map(|(name, _)| name);
         let names = names.collect::<Vec<_>>().join(" ");
         if names.is_empty() { "none".to_owned() } else { names }
     };
@@ -182,11 +193,12 @@ pub fn plain_tag(key: &[u8]) -> &[u8] {
     }
 }
 
-/// Returns the functions to benchmark: the baseline, all kernels that this machine supports, `key_slot` and `key_slots`.
-/// Each kernel appears twice, for single keys and for batches.
+/// Returns the functions to benchmark: the baseline, all kernels that this machine supports,
+/// `key_slot` and `key_slots`. Each kernel appears twice, for single keys and for batches.
 pub fn ours() -> Vec<Contender<'static>> {
     let mut all = vec![Contender::single(BASELINE, baseline)];
-    // Use a closure rather than a function pointer, so that it can be inlined just like the other crates' functions.
+    // Use a closure rather than a function pointer, so that it can be inlined just like the other
+    // crates' functions.
     all.push(Contender::single(slot::PORTABLE.name, |key| slot::PORTABLE.slot(key)));
     for kernel in slot::kernels().into_iter().skip(1) {
         all.push(Contender::single(kernel.name, move |key| kernel.slot(key)));
@@ -203,7 +215,8 @@ pub fn ours() -> Vec<Contender<'static>> {
     all
 }
 
-/// Returns the baseline and the functions of the named kernels, or of all kernels if `names` is empty.
+/// Returns the baseline and the functions of the named kernels, or of all kernels if `names` is
+/// empty.
 ///
 /// # Errors
 /// Fails if this machine does not support one of the kernels.
@@ -214,7 +227,9 @@ pub fn of_kernels(names: &[String]) -> Result<Vec<Contender<'static>>, String> {
     }
     let mut all = ours();
     let wanted = |name: &str| names.iter().any(|n| *n == name.trim_end_matches(" batch"));
-    all.retain(|contender| names.is_empty() || contender.name == BASELINE || wanted(&contender.name));
+    all.retain(|contender| {
+        names.is_empty() || contender.name == BASELINE || wanted(&contender.name)
+    });
     Ok(all)
 }
 
@@ -231,8 +246,8 @@ pub struct Measured {
     pub ns_per_key: f64,
     /// Speed relative to the baseline.
     pub ratio: f64,
-    /// Number of undisturbed measurements, taking the minimum over all chunks of keys. If fewer than a quarter are undisturbed,
-    /// `ns_per_key` is based on the least disturbed quarter.
+    /// Number of undisturbed measurements, taking the minimum over all chunks of keys. If fewer
+    /// than a quarter are undisturbed, `ns_per_key` is based on the least disturbed quarter.
     pub calm: usize,
 }
 
@@ -250,8 +265,8 @@ pub struct Effort {
     pub slice: Duration,
     /// Required number of undisturbed measurements of each function on each part of the workload.
     pub rounds: usize,
-    /// Time limit, although at least five rounds always run. If fewer than a quarter of the measurements are undisturbed when
-    /// it expires, the least disturbed quarter is used.
+    /// Time limit, although at least five rounds always run. If fewer than a quarter of the
+    /// measurements are undisturbed when it expires, the least disturbed quarter is used.
     pub patience: Duration,
 }
 
@@ -262,8 +277,8 @@ impl Effort {
     }
 }
 
-/// Returns the time taken by a fixed amount of work, in nanoseconds. The time goes up if something else is running on the same
-/// core.
+/// Returns the time taken by a fixed amount of work, in nanoseconds. The time goes up if something
+/// else is running on the same core.
 fn canary() -> f64 {
     let start = Instant::now();
     let mut lanes = [1u64, 2, 3, 4, 5, 6, 7, 8];
@@ -276,7 +291,8 @@ fn canary() -> f64 {
     start.elapsed().as_nanos() as f64
 }
 
-/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest [`canary`] time seen.
+/// Spins for 100 ms to bring the processor up to full speed, and returns the shortest [`canary`]
+/// time seen.
 fn warm_up() -> f64 {
     let start = Instant::now();
     let mut calmest = f64::INFINITY;
@@ -286,27 +302,35 @@ fn warm_up() -> f64 {
     calmest
 }
 
-/// The time of one measurement, and the slower of the [`canary`] runs before and after it. Both are in nanoseconds.
+/// The time of one measurement, and the slower of the [`canary`] runs before and after it. Both are
+/// in nanoseconds.
 #[derive(Clone, Copy)]
 struct Sample {
     noise: f64,
     ns: f64,
 }
 
-/// Benchmarks all functions on one workload, with the first as the baseline. The functions take turns in each round. A
-/// measurement is discarded if something else ran on the core, because interference does not slow all functions equally.
-pub fn measure(workload: &Workload, contenders: &mut [Contender<'_>], effort: Effort) -> Vec<Measured> {
+/// Benchmarks all functions on one workload, with the first as the baseline. The functions take
+/// turns in each round. A measurement is discarded if something else ran on the core, because
+/// interference does not slow all functions equally.
+pub fn measure(
+    workload: &Workload,
+    contenders: &mut [Contender<'_>],
+    effort: Effort,
+) -> Vec<Measured> {
     let mut out = vec![0; workload.len()];
     let parts = workload.parts();
     let calmest = warm_up();
-    let repeats: Vec<u128> = contenders.iter_mut().map(|c| repeats(workload, c, &mut out, effort)).collect();
+    let repeats: Vec<u128> =
+        contenders.iter_mut().map(|c| repeats(workload, c, &mut out, effort)).collect();
     let is_steady = |s: &&Sample| s.noise < calmest * 1.08;
     // The samples of each contender, for each part of the keys.
     let mut samples = vec![vec![Vec::<Sample>::new(); parts.len()]; contenders.len()];
     let enough = |of_part: &Vec<Sample>| of_part.iter().filter(is_steady).count() >= effort.rounds;
     let begin = Instant::now();
     let mut rounds = 0;
-    while !samples.iter().flatten().all(enough) && (begin.elapsed() < effort.patience || rounds < 5) {
+    while !samples.iter().flatten().all(enough) && (begin.elapsed() < effort.patience || rounds < 5)
+    {
         rounds += 1;
         for ((c, &n), samples) in contenders.iter_mut().zip(&repeats).zip(&mut samples) {
             let mut before = canary();
@@ -354,7 +378,8 @@ fn repeats(workload: &Workload, c: &mut Contender<'_>, out: &mut [u16], effort: 
     (effort.slice.as_nanos() / once.as_nanos().max(1)).max(1)
 }
 
-/// Returns the median time of the undisturbed samples. If fewer than a quarter are undisturbed, uses the least disturbed quarter.
+/// Returns the median time of the undisturbed samples. If fewer than a quarter are undisturbed,
+/// uses the least disturbed quarter.
 fn typical(samples: &mut [Sample], is_steady: impl Fn(&&Sample) -> bool) -> f64 {
     samples.sort_by(|a, b| a.noise.total_cmp(&b.noise));
     let calm = samples.iter().filter(is_steady).count();

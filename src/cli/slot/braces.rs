@@ -7,7 +7,8 @@ use crate::slot::key_slot;
 pub struct Proposal {
     keys: Vec<Vec<u8>>,
     tag: Vec<u8>,
-    /// Whether the tag identifies a single object, like `user:1`, rather than a kind of object, like `user`.
+    /// Whether the tag identifies a single object, like `user:1`, rather than a kind of object,
+    /// like `user`.
     is_one: bool,
 }
 
@@ -15,8 +16,8 @@ pub struct Proposal {
 const MAX_PARTS: usize = 32;
 
 impl Proposal {
-    /// Wraps the keys' longest common part in braces, preferring parts that contain a number. Returns `None` if the keys
-    /// already share a slot or have no common part.
+    /// Wraps the keys' longest common part in braces, preferring parts that contain a number.
+    /// Returns `None` if the keys already share a slot or have no common part.
     pub fn of(keys: &[&[u8]]) -> Option<Proposal> {
         let first = key_slot(keys.first()?);
         if keys.iter().all(|key| key_slot(key) == first) {
@@ -40,7 +41,11 @@ impl Proposal {
         let keys: Option<Vec<Vec<u8>>> = plain.iter().map(|key| with_braces(key, tag)).collect();
         let keys = keys?;
         let slot = key_slot(tag);
-        keys.iter().all(|key| key_slot(key) == slot).then(|| Proposal { tag: tag.to_vec(), keys, is_one })
+        keys.iter().all(|key| key_slot(key) == slot).then(|| Proposal {
+            tag: tag.to_vec(),
+            keys,
+            is_one,
+        })
     }
 
     /// Returns the keys, escaped for the terminal.
@@ -52,8 +57,8 @@ impl Proposal {
 /// Returns advice on how to handle keys that are in different slots.
 pub fn advice(keys: &[&[u8]]) -> String {
     let Some(p) = Proposal::of(keys) else {
-        return "Their names have nothing in common. Use a separate command for each, or rename them with a common hash tag, \
-                such as {cart7}:items and {cart7}:total."
+        return "Their names have nothing in common. Use a separate command for each, or rename \
+                them with a common hash tag, such as {cart7}:items and {cart7}:total."
             .into();
     };
     let named = p.shown().iter().map(|key| format!("    '{key}'")).collect::<Vec<_>>().join("\n");
@@ -62,8 +67,8 @@ pub fn advice(keys: &[&[u8]]) -> String {
     } else {
         let tag = shown(&p.tag);
         format!(
-            "\nBut then all keys with {{{tag}}} are in that slot, however many there are. If they are unrelated, use a separate \
-             command for each."
+            "\nBut then all keys with {{{tag}}} are in that slot, however many there are. If they \
+             are unrelated, use a separate command for each."
         )
     };
     format!("Braces around their common part put them into one slot:\n{named}{price}")
@@ -93,7 +98,8 @@ fn is_word(byte: u8) -> bool {
 fn find(key: &[u8], part: &[u8]) -> Option<usize> {
     let alone = |at: usize| {
         let before = at.checked_sub(1).and_then(|i| key.get(i));
-        !before.is_some_and(|b| is_word(*b)) && !key.get(at + part.len()).is_some_and(|b| is_word(*b))
+        !before.is_some_and(|b| is_word(*b))
+            && !key.get(at + part.len()).is_some_and(|b| is_word(*b))
     };
     memchr::memmem::find_iter(key, part).find(|&at| alone(at))
 }
@@ -103,7 +109,8 @@ fn with_braces(key: &[u8], part: &[u8]) -> Option<Vec<u8>> {
     Some([&key[..at], b"{", part, b"}", &key[at + part.len()..]].concat())
 }
 
-/// Returns whether a part probably identifies a single object: a number, or a word with several digits.
+/// Returns whether a part probably identifies a single object: a number, or a word with several
+/// digits.
 fn is_one(part: &[u8]) -> bool {
     part.split(|&b| !is_word(b)).any(|word| {
         let digits = word.iter().filter(|b| b.is_ascii_digit()).count();
@@ -125,7 +132,11 @@ mod tests {
         for (keys, wanted, is_one) in [
             (["user:1:cart", "user:1:orders"], ["{user:1}:cart", "{user:1}:orders"], true),
             (["cart:1001", "orders:1001:open"], ["cart:{1001}", "orders:{1001}:open"], true),
-            (["{user1000}.following", "user1000:cart"], ["{user1000}.following", "{user1000}:cart"], true),
+            (
+                ["{user1000}.following", "user1000:cart"],
+                ["{user1000}.following", "{user1000}:cart"],
+                true,
+            ),
             (["user:1", "user:2"], ["{user}:1", "{user}:2"], false),
             (["v2:user:7", "v2:order:7"], ["v2:user:{7}", "v2:order:{7}"], true),
             (["user:12", "user:1:2:12"], ["user:{12}", "user:1:2:{12}"], true),

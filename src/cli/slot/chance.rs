@@ -1,26 +1,29 @@
 //! Statistics for randomly distributed keys, as a baseline for a real key list.
 
-/// Compares the counts with a uniform distribution. Returns Pearson's chi-square statistic and its p-value, or `None` if
-/// there is nothing to compare.
+/// Compares the counts with a uniform distribution. Returns Pearson's chi-square statistic and its
+/// p-value, or `None` if there is nothing to compare.
 pub fn chi_square(counts: &[u64]) -> Option<(f64, f64)> {
     let total = counts.iter().sum::<u64>() as f64;
     if total == 0.0 || counts.len() < 2 {
         return None;
     }
     let expected = total / counts.len() as f64;
-    let statistic: f64 = counts.iter().map(|&count| (count as f64 - expected).powi(2) / expected).sum();
+    let statistic: f64 =
+        counts.iter().map(|&count| (count as f64 - expected).powi(2) / expected).sum();
     Some((statistic, upper_gamma((counts.len() - 1) as f64 / 2.0, statistic / 2.0)))
 }
 
-/// Returns the expected key count of the fullest of `cells` slots if keys are distributed randomly, with `mean` keys per slot
-/// on average. This is the expected maximum of independent Poisson counts.
+/// Returns the expected key count of the fullest of `cells` slots if keys are distributed randomly,
+/// with `mean` keys per slot on average. This is the expected maximum of independent Poisson
+/// counts.
 pub fn expected_max(mean: f64, cells: u32) -> f64 {
     if mean <= 0.0 {
         return 0.0;
     }
-    // E[max] is the sum over m of P(max > m). That probability is practically 1 while m is far below a cell's mean and, with
-    // more than 50 cells, all the way up to the mean.
-    let first = if cells > 50 { mean.floor() } else { (mean - 10.0 * mean.sqrt()).max(0.0).floor() };
+    // E[max] is the sum over m of P(max > m). That probability is practically 1 while m is far
+    // below a cell's mean and, with more than 50 cells, all the way up to the mean.
+    let first =
+        if cells > 50 { mean.floor() } else { (mean - 10.0 * mean.sqrt()).max(0.0).floor() };
     let mut sum = first;
     let mut m = first;
     loop {
@@ -38,8 +41,8 @@ fn upper_tail(m: f64, mean: f64) -> f64 {
     1.0 - upper_gamma(m + 1.0, mean)
 }
 
-/// Computes the regularised upper incomplete gamma function Q(a, x). Uses a series if x < a + 1, otherwise a continued fraction
-/// (Press et al., "Numerical Recipes", third edition, section 6.2).
+/// Computes the regularised upper incomplete gamma function Q(a, x). Uses a series if x < a + 1,
+/// otherwise a continued fraction (Press et al., "Numerical Recipes", third edition, section 6.2).
 pub fn upper_gamma(a: f64, x: f64) -> f64 {
     if x <= 0.0 {
         return 1.0;
@@ -74,8 +77,8 @@ pub fn upper_gamma(a: f64, x: f64) -> f64 {
     (front * h).clamp(0.0, 1.0)
 }
 
-/// Computes the logarithm of the gamma function for x > 0 (Lanczos, "A precision approximation of the gamma
-/// function", SIAM J. Numer. Anal. 1 (1964); coefficients g = 7, n = 9).
+/// Computes the logarithm of the gamma function for x > 0 (Lanczos, "A precision approximation of
+/// the gamma function", SIAM J. Numer. Anal. 1 (1964); coefficients g = 7, n = 9).
 fn ln_gamma(x: f64) -> f64 {
     const C: [f64; 9] = [
         0.999_999_999_999_809_9,

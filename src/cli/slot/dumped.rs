@@ -18,8 +18,8 @@ pub fn is_dump(start: &[u8]) -> bool {
     start.starts_with(b"REDIS00") && start.get(9).is_some_and(|&b| b >= 0xf5)
 }
 
-/// Counts the keys in an RDB file and the bytes that keys and values take up. Streams the file, so only the largest value has
-/// to fit in memory.
+/// Counts the keys in an RDB file and the bytes that keys and values take up. Streams the file, so
+/// only the largest value has to fit in memory.
 pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
     let mut counted = Counted::default();
     let (mut part, mut done, mut ended) = (Vec::new(), 0, false);
@@ -48,8 +48,9 @@ pub fn count(mut input: impl Read) -> Result<Counted, InputError> {
     }
     counted.notes.push("read as an RDB file; bytes are the sizes of keys and values in it".into());
     if databases > 1 {
-        let note =
-            format!("counted the keys of {databases} databases together; a cluster only has database 0");
+        let note = format!(
+            "counted the keys of {databases} databases together; a cluster only has database 0"
+        );
         counted.notes.push(note);
     }
     Ok(counted)

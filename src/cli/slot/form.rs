@@ -1,5 +1,5 @@
-//! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is ambiguous, the whole list is
-//! counted under both interpretations.
+//! Detects the format of a key list from its first 64 KiB, and counts the keys. If the sample is
+//! ambiguous, the whole list is counted under both interpretations.
 
 use std::num::NonZeroUsize;
 
@@ -8,8 +8,8 @@ use super::sheet::{count_csv, list_shape};
 use super::{dumped, quoted, replies, source::List, spread, terminal};
 use crate::text::paste::{Kind, kind};
 
-/// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is clearly an RDB file, RESP
-/// or output of redis-cli.
+/// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is
+/// clearly an RDB file, RESP or output of redis-cli.
 pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Counted, InputError> {
     if dumped::is_dump(list.sample().0) {
         return dumped::count(list.input());
@@ -28,8 +28,10 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
         notes.push("read as RESP replies; --raw treats each line as a key".into());
         replies::count(list.input())
     } else if !is_quoted_table(sample) && quoted::is_array(sample, whole) {
-        notes
-            .push("read as an array of keys, as redis-cli prints it; --raw treats each line as a key".into());
+        notes.push(
+            "read as an array of keys, as redis-cli prints it; --raw treats each line as a key"
+                .into(),
+        );
         quoted::count_array(list.input())
     } else if let Some(numbers) = terminal::is_shown(sample, whole)
         && (numbers || !csv)
@@ -48,9 +50,15 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
 }
 
 /// Counts the keys in a list with one key per line.
-fn lines(list: List<'_>, notes: &mut Vec<String>, threads: NonZeroUsize) -> Result<Counted, InputError> {
+fn lines(
+    list: List<'_>,
+    notes: &mut Vec<String>,
+    threads: NonZeroUsize,
+) -> Result<Counted, InputError> {
     if has_header(list.sample().0) {
-        notes.push("treated as one key per line, but it has a header: use --csv to read a table".into());
+        notes.push(
+            "treated as one key per line, but it has a header: use --csv to read a table".into(),
+        );
     }
     let (end, marked) = (list.end(), list.marked);
     let counted = count_delimited(list.input(), end, threads)?;
@@ -64,7 +72,8 @@ fn lines(list: List<'_>, notes: &mut Vec<String>, threads: NonZeroUsize) -> Resu
     let mut kept = |count: u64, what: &str, command: &str| {
         if count > 0 {
             let note = format!(
-                "{count} of {all} keys end with {what}, which counts as part of the key; remove it with `{command}`"
+                "{count} of {all} keys end with {what}, which counts as part of the key; remove \
+                 it with `{command}`"
             );
             notes.push(note);
         }
@@ -79,19 +88,22 @@ fn has_header(sample: &[u8]) -> bool {
     list_shape(sample).header.is_some_and(|h| h.columns.iter().flatten().count() > 1)
 }
 
-/// Returns whether the sample is a table with a header, not the output of `redis-cli --csv`, which has all keys in one line.
+/// Returns whether the sample is a table with a header, not the output of `redis-cli --csv`, which
+/// has all keys in one line.
 fn is_quoted_table(sample: &[u8]) -> bool {
     sample.trim_ascii_end().contains(&b'\n') && has_header(sample)
 }
 
-/// If a file is clearly not a key list, returns a message explaining what kind of file it is and how to extract the keys.
+/// If a file is clearly not a key list, returns a message explaining what kind of file it is and
+/// how to extract the keys.
 fn wrong_file(sample: &[u8]) -> Option<String> {
     if sample.starts_with(&[0x1f, 0x8b]) {
         return Some("this file is compressed: use `zcat FILE | slotscope slot --keys -`".into());
     }
     if sample.starts_with(b"VALKEY0") {
         return Some(
-            "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is supported".into(),
+            "this is an RDB file of Valkey, but only the format of Redis 3.2 to 7.2 is supported"
+                .into(),
         );
     }
     let text = String::from_utf8_lossy(sample);
@@ -129,12 +141,19 @@ mod tests {
 
     #[test]
     fn distinguishes_replies_from_keys() {
-        for text in [&b"*1\r\n$1\r\na\r\n"[..], b"%7\r\n$6\r\nserver\r\n", b"$3\r\nfoo\r\n", b"~0\r\n"] {
+        for text in
+            [&b"*1\r\n$1\r\na\r\n"[..], b"%7\r\n$6\r\nserver\r\n", b"$3\r\nfoo\r\n", b"~0\r\n"]
+        {
             assert!(is_resp(text), "{}", text.escape_ascii());
         }
-        for text in
-            [&b"*\r\na\r\n"[..], b"$5\r\na\r\n", b"*1\nfoo\n", b"%a\r\n$1\r\n", b"*12\r\nfoo\r\n", b""]
-        {
+        for text in [
+            &b"*\r\na\r\n"[..],
+            b"$5\r\na\r\n",
+            b"*1\nfoo\n",
+            b"%a\r\n$1\r\n",
+            b"*12\r\nfoo\r\n",
+            b"",
+        ] {
             assert!(!is_resp(text), "{}", text.escape_ascii());
         }
     }

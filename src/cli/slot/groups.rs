@@ -1,5 +1,5 @@
-//! `slotscope slot --groups`: finds groups of keys that cannot be used in a single command. Only one group is in memory at a
-//! time.
+//! `slotscope slot --groups`: finds groups of keys that cannot be used in a single command. Only
+//! one group is in memory at a time.
 
 use std::cell::{Cell, RefCell};
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -13,7 +13,8 @@ use crate::slot::key_slot;
 /// Maximum length of a group of keys, in bytes.
 pub const MAX_GROUP_BYTES: usize = 4 << 20;
 
-/// Groups of keys in a file, one space-separated group per line. The file is streamed as the report is written.
+/// Groups of keys in a file, one space-separated group per line. The file is streamed as the report
+/// is written.
 pub struct Groups<'a, R> {
     input: RefCell<BufReader<R>>,
     layout: &'a Layout,
@@ -30,7 +31,8 @@ impl<'a, R: Read> Groups<'a, R> {
         Groups { input: RefCell::new(BufReader::new(input)), layout, seen, crossing, failed }
     }
 
-    /// Returns the number of groups whose keys are in more than one slot, or the read error that ended the report.
+    /// Returns the number of groups whose keys are in more than one slot, or the read error that
+    /// ended the report.
     pub fn crossing(self) -> Result<u64, String> {
         self.failed.into_inner().map_or(Ok(self.crossing.get()), Err)
     }
@@ -61,9 +63,12 @@ impl<'a, R: Read> Groups<'a, R> {
             report(GroupRow {
                 keys: keys().map(|key| key_row(key, self.layout)).collect(),
                 line: number,
-                masters: keys().filter_map(|k| Some(self.layout.owner(key_slot(k))?.name.clone())).collect(),
+                masters: keys()
+                    .filter_map(|k| Some(self.layout.owner(key_slot(k))?.name.clone()))
+                    .collect(),
                 slots: keys().map(key_slot).collect(),
-                with_braces: Proposal::of(&keys().collect::<Vec<_>>()).map_or(Vec::new(), |p| p.shown()),
+                with_braces: Proposal::of(&keys().collect::<Vec<_>>())
+                    .map_or(Vec::new(), |p| p.shown()),
             })?;
         }
         Ok(())
@@ -79,10 +84,13 @@ impl<'a, R: Read> Groups<'a, R> {
             return Ok(n > 0);
         }
         let limit = MAX_GROUP_BYTES >> 20;
-        Err(format!("line {number} is longer than {limit} MiB; each line must have the keys of one command"))
+        Err(format!(
+            "line {number} is longer than {limit} MiB; each line must have the keys of one command"
+        ))
     }
 
-    /// Prints each group whose keys are in several slots, then the totals. `name` is the name of the file.
+    /// Prints each group whose keys are in several slots, then the totals. `name` is the name of
+    /// the file.
     pub fn text(&self, name: &str, out: &mut impl Write) -> io::Result<()> {
         self.each_crossing(io::Error::other, |group| {
             let one = group.masters.len() == 1;

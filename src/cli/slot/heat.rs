@@ -12,7 +12,8 @@ const SHADES: [char; 10] = [' ', '.', ':', '-', '=', '+', '*', '#', '%', '@'];
 const COLUMNS: usize = 64;
 const SLOTS_PER_CELL: usize = 16;
 
-/// Returns sixteen lines of 64 cells, and a legend. Each cell shows the mean of 16 consecutive slots.
+/// Returns sixteen lines of 64 cells, and a legend. Each cell shows the mean of 16 consecutive
+/// slots.
 pub fn text(tally: &Tally, measure: Measure) -> String {
     let loads: Vec<u64> = tally.slots().iter().map(|l| l.by(measure)).collect();
     let mean = loads.iter().sum::<u64>() as f64 / loads.len() as f64;
@@ -38,8 +39,10 @@ fn shade(here: f64, mean: f64) -> usize {
     if here <= 0.0 { 0 } else { ((here / mean / 0.2) as usize).clamp(1, 9) }
 }
 
-/// Five colours from the viridis scale, which works for colour-blind readers and in greyscale print.
-const SCALE: [(u8, u8, u8); 5] = [(68, 1, 84), (59, 82, 139), (33, 145, 140), (94, 201, 98), (253, 231, 37)];
+/// Five colours from the viridis scale, which works for colour-blind readers and in greyscale
+/// print.
+const SCALE: [(u8, u8, u8); 5] =
+    [(68, 1, 84), (59, 82, 139), (33, 145, 140), (94, 201, 98), (253, 231, 37)];
 
 fn colour(x: f64) -> RGBColor {
     let x = x.clamp(0.0, 1.0) * 4.0;
@@ -61,7 +64,11 @@ pub fn svg(tally: &Tally, measure: Measure) -> String {
     let size = ((left + PER_LINE * SIDE + 20) as u32, (top + PER_LINE * SIDE + 40) as u32);
     charts::svg(size, |page| {
         let title = ("sans-serif", 16).into_font();
-        page.draw(&Text::new(format!("{what} per slot, 0 (dark) to {max} (light)"), (left, 14), title))?;
+        page.draw(&Text::new(
+            format!("{what} per slot, 0 (dark) to {max} (light)"),
+            (left, 14),
+            title,
+        ))?;
         let small = ("sans-serif", 11).into_font();
         for line in (0..PER_LINE).step_by(16) {
             let label = format!("{}", line * PER_LINE);

@@ -1,4 +1,5 @@
-//! Counts the keys in a list of any size, processing it block by block on several threads in bounded memory.
+//! Counts the keys in a list of any size, processing it block by block on several threads in
+//! bounded memory.
 
 use std::io::{self, Read};
 use std::{num::NonZeroUsize, sync::Mutex};
@@ -45,7 +46,8 @@ pub enum End {
     /// A newline, or the end of the list.
     #[default]
     Line,
-    /// Like `Line`. A carriage return before the newline is not part of the key if all lines have one.
+    /// Like `Line`. A carriage return before the newline is not part of the key if all lines have
+    /// one.
     CrLf,
 }
 
@@ -90,7 +92,8 @@ struct Source<R> {
 }
 
 impl<R: Read> Source<R> {
-    /// Fills `block` with complete keys. Returns their total length in bytes, or 0 at the end of the input.
+    /// Fills `block` with complete keys. Returns their total length in bytes, or 0 at the end of
+    /// the input.
     fn fill(&mut self, block: &mut Vec<u8>) -> Result<usize, InputError> {
         block.resize(BLOCK_BYTES, 0);
         let mut used = self.take_carry(block);
@@ -176,10 +179,12 @@ pub fn count_delimited(
     threads: NonZeroUsize,
 ) -> Result<Counted, InputError> {
     let (carry, long, long_as_is) = Default::default();
-    let source = Mutex::new(Source { input, end, carry, offset: 0, ended: false, long, long_as_is });
+    let source =
+        Mutex::new(Source { input, end, carry, offset: 0, ended: false, long, long_as_is });
     let work = || -> Result<[Counted; 2], InputError> {
         let mut counter = Counter { end, ..Counter::default() };
-        // Whether all lines end with CR LF is only known at the end, so count the keys with and without the CR.
+        // Whether all lines end with CR LF is only known at the end, so count the keys with and
+        // without the CR.
         let mut as_is = (end == End::CrLf).then(Counter::default);
         let mut block = Vec::new();
         loop {
@@ -194,7 +199,8 @@ pub fn count_delimited(
     let results: Vec<_> = std::thread::scope(|scope| {
         let handles: Vec<_> = (1..threads.get()).map(|_| scope.spawn(work)).collect();
         let mine = work();
-        let others = handles.into_iter().map(|h| h.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
+        let others =
+            handles.into_iter().map(|h| h.join().unwrap_or_else(|e| std::panic::resume_unwind(e)));
         std::iter::once(mine).chain(others.collect::<Vec<_>>()).collect()
     });
     let source = source.into_inner().unwrap_or_else(|e| e.into_inner());
@@ -222,8 +228,8 @@ impl Counter {
         let kind = self.end;
         let delimiter = kind.byte();
         let mut start = 0;
-        let ends =
-            memchr_iter(delimiter, block).chain((block.last() != Some(&delimiter)).then_some(block.len()));
+        let ends = memchr_iter(delimiter, block)
+            .chain((block.last() != Some(&delimiter)).then_some(block.len()));
         for end in ends {
             let next = end + 1;
             let end = match kind {
@@ -262,7 +268,8 @@ impl Counter {
         self.ends.clear();
     }
 
-    /// Counts the hash tags. This searches for braces instead of looking at each key, because most keys have none.
+    /// Counts the hash tags. This searches for braces instead of looking at each key, because most
+    /// keys have none.
     fn count_tags(&mut self, block: &[u8], first: usize, last: usize) {
         let mut key = 0;
         let mut at = first;
@@ -276,7 +283,11 @@ impl Counter {
                 && len > 0
             {
                 let tag = &block[open + 1..open + 1 + len];
-                self.counted.tags.add(tag, self.slots[key], Load { keys: 1, bytes: (end - start) as u64 });
+                self.counted.tags.add(
+                    tag,
+                    self.slots[key],
+                    Load { keys: 1, bytes: (end - start) as u64 },
+                );
             }
             at = end;
         }

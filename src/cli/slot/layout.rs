@@ -1,4 +1,5 @@
-//! Slot ownership, taken from an even split over N masters, CLUSTER NODES, `redis-cli --cluster check` or a nodes.conf.
+//! Slot ownership, taken from an even split over N masters, CLUSTER NODES,
+//! `redis-cli --cluster check` or a nodes.conf.
 
 use std::io::{self, Read as _};
 use std::path::Path;
@@ -16,7 +17,8 @@ pub struct Layout {
 
 /// A master and its slots.
 pub struct Master {
-    /// The node's address or, if that is unknown, a prefix of its id. In an even split, `master 1` and so on.
+    /// The node's address or, if that is unknown, a prefix of its id. In an even split, `master 1`
+    /// and so on.
     pub name: String,
     /// Id of the node, if it is known.
     pub id: Option<String>,
@@ -40,8 +42,8 @@ impl Layout {
         Layout::new((1_usize..).zip(even_split(masters)).map(master).collect())
     }
 
-    /// Reads a nodes.conf, or the output of CLUSTER NODES or `redis-cli --cluster check`. Also returns a note if any lines were
-    /// ignored.
+    /// Reads a nodes.conf, or the output of CLUSTER NODES or `redis-cli --cluster check`. Also
+    /// returns a note if any lines were ignored.
     pub fn from_file(path: &Path) -> Result<(Layout, Option<String>), String> {
         let name = path.display().to_string();
         let text = if path.as_os_str() == "-" {
@@ -53,14 +55,18 @@ impl Layout {
         };
         let text = text.map_err(|e| format!("{name}: {e}"))?.text;
         let (nodes, note) = nodes(&name, &text).map_err(|wrong| wrong.join("\n"))?;
-        let owners = nodes.nodes.iter().filter(|n| n.flags.has(NodeFlags::MASTER) && !n.slots.is_empty());
+        let owners =
+            nodes.nodes.iter().filter(|n| n.flags.has(NodeFlags::MASTER) && !n.slots.is_empty());
         let master = |n: &NodeLine| {
             let mut slots = SlotSet::EMPTY;
             n.slots.iter().for_each(|&(a, b)| slots.insert_range(a..=b.min(16383)));
             let port = n.client_port().0;
             let host = if n.ip.is_empty() { &n.hostname } else { &n.ip };
-            let name =
-                if host.is_empty() { n.name.as_str()[..8].to_owned() } else { format!("{host}:{port}") };
+            let name = if host.is_empty() {
+                n.name.as_str()[..8].to_owned()
+            } else {
+                format!("{host}:{port}")
+            };
             Master { name, id: Some(n.name.as_str().to_owned()), slots }
         };
         let masters: Vec<Master> = owners.map(master).collect();

@@ -1,4 +1,5 @@
-//! Incremental hashing of keys that are larger than an input block, so that they need not be held in memory.
+//! Incremental hashing of keys that are larger than an input block, so that they need not be held
+//! in memory.
 
 use crc::{CRC_16_XMODEM, Crc, Digest, Table};
 use memchr::memchr;
@@ -16,7 +17,8 @@ pub struct LongKey {
     tag: Tag,
 }
 
-/// State of the search for the hash tag, which is the non-empty text between the first `{` and the next `}`.
+/// State of the search for the hash tag, which is the non-empty text between the first `{` and the
+/// next `}`.
 #[derive(Clone)]
 enum Tag {
     Before,
@@ -46,7 +48,11 @@ impl LongKey {
         begin.extend(inside.iter().take(MAX_TAG_BYTES - begin.len()));
         if close.is_some() {
             let slot = hash.clone().finalize() % SLOTS;
-            self.tag = if *len == 0 { Tag::Empty } else { Tag::After { slot, begin: std::mem::take(begin) } };
+            self.tag = if *len == 0 {
+                Tag::Empty
+            } else {
+                Tag::After { slot, begin: std::mem::take(begin) }
+            };
         }
     }
 

@@ -1,14 +1,16 @@
 //! `slotscope slot`: the hash slots of keys, and reports on lists of keys.
 //!
-//! For a report, `source` opens the list and `form` detects its format. `input`, `sheet`, `replies`, `terminal`,
-//! `quoted` and `dumped` count the keys of each format. `report` writes the result, with statistics from `chance` and
-//! heat maps from `heat`. `groups` finds commands that cross slots, and `braces` suggests hash tags.
+//! For a report, `source` opens the list and `form` detects its format. `input`, `sheet`,
+//! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` writes the
+//! result, with statistics from `chance` and heat maps from `heat`. `groups` finds commands that
+//! cross slots, and `braces` suggests hash tags.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::{
-    collections::BTreeSet, ffi::OsString, fmt::Display, num::NonZeroUsize, process::ExitCode, time::Duration,
+    collections::BTreeSet, ffi::OsString, fmt::Display, num::NonZeroUsize, process::ExitCode,
+    time::Duration,
 };
 
 use serde::Serialize;
@@ -48,15 +50,15 @@ use source::{List, Metered};
 
 /// Compute hash slots, and show how keys are distributed across masters
 ///
-/// With keys as arguments, this prints the slot, hash tag and owner of each, and whether one command can use them all. With
-/// --keys, it prints a report on a list of any length.
+/// With keys as arguments, this prints the slot, hash tag and owner of each, and whether one
+/// command can use them all. With --keys, it prints a report on a list of any length.
 #[derive(clap::Args, Debug)]
 pub struct SlotArgs {
     /// Keys to hash, which may contain arbitrary bytes
     #[arg(value_name = "KEY", conflicts_with_all = ["keys", "bench", "groups"])]
     key: Vec<OsString>,
-    /// Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan` prints them, any
-    /// other output of redis-cli that lists keys, or an RDB file
+    /// Report on the keys in FILE (`-` for standard input): one per line, as `redis-cli --scan`
+    /// prints them, any other output of redis-cli that lists keys, or an RDB file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["bench", "groups"])]
     keys: Option<PathBuf>,
     /// Keys end with a NUL byte instead of a newline
@@ -68,7 +70,8 @@ pub struct SlotArgs {
     /// The list consists of RESP replies to KEYS or SCAN
     #[arg(long, requires = "keys", conflicts_with = "csv")]
     resp: bool,
-    /// The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are key, count and bytes
+    /// The list is a table from a spreadsheet or rdb-tools. Without a header, the columns are key,
+    /// count and bytes
     #[arg(long, requires = "keys")]
     csv: bool,
     /// Check that the keys on each line of FILE share a slot (`-` for standard input)
@@ -78,8 +81,8 @@ pub struct SlotArgs {
     #[arg(long, value_name = "N", default_value_t = 3, conflicts_with = "nodes",
           value_parser = clap::value_parser!(u16).range(1..=16384))]
     masters: u16,
-    /// Read the owners of the slots from FILE (`-` for standard input): the output of CLUSTER NODES or
-    /// `redis-cli --cluster check`, or a nodes.conf
+    /// Read the owners of the slots from FILE (`-` for standard input): the output of CLUSTER NODES
+    /// or `redis-cli --cluster check`, or a nodes.conf
     #[arg(long, value_name = "FILE")]
     nodes: Option<PathBuf>,
     /// What to balance between the masters
@@ -115,16 +118,24 @@ enum By {
 }
 
 fn percent(text: &str) -> Result<f64, String> {
-    let value: f64 = text.parse().map_err(|_| "must be a percentage such as 2 or 0.5".to_owned())?;
-    if (0.0..=1000.0).contains(&value) { Ok(value) } else { Err("must be from 0 to 1000 percent".into()) }
+    let value: f64 =
+        text.parse().map_err(|_| "must be a percentage such as 2 or 0.5".to_owned())?;
+    if (0.0..=1000.0).contains(&value) {
+        Ok(value)
+    } else {
+        Err("must be from 0 to 1000 percent".into())
+    }
 }
 
 const FAILED: u8 = 1;
 const BAD_USE: u8 = 2;
 
-/// Runs the command. The exit code is 1 if a group of keys crosses slots, and 2 for an invalid option or file.
+/// Runs the command. The exit code is 1 if a group of keys crosses slots, and 2 for an invalid
+/// option or file.
 pub fn run(args: &SlotArgs) -> ExitCode {
-    ExitCode::from(answer(args).inspect_err(|message| complain!("error: {message}")).unwrap_or(BAD_USE))
+    ExitCode::from(
+        answer(args).inspect_err(|message| complain!("error: {message}")).unwrap_or(BAD_USE),
+    )
 }
 
 fn answer(args: &SlotArgs) -> Result<u8, String> {
@@ -132,7 +143,8 @@ fn answer(args: &SlotArgs) -> Result<u8, String> {
         return run_bench(args);
     }
     // clap does not enforce `requires` if another argument conflicts with --keys.
-    if args.keys.is_none() && (args.null || args.raw || args.resp || args.csv || args.svg.is_some()) {
+    if args.keys.is_none() && (args.null || args.raw || args.resp || args.csv || args.svg.is_some())
+    {
         return Err("--null, --raw, --resp, --csv and --svg need --keys FILE".into());
     }
     let reads_stdin = |path: &Option<PathBuf>| path.as_deref() == Some(Path::new("-"));
@@ -152,9 +164,9 @@ fn answer(args: &SlotArgs) -> Result<u8, String> {
     }
     match &args.keys {
         Some(path) => report_on(path, args, &layout),
-        None if args.key.is_empty() => {
-            Err("no keys given: pass keys, --keys FILE or --groups FILE; see `slotscope slot --help`".into())
-        }
+        None if args.key.is_empty() => Err("no keys given: pass keys, --keys FILE or --groups \
+                                            FILE; see `slotscope slot --help`"
+            .into()),
         None => {
             let keys: Vec<&[u8]> = args.key.iter().map(|k| k.as_encoded_bytes()).collect();
             show_keys(&keys, &layout, args.format)
@@ -196,7 +208,8 @@ struct GroupRow {
     masters: BTreeSet<String>,
     /// The slots of the keys.
     slots: BTreeSet<u16>,
-    /// The same keys with braces around a common part, so that they share a slot. Empty if they have no common part.
+    /// The same keys with braces around a common part, so that they share a slot. Empty if they
+    /// have no common part.
     with_braces: Vec<String>,
 }
 
@@ -227,20 +240,31 @@ fn show_keys(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<u8, Stri
         Format::Json => {
             let braces = Proposal::of(keys).map_or(Vec::new(), |p| p.shown());
             let same = slots.len() == 1;
-            output::json(&serde_json::json!({ "keys": rows, "same_slot": same, "with_braces": braces }))?;
+            output::json(
+                &serde_json::json!({ "keys": rows, "same_slot": same, "with_braces": braces }),
+            )?;
         }
         Format::Text => output::print(|out| keys_text(keys, &rows, slots.len(), out))?,
     }
     Ok(0)
 }
 
-fn keys_text(keys: &[&[u8]], rows: &[KeyRow], slots: usize, out: &mut impl Write) -> io::Result<()> {
+fn keys_text(
+    keys: &[&[u8]],
+    rows: &[KeyRow],
+    slots: usize,
+    out: &mut impl Write,
+) -> io::Result<()> {
     let quoted: Vec<String> = rows.iter().map(|r| format!("'{}'", r.key)).collect();
     let width = quoted.iter().map(|q| q.chars().count()).max().unwrap_or(0).min(60);
     writeln!(out, "{:<width$}  {:>5}  {:<12}  hashed", "key", "slot", "owner")?;
     for (row, key) in rows.iter().zip(&quoted) {
         let owner = row.owner.as_deref().unwrap_or("none");
-        writeln!(out, "{key:<width$}  {:>5}  {owner:<12}  '{}' ({})", row.slot, row.hashed, row.rule)?;
+        writeln!(
+            out,
+            "{key:<width$}  {:>5}  {owner:<12}  '{}' ({})",
+            row.slot, row.hashed, row.rule
+        )?;
     }
     if keys.len() < 2 {
         return Ok(());
@@ -248,7 +272,10 @@ fn keys_text(keys: &[&[u8]], rows: &[KeyRow], slots: usize, out: &mut impl Write
     if slots == 1 {
         return writeln!(out, "\nAll keys are in one slot, so one command can use them all.");
     }
-    writeln!(out, "\nThe keys are in {slots} slots. A command with all of them fails with CROSSSLOT.")?;
+    writeln!(
+        out,
+        "\nThe keys are in {slots} slots. A command with all of them fails with CROSSSLOT."
+    )?;
     let Some(other) = rows.iter().find(|row| row.slot != rows[0].slot) else { return Ok(()) };
     let why = |row: &KeyRow| format!("'{}' hashes '{}' ({})", row.key, row.hashed, row.rule);
     writeln!(out, "{};\n{}.", why(&rows[0]), why(other))?;
@@ -281,8 +308,8 @@ fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<u8, String
     let (input, len) = source::open(path)?;
     let read = AtomicU64::new(0);
     let input = Metered { input, read: &read };
-    let counted =
-        with_progress(&read, len, || count(input, args)).map_err(|e| format!("{}: {e}", path.display()))?;
+    let counted = with_progress(&read, len, || count(input, args))
+        .map_err(|e| format!("{}: {e}", path.display()))?;
     print_notes(path, &counted.notes);
     let measure = match args.by {
         By::Keys => Measure::Keys,
@@ -307,8 +334,10 @@ fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<u8, String
 }
 
 fn count(input: Metered<'_>, args: &SlotArgs) -> Result<Counted, InputError> {
-    let threads =
-        args.threads.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
+    let threads = args
+        .threads
+        .or_else(|| std::thread::available_parallelism().ok())
+        .unwrap_or(NonZeroUsize::MIN);
     match () {
         () if args.resp => replies::count(input),
         () if args.null => input::count_delimited(input, End::Null, threads),
@@ -318,7 +347,11 @@ fn count(input: Metered<'_>, args: &SlotArgs) -> Result<Counted, InputError> {
 }
 
 /// Runs `work`, showing a progress bar if stderr is a terminal.
-fn with_progress<T: Send>(done: &AtomicU64, len: Option<u64>, work: impl FnOnce() -> T + Send) -> T {
+fn with_progress<T: Send>(
+    done: &AtomicU64,
+    len: Option<u64>,
+    work: impl FnOnce() -> T + Send,
+) -> T {
     if !io::stderr().is_terminal() {
         return work();
     }

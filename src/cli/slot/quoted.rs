@@ -37,8 +37,8 @@ pub fn unquoted(text: &[u8]) -> Option<Cow<'_, [u8]>> {
     Some(bytes.into())
 }
 
-/// Decodes the escapes that JSON has but Redis does not: `\f`, `\uXXXX` and surrogate pairs. Returns the number of bytes
-/// consumed after the backslash.
+/// Decodes the escapes that JSON has but Redis does not: `\f`, `\uXXXX` and surrogate pairs.
+/// Returns the number of bytes consumed after the backslash.
 fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
     let unit = |at: usize| {
         let hex = after.get(at..at + 5)?.strip_prefix(b"u")?;
@@ -56,10 +56,12 @@ fn json_escape(after: &[u8], bytes: &mut Vec<u8>) -> Option<usize> {
     Some(if c.len_utf16() == 2 { 11 } else { 5 })
 }
 
-/// Returns whether a key list is written as arrays of strings: the output of `redis-cli --csv` (all keys on one line) or
-/// `redis-cli --json`, or comma-separated string literals as in source code. `whole` means that `sample` is the whole list.
+/// Returns whether a key list is written as arrays of strings: the output of `redis-cli --csv` (all
+/// keys on one line) or `redis-cli --json`, or comma-separated string literals as in source code.
+/// `whole` means that `sample` is the whole list.
 ///
-/// A CSV table with every cell quoted does not match. It is recognised by having many lines of two or three cells.
+/// A CSV table with every cell quoted does not match. It is recognised by having many lines of two
+/// or three cells.
 pub fn is_array(sample: &[u8], whole: bool) -> bool {
     let mut rest = sample.trim_ascii_start();
     let json = rest.starts_with(b"[");
@@ -104,7 +106,8 @@ pub fn is_array(sample: &[u8], whole: bool) -> bool {
     keys && (json || most > 3 || (commas > 0 && (lines <= 1 || most == 1)))
 }
 
-/// Returns the length of a string up to and including its closing quote. `text` starts after the opening quote.
+/// Returns the length of a string up to and including its closing quote. `text` starts after the
+/// opening quote.
 fn end_of_string(text: &[u8]) -> Option<usize> {
     let mut from = 0;
     loop {
@@ -121,13 +124,14 @@ fn is_closed(inner: &[u8]) -> bool {
     inner.iter().rev().take_while(|&&b| b == b'\\').count().is_multiple_of(2)
 }
 
-/// Counts the keys in arrays of quoted strings, as redis-cli prints them. The cursor at the start of a SCAN reply is not
-/// a key.
+/// Counts the keys in arrays of quoted strings, as redis-cli prints them. The cursor at the start
+/// of a SCAN reply is not a key.
 pub fn count_array(input: impl Read) -> Result<Counted, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
     let mut counted = Counted::default();
     let (mut at, mut text) = (0_u64, Vec::new());
-    // The first element of the current array, if it is a number. If an array follows it, it is SCAN's cursor, not a key.
+    // The first element of the current array, if it is a number. If an array follows it, it is
+    // SCAN's cursor, not a key.
     let mut cursor = None::<Vec<u8>>;
     let mut opened = false;
     while let Some(&first) = input.fill_buf()?.first() {

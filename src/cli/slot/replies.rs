@@ -7,8 +7,8 @@ use super::input::{Counted, InputError, check_length};
 /// Maximum nesting depth of a reply.
 const MAX_DEPTH: usize = 64;
 
-/// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk strings. Skips SCAN cursors and
-/// maps, such as the reply to HELLO 3.
+/// Counts the keys in a series of RESP replies: KEYS and SCAN replies, sets, and single bulk
+/// strings. Skips SCAN cursors and maps, such as the reply to HELLO 3.
 pub fn count(input: impl Read) -> Result<Counted, InputError> {
     let mut reader = Resp { input: BufReader::with_capacity(1 << 18, input), at: 0 };
     let mut counted = Counted::default();
@@ -61,9 +61,11 @@ struct List {
     left: u64,
     /// Whether to skip the elements because they are not keys.
     skipped: bool,
-    /// Whether this may be a reply to SCAN: an array with two elements, none of which has been read yet.
+    /// Whether this may be a reply to SCAN: an array with two elements, none of which has been read
+    /// yet.
     may_be_scan: bool,
-    /// The first element of a possible reply to SCAN. It is the cursor if an array follows, otherwise a key.
+    /// The first element of a possible reply to SCAN. It is the cursor if an array follows,
+    /// otherwise a key.
     first: Option<Vec<u8>>,
 }
 
@@ -91,7 +93,10 @@ impl<R: Read> Resp<R> {
                 match std::str::from_utf8(number).ok().and_then(|n| n.parse().ok()) {
                     Some(number) => return Ok(Some((*kind, number))),
                     None => {
-                        format!("expected a number after the first character of '{}'", text.escape_ascii())
+                        format!(
+                            "expected a number after the first character of '{}'",
+                            text.escape_ascii()
+                        )
                     }
                 }
             }

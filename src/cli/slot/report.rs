@@ -62,7 +62,8 @@ pub struct SlotsReport {
     pub max_slot: u16,
     /// Expected number of keys in the fullest slot if keys are distributed randomly.
     pub expected_max_keys: f64,
-    /// Chi-square statistic of the keys per slot against a uniform distribution. Null if there are no keys.
+    /// Chi-square statistic of the keys per slot against a uniform distribution. Null if there are
+    /// no keys.
     pub chi_square: Option<f64>,
     /// Probability that randomly distributed keys would be at least this uneven.
     pub p_value: Option<f64>,
@@ -138,7 +139,8 @@ pub struct Balance {
     pub plan: Plan,
     /// The moves that redis-cli would make. It always takes a master's lowest slots.
     pub redis_cli: Plan,
-    /// The commands that carry out the `redis_cli` plan. They balance the masters only if `redis_cli.reached` is true.
+    /// The commands that carry out the `redis_cli` plan. They balance the masters only if
+    /// `redis_cli.reached` is true.
     pub commands: Vec<String>,
 }
 
@@ -179,8 +181,10 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
     let total = tally.total();
     let measure = options.measure;
     let keys: Vec<u64> = tally.slots().iter().map(|l| l.keys).collect();
-    let (max_slot, max_keys) =
-        (0u16..).zip(keys.iter().copied()).max_by_key(|&(s, k)| (k, std::cmp::Reverse(s))).unwrap_or((0, 0));
+    let (max_slot, max_keys) = (0u16..)
+        .zip(keys.iter().copied())
+        .max_by_key(|&(s, k)| (k, std::cmp::Reverse(s)))
+        .unwrap_or((0, 0));
     let chi = chi_square(&keys);
     let mean_keys = total.keys as f64 / keys.len() as f64;
 
@@ -193,7 +197,11 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
             slots: m.slots.len(),
             keys: load.keys,
             bytes: load.bytes,
-            against_share: if due > 0.0 { share(load.by(measure), total.by(measure)) / due } else { 0.0 },
+            against_share: if due > 0.0 {
+                share(load.by(measure), total.by(measure)) / due
+            } else {
+                0.0
+            },
         }
     };
     let masters = layout.masters.iter().map(master).collect();
@@ -250,7 +258,8 @@ pub fn report(counted: &Counted, layout: &Layout, options: &Options) -> Report {
     }
 }
 
-/// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to three more masters.
+/// Returns the load distribution, and how much load would move, for cluster sizes from two fewer to
+/// three more masters.
 fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize> {
     let (now, mut all) = (sets.len() as u16, Vec::new());
     for n in now.saturating_sub(2).max(1)..=(now + 3).min(SLOTS) {
@@ -268,9 +277,9 @@ fn resizes(counted: &Counted, sets: &[SlotSet], measure: Measure) -> Vec<Resize>
     all
 }
 
-/// Returns each master's slots after resizing to `n` masters, and the slots that move. As in redis-cli, new masters take the
-/// lowest slots from the masters that have the most. When shrinking, the last masters are removed, and their slots go to the
-/// masters that have the fewest.
+/// Returns each master's slots after resizing to `n` masters, and the slots that move. As in
+/// redis-cli, new masters take the lowest slots from the masters that have the most. When
+/// shrinking, the last masters are removed, and their slots go to the masters that have the fewest.
 fn resize(sets: &[SlotSet], n: usize) -> (Vec<SlotSet>, SlotSet) {
     let mut after: Vec<(u16, SlotSet)> = sets.iter().map(|s| (s.len(), s.clone())).collect();
     let mut moved = SlotSet::EMPTY;
@@ -319,8 +328,8 @@ fn rows(plan: &MovePlan, layout: &Layout) -> Plan {
 /// Returns the `redis-cli --cluster reshard` commands for the moves of a plan, in order.
 fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
     let mut out: Vec<(usize, usize, usize)> = Vec::new();
-    // `reshard` takes the lowest slots of the source. So moves from one master to another can share a command, unless the
-    // source gives slots to a third master in between.
+    // `reshard` takes the lowest slots of the source. So moves from one master to another can share
+    // a command, unless the source gives slots to a third master in between.
     for m in &plan.moves {
         match out.iter_mut().rev().find(|(from, ..)| *from == m.from) {
             Some((_, to, count)) if *to == m.to => *count += 1,
@@ -333,7 +342,9 @@ fn commands(plan: &MovePlan, layout: &Layout, address: &str) -> Vec<String> {
     };
     let command = |(from, to, count)| {
         let nodes = format!("--cluster-from {} --cluster-to {}", id(from), id(to));
-        format!("redis-cli --cluster reshard {address} {nodes} --cluster-slots {count} --cluster-yes")
+        format!(
+            "redis-cli --cluster reshard {address} {nodes} --cluster-slots {count} --cluster-yes"
+        )
     };
     out.into_iter().map(command).collect()
 }
@@ -351,7 +362,10 @@ impl fmt::Display for Report {
         let s = &self.slots;
         writeln!(t, "\nSlots: {} of 16384 used, {:.1} keys on average", s.used, s.mean_keys)?;
         let (slot, keys, expected) = (s.max_slot, grouped(s.max_keys), s.expected_max_keys);
-        writeln!(t, "  fullest: slot {slot} with {keys} keys; with random keys, {expected:.0} are expected")?;
+        writeln!(
+            t,
+            "  fullest: slot {slot} with {keys} keys; with random keys, {expected:.0} are expected"
+        )?;
         if let (Some(x), Some(p)) = (s.chi_square, s.p_value) {
             let verdict = if p < 0.001 {
                 "uneven, see the tags below"
@@ -360,14 +374,24 @@ impl fmt::Display for Report {
             } else {
                 "nothing unusual"
             };
-            writeln!(t, "  chi-square {x:.0} with 16383 degrees of freedom, p = {}: {verdict}", p_text(p))?;
+            writeln!(
+                t,
+                "  chi-square {x:.0} with 16383 degrees of freedom, p = {}: {verdict}",
+                p_text(p)
+            )?;
         }
-        writeln!(t, "\n{} per slot:\n{}", if self.measure == "keys" { "Keys" } else { "Bytes" }, self.heat)?;
+        writeln!(
+            t,
+            "\n{} per slot:\n{}",
+            if self.measure == "keys" { "Keys" } else { "Bytes" },
+            self.heat
+        )?;
 
         let unit = self.measure;
         writeln!(
             t,
-            "Master                  slots           keys            bytes  {unit} relative to its slots"
+            "Master                  slots           keys            bytes  {unit} relative to \
+             its slots"
         )?;
         for m in &self.masters {
             let (k, b) = (grouped(m.keys), grouped(m.bytes));
@@ -393,7 +417,11 @@ impl fmt::Display for Report {
         writeln!(t, "  masters   mean per master   on the fullest        to move  slots")?;
         for r in &self.masters_more_or_less {
             let (mean, max, moved) = (grouped(r.mean), grouped(r.max), grouped(r.moved));
-            writeln!(t, "  {:>7} {mean:>17} {max:>16} {moved:>14} {:>6}", r.masters, r.moved_slots)?;
+            writeln!(
+                t,
+                "  {:>7} {mean:>17} {max:>16} {moved:>14} {:>6}",
+                r.masters, r.moved_slots
+            )?;
         }
 
         let b = &self.balance;
@@ -405,13 +433,19 @@ impl fmt::Display for Report {
             return writeln!(t, "  not possible by moving slots: {heavy}");
         }
         let line = |t: &mut fmt::Formatter<'_>, name: &str, p: &Plan| {
-            let end = if p.reached { "" } else { "; not enough, because single slots hold too much" };
+            let end =
+                if p.reached { "" } else { "; not enough, because single slots hold too much" };
             let (moved, least) = (grouped(p.moved), grouped(p.at_least));
-            writeln!(t, "  {name}: {} slots, {moved} {unit} (at least {least} in any plan){end}", p.slots)
+            writeln!(
+                t,
+                "  {name}: {} slots, {moved} {unit} (at least {least} in any plan){end}",
+                p.slots
+            )
         };
         line(t, "cheapest, any slots", &b.plan)?;
         for m in &b.plan.moves {
-            let slots = if m.slots.len() > 60 { format!("{}...", &m.slots[..57]) } else { m.slots.clone() };
+            let slots =
+                if m.slots.len() > 60 { format!("{}...", &m.slots[..57]) } else { m.slots.clone() };
             let load = grouped(m.load);
             writeln!(t, "    {} -> {}: {} slots, {load} {unit}: {slots}", m.from, m.to, m.count)?;
         }
@@ -432,7 +466,8 @@ impl Report {
             None => "Split its keys".into(),
         };
         let (percent, of) = (share * 100.0, self.measure);
-        (share > most).then(|| format!("slot {slot} alone holds {percent:.0} % of the {of}. {cure}."))
+        (share > most)
+            .then(|| format!("slot {slot} alone holds {percent:.0} % of the {of}. {cure}."))
     }
 }
 

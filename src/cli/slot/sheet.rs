@@ -6,7 +6,8 @@ use super::input::{Counted, InputError};
 use crate::files::table::{Row, Shape, TableError, whole_number};
 use crate::slot::Load;
 
-/// Known column names: key, count and bytes, followed by the columns that identify the output of RDB tools.
+/// Known column names: key, count and bytes, followed by the columns that identify the output of
+/// RDB tools.
 const COLUMNS: [&[&str]; 8] = [
     &["key", "name", "key name", "keyname", "键", "键名"],
     &["count", "keys", "数量", "个数"],
@@ -18,19 +19,22 @@ const COLUMNS: [&[&str]; 8] = [
     &["expiry", "ttl", "expires"],
 ];
 
-/// Positions of the [`COLUMNS`] in rdb-tools output, which has [`RDB_TOOLS_WIDTH`] columns. rdb-tools does not quote keys, so a
-/// key that contains commas spans several cells.
-const RDB_TOOLS: [Option<usize>; 8] = [Some(2), None, Some(3), Some(0), Some(1), Some(4), Some(5), Some(7)];
+/// Positions of the [`COLUMNS`] in rdb-tools output, which has [`RDB_TOOLS_WIDTH`] columns.
+/// rdb-tools does not quote keys, so a key that contains commas spans several cells.
+const RDB_TOOLS: [Option<usize>; 8] =
+    [Some(2), None, Some(3), Some(0), Some(1), Some(4), Some(5), Some(7)];
 const RDB_TOOLS_WIDTH: usize = 8;
 
 /// Detects the columns of a table. Without a header, they are key, count and bytes.
 pub fn list_shape(start: &[u8]) -> Shape {
     let number = |cell: &[u8]| cell.is_empty() || whole_number(cell).is_ok();
-    Shape::of(start, &COLUMNS, |row| (2..=3).contains(&row.width()) && row.cells().skip(1).all(number))
+    Shape::of(start, &COLUMNS, |row| {
+        (2..=3).contains(&row.width()) && row.cells().skip(1).all(number)
+    })
 }
 
-/// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1, and bytes to the key's length
-/// times the count.
+/// Counts the keys in a CSV table with the columns key, count and bytes. The count defaults to 1,
+/// and bytes to the key's length times the count.
 pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     let (start, input) = super::source::sampled(input)?;
     let shape = list_shape(&start);
@@ -53,12 +57,16 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         let keys = number(&row, columns[1])?;
         let bytes = number(&row, columns[2].map(|c| c + more))?;
         if is_total(key, keys, bytes, &counted) {
-            let what = format!("line {} is the total of the lines above it, and is not counted", row.line);
+            let what =
+                format!("line {} is the total of the lines above it, and is not counted", row.line);
             counted.notes.push(what);
             continue;
         }
         let keys = keys.unwrap_or(1);
-        counted.add(key, Load { keys, bytes: bytes.unwrap_or((key.len() as u64).saturating_mul(keys)) });
+        counted.add(
+            key,
+            Load { keys, bytes: bytes.unwrap_or((key.len() as u64).saturating_mul(keys)) },
+        );
     }
     if short > 0 {
         counted.notes.push(format!("ignored {short} rows that are too short to have a key"));
@@ -72,7 +80,8 @@ fn number(row: &Row<'_>, column: Option<usize>) -> Result<Option<u64>, TableErro
     cell.map(whole_number).transpose().map_err(|what| TableError::Line { line: row.line, what })
 }
 
-/// Returns whether a row is named `total` or similar, and its numbers equal the sums of the rows above it.
+/// Returns whether a row is named `total` or similar, and its numbers equal the sums of the rows
+/// above it.
 fn is_total(key: &[u8], keys: Option<u64>, bytes: Option<u64>, above: &Counted) -> bool {
     const NAMES: [&str; 6] = ["total", "totals", "sum", "grand total", "合计", "总计"];
     if !NAMES.iter().any(|name| key.trim_ascii().eq_ignore_ascii_case(name.as_bytes())) {

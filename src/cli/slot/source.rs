@@ -39,8 +39,8 @@ impl Read for Metered<'_> {
     }
 }
 
-/// A key list with any byte-order mark removed. Input with a UTF-16 byte-order mark is decoded. Anything else is kept byte for
-/// byte, because keys may contain arbitrary bytes.
+/// A key list with any byte-order mark removed. Input with a UTF-16 byte-order mark is decoded.
+/// Anything else is kept byte for byte, because keys may contain arbitrary bytes.
 pub struct List<'a> {
     /// The first [`SAMPLE_BYTES`] bytes, or the whole list if it is shorter.
     start: Vec<u8>,
@@ -63,7 +63,8 @@ impl<'a> List<'a> {
         };
         let text = Utf16::new(Cursor::new(start).chain(rest), encoding, true);
         let (start, rest) = sampled(text)?;
-        let (whole, notes) = (start.len() < SAMPLE_BYTES, vec![format!("read as {}", encoding.name())]);
+        let (whole, notes) =
+            (start.len() < SAMPLE_BYTES, vec![format!("read as {}", encoding.name())]);
         Ok(List { start, rest: Box::new(rest), whole, marked: false, notes })
     }
 
@@ -75,22 +76,25 @@ impl<'a> List<'a> {
     /// Returns [`End::CrLf`] if every line in the sample ends with CRLF.
     pub fn end(&self) -> End {
         let mut ends = memchr::memchr_iter(b'\n', &self.start).peekable();
-        let is_crlf = ends.peek().is_some() && ends.all(|end| end > 0 && self.start[end - 1] == b'\r');
+        let is_crlf =
+            ends.peek().is_some() && ends.all(|end| end > 0 && self.start[end - 1] == b'\r');
         if is_crlf { End::CrLf } else { End::Line }
     }
 
-    /// Converts CR line endings to LF if the list contains no LF. Only works if the whole list is in the sample.
+    /// Converts CR line endings to LF if the list contains no LF. Only works if the whole list is
+    /// in the sample.
     pub fn end_lines(&mut self) {
         let inner = self.start.strip_suffix(b"\r").unwrap_or(&self.start);
         let alone = self.whole && memchr::memchr(b'\n', &self.start).is_none();
         if alone && memchr::memchr(b'\r', inner).is_some() {
             self.start.iter_mut().filter(|b| **b == b'\r').for_each(|b| *b = b'\n');
-            self.notes.push("its lines end with a CR; --raw treats the CR as part of the key".into());
+            self.notes
+                .push("its lines end with a CR; --raw treats the CR as part of the key".into());
         }
     }
 
-    /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If the list is too long to fit
-    /// in `start`, only lines above the first key are removed.
+    /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
+    /// the list is too long to fit in `start`, only lines above the first key are removed.
     pub fn clean(&mut self) {
         let whole = self.whole;
         let text = match std::str::from_utf8(&self.start) {
@@ -108,7 +112,8 @@ impl<'a> List<'a> {
             self.start.drain(..len);
             return;
         }
-        let quoted = text.lines().all(|l| l.is_empty() || l.starts_with("> ")) && !text.trim().is_empty();
+        let quoted =
+            text.lines().all(|l| l.is_empty() || l.starts_with("> ")) && !text.trim().is_empty();
         let pasted = clean(text);
         if pasted.left_out.is_none() && !quoted {
             return;
@@ -134,8 +139,8 @@ pub fn sampled<R: Read>(mut input: R) -> io::Result<(Vec<u8>, R)> {
     Ok((start, input))
 }
 
-/// Detects UTF-16 by its byte-order mark. A binary key may start with the same two bytes, so the rest of the sample
-/// must also be UTF-16 text with at least one ASCII character.
+/// Detects UTF-16 by its byte-order mark. A binary key may start with the same two bytes, so the
+/// rest of the sample must also be UTF-16 text with at least one ASCII character.
 fn utf_16(start: &[u8]) -> Option<&'static Encoding> {
     let (encoding, unit): (_, fn([u8; 2]) -> u16) = match start {
         [0xff, 0xfe, ..] => (UTF_16LE, u16::from_le_bytes),

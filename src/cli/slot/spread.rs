@@ -1,4 +1,5 @@
-//! Assesses how evenly keys are spread across the masters, based on the output of `redis-cli --cluster info`.
+//! Assesses how evenly keys are spread across the masters, based on the output of
+//! `redis-cli --cluster info`.
 
 /// A line such as `10.0.0.1:7000 (a1a1a1a1...) -> 5000 keys | 5461 slots | 1 slaves.`
 struct Master<'a> {
@@ -20,13 +21,14 @@ impl<'a> Master<'a> {
     }
 }
 
-/// Returns text that compares the fullest master with the mean. It starts with a full stop, because it is appended to a
-/// sentence. `None` if the output lists fewer than two masters or no keys, or if the masters' slot counts differ by more than
-/// 1%.
+/// Returns text that compares the fullest master with the mean. It starts with a full stop, because
+/// it is appended to a sentence. `None` if the output lists fewer than two masters or no keys, or
+/// if the masters' slot counts differ by more than 1%.
 pub fn judgement(text: &str) -> Option<String> {
     let masters: Vec<Master<'_>> = text.lines().filter_map(Master::read).collect();
     let fullest = masters.iter().max_by_key(|m| m.keys)?;
-    let [least, most] = [masters.iter().map(|m| m.slots).min()?, masters.iter().map(|m| m.slots).max()?];
+    let [least, most] =
+        [masters.iter().map(|m| m.slots).min()?, masters.iter().map(|m| m.slots).max()?];
     let (total, count) = (masters.iter().map(|m| m.keys).sum::<u64>() as f64, masters.len() as f64);
     if masters.len() < 2 || total == 0.0 || (most - least) * 100 > most {
         return None;
@@ -37,5 +39,8 @@ pub fn judgement(text: &str) -> Option<String> {
     let tags = ". A few hash tags with many keys can cause this, and a list of keys shows them";
     let why = if above <= 3.0 * chance { "" } else { tags };
     let found = format!("{} has {:.1} % more keys than the mean", fullest.address, above * 100.0);
-    Some(format!(". {found}, and with random keys, about {:.2} % are expected{why}", chance * 100.0))
+    Some(format!(
+        ". {found}, and with random keys, about {:.2} % are expected{why}",
+        chance * 100.0
+    ))
 }

@@ -2,19 +2,22 @@
 
 use crate::slot::Load;
 
-/// Number of sets in the tag table, each holding eight tags. Sized so that the table fits in the L2 cache.
+/// Number of sets in the tag table, each holding eight tags. Sized so that the table fits in the L2
+/// cache.
 const SETS: usize = 512;
 const WAYS: usize = 8;
 
-/// Maximum length of a tag in bytes. Longer tags are truncated. Tags that are equal after truncation are counted as one if
-/// they have the same slot.
+/// Maximum length of a tag in bytes. Longer tags are truncated. Tags that are equal after
+/// truncation are counted as one if they have the same slot.
 pub(super) const MAX_TAG_BYTES: usize = 61;
 
-/// Counts tags with the Misra-Gries algorithm ("Finding repeated elements", Science of Computer Programming 2 (1982)).
+/// Counts tags with the Misra-Gries algorithm ("Finding repeated elements", Science of Computer
+/// Programming 2 (1982)).
 ///
-/// Counts are exact until a set fills up. When a new tag arrives in a full set, the smallest of the nine counts (including its
-/// own) is subtracted from all of them. If the new tag's count is still positive, it evicts a tag whose count is zero. A tag
-/// may therefore be undercounted by up to [`TopTags::missed`].
+/// Counts are exact until a set fills up. When a new tag arrives in a full set, the smallest of the
+/// nine counts (including its own) is subtracted from all of them. If the new tag's count is still
+/// positive, it evicts a tag whose count is zero. A tag may therefore be undercounted by up to
+/// [`TopTags::missed`].
 pub struct TopTags {
     sets: Vec<Set>,
     total: Load,
@@ -53,7 +56,8 @@ impl Tag {
 impl Default for TopTags {
     fn default() -> TopTags {
         let tags = [Tag::new(&[], 0); WAYS];
-        let empty = Set { hashes: [0; WAYS], keys: [0; WAYS], bytes: [0; WAYS], taken_off: 0, tags };
+        let empty =
+            Set { hashes: [0; WAYS], keys: [0; WAYS], bytes: [0; WAYS], taken_off: 0, tags };
         TopTags { sets: vec![empty; SETS], total: Load::default() }
     }
 }
@@ -87,7 +91,11 @@ impl TopTags {
         let set = &mut self.sets[hash as usize % SETS];
         for way in 0..WAYS {
             let found = &set.tags[way];
-            if set.hashes[way] == hash && set.keys[way] > 0 && found.slot == slot && found.as_slice() == tag {
+            if set.hashes[way] == hash
+                && set.keys[way] > 0
+                && found.slot == slot
+                && found.as_slice() == tag
+            {
                 set.keys[way] = set.keys[way].saturating_add(load.keys);
                 set.bytes[way] = set.bytes[way].saturating_add(load.bytes);
                 return;
@@ -114,7 +122,11 @@ impl TopTags {
         for set in &other.sets {
             for way in 0..WAYS {
                 let tag = &set.tags[way];
-                self.count(tag.as_slice(), tag.slot, Load { keys: set.keys[way], bytes: set.bytes[way] });
+                self.count(
+                    tag.as_slice(),
+                    tag.slot,
+                    Load { keys: set.keys[way], bytes: set.bytes[way] },
+                );
             }
         }
     }
@@ -129,14 +141,18 @@ impl TopTags {
         self.total
     }
 
-    /// Returns the `n` tags with the most keys, and their slots. If a tag was evicted and later re-added, its byte count only
-    /// covers the keys seen since.
+    /// Returns the `n` tags with the most keys, and their slots. If a tag was evicted and later
+    /// re-added, its byte count only covers the keys seen since.
     pub fn top(&self, n: usize) -> Vec<(&[u8], u16, Load)> {
         let mut all = Vec::new();
         for set in &self.sets {
             for way in (0..WAYS).filter(|&w| set.keys[w] > 0) {
                 let tag = &set.tags[way];
-                all.push((tag.as_slice(), tag.slot, Load { keys: set.keys[way], bytes: set.bytes[way] }));
+                all.push((
+                    tag.as_slice(),
+                    tag.slot,
+                    Load { keys: set.keys[way], bytes: set.bytes[way] },
+                ));
             }
         }
         all.sort_by(|a, b| b.2.keys.cmp(&a.2.keys).then_with(|| (a.0, a.1).cmp(&(b.0, b.1))));
@@ -184,7 +200,8 @@ mod tests {
         let (mut tags, one) = (TopTags::default(), Load { keys: 1, bytes: 80 });
         tags.add(&[b'a'; 80], 1, one);
         tags.add(&[b'a'; 81], 2, one);
-        let top: Vec<(u16, Load)> = tags.top(3).into_iter().map(|(_, slot, load)| (slot, load)).collect();
+        let top: Vec<(u16, Load)> =
+            tags.top(3).into_iter().map(|(_, slot, load)| (slot, load)).collect();
         assert_eq!(top, [(1, one), (2, one)]);
     }
 }

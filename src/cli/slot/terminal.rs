@@ -1,5 +1,5 @@
-//! Counts keys in redis-cli's terminal output: numbered lists of quoted keys, and the keys reported by --bigkeys, --memkeys and
-//! --hotkeys.
+//! Counts keys in redis-cli's terminal output: numbered lists of quoted keys, and the keys reported
+//! by --bigkeys, --memkeys and --hotkeys.
 
 use std::io::{BufRead, BufReader, Cursor, Read};
 use std::{borrow::Cow, collections::BTreeMap, num::NonZeroUsize};
@@ -41,21 +41,25 @@ fn shown(line: &[u8]) -> Shown<'_> {
     if let Some(key) = unquoted(rest) {
         return Shown::Key { key, number, depth };
     }
-    let empty =
-        matches!(rest, b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```");
+    let empty = matches!(
+        rest,
+        b"(empty array)" | b"(empty list or set)" | b"(empty set)" | b"(nil)" | b"```"
+    );
     let around = || depth == 0 && std::str::from_utf8(rest).is_ok_and(is_around);
     if rest.is_empty() || empty || around() { Shown::Nothing { number } } else { Shown::Other }
 }
 
-/// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the remaining text.
+/// Strips a list item's number prefix, such as `12) ` or `12~ `, and returns the number and the
+/// remaining text.
 fn numbered(text: &[u8]) -> Option<(u32, &[u8])> {
     let digits = text.iter().take(10).take_while(|b| b.is_ascii_digit()).count();
-    let after = text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
+    let after =
+        text[digits..].strip_prefix(b") ").or_else(|| text[digits..].strip_prefix(b"~ "))?;
     Some((std::str::from_utf8(&text[..digits]).ok()?.parse().ok()?, after.trim_ascii_start()))
 }
 
-/// Returns whether the keys in redis-cli's terminal output are numbered, or `None` if the sample is not terminal output or has
-/// no keys. `whole` is true if the sample is the entire list.
+/// Returns whether the keys in redis-cli's terminal output are numbered, or `None` if the sample is
+/// not terminal output or has no keys. `whole` is true if the sample is the entire list.
 pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
     let end = if whole { sample.len() } else { memchr::memrchr(b'\n', sample)? };
     let (mut keys, mut has_numbers) = (false, false);
@@ -69,12 +73,14 @@ pub fn is_shown(sample: &[u8], whole: bool) -> Option<bool> {
     keys.then_some(has_numbers)
 }
 
-/// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the whole input as a plain list
-/// with one key per line instead. Until then, each line is counted both ways.
+/// Counts the keys in terminal output. If a line turns out not to be terminal output, treats the
+/// whole input as a plain list with one key per line instead. Until then, each line is counted both
+/// ways.
 pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Counted, InputError> {
     let mut input = BufReader::with_capacity(1 << 18, input);
     let (mut meant, mut as_is) = (Counted::default(), Counted::default());
-    // The first item of a list, if it is a number. If the second item is a list, the number is a SCAN cursor.
+    // The first item of a list, if it is a number. If the second item is a list, the number is a
+    // SCAN cursor.
     let mut first = None::<Vec<u8>>;
     let mut line = Vec::new();
     for number in 1_u64.. {
@@ -100,8 +106,8 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
                 let rest = Cursor::new(std::mem::take(&mut line)).chain(input);
                 as_is.merge(count_delimited(rest, End::Line, threads)?);
                 as_is.notes.push(format!(
-                    "treated as one key per line: lines 1 to {} look like terminal output of redis-cli, but line {number} does \
-                     not",
+                    "treated as one key per line: lines 1 to {} look like terminal output of \
+                     redis-cli, but line {number} does not",
                     number - 1
                 ));
                 return Ok(as_is);
@@ -114,8 +120,8 @@ pub fn count_shown(input: impl Read + Send, threads: NonZeroUsize) -> Result<Cou
         }
     }
     first.iter().for_each(|key| meant.add_key(key));
-    let note =
-        "read as terminal output of redis-cli, without quotes and numbers; --raw treats each line as a key";
+    let note = "read as terminal output of redis-cli, without quotes and numbers; --raw treats \
+                each line as a key";
     meant.notes.push(note.into());
     Ok(meant)
 }
@@ -125,8 +131,8 @@ pub fn names_biggest(sample: &[u8]) -> bool {
     sample.split(|&b| b == b'\n').any(|line| named(line).is_some())
 }
 
-/// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed several times counts once.
-/// Sizes are only used if the output gives them in bytes for all keys.
+/// Counts the keys in the output of `--bigkeys`, `--memkeys` or `--hotkeys`. A key that is listed
+/// several times counts once. Sizes are only used if the output gives them in bytes for all keys.
 pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
     let mut input = BufReader::new(input);
     let (mut all, mut line) = (BTreeMap::new(), Vec::new());
@@ -150,14 +156,15 @@ pub fn count_biggest(input: impl Read) -> Result<Counted, InputError> {
     }
     let of = sampled.map(|n| format!(" of {n}")).unwrap_or_default();
     counted.notes.push(format!(
-        "this output names only the biggest or hottest keys, {}{of}; `redis-cli --scan` lists all keys",
+        "this output names only the biggest or hottest keys, {}{of}; `redis-cli --scan` lists all \
+         keys",
         all.len()
     ));
     Ok(counted)
 }
 
-/// Extracts the key and, if present, its size in bytes from a line such as `Biggest string found so far '"user:1"' with 5
-/// bytes` or `Hot key '"a"' found so far with counter 3`.
+/// Extracts the key and, if present, its size in bytes from a line such as `Biggest string found so
+/// far '"user:1"' with 5 bytes` or `Hot key '"a"' found so far with counter 3`.
 fn named(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     let line = line.trim_ascii();
     let text = match line.strip_prefix(b"[") {
@@ -169,7 +176,8 @@ fn named(line: &[u8]) -> Option<(Cow<'_, [u8]>, Option<u64>)> {
     }
     let (open, close) = (memchr::memchr(b'\'', text)?, memchr::memrchr(b'\'', text)?);
     let inner = text.get(open + 1..close)?;
-    // Up to Redis 5, redis-cli prints the key only in single quotes. Newer versions add double quotes inside them.
+    // Up to Redis 5, redis-cli prints the key only in single quotes. Newer versions add double
+    // quotes inside them.
     let key = unquoted(inner).unwrap_or(Cow::Borrowed(inner));
     let size = std::str::from_utf8(&text[close + 1..]).ok()?.strip_suffix(" bytes");
     Some((key, size.and_then(|s| s.rsplit(' ').next()?.parse().ok())))

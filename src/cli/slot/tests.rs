@@ -51,12 +51,16 @@ fn counts_keys_across_blocks_once() {
             _ => format!("{i}{{"),
         };
         if !key.is_empty() {
-            want.add(key_slot(key.as_bytes()), crate::slot::Load { keys: 1, bytes: key.len() as u64 });
+            want.add(
+                key_slot(key.as_bytes()),
+                crate::slot::Load { keys: 1, bytes: key.len() as u64 },
+            );
         }
         text.extend_from_slice(key.as_bytes());
         text.push(b'\n');
         if i == 50_000 {
-            // The last of these keys has a tag that crosses a block boundary and closes near the end of the key.
+            // The last of these keys has a tag that crosses a block boundary and closes near the
+            // end of the key.
             for len in [1_500_000, 524_288, 524_287, 2_097_152] {
                 let mut long = vec![b'y'; len];
                 if len > 2_000_000 {
@@ -85,9 +89,14 @@ fn counts_keys_of_resp_replies() {
     let c = count(b"*2\r\n$3\r\nfoo\r\n$3\r\nbar\r\n*1\r\n$0\r\n\r\n").unwrap();
     assert_eq!(c.tally.total().keys, 3);
     assert_eq!(count(b"").unwrap().tally.total().keys, 0);
-    for bad in
-        [&b"hello\r\n"[..], b"$5\r\nab", b"$x\r\n", b"$99999999999\r\n", b"-ERR no\r\n", b"$3\r\nfoobar\r\n"]
-    {
+    for bad in [
+        &b"hello\r\n"[..],
+        b"$5\r\nab",
+        b"$x\r\n",
+        b"$99999999999\r\n",
+        b"-ERR no\r\n",
+        b"$3\r\nfoobar\r\n",
+    ] {
         assert!(count(bad).is_err(), "{}", bad.escape_ascii());
     }
 }
@@ -106,7 +115,8 @@ fn reads_counts_and_bytes_from_csv() {
 #[test]
 fn counts_keys_of_an_rdb_file() {
     // A string in database 0, and a stream in database 1.
-    let file = b"REDIS0010\xfe\0\0\x08{user}:1\x01v\xfe\x01\x0f\x08{user}:2\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
+    let file =
+        b"REDIS0010\xfe\0\0\x08{user}:1\x01v\xfe\x01\x0f\x08{user}:2\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
     assert!(dumped::is_dump(file) && !dumped::is_dump(b"REDIS0010:key\n"));
     let c = dumped::count(Drip(file, 3)).unwrap();
     assert_eq!(c.tally.total(), crate::slot::Load { keys: 2, bytes: 14 + 17 });
@@ -118,7 +128,8 @@ fn counts_keys_of_an_rdb_file() {
 
 #[test]
 fn reports_on_empty_and_uneven_lists() {
-    let options = || Options { measure: Measure::Keys, permille: 20, top: 3, address: "a:1".into() };
+    let options =
+        || Options { measure: Measure::Keys, permille: 20, top: 3, address: "a:1".into() };
     let layout = Layout::even(3);
     let empty = report(&lines(b""), &layout, &options()).to_string();
     assert!(empty.starts_with("0 keys"));
@@ -149,11 +160,19 @@ fn decodes_utf_16_only_after_a_real_byte_order_mark() {
     for bytes in [[b"\xff\xfe", &*little].concat(), [b"\xfe\xff", &*big].concat()] {
         assert_eq!(decoded(&bytes), (text.clone().into(), End::CrLf, 1));
     }
-    for keys in
-        [&b"\xff\xfe\n"[..], b"\xff\xfekey\nfoo\n", b"\xff\xfe\n\x01\0\0\n", b"a\r\nb\n", b"\xb0\xa1\n", b""]
-    {
+    for keys in [
+        &b"\xff\xfe\n"[..],
+        b"\xff\xfekey\nfoo\n",
+        b"\xff\xfe\n\x01\0\0\n",
+        b"a\r\nb\n",
+        b"\xb0\xa1\n",
+        b"",
+    ] {
         assert_eq!(decoded(keys), (keys.to_vec(), End::Line, 0), "{}", keys.escape_ascii());
     }
-    let mut cut = List::new(&b"\xff\xfea\0\0\xd8b\0"[..]).map(List::input).map_err(|e| e.to_string());
-    assert!(cut.is_err() || io::Read::read_to_end(&mut cut.as_mut().unwrap(), &mut Vec::new()).is_err());
+    let mut cut =
+        List::new(&b"\xff\xfea\0\0\xd8b\0"[..]).map(List::input).map_err(|e| e.to_string());
+    assert!(
+        cut.is_err() || io::Read::read_to_end(&mut cut.as_mut().unwrap(), &mut Vec::new()).is_err()
+    );
 }

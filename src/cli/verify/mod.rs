@@ -9,7 +9,9 @@ use crate::fidelity::compare::{Options, compare};
 use crate::fidelity::real::{Subject, servers::Ports, servers::Program, trial};
 use crate::fidelity::report::text;
 use crate::lab::experiment::{FORMAT, Identity, Shard, samples};
-use crate::lab::{parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store};
+use crate::lab::{
+    parallel::try_par_map, provenance::Provenance, report::rows::TrialRow, store::Store,
+};
 use crate::redis::rules::Version;
 use crate::scenario;
 
@@ -17,13 +19,15 @@ pub(super) mod recording;
 
 /// Compare the simulator with real servers or with a recording
 ///
-/// Runs a scenario both in the simulator and on real redis-server and redis-sentinel processes on loopback, then compares the
-/// metrics derived from their logs. The exit code is 3 if the two differ.
+/// Runs a scenario both in the simulator and on real redis-server and redis-sentinel processes on
+/// loopback, then compares the metrics derived from their logs. The exit code is 3 if the two
+/// differ.
 #[derive(clap::Args, Debug)]
 pub struct VerifyArgs {
     /// Scenario file
     ///
-    /// Its deployment and `writer` clients run both in the simulator and on real servers on 127.0.0.1
+    /// Its deployment and `writer` clients run both in the simulator and on real servers on
+    /// 127.0.0.1
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Number of trials on real servers. Each takes as long as the scenario
@@ -44,7 +48,8 @@ pub struct VerifyArgs {
     /// Resume from the trials in the --out folder
     #[arg(long, requires = "out")]
     resume: bool,
-    /// Server to run, such as another redis-server or a valkey-server [default: redis-server from PATH]
+    /// Server to run, such as another redis-server or a valkey-server [default: redis-server from
+    /// PATH]
     #[arg(long, value_name = "PATH")]
     server: Option<PathBuf>,
     /// Inclusive port range for the servers. Bus ports are 10000 higher [default: 12000..21999]
@@ -53,7 +58,8 @@ pub struct VerifyArgs {
     /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: the server's]
     #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
     redis_version: Option<Version>,
-    /// Compare with this recording instead of real servers. Requires a scenario from scenarios/oracle
+    /// Compare with this recording instead of real servers. Requires a scenario from
+    /// scenarios/oracle
     #[arg(long, value_name = "RECORDING", conflicts_with_all = ["trials", "jobs", "out", "server", "ports", "redis_version"])]
     compare: Option<PathBuf>,
     /// Write the --compare result as JSON, with a chart of each metric next to it
@@ -68,7 +74,8 @@ fn read_ports(text: &str) -> Result<RangeInclusive<u16>, String> {
     let port = |text: &str| text.parse().ok().filter(|port| (1024..=55_535).contains(port));
     let range = text.split_once("..").and_then(|(first, last)| Some(port(first)?..=port(last)?));
     range.filter(|range| (1..=10_000).contains(&range.len())).ok_or_else(|| {
-        "expected a range of at most 10000 ports between 1024 and 55535, such as 7000..7099".to_string()
+        "expected a range of at most 10000 ports between 1024 and 55535, such as 7000..7099"
+            .to_string()
     })
 }
 
@@ -126,7 +133,8 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         }
         None => (None, Vec::new()),
     };
-    let simulate = |i: usize| trial::simulated(&subject, i as u64, args.seed.wrapping_add(i as u64));
+    let simulate =
+        |i: usize| trial::simulated(&subject, i as u64, args.seed.wrapping_add(i as u64));
     let simulated: Vec<TrialRow> = try_par_map(args.simulated as usize, simulate)?;
     let stop = stop_on_ctrl_c();
     let real = real_trials(args, &subject, done, store.as_ref(), &stop)?;
@@ -154,8 +162,9 @@ fn head(out: &mut impl Write, title: &str, s: &Subject, program: &Program) -> io
     s.left_out.iter().try_for_each(|what| writeln!(out, "left out on both sides: {what}"))
 }
 
-/// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and discarded. Stops early if
-/// `stop` is set, or if at least three trials have failed and failures outnumber successes.
+/// Runs the remaining trials on real servers, `--jobs` at a time. Failed trials are reported and
+/// discarded. Stops early if `stop` is set, or if at least three trials have failed and failures
+/// outnumber successes.
 fn real_trials(
     args: &VerifyArgs,
     subject: &Subject,

@@ -1,4 +1,5 @@
-//! `slotscope verify --compare`: reproduces a recording of real Redis in the simulator and compares the results.
+//! `slotscope verify --compare`: reproduces a recording of real Redis in the simulator and compares
+//! the results.
 
 use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
@@ -16,8 +17,9 @@ use crate::lab::{experiment::samples, samples::Samples, stats::Bootstrap};
 use crate::redis::rules::Version;
 use crate::scenario::Scenario;
 
-/// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using only a few clusters would
-/// cover only a few phases. Recordings have more trials per cluster, because real clusters are slow to form.
+/// Number of trials per cluster. Each node's cron phase is fixed when its cluster forms, so using
+/// only a few clusters would cover only a few phases. Recordings have more trials per cluster,
+/// because real clusters are slow to form.
 const TRIALS_PER_CLUSTER: u64 = 5;
 
 /// Options for repeating the trials of a recording in the simulator.
@@ -30,28 +32,34 @@ pub(in crate::cli) struct Repeat<'a> {
 }
 
 impl Repeat<'_> {
-    /// Runs the trials of a scenario with an `[oracle]` table and compares them with the recording, if there is one.
+    /// Runs the trials of a scenario with an `[oracle]` table and compares them with the recording,
+    /// if there is one.
     pub(in crate::cli) fn run(&self, scenario: &Scenario) -> Result<ExitCode, String> {
         let Some(oracle) = &scenario.oracle else {
-            return Err(
-                "only scenarios with an [oracle] table repeat recordings: see scenarios/oracle".into()
-            );
+            return Err("only scenarios with an [oracle] table repeat recordings: see \
+                        scenarios/oracle"
+                .into());
         };
-        let recording = self.recording.map(Recording::read).transpose().map_err(|e| e.to_string())?;
+        let recording =
+            self.recording.map(Recording::read).transpose().map_err(|e| e.to_string())?;
         self.report.map_or(Ok(()), files::check_writable)?;
         let mut scenario = scenario.clone();
         let release = recording.as_ref().and_then(|r| r.release);
         if let Some((release, version)) = release.and_then(|r| Some((r, r.version()?)))
             && version != Version::default()
         {
-            complain!("note: the recording is of {release}, so the simulator follows the rules of {version}");
+            complain!(
+                "note: the recording is of {release}, so the simulator follows the rules of \
+                 {version}"
+            );
             Arc::make_mut(&mut scenario.plan).follow(version);
         }
         let rows = self.trials(&scenario, &oracle.scenario, recording.as_ref())?;
         self.print(&rows, &samples(&rows), recording.as_ref())
     }
 
-    /// Runs the trials. In cluster scenarios, several trials share a cluster, as they do in a recorder job.
+    /// Runs the trials. In cluster scenarios, several trials share a cluster, as they do in a
+    /// recorder job.
     fn trials(
         &self,
         scenario: &Scenario,
@@ -64,7 +72,10 @@ impl Repeat<'_> {
             return Err(format!("cannot repeat `{name}`; known are {}", SCENARIOS.join(", ")));
         }
         if let Some(r) = recording.filter(|r| r.scenario != name) {
-            return Err(format!("the recording is of {}, but the scenario repeats {name}", r.scenario));
+            return Err(format!(
+                "the recording is of {}, but the scenario repeats {name}",
+                r.scenario
+            ));
         }
         if of_sentinel {
             let mut setup = sentinel::Setup::new(name, scenario.plan.clone());
@@ -86,12 +97,13 @@ impl Repeat<'_> {
             setup.numbers = (r.trials.len() as u64).next_multiple_of(jobs).max(1);
         }
         let bar = progress(self.trials, "trials");
-        // In each round, every job runs a series of trials. Series `i` belongs to job `i mod jobs` in round `i / jobs`, and
-        // its trials have the same numbers as in the recorder.
+        // In each round, every job runs a series of trials. Series `i` belongs to job `i mod jobs`
+        // in round `i / jobs`, and its trials have the same numbers as in the recorder.
         let per_round = jobs * TRIALS_PER_CLUSTER;
         let mut trials: Vec<Trial> = Vec::new();
         let mut next = 0;
-        // Like the recorder, replace clusters that do not become stable. Give up if a whole batch of clusters fails.
+        // Like the recorder, replace clusters that do not become stable. Give up if a whole batch
+        // of clusters fails.
         while (trials.len() as u64) < self.trials {
             let missing = (self.trials - trials.len() as u64).div_ceil(TRIALS_PER_CLUSTER);
             let series = |k: usize| {
@@ -101,7 +113,8 @@ impl Repeat<'_> {
                 bar.inc(done.len() as u64);
                 done
             };
-            let more: Vec<Trial> = par_map(missing as usize, series).into_iter().flatten().collect();
+            let more: Vec<Trial> =
+                par_map(missing as usize, series).into_iter().flatten().collect();
             next += missing;
             if more.is_empty() {
                 return Err("no cluster became stable under these parameters".into());
@@ -113,8 +126,8 @@ impl Repeat<'_> {
         Ok(trials.into_iter().map(row).collect())
     }
 
-    /// Runs each trial on its own deployment. `trial` receives the index and the seed of a trial, and returns `None` if the
-    /// deployment did not start.
+    /// Runs each trial on its own deployment. `trial` receives the index and the seed of a trial,
+    /// and returns `None` if the deployment did not start.
     fn separate_trials(
         &self,
         trial: impl Fn(u64, u64) -> Option<Trial> + Sync,
@@ -144,10 +157,12 @@ impl Repeat<'_> {
             compare_recording(&shown, samples, r, Options::default())
         });
         let printed = match (self.format, &comparison) {
-            (Format::Text, Some(c)) => output::print(|out| write!(out, "{}", text::comparison(c, glyphs()))),
-            (Format::Text, None) => {
-                output::print(|out| write!(out, "{}", rows::summary_text(samples, &summary, glyphs())))
+            (Format::Text, Some(c)) => {
+                output::print(|out| write!(out, "{}", text::comparison(c, glyphs())))
             }
+            (Format::Text, None) => output::print(|out| {
+                write!(out, "{}", rows::summary_text(samples, &summary, glyphs()))
+            }),
             (Format::Json, Some(c)) => output::json(c),
             (Format::Json, None) => output::json_by(|out| {
                 rows::write_json(out, rows, &summary)?;
@@ -157,7 +172,8 @@ impl Repeat<'_> {
             (Format::Csv, _) => output::print(|out| rows::write_csv(out, rows)),
         };
         if let (Some(path), Some(c), Some(r)) = (self.report, &comparison, recording) {
-            let written = write_comparison(path, c, samples, &r.samples()).map_err(|e| e.to_string())?;
+            let written =
+                write_comparison(path, c, samples, &r.samples()).map_err(|e| e.to_string())?;
             written.iter().for_each(|file| complain!("wrote {}", file.display()));
         }
         printed?;

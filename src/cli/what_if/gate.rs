@@ -7,7 +7,8 @@ use super::shown;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Gate {
-    /// Maximum number of single points of failure: nodes, hosts, racks or zones whose loss alone is fatal.
+    /// Maximum number of single points of failure: nodes, hosts, racks or zones whose loss alone is
+    /// fatal.
     Fatal(usize),
     /// The outage quantile, its limit in ms, and the condition as the user wrote it.
     Outage(f64, f64, String),
@@ -17,7 +18,8 @@ impl std::str::FromStr for Gate {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Gate, String> {
-        let bad = || format!("`{text}` is not a condition such as \"fatal = 0\" or \"p99 outage < 8s\"");
+        let bad =
+            || format!("`{text}` is not a condition such as \"fatal = 0\" or \"p99 outage < 8s\"");
         let words: Vec<&str> = text.split_whitespace().collect();
         match words[..] {
             ["fatal", "=" | "<=", n] => n.parse().map(Gate::Fatal).map_err(|_| bad()),
@@ -46,13 +48,17 @@ pub(super) struct Tried<'a> {
 }
 
 impl Gate {
-    /// Returns why the condition is violated, or `None` if it holds. `singles` yields the result of each single node, host, rack or zone
-    /// failure.
-    pub(super) fn violated<'a>(&self, mut singles: impl Iterator<Item = Tried<'a>>) -> Option<String> {
+    /// Returns why the condition is violated, or `None` if it holds. `singles` yields the result of
+    /// each single node, host, rack or zone failure.
+    pub(super) fn violated<'a>(
+        &self,
+        mut singles: impl Iterator<Item = Tried<'a>>,
+    ) -> Option<String> {
         match self {
             Gate::Fatal(most) => {
                 let n = singles.filter(|c| c.class == Class::Fatal).count();
-                (n > *most).then(|| format!("{n} single losses are fatal, but only {most} are allowed"))
+                (n > *most)
+                    .then(|| format!("{n} single losses are fatal, but only {most} are allowed"))
             }
             Gate::Outage(q, limit, text) => singles.find_map(|c| {
                 let ms = match c.class {
@@ -62,7 +68,10 @@ impl Gate {
                 };
                 let title = c.title;
                 (ms >= *limit).then(|| {
-                    format!("`{text}` does not hold: the outage after losing {title} lasts {}", shown(ms))
+                    format!(
+                        "`{text}` does not hold: the outage after losing {title} lasts {}",
+                        shown(ms)
+                    )
                 })
             }),
         }
@@ -76,7 +85,10 @@ mod tests {
     #[test]
     fn parses_conditions() {
         assert_eq!("fatal = 0".parse(), Ok(Gate::Fatal(0)));
-        assert_eq!("p99 outage < 8s".parse(), Ok(Gate::Outage(0.99, 8000.0, "p99 outage < 8s".into())));
+        assert_eq!(
+            "p99 outage < 8s".parse(),
+            Ok(Gate::Outage(0.99, 8000.0, "p99 outage < 8s".into()))
+        );
         for bad in ["", "fatal", "p98 outage < 8s", "p99 outage < 8", "p99 outage > 8s"] {
             assert!(bad.parse::<Gate>().is_err(), "{bad}");
         }

@@ -1,5 +1,5 @@
-//! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and suggests commands that remove
-//! single points of failure.
+//! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and
+//! suggests commands that remove single points of failure.
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -23,16 +23,19 @@ mod sentinels;
 
 /// Find the failures that your cluster would not survive
 ///
-/// Examines every single and double failure of nodes, hosts, racks and zones. Reports which are harmless, which cause an outage
-/// and which are fatal, and suggests commands that prevent the fatal ones.
+/// Examines every single and double failure of nodes, hosts, racks and zones. Reports which are
+/// harmless, which cause an outage and which are fatal, and suggests commands that prevent the
+/// fatal ones.
 #[derive(clap::Args, Debug)]
 pub struct WhatIfArgs {
-    /// File with the output of CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the outputs of SENTINEL
-    /// MASTERS, REPLICAS and SENTINELS for one master, one after the other; `-` reads standard input
+    /// File with the output of CLUSTER NODES or `redis-cli --cluster check`, a nodes.conf, or the
+    /// outputs of SENTINEL MASTERS, REPLICAS and SENTINELS for one master, one after the other; `-`
+    /// reads standard input
     #[arg(value_name = "NODES")]
     nodes: PathBuf,
-    /// File that says where each node runs: lines of NODE HOST [RACK [ZONE]], or a table with these columns. For the
-    /// sentinel whose output you pass, write `asked` as NODE [default: nodes with the same address share a host]
+    /// File that says where each node runs: lines of NODE HOST [RACK [ZONE]], or a table with these
+    /// columns. For the sentinel whose output you pass, write `asked` as NODE [default: nodes with
+    /// the same address share a host]
     #[arg(long, value_name = "FILE")]
     hosts: Option<PathBuf>,
     /// The cluster's cluster-node-timeout in milliseconds
@@ -47,11 +50,12 @@ pub struct WhatIfArgs {
     /// Maximum number of failures to print per category
     #[arg(long, value_name = "N", default_value_t = 10)]
     show: usize,
-    /// Exit with 1 if the loss of any single node, host, rack or zone violates this condition: `fatal = 0`, or
-    /// `p99 outage < 8s` (also p50, p90 and max). Can be repeated
+    /// Exit with 1 if the loss of any single node, host, rack or zone violates this condition:
+    /// `fatal = 0`, or `p99 outage < 8s` (also p50, p90 and max). Can be repeated
     #[arg(long, value_name = "CONDITION")]
     gate: Vec<Gate>,
-    /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: detected from the input, else redis-7.0]
+    /// Version to simulate, such as redis-7.4 or valkey-9.1 [default: detected from the input, else
+    /// redis-7.0]
     #[arg(long, value_name = "VERSION", value_parser = output::read_version)]
     version: Option<Version>,
     /// Output format
@@ -60,13 +64,15 @@ pub struct WhatIfArgs {
 }
 
 impl WhatIfArgs {
-    /// Returns the version to simulate: `--version` if given, else the one detected in the input, else the default.
+    /// Returns the version to simulate: `--version` if given, else the one detected in the input,
+    /// else the default.
     fn version_of(&self, text: &str) -> Version {
         self.version.or_else(|| Version::detect(text)).unwrap_or_default()
     }
 }
 
-/// Maximum number of suggested moves or, with Sentinel, changes. A change may take several commands.
+/// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
+/// commands.
 const MOST_MOVES: usize = 200;
 
 pub fn run(args: &WhatIfArgs) -> ExitCode {
@@ -87,12 +93,16 @@ fn read(path: &Path) -> Result<String, String> {
 fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     let name = args.nodes.display().to_string();
     let text = read(&args.nodes)?;
-    let map = args.hosts.as_deref().map(|path| Ok::<_, String>((path.display().to_string(), read(path)?)));
+    let map = args
+        .hosts
+        .as_deref()
+        .map(|path| Ok::<_, String>((path.display().to_string(), read(path)?)));
     let map = map.transpose()?;
     if is_sentinel(&text) {
         return sentinels::run(args, &name, &text, map);
     }
-    let (mut layout, views, believed) = Layout::read_views(&name, &text).map_err(|e| e.join("\n"))?;
+    let (mut layout, views, believed) =
+        Layout::read_views(&name, &text).map_err(|e| e.join("\n"))?;
     if let Some((path, text)) = map {
         layout.place(&path, &text).map_err(|e| e.join("\n"))?;
     }
@@ -110,8 +120,11 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     let advice = advice(args, &survey, &run)?;
     run.bar.finish_and_clear();
     let stopped = !run.goes_on();
-    let tried =
-        |c: &Case| Tried { title: title(survey.lost(c)), class: c.toll.class, outages: survey.outages(c) };
+    let tried = |c: &Case| Tried {
+        title: title(survey.lost(c)),
+        class: c.toll.class,
+        outages: survey.outages(c),
+    };
     let broken = args.gate.iter().filter_map(|g| g.violated(survey.singles.iter().map(tried)));
     let broken: Vec<String> = broken.collect();
     let report = Report { args, survey: &survey, present, advice, stopped };
@@ -140,7 +153,8 @@ impl Observer for Job {
     }
 }
 
-/// Finds commands that remove single points of failure, then simulates the previously fatal failures to verify them.
+/// Finds commands that remove single points of failure, then simulates the previously fatal
+/// failures to verify them.
 fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, String> {
     let fatal = |l: &Layout| {
         let shards = Shards::of(l);
@@ -148,7 +162,8 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
     };
     let (l, before) = (survey.layout, fatal(survey.layout));
     let repair = |base: &Layout| repair_while(base, MOST_MOVES, &|| run.goes_on());
-    let (mut commands, mut base) = grow(l).filter(|_| before > 0).unwrap_or_else(|| (Vec::new(), l.clone()));
+    let (mut commands, mut base) =
+        grow(l).filter(|_| before > 0).unwrap_or_else(|| (Vec::new(), l.clone()));
     let (mut moves, mut after) = repair(&base);
     let two_hosts = if fatal(&after) > 0 && commands.is_empty() { add_host(l) } else { None };
     let needs_host = two_hosts.is_some();
@@ -163,9 +178,14 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
         commands.push(m.command(&now));
         m.apply(&mut now);
     }
-    let proof = if commands.is_empty() { (0, 0) } else { survey.prove(&after, args.node_timeout, run)? };
+    let proof =
+        if commands.is_empty() { (0, 0) } else { survey.prove(&after, args.node_timeout, run)? };
     Ok(Advice {
-        down: l.voters().filter(|&k| l.members[k].failing).map(|k| l.members[k].addr.clone()).collect(),
+        down: l
+            .voters()
+            .filter(|&k| l.members[k].failing)
+            .map(|k| l.members[k].addr.clone())
+            .collect(),
         now: survey.singles.iter().filter(|c| c.toll.class == Class::Fatal).count(),
         fatal: (before, fatal(&after)),
         relapse: if commands.is_empty() { None } else { relapse(&after, run) },

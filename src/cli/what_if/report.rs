@@ -27,19 +27,21 @@ pub(super) struct Report<'a> {
 #[derive(Default)]
 pub(super) struct Advice {
     pub commands: Vec<String>,
-    /// Whether a third host is needed. With only two hosts, one of them always runs at least half of the masters.
+    /// Whether a third host is needed. With only two hosts, one of them always runs at least half
+    /// of the masters.
     pub needs_host: bool,
     /// Masters that own slots but are down. The commands only work once these masters are back.
     pub down: Vec<String>,
     /// Number of single points of failure in the current state.
     pub now: usize,
-    /// Number of single points of failure before and after the commands, assuming that all masters are up.
+    /// Number of single points of failure before and after the commands, assuming that all masters
+    /// are up.
     pub fatal: (usize, usize),
-    /// The number of former single points of failure that were simulated after applying the commands, and the number of those runs
-    /// that ended with all slots served.
+    /// The number of former single points of failure that were simulated after applying the
+    /// commands, and the number of those runs that ended with all slots served.
     pub proof: (usize, usize),
-    /// The node, host, rack or zone whose temporary failure creates the most new single points of failure, followed by the
-    /// first of those and their count.
+    /// The node, host, rack or zone whose temporary failure creates the most new single points of
+    /// failure, followed by the first of those and their count.
     pub relapse: Option<(Unit, Unit, usize)>,
 }
 
@@ -56,18 +58,23 @@ pub(super) fn print_version(out: &mut impl Write, version: Version) -> io::Resul
 const CLASSES: [(Class, &str); 3] =
     [(Class::Fatal, "FATAL"), (Class::Degraded, "outage"), (Class::Survivable, "ok")];
 
-/// Prints the number of single and double failures in each class, followed by the details of each class. `lines` formats the
-/// first few failures in a class.
+/// Prints the number of single and double failures in each class, followed by the details of each
+/// class. `lines` formats the first few failures in a class.
 pub(super) fn print_losses<C>(
     out: &mut impl Write,
     all: [&[C]; 2],
     class_of: fn(&C) -> Class,
     lines: impl Fn(&[C], Class) -> Vec<String>,
 ) -> io::Result<()> {
-    for (name, cases) in ["single", "double"].into_iter().zip(all).filter(|(_, cases)| !cases.is_empty()) {
+    for (name, cases) in
+        ["single", "double"].into_iter().zip(all).filter(|(_, cases)| !cases.is_empty())
+    {
         let count = |class| cases.iter().filter(|c| class_of(c) == class).count();
         let ([fatal, failover, none], n) = (CLASSES.map(|(class, _)| count(class)), cases.len());
-        writeln!(out, "\n{n} {name} losses: {fatal} fatal, {failover} with an outage, {none} without")?;
+        writeln!(
+            out,
+            "\n{n} {name} losses: {fatal} fatal, {failover} with an outage, {none} without"
+        )?;
         for (class, word) in CLASSES {
             let shown = lines(cases, class);
             shown.iter().try_for_each(|line| writeln!(out, "  {word:<6} {line}"))?;
@@ -79,11 +86,13 @@ pub(super) fn print_losses<C>(
     Ok(())
 }
 
-/// Formats the median and p99 of the sorted `outages` as a suffix for a report line. Returns an empty string if nothing was
-/// simulated.
+/// Formats the median and p99 of the sorted `outages` as a suffix for a report line. Returns an
+/// empty string if nothing was simulated.
 pub(super) fn out_for(outages: &[f64]) -> String {
     let both = quantile(outages, 0.5).zip(quantile(outages, 0.99));
-    both.map_or(String::new(), |(median, p99)| format!("; out for {} (p99 {})", shown(median), shown(p99)))
+    both.map_or(String::new(), |(median, p99)| {
+        format!("; out for {} (p99 {})", shown(median), shown(p99))
+    })
 }
 
 pub(super) fn outage_json(outages: &[f64]) -> Value {
@@ -92,8 +101,9 @@ pub(super) fn outage_json(outages: &[f64]) -> Value {
 }
 
 impl Report<'_> {
-    /// Returns up to `most` cases of a severity class, worst first. Ranks by the number of permanently lost slots, then
-    /// interrupted slots, then masters without a replica, then by name.
+    /// Returns up to `most` cases of a severity class, worst first. Ranks by the number of
+    /// permanently lost slots, then interrupted slots, then masters without a replica, then by
+    /// name.
     fn ranked<'c>(&self, cases: &'c [Case], class: Class, most: usize) -> Vec<&'c Case> {
         let mut by_name: Vec<usize> = (0..self.survey.units.len()).collect();
         by_name.sort_by_cached_key(|&u| named(&self.survey.units[u]));
@@ -120,14 +130,20 @@ impl Report<'_> {
         let (nodes, masters) = (counted(l.members.len(), "node"), counted(masters, "master"));
         let hosts = if hosts.len() == 1 { "one host".into() } else { counted(hosts.len(), "host") };
         let timeout = self.args.node_timeout;
-        writeln!(out, "{nodes} on {hosts}: {masters} with slots; cluster-node-timeout {timeout} ms")?;
+        writeln!(
+            out,
+            "{nodes} on {hosts}: {masters} with slots; cluster-node-timeout {timeout} ms"
+        )?;
         self.present.lines.iter().try_for_each(|line| writeln!(out, "{line}"))?;
         l.remarks().iter().try_for_each(|note| writeln!(out, "note: {note}"))?;
         if self.survey.simulations(1) > 0 {
             print_version(out, l.version)?;
         }
         if self.survey.takes_extracts() {
-            writeln!(out, "note: each simulation has only the affected shards and the voting masters")?;
+            writeln!(
+                out,
+                "note: each simulation has only the affected shards and the voting masters"
+            )?;
         }
         if !self.args.single && l.members.len() > MOST_NODES {
             let most = HumanCount(MOST_NODES as u64);
@@ -152,7 +168,12 @@ impl Report<'_> {
             (_, Some(Class::Fatal)) => "; fatal if lost one after the other",
             _ => "",
         };
-        format!("{title:<34} {:>5} slots  {}{}{staggered}", v.slots, v.why, out_for(self.survey.outages(c)))
+        format!(
+            "{title:<34} {:>5} slots  {}{}{staggered}",
+            v.slots,
+            v.why,
+            out_for(self.survey.outages(c))
+        )
     }
 
     fn advice(&self, out: &mut impl Write) -> io::Result<()> {
@@ -164,7 +185,10 @@ impl Report<'_> {
         }
         writeln!(out)?;
         if !down.is_empty() {
-            let or = self.present.heals.then_some(", or wait until a replica has taken over and try again");
+            let or = self
+                .present
+                .heals
+                .then_some(", or wait until a replica has taken over and try again");
             writeln!(out, "First bring back {}{}.", listed(down), or.unwrap_or(""))?;
             if before == 0 {
                 return writeln!(out, "After that, no single loss is fatal.");
@@ -174,33 +198,46 @@ impl Report<'_> {
         if *needs_host {
             writeln!(
                 out,
-                "Of two hosts, one always has the majority of the masters. The cluster needs a third host."
+                "Of two hosts, one always has the majority of the masters. The cluster needs a \
+                 third host."
             )?;
         }
         if commands.is_empty() {
             let why = match self.stopped {
                 true => "Stopped before finding commands that help.",
-                false => "Moving roles or replicas does not help. The cluster needs more hosts or replicas.",
+                false => {
+                    "Moving roles or replicas does not help. The cluster needs more hosts or \
+                     replicas."
+                }
             };
             return writeln!(out, "{why}");
         }
         match self.survey.layout.voters().count() {
             1 => writeln!(
                 out,
-                "The cluster needs three masters with slots. If the only one is lost, none can vote."
+                "The cluster needs three masters with slots. If the only one is lost, none can \
+                 vote."
             )?,
-            2 => writeln!(out, "The cluster needs a third master with slots. One of two is not a majority.")?,
+            2 => writeln!(
+                out,
+                "The cluster needs a third master with slots. One of two is not a majority."
+            )?,
             _ => {}
         }
         let reduce = if commands.len() == 1 { "command reduces" } else { "commands reduce" };
-        writeln!(out, "{} {reduce} the fatal single losses from {before} to {after}:", commands.len())?;
+        writeln!(
+            out,
+            "{} {reduce} the fatal single losses from {before} to {after}:",
+            commands.len()
+        )?;
         commands.iter().try_for_each(|line| writeln!(out, "  {line}"))?;
         if self.stopped {
             return Ok(());
         }
         writeln!(
             out,
-            "Simulated with these changes: all slots are served again after {served} of {cases} losses."
+            "Simulated with these changes: all slots are served again after {served} of {cases} \
+             losses."
         )?;
         let Some((lost, next, n)) = relapse else {
             return writeln!(out, "This also holds after a first failover.");
@@ -208,8 +245,9 @@ impl Report<'_> {
         let more = if *n > 1 { format!(", and {} more", n - 1) } else { String::new() };
         writeln!(
             out,
-            "After a first failover it may not hold: when {} was lost and is back, losing {} would be fatal{more}. Run CLUSTER \
-             FAILOVER on the former masters to restore their roles.",
+            "After a first failover it may not hold: when {} was lost and is back, losing {} \
+             would be fatal{more}. Run CLUSTER FAILOVER on the former masters to restore their \
+             roles.",
             named(lost),
             named(next)
         )
@@ -219,7 +257,12 @@ impl Report<'_> {
         let (advice, layout) = (&self.advice, self.survey.layout);
         let (tried, all) = self.survey.tried(self.args.trials);
         Page {
-            already_failing: layout.members.iter().filter(|m| m.failing).map(|m| &*m.addr).collect(),
+            already_failing: layout
+                .members
+                .iter()
+                .filter(|m| m.failing)
+                .map(|m| &*m.addr)
+                .collect(),
             commands: &advice.commands,
             double: Cases(self, &self.survey.doubles),
             extract: self.survey.takes_extracts().then_some(true),

@@ -13,7 +13,9 @@ use crate::lab::parallel::par_map;
 use crate::lab::stats::sorted;
 use crate::production::what_if::Class;
 use crate::production::what_if::loss::{Unit, are_two};
-use crate::production::what_if::rearrange::{after_failovers, commands, fatal, prove, prove_next, repair};
+use crate::production::what_if::rearrange::{
+    after_failovers, commands, fatal, prove, prove_next, repair,
+};
 use crate::production::what_if::sentinels::{Judged, Part, Watch};
 use crate::production::what_if::survey::Observer as _;
 
@@ -24,11 +26,13 @@ type HostMap = Option<(String, String)>;
 struct Case {
     units: Vec<Unit>,
     judged: Judged,
-    /// Simulated outages in ms, sorted. Empty for double failures and for failures that cause no failover.
+    /// Simulated outages in ms, sorted. Empty for double failures and for failures that cause no
+    /// failover.
     outages: Vec<f64>,
 }
 
-/// Suggested changes that remove single points of failure, and how well the changes work in simulations.
+/// Suggested changes that remove single points of failure, and how well the changes work in
+/// simulations.
 #[derive(Default)]
 struct Advice {
     commands: Vec<String>,
@@ -37,22 +41,30 @@ struct Advice {
     fatal: usize,
     /// Number of single points of failure after a failover, in the worst case.
     next: usize,
-    /// The number of fatal failures that the changes fix, and how many of those left a writable master in simulation.
+    /// The number of fatal failures that the changes fix, and how many of those left a writable
+    /// master in simulation.
     proof: (usize, usize),
-    /// The number of simulations that took down the new master's host, rack or zone after a failover, and how many of those
-    /// ended with a writable master.
+    /// The number of simulations that took down the new master's host, rack or zone after a
+    /// failover, and how many of those ended with a writable master.
     next_proof: (usize, usize),
 }
 
-pub(super) fn run(args: &WhatIfArgs, name: &str, text: &str, map: HostMap) -> Result<ExitCode, String> {
+pub(super) fn run(
+    args: &WhatIfArgs,
+    name: &str,
+    text: &str,
+    map: HostMap,
+) -> Result<ExitCode, String> {
     let mut watch = Watch::read(name, text).map_err(|e| e.join("\n"))?;
     if let Some((path, text)) = map {
         watch.place(&path, &text).map_err(|e| e.join("\n"))?;
     }
     watch.version = args.version_of(text);
     let (down, unplaced) = (watch.down(), watch.unplaced());
-    let units: Vec<Unit> = watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down)).collect();
-    let case = |units: Vec<Unit>| Case { judged: watch.judge_units(&units), units, outages: Vec::new() };
+    let units: Vec<Unit> =
+        watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down)).collect();
+    let case =
+        |units: Vec<Unit>| Case { judged: watch.judge_units(&units), units, outages: Vec::new() };
     let mut singles: Vec<Case> = units.iter().map(|u| case(vec![u.clone()])).collect();
     let mut doubles = Vec::new();
     for (i, a) in units.iter().enumerate().filter(|_| !args.single) {
@@ -79,7 +91,8 @@ pub(super) fn run(args: &WhatIfArgs, name: &str, text: &str, map: HostMap) -> Re
     run.bar.finish_and_clear();
     let advice = if run.goes_on() { advice(&watch) } else { Advice::default() };
     let stopped = (!run.goes_on()).then(|| {
-        let is_tried = |c: &&Case| c.judged.class != Class::Degraded || c.outages.len() as u64 == args.trials;
+        let is_tried =
+            |c: &&Case| c.judged.class != Class::Degraded || c.outages.len() as u64 == args.trials;
         let (tried, all) = (singles.iter().filter(is_tried).count(), singles.len());
         ((tried + doubles.len()) as u64, (all + doubles.len()) as u64)
     });
@@ -127,7 +140,12 @@ impl Report<'_> {
         let count = |part| w.processes.iter().filter(|p| p.part == part).count();
         let sentinels = count(Part::Sentinel);
         write!(out, "{}: {} replicas, {sentinels} sentinels; ", w.name, count(Part::Replica))?;
-        write!(out, "quorum {}, a leader needs {} votes; ", w.quorum, (sentinels / 2 + 1).max(w.quorum))?;
+        write!(
+            out,
+            "quorum {}, a leader needs {} votes; ",
+            w.quorum,
+            (sentinels / 2 + 1).max(w.quorum)
+        )?;
         writeln!(out, "down-after-milliseconds {}", w.down_after_ms)?;
         w.present().iter().try_for_each(|line| writeln!(out, "{line}"))?;
         w.remarks().iter().try_for_each(|note| writeln!(out, "note: {note}"))?;
@@ -137,8 +155,9 @@ impl Report<'_> {
         if let Some((tried, all)) = self.stopped {
             writeln!(out, "stopped: {} of {} losses tried", HumanCount(tried), HumanCount(all))?;
         }
-        let line =
-            |c: &Case| format!("{:<40} {}{}", title(c.units.iter()), c.judged.why, out_for(&c.outages));
+        let line = |c: &Case| {
+            format!("{:<40} {}{}", title(c.units.iter()), c.judged.why, out_for(&c.outages))
+        };
         let lines = |cases: &[Case], class| {
             cases.iter().filter(|c| c.judged.class == class).take(args.show).map(line).collect()
         };
@@ -162,7 +181,10 @@ impl Report<'_> {
             return writeln!(out, "\nStopped before looking for changes that help.");
         }
         if advice.changes == 0 {
-            return writeln!(out, "\nMoving processes, or changing roles or the quorum, does not help.");
+            return writeln!(
+                out,
+                "\nMoving processes, or changing roles or the quorum, does not help."
+            );
         }
         let left = match advice.fatal {
             0 => "no fatal single loss".to_string(),
@@ -174,15 +196,16 @@ impl Report<'_> {
         let (cases, served) = advice.proof;
         writeln!(
             out,
-            "Simulated with these changes: a master accepts writes again after {served} of {cases} losses."
+            "Simulated with these changes: a master accepts writes again after {served} of \
+             {cases} losses."
         )?;
         let (cases, served) = advice.next_proof;
         match advice.next {
             _ if cases == 0 => Ok(()),
             0 => writeln!(
                 out,
-                "This also holds after a first failover: when the new master is lost with its host, a master accepts writes again \
-                 after {served} of {cases} losses."
+                "This also holds after a first failover: when the new master is lost with its \
+                 host, a master accepts writes again after {served} of {cases} losses."
             ),
             n => writeln!(out, "After a failover, {n} single losses may still be fatal."),
         }

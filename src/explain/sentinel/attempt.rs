@@ -11,17 +11,26 @@ use crate::trace::{Event, Fact, FactId, HostId, Trace};
 use crate::world::plan::{NodeSpec, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Returns every Sentinel failover attempt, in chronological order. The trace must contain all events up to `Level::Notice`.
+/// Returns every Sentinel failover attempt, in chronological order. The trace must contain all
+/// events up to `Level::Notice`.
 pub fn attempts(trace: &Trace, names: &Registry, plan: &Plan) -> Vec<Attempt> {
     attempts_in(trace, names, plan, Lang::En)
 }
 
 /// Like [`attempts`], with phases described in the given language.
-pub(crate) fn attempts_in(trace: &Trace, names: &Registry, plan: &Plan, lang: Lang) -> Vec<Attempt> {
+pub(crate) fn attempts_in(
+    trace: &Trace,
+    names: &Registry,
+    plan: &Plan,
+    lang: Lang,
+) -> Vec<Attempt> {
     let index = Index::new(trace, names, plan);
     let s = Story::new(trace, names, plan, &index).in_language(lang);
     let is_try = |(_, e): &(FactId, &Event)| event(e).is_some_and(|x| x.event == Kind::TryFailover);
-    s.between(SimTime::ZERO, s.end()).filter(is_try).filter_map(|(id, e)| attempt(s, id, e)).collect()
+    s.between(SimTime::ZERO, s.end())
+        .filter(is_try)
+        .filter_map(|(id, e)| attempt(s, id, e))
+        .collect()
 }
 
 /// Extracts the sentinel event from a trace event, if it is one.
@@ -64,7 +73,8 @@ pub(super) struct Scene<'a> {
     pub epoch: u64,
     /// Time of the candidate's first event of each kind.
     pub steps: BTreeMap<Kind, SimTime>,
-    /// For each sentinel, when it marked the master as down and how long the master had been silent by then, in ms.
+    /// For each sentinel, when it marked the master as down and how long the master had been silent
+    /// by then, in ms.
     pub seen_down: Vec<(HostId, SimTime, i64)>,
     pub injected_at: SimTime,
     pub began: SimTime,
@@ -79,7 +89,8 @@ impl Scene<'_> {
     pub fn name(&self, h: HostId) -> String {
         self.s.names.host_name(h).to_string()
     }
-    /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's group.
+    /// Extracts the sentinel event from `e` if it is of kind `kind` and concerns this attempt's
+    /// group.
     pub fn event<'e>(&self, e: &'e Event, kind: Kind) -> Option<&'e SentinelEvent> {
         event(e).filter(|x| x.event == kind && x.group() == Some(self.group))
     }
@@ -89,8 +100,12 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
     let tried = event(e)?;
     let subject = tried.about.as_ref()?;
     let (group, by, master) = (subject.group.clone(), e.host, subject.at);
-    let earlier =
-        || s.between(SimTime::ZERO, e.at).rev().filter(|(i, x)| *i < id && x.host == by).map(|(_, x)| x);
+    let earlier = || {
+        s.between(SimTime::ZERO, e.at)
+            .rev()
+            .filter(|(i, x)| *i < id && x.host == by)
+            .map(|(_, x)| x)
+    };
     let epoch = earlier().find_map(|x| epoch_of(event(x)?))?;
     let (outcome, ended, steps, promoted) = course(s, id, by, &group);
     let is_manual = |x: &Event| matches!(x.fact, Fact::SentinelNote(SentinelNote::Manual { .. }));
@@ -100,13 +115,25 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
     let first = seen_down.first().map_or(e.at, |d| d.1);
     let injected = match manual {
         true => s.cause(id, |f| matches!(f, Fact::Command { .. })),
-        // Use the master's last fault before the first suspicion, provided the master was still unreachable at that point.
+        // Use the master's last fault before the first suspicion, provided the master was still
+        // unreachable at that point.
         false => host.and_then(|h| s.fault(h, first).filter(|_| is_down(s, h, first))),
     };
     let began = e.at;
     let injected_at = injected.and_then(|id| s.time(id)).unwrap_or(first.min(began));
-    let scene =
-        Scene { s, group: &group, by, master, epoch, steps, seen_down, injected_at, began, ended, promoted };
+    let scene = Scene {
+        s,
+        group: &group,
+        by,
+        master,
+        epoch,
+        steps,
+        seen_down,
+        injected_at,
+        began,
+        ended,
+        promoted,
+    };
     let mut votes = ledger(&scene);
     if manual && !votes.iter().any(|v| v.granted && v.of != by) {
         // Without COORDINATED, SENTINEL FAILOVER skips the election, so there are no votes to show.
@@ -132,8 +159,8 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
     })
 }
 
-/// Returns whether the node is unreachable at the given time, because its process is dead, paused or busy, or one of its
-/// links is cut.
+/// Returns whether the node is unreachable at the given time, because its process is dead, paused
+/// or busy, or one of its links is cut.
 pub(super) fn is_down(s: Story<'_>, h: HostId, at: SimTime) -> bool {
     if !s.running(at).contains(&h) {
         return true;
@@ -186,8 +213,8 @@ fn course(s: Story<'_>, id: FactId, by: HostId, group: &str) -> Course {
     (Outcome::Unfinished, s.end(), steps, chosen)
 }
 
-/// Returns when each sentinel marked the master at this address as down, and how long the master had been silent by then, in
-/// ms. Ignores down states that were cleared before the attempt began.
+/// Returns when each sentinel marked the master at this address as down, and how long the master
+/// had been silent by then, in ms. Ignores down states that were cleared before the attempt began.
 fn seen_down(
     s: Story<'_>,
     group: &str,
@@ -211,7 +238,8 @@ fn seen_down(
                 seen.entry(e.host).or_insert((e.at, silent.get(&e.host).copied().unwrap_or(0)));
             }
             Kind::SdownCleared if about && e.at < began => _ = seen.remove(&e.host),
-            // When a sentinel switches to another master, its down state for the old one no longer counts.
+            // When a sentinel switches to another master, its down state for the old one no longer
+            // counts.
             Kind::Switch if e.at < began => _ = seen.remove(&e.host),
             _ => {}
         }
@@ -258,9 +286,11 @@ fn phases(c: &Scene<'_>, votes: &[Vote], manual: bool) -> Vec<Phase> {
             Some(Detail::Agree { count, quorum }) => format!("{count} (quorum {quorum})"),
             _ => localized("enough", "足够多").get(lang).into(),
         };
-        let what =
-            localized("until {0} knows that {1} agree: ODOWN", "直到 {0} 知道有 {1} 个哨兵同意：ODOWN")
-                .with(lang, &[&by, &agreeing]);
+        let what = localized(
+            "until {0} knows that {1} agree: ODOWN",
+            "直到 {0} 知道有 {1} 个哨兵同意：ODOWN",
+        )
+        .with(lang, &[&by, &agreeing]);
         put("agreement", first.map(|d| d.1), odown, what);
         let what = localized(
             "it starts a new epoch, at the earliest 2 x failover-timeout after the last attempt",
@@ -268,7 +298,8 @@ fn phases(c: &Scene<'_>, votes: &[Vote], manual: bool) -> Vec<Phase> {
         );
         put("epoch", odown, Some(c.began), what.get(lang).into());
     } else {
-        let what = localized("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
+        let what =
+            localized("SENTINEL FAILOVER needs no quorum", "SENTINEL FAILOVER 不需要 quorum");
         put("command", Some(c.injected_at), Some(c.began), what.get(lang).into());
     }
     let granted = votes.iter().filter(|v| v.granted).count();
@@ -292,8 +323,13 @@ fn phases(c: &Scene<'_>, votes: &[Vote], manual: bool) -> Vec<Phase> {
     put("selection", elected, selected.or(c.step(Kind::AbortNoGoodSlave)), what);
     let sent = c.step(Kind::WaitPromotion);
     let what = match manual && !votes.is_empty() {
-        true => about_chosen(localized("the master is told to hand over to {0}", "通知主节点把角色交给 {0}")),
-        false => about_chosen(localized("{0} receives REPLICAOF NO ONE", "向 {0} 发送 REPLICAOF NO ONE")),
+        true => about_chosen(localized(
+            "the master is told to hand over to {0}",
+            "通知主节点把角色交给 {0}",
+        )),
+        false => {
+            about_chosen(localized("{0} receives REPLICAOF NO ONE", "向 {0} 发送 REPLICAOF NO ONE"))
+        }
     };
     put("order", selected, sent, what);
     let promoted = c.step(Kind::Promoted);
@@ -307,22 +343,33 @@ fn phases(c: &Scene<'_>, votes: &[Vote], manual: bool) -> Vec<Phase> {
     put("reconfiguration", promoted, end, what.into());
     let (first, last) = switches(c);
     let what = match (first, last) {
-        (Some(f), Some(l)) if f.1 != l.1 => {
-            localized("{0} announces the new address first, {1} last", "{0} 最先公布新地址，{1} 最后")
-                .with(lang, &[&c.name(f.0), &c.name(l.0)])
-        }
-        _ => localized("the sentinels announce the new master", "哨兵公布新的主节点").get(lang).into(),
+        (Some(f), Some(l)) if f.1 != l.1 => localized(
+            "{0} announces the new address first, {1} last",
+            "{0} 最先公布新地址，{1} 最后",
+        )
+        .with(lang, &[&c.name(f.0), &c.name(l.0)]),
+        _ => localized("the sentinels announce the new master", "哨兵公布新的主节点")
+            .get(lang)
+            .into(),
     };
     put("switch", promoted, last.map(|l| l.1), what);
     let (from, to) = first_write(c);
-    put("first write", from, to, about_chosen(localized("a client writes to {0}", "客户端写入 {0}")));
+    put(
+        "first write",
+        from,
+        to,
+        about_chosen(localized("a client writes to {0}", "客户端写入 {0}")),
+    );
     out.0
 }
 
-/// Returns the number of sentinels that the candidate knows, including itself, and the number of votes that it needs.
+/// Returns the number of sentinels that the candidate knows, including itself, and the number of
+/// votes that it needs.
 pub(super) fn candidate(c: &Scene<'_>) -> Option<(u32, u32)> {
     c.s.events(c.began, c.began).find_map(|e| {
-        let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else { return None };
+        let SentinelThought::Candidate { epoch, voters, needed, .. } = thought(e)? else {
+            return None;
+        };
         (e.host == c.by && *epoch == c.epoch).then_some((*voters, *needed))
     })
 }
@@ -332,8 +379,8 @@ pub(super) fn known(c: &Scene<'_>, votes: &[Vote]) -> usize {
     candidate(c).map_or(votes.len(), |(voters, _)| voters as usize)
 }
 
-/// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel considered the master down
-/// for another reason.
+/// Returns how long the master had reported itself as a replica, in ms. `None` if the sentinel
+/// considered the master down for another reason.
 pub(super) fn says_replica(c: &Scene<'_>, by: HostId) -> Option<i64> {
     let of = |e: &Event| {
         let SentinelThought::Down { about, for_ms, why, .. } = thought(e)? else { return None };
@@ -343,7 +390,8 @@ pub(super) fn says_replica(c: &Scene<'_>, by: HostId) -> Option<i64> {
     c.s.between(SimTime::ZERO, c.began).rev().find_map(|(_, e)| of(e)).flatten()
 }
 
-/// Returns the time of the candidate's last `+odown` for the master, and the event's vote count and quorum.
+/// Returns the time of the candidate's last `+odown` for the master, and the event's vote count and
+/// quorum.
 fn last_odown<'a>(c: &Scene<'a>) -> Option<(SimTime, &'a Detail)> {
     let own = c.s.events(SimTime::ZERO, c.began).rev().filter(|e| e.host == c.by);
     own.filter_map(|e| Some((e.at, c.event(e, Kind::Odown)?))).map(|(at, x)| (at, &x.detail)).next()
@@ -358,18 +406,22 @@ fn switches(c: &Scene<'_>) -> (At, At) {
         let detail = event(e).filter(|x| x.group() == Some(c.group)).map(|x| &x.detail);
         matches!(detail, Some(Detail::Switch { to, .. }) if Some(*to) == c.promoted)
     };
-    // Sentinels that are down during the failover learn of the new address later. Exclude those late switches.
+    // Sentinels that are down during the failover learn of the new address later. Exclude those
+    // late switches.
     let until = c.step(Kind::End).map_or(c.ended, |end| end.max(c.ended));
     let all = || c.s.events(promoted, until).filter(is_new).map(|e| (e.host, e.at));
     (all().next(), all().next_back())
 }
 
-/// Returns when the chosen replica became a master, and when it accepted its first write. Both are `None` if it accepted no
-/// write.
+/// Returns when the chosen replica became a master, and when it accepted its first write. Both are
+/// `None` if it accepted no write.
 fn first_write(c: &Scene<'_>) -> (Option<SimTime>, Option<SimTime>) {
     let Some(host) = c.promoted.and_then(|p| node_at(c.s, p)) else { return (None, None) };
-    // If this attempt did not promote the replica, don't credit it with a promotion by a later attempt.
-    let Some(sent) = c.step(Kind::Promoted).and(c.step(Kind::WaitPromotion)) else { return (None, None) };
+    // If this attempt did not promote the replica, don't credit it with a promotion by a later
+    // attempt.
+    let Some(sent) = c.step(Kind::Promoted).and(c.step(Kind::WaitPromotion)) else {
+        return (None, None);
+    };
     let mut is_master = None;
     for (_, e) in c.s.between(sent, c.s.end()).filter(|(_, e)| e.host == host) {
         match e.fact {

@@ -13,7 +13,8 @@ use crate::trace::{Event, FactId, HostId};
 const RECONF_TIMEOUT: Dur = Dur::secs(10);
 /// Duration of TILT mode.
 const TILT: Dur = Dur::secs(30);
-/// Once a replica has reported itself as a master for this long (4 x SENTINEL_PUBLISH_PERIOD), a sentinel demotes it.
+/// Once a replica has reported itself as a master for this long (4 x SENTINEL_PUBLISH_PERIOD), a
+/// sentinel demotes it.
 const CONVERT: Dur = Dur::secs(8);
 
 fn ms(n: i64) -> Dur {
@@ -47,7 +48,9 @@ fn window<'a>(c: &Scene<'a>) -> impl Iterator<Item = (FactId, &'a Event)> + use<
 /// Adds the `down-after-milliseconds` timers of the master and of other silent instances.
 fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
     for (_, e) in window(c) {
-        let Some(SentinelThought::Down { about, for_ms, limit_ms, why: DownWhy::Silent }) = thought(e) else {
+        let Some(SentinelThought::Down { about, for_ms, limit_ms, why: DownWhy::Silent }) =
+            thought(e)
+        else {
             continue;
         };
         if *about.group != *c.group {
@@ -59,7 +62,12 @@ fn silences(c: &Scene<'_>, out: &mut Vec<Clock>) {
         };
         let from = before(e.at, ms(*for_ms));
         let what = format!("no answer from {who}: SDOWN at the next tick after this time");
-        out.push(clock(e.host, "down-after-milliseconds", [from, from + ms(*limit_ms), e.at], &what));
+        out.push(clock(
+            e.host,
+            "down-after-milliseconds",
+            [from, from + ms(*limit_ms), e.at],
+            &what,
+        ));
     }
 }
 
@@ -71,16 +79,28 @@ fn elections(c: &Scene<'_>, out: &mut Vec<Clock>) {
                 if **group == *c.group =>
             {
                 let from = e.at + ms(*start_in_ms);
-                let over =
-                    first(c, e.host, e.at, &[Kind::Elected, Kind::AbortNotElected, Kind::ConfigUpdate]);
-                let what = format!(
-                    "time to be elected in epoch {epoch}; counts from a random moment, {start_in_ms} ms after the start"
+                let over = first(
+                    c,
+                    e.host,
+                    e.at,
+                    &[Kind::Elected, Kind::AbortNotElected, Kind::ConfigUpdate],
                 );
-                // Redis starts the timeout at a random point within the next second, so measure `due` from there.
+                let what = format!(
+                    "time to be elected in epoch {epoch}; counts from a random moment, \
+                     {start_in_ms} ms after the start"
+                );
+                // Redis starts the timeout at a random point within the next second, so measure
+                // `due` from there.
                 let due = from + ms(*election_ms);
-                out.push(clock(e.host, "election-timeout", [e.at, due, over.unwrap_or(c.ended)], &what));
+                out.push(clock(
+                    e.host,
+                    "election-timeout",
+                    [e.at, due, over.unwrap_or(c.ended)],
+                    &what,
+                ));
                 let due = from + ms(2 * failover_timeout(c, e.host));
-                let ended = first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended.max(from)));
+                let ended =
+                    first(c, e.host, e.at, &[Kind::Switch]).unwrap_or(due.min(c.ended.max(from)));
                 let what = "it starts no other failover before; dropped when the master changes";
                 out.push(clock(e.host, "2 x failover-timeout", [from, due, ended], what));
             }
@@ -109,42 +129,57 @@ fn own_steps(c: &Scene<'_>, out: &mut Vec<Clock>) {
     for (_, e) in c.s.between(c.began, c.ended).filter(|(_, e)| e.host == c.by) {
         let Some(x) = event(e).filter(|x| x.event == Kind::ReconfSent) else { continue };
         let Some(at) = x.about.as_ref().map(|a| a.at) else { continue };
-        let ended = next(c, c.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
+        let ended =
+            next(c, c.by, e.at, at, &[Kind::ReconfInprog, Kind::ReconfDone, Kind::ReconfTimeout]);
         let what = format!("{} must say that it follows the new master", called(c.s, at));
         out.push(clock(c.by, "slave-reconf-timeout", [e.at, e.at + RECONF_TIMEOUT, ended], &what));
     }
 }
 
-/// Adds the TILT timer, and the delay before a sentinel reconfigures a replica that claims to be a master.
+/// Adds the TILT timer, and the delay before a sentinel reconfigures a replica that claims to be a
+/// master.
 fn others(c: &Scene<'_>, out: &mut Vec<Clock>) {
     let from = before(c.injected_at, TILT);
     for (_, e) in c.s.between(from, c.ended) {
         let Some(x) = event(e) else { continue };
         if x.event == Kind::Tilt {
             let ended = first(c, e.host, e.at, &[Kind::TiltOver]).unwrap_or(c.ended);
-            out.push(clock(e.host, "tilt-period", [e.at, e.at + TILT, ended], "it watches and does not act"));
+            out.push(clock(
+                e.host,
+                "tilt-period",
+                [e.at, e.at + TILT, ended],
+                "it watches and does not act",
+            ));
         }
-        let Some(about) = x.about.as_ref().filter(|a| *a.group == *c.group && a.kind == Watched::Slave)
+        let Some(about) =
+            x.about.as_ref().filter(|a| *a.group == *c.group && a.kind == Watched::Slave)
         else {
             continue;
         };
-        if x.event == Kind::RoleUnexpected && Some(about.at) != c.promoted && e.at >= c.injected_at {
-            let ended = next(c, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
+        if x.event == Kind::RoleUnexpected && Some(about.at) != c.promoted && e.at >= c.injected_at
+        {
+            let ended =
+                next(c, e.host, e.at, about.at, &[Kind::ConvertToSlave, Kind::RoleAsExpected]);
             let who = called(c.s, about.at);
-            let what =
-                format!("{who} says it is a master: it is made a replica at the first INFO after this time");
+            let what = format!(
+                "{who} says it is a master: it is made a replica at the first INFO after this time"
+            );
             out.push(clock(e.host, "4 x publish-period", [e.at, e.at + CONVERT, ended], &what));
         }
     }
 }
 
-/// Returns when the sentinel next recorded an event of one of these kinds about the node at `at`, or else the end of the attempt.
+/// Returns when the sentinel next recorded an event of one of these kinds about the node at `at`,
+/// or else the end of the attempt.
 fn next(c: &Scene<'_>, host: HostId, from: SimTime, at: Place, kinds: &[Kind]) -> SimTime {
     let about = |e: &Event| Some(event(e).filter(|x| kinds.contains(&x.event))?.about.as_ref()?.at);
-    c.s.events(from, c.ended).find(|e| e.host == host && about(e) == Some(at)).map_or(c.ended, |e| e.at)
+    c.s.events(from, c.ended)
+        .find(|e| e.host == host && about(e) == Some(at))
+        .map_or(c.ended, |e| e.at)
 }
 
-/// Returns when the sentinel first recorded an event of one of these kinds, at `from` or later. Events about other groups are ignored.
+/// Returns when the sentinel first recorded an event of one of these kinds, at `from` or later.
+/// Events about other groups are ignored.
 fn first(c: &Scene<'_>, host: HostId, from: SimTime, kinds: &[Kind]) -> Option<SimTime> {
     let is = |e: &Event| {
         let of = |g: Option<&str>| g.is_none_or(|g| g == c.group);
@@ -156,6 +191,7 @@ fn first(c: &Scene<'_>, host: HostId, from: SimTime, kinds: &[Kind]) -> Option<S
 /// Returns the sentinel's `failover-timeout` in ms.
 fn failover_timeout(c: &Scene<'_>, h: HostId) -> i64 {
     let node = c.s.plan.nodes.get(h.0 as usize);
-    let masters = node.and_then(|n| n.sentinel.as_ref()).map(|s| s.masters.as_slice()).unwrap_or_default();
+    let masters =
+        node.and_then(|n| n.sentinel.as_ref()).map(|s| s.masters.as_slice()).unwrap_or_default();
     masters.iter().find(|m| m.name == c.group).map_or(180_000, |m| m.failover_timeout_ms)
 }

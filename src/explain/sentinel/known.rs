@@ -11,14 +11,15 @@ use crate::world::World;
 /// Which obstacles to a failover to take into account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum When {
-    /// All current obstacles, including transient ones such as TILT, a stale INFO reply or a broken connection.
+    /// All current obstacles, including transient ones such as TILT, a stale INFO reply or a broken
+    /// connection.
     Now,
     /// Only persistent obstacles.
     Later,
 }
 
-/// Returns what the sentinels know about each master that they monitor or initially monitored. If a sentinel is down, its
-/// configuration file is used instead.
+/// Returns what the sentinels know about each master that they monitor or initially monitored. If a
+/// sentinel is down, its configuration file is used instead.
 pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
     let mut out: Vec<Watch> = Vec::new();
     for h in w.node_hosts() {
@@ -29,8 +30,10 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
             None => (**disk.sentinel_conf.as_ref().unwrap_or(given)).clone(),
         };
         let known = conf.masters.iter().map(|m| (m, true));
-        // Also list masters that this sentinel no longer monitors, but do not count it as one of their sentinels.
-        let removed = given.masters.iter().filter(|m| conf.masters.iter().all(|own| own.name != m.name));
+        // Also list masters that this sentinel no longer monitors, but do not count it as one of
+        // their sentinels.
+        let removed =
+            given.masters.iter().filter(|m| conf.masters.iter().all(|own| own.name != m.name));
         for (m, is_known) in known.chain(removed.map(|m| (m, false))) {
             let at = out.iter().position(|watch| watch.group == m.name).unwrap_or(out.len());
             if at == out.len() {
@@ -46,11 +49,15 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
         watch.master = newest.map_or_else(|| watch.master.clone(), |s| s.master.clone());
         let master = w.host(&watch.master);
         let runs = master.is_some_and(|h| w.hosts[h].is_active());
-        let has_observers =
-            watch.sentinels.iter().any(|s| w.host(&s.name).is_some_and(|h| w.sentinel(h).is_some()));
-        // A sentinel that mistakenly monitors a replica reports it as down even while it is running.
+        let has_observers = watch
+            .sentinels
+            .iter()
+            .any(|s| w.host(&s.name).is_some_and(|h| w.sentinel(h).is_some()));
+        // A sentinel that mistakenly monitors a replica reports it as down even while it is
+        // running.
         let is_replica = master.and_then(|h| w.server(h)).is_some_and(|s| s.repl.is_replica());
-        let seems_down = if has_observers { watch.sentinels.iter().any(|s| s.sees_down) } else { !runs };
+        let seems_down =
+            if has_observers { watch.sentinels.iter().any(|s| s.sees_down) } else { !runs };
         watch.is_down = seems_down && !(runs && is_replica);
         watch.followers = followers(w, &watch.master);
         watch.lost_name = w.node_hosts().find_map(|h| {
@@ -75,8 +82,9 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
             let is = |x: &&_| s.announced(**x) == Addr { ip: address::host(host), port: *port };
             s.unfit(g, *s.groups[g].replicas.iter().find(is)?, now)
         });
-        let priority =
-            node.map(|h| w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority);
+        let priority = node.map(|h| {
+            w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority
+        });
         let why_not = match priority {
             _ if unfit.is_some() => unfit.map(|unfit| unfit.text()),
             None => Some("it does not exist"),
@@ -87,8 +95,10 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
     };
     let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*m.name);
     let reset = w.trace.events.iter().rev().find(|e| e.host == h && event(e).is_some_and(is_reset));
-    let other =
-        |(host, port, id): &(String, u16, String)| Other { id: id.clone(), at: format!("{host}:{port}") };
+    let other = |(host, port, id): &(String, u16, String)| Other {
+        id: id.clone(),
+        at: format!("{host}:{port}"),
+    };
     Sentinel {
         myid: conf.myid.clone().unwrap_or_else(|| name.clone()),
         name,
@@ -109,28 +119,35 @@ fn called(w: &World, host: &str, port: u16) -> String {
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
 }
 
-/// Returns the running replicas of a master, with their addresses, whether or not a sentinel knows them.
+/// Returns the running replicas of a master, with their addresses, whether or not a sentinel knows
+/// them.
 fn followers(w: &World, master: &str) -> Vec<(String, Addr)> {
-    let Some(at) = w.host(master).map(|h| w.plan.nodes[h.index()].addr()) else { return Vec::new() };
+    let Some(at) = w.host(master).map(|h| w.plan.nodes[h.index()].addr()) else {
+        return Vec::new();
+    };
     let follows = w.servers().filter(|(_, s)| s.repl.masterhost == Some(at));
-    follows.map(|(h, _)| (w.names.host_name(h).to_string(), w.plan.nodes[h.index()].addr())).collect()
+    follows
+        .map(|(h, _)| (w.names.host_name(h).to_string(), w.plan.nodes[h.index()].addr()))
+        .collect()
 }
 
-/// Returns whether two nodes are running and can reach each other. If `a` and `b` are the same node, returns whether it is running.
+/// Returns whether two nodes are running and can reach each other. If `a` and `b` are the same
+/// node, returns whether it is running.
 fn reaches(w: &World, a: &str, b: &str) -> bool {
     let (Some(a), Some(b)) = (w.host(a), w.host(b)) else { return false };
     w.hosts[a].is_active() && w.hosts[b].is_active() && !w.net.is_cut(a, b) && !w.net.is_cut(b, a)
 }
 
-/// Returns a clause such as `n1, the master of mymaster, is down` for each master that the sentinels cannot replace, with
-/// the reasons and a remedy.
+/// Returns a clause such as `n1, the master of mymaster, is down` for each master that the
+/// sentinels cannot replace, with the reasons and a remedy.
 pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
     let reaches = |a: &str, b: &str| reaches(w, a, b);
     let reasons = |watch: &Watch| {
         let mut reasons = watch.obstacles(&reaches);
         if !reasons.is_empty() {
             let is_up = w.host(&watch.master).is_some_and(|h| w.hosts[h].is_up());
-            let again = format!("{} {} again", if is_up { "connect" } else { "start" }, watch.master);
+            let again =
+                format!("{} {} again", if is_up { "connect" } else { "start" }, watch.master);
             reasons.push(format!("what helps: {}", watch.advice(&reaches, &again)));
         }
         (format!("{}, the master of {}, is down", watch.master, watch.group), reasons)
@@ -140,22 +157,30 @@ pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
     down.map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
 }
 
-/// Describes each running master that no sentinel knows about. Empty unless the sentinels monitor exactly one master and it is
-/// up.
+/// Describes each running master that no sentinel knows about. Empty unless the sentinels monitor
+/// exactly one master and it is up.
 pub(crate) fn strays(w: &World) -> Vec<String> {
     let all = watches(w, When::Now);
     let [watch] = &all[..] else { return Vec::new() };
     let known = |name: &str| {
-        watch.sentinels.iter().any(|s| s.master == name || s.replicas.iter().any(|r| r.name == name))
+        watch
+            .sentinels
+            .iter()
+            .any(|s| s.master == name || s.replicas.iter().any(|r| r.name == name))
     };
     let Some(master) = w.host(&watch.master).filter(|_| !watch.is_down) else { return Vec::new() };
     let at = w.plan.nodes[master.index()].addr();
     let command = format!("REPLICAOF {} {}", address::shown(at.ip), at.port);
     let describe = |(h, _): (HostId, _)| {
-        let (name, here, of) = (w.names.host_name(h), w.plan.nodes[h.index()].addr(), &watch.master);
+        let (name, here, of) =
+            (w.names.host_name(h), w.plan.nodes[h.index()].addr(), &watch.master);
         format!(
-            "{name} runs at {here} as a master that no sentinel knows. {command} makes it a replica of {of}"
+            "{name} runs at {here} as a master that no sentinel knows. {command} makes it a \
+             replica of {of}"
         )
     };
-    w.servers().filter(|(h, s)| !s.repl.is_replica() && !known(w.names.host_name(*h))).map(describe).collect()
+    w.servers()
+        .filter(|(h, s)| !s.repl.is_replica() && !known(w.names.host_name(*h)))
+        .map(describe)
+        .collect()
 }

@@ -1,8 +1,10 @@
-//! Explains Sentinel failovers: the phases, votes and timers of each attempt, and which host failures the deployment survives.
+//! Explains Sentinel failovers: the phases, votes and timers of each attempt, and which host
+//! failures the deployment survives.
 //!
-//! [`attempts`] needs a trace with all events up to `Level::Notice`, because these include the [reasons](crate::trace::thought) for a
-//! sentinel's decisions. `attempt` finds the attempts, `votes` collects the votes, `clocks` the timers, `mechanism` the unusual
-//! circumstances, and `placement` builds the table of host failures.
+//! [`attempts`] needs a trace with all events up to `Level::Notice`, because these include the
+//! [reasons](crate::trace::thought) for a sentinel's decisions. `attempt` finds the attempts,
+//! `votes` collects the votes, `clocks` the timers, `mechanism` the unusual circumstances, and
+//! `placement` builds the table of host failures.
 
 mod attempt;
 mod clocks;
@@ -28,12 +30,13 @@ pub struct Attempt {
     /// The sentinel that leads the attempt.
     pub by: HostId,
     pub epoch: u64,
-    /// Whether SENTINEL FAILOVER triggered the attempt. A manual failover needs no votes unless it is COORDINATED.
+    /// Whether SENTINEL FAILOVER triggered the attempt. A manual failover needs no votes unless it
+    /// is COORDINATED.
     pub manual: bool,
     /// The master to replace.
     pub master: String,
-    /// The fault or command that triggered the attempt. If this is `None`, `injected_at` is the time at which the first
-    /// sentinel considered the master down.
+    /// The fault or command that triggered the attempt. If this is `None`, `injected_at` is the
+    /// time at which the first sentinel considered the master down.
     pub injected: Option<FactId>,
     pub injected_at: SimTime,
     pub began: SimTime,
@@ -42,19 +45,20 @@ pub struct Attempt {
     /// Ordered by time.
     pub phases: Vec<super::Phase>,
     pub votes: Vec<Vote>,
-    /// Number of sentinels that the candidate knows, including itself. The candidate needs votes from at least a majority of
-    /// them, even if some are down.
+    /// Number of sentinels that the candidate knows, including itself. The candidate needs votes
+    /// from at least a majority of them, even if some are down.
     pub known: usize,
     /// The replicas as they were at selection time, with the selected one first.
     pub choice: Vec<Eligible>,
     pub clocks: Vec<Clock>,
-    /// Sentences that explain unusual circumstances of the attempt, such as rival candidates, too few votes or TILT mode.
+    /// Sentences that explain unusual circumstances of the attempt, such as rival candidates, too
+    /// few votes or TILT mode.
     pub mechanisms: Vec<String>,
 }
 
 impl Attempt {
-    /// Returns the time from the trigger until the leading sentinel sees that the replica was promoted. `None` if the
-    /// attempt failed.
+    /// Returns the time from the trigger until the leading sentinel sees that the replica was
+    /// promoted. `None` if the attempt failed.
     pub fn outage(&self) -> Option<Dur> {
         let promoted = matches!(self.outcome, Outcome::Promoted(_));
         let end = self.phases.iter().find(|p| promoted && p.name == "promotion")?;
@@ -76,7 +80,8 @@ pub enum Outcome {
     NoGoodSlave,
     /// The chosen replica was not promoted in time.
     SlaveTimeout,
-    /// The leading sentinel adopted another sentinel's newer configuration. Contains the other sentinel's name.
+    /// The leading sentinel adopted another sentinel's newer configuration. Contains the other
+    /// sentinel's name.
     Superseded(String),
     /// The sentinel's process died.
     Died,
@@ -88,8 +93,8 @@ pub enum Outcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vote {
     pub of: HostId,
-    /// When the sentinel cast its vote in this epoch (for any candidate), or else when it refused this candidate's request.
-    /// `None` if it did neither.
+    /// When the sentinel cast its vote in this epoch (for any candidate), or else when it refused
+    /// this candidate's request. `None` if it did neither.
     pub at: Option<SimTime>,
     /// Whether the sentinel voted for the candidate.
     pub granted: bool,
@@ -103,7 +108,8 @@ pub struct Vote {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clock {
     pub host: HostId,
-    /// The Redis setting or constant that determines the length of the timer, such as `2 x failover-timeout`.
+    /// The Redis setting or constant that determines the length of the timer, such as
+    /// `2 x failover-timeout`.
     pub name: &'static str,
     pub from: SimTime,
     /// When the timer expires if nothing ends it earlier.
@@ -126,7 +132,9 @@ impl Outcome {
             Outcome::Promoted(new) => format!("{new} is the new master"),
             Outcome::NotElected => "given up: not elected in time".into(),
             Outcome::NoGoodSlave => "given up: no replica was suitable".into(),
-            Outcome::SlaveTimeout => "given up: the selected replica was not promoted in time".into(),
+            Outcome::SlaveTimeout => {
+                "given up: the selected replica was not promoted in time".into()
+            }
             Outcome::Superseded(by) => format!("overtaken by the configuration of {by}"),
             Outcome::Died => "its process ended".into(),
             Outcome::Unfinished => "not over when the run ended".into(),

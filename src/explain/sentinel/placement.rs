@@ -1,5 +1,5 @@
-//! Determines for each combination of lost hosts whether the remaining sentinels can detect that the master is down (quorum)
-//! and authorise a failover (majority).
+//! Determines for each combination of lost hosts whether the remaining sentinels can detect that
+//! the master is down (quorum) and authorise a failover (majority).
 
 use std::sync::Arc;
 
@@ -12,20 +12,23 @@ use crate::trace::Level;
 use crate::world::World;
 use crate::world::plan::{Formation, NodeSpec, Plan};
 
-/// Maximum number of hosts for which the table covers every combination of failures. With more hosts, it shows only single and
-/// double failures.
+/// Maximum number of hosts for which the table covers every combination of failures. With more
+/// hosts, it shows only single and double failures.
 const ALL_SUBSETS: usize = 5;
 
-/// The hosts of a monitored master, its replicas and its sentinels, and the effects of losing these hosts.
+/// The hosts of a monitored master, its replicas and its sentinels, and the effects of losing these
+/// hosts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Placement {
     pub group: String,
     /// Number of known sentinels, including those that no longer exist.
     pub sentinels: usize,
-    /// Addresses of known sentinels that no longer exist. They count towards the majority until SENTINEL RESET.
+    /// Addresses of known sentinels that no longer exist. They count towards the majority until
+    /// SENTINEL RESET.
     pub gone: Vec<String>,
     pub quorum: usize,
-    /// Votes needed to elect a leader: the majority of all known sentinels, or the quorum if that is larger.
+    /// Votes needed to elect a leader: the majority of all known sentinels, or the quorum if that
+    /// is larger.
     pub needed: usize,
     /// Each host and the processes that run on it.
     pub hosts: Vec<(String, Vec<String>)>,
@@ -62,8 +65,8 @@ impl Row {
     }
 }
 
-/// Returns how host failures would affect each monitored master. Ignores the plan's steps and assumes that the sentinels have
-/// already discovered each other and all replicas.
+/// Returns how host failures would affect each monitored master. Ignores the plan's steps and
+/// assumes that the sentinels have already discovered each other and all replicas.
 pub fn placements(plan: &Plan) -> Vec<Placement> {
     let plan = Plan { steps: Vec::new(), formation: Formation::Sentinel, ..plan.clone() };
     let mut w = World::new(Arc::new(plan), 1, Level::Headline);
@@ -85,7 +88,8 @@ fn is_at(n: &NodeSpec, host: &str, port: u16) -> bool {
     n.is_at(address::host(host), port)
 }
 
-/// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly monitors a replica.
+/// Returns a `[sentinel, replica, replica's master]` triple for each sentinel that mistakenly
+/// monitors a replica.
 pub fn watched_replicas(nodes: &[NodeSpec]) -> Vec<[&NodeSpec; 3]> {
     let data = || nodes.iter().filter(|n| n.sentinel.is_none());
     let mut out = Vec::new();
@@ -104,7 +108,9 @@ fn placement(w: &World, watch: &Watch) -> Placement {
     let node = |name: &str| w.plan.nodes.iter().find(|n| n.name == name);
     let mut hosts: Vec<(String, Vec<String>)> = Vec::new();
     let replicas = watch.sentinels.iter().flat_map(|s| &s.replicas).map(|r| &r.name);
-    for name in [&watch.master].into_iter().chain(replicas).chain(watch.sentinels.iter().map(|s| &s.name)) {
+    for name in
+        [&watch.master].into_iter().chain(replicas).chain(watch.sentinels.iter().map(|s| &s.name))
+    {
         let Some(n) = node(name) else { continue };
         match hosts.iter_mut().find(|(h, _)| h == host_of(n)) {
             Some((_, all)) if all.contains(name) => {}
@@ -115,8 +121,9 @@ fn placement(w: &World, watch: &Watch) -> Placement {
     let row = |lost: Vec<&str>| {
         let is_left = |name: &str| node(name).is_some_and(|n| !lost.contains(&host_of(n)));
         let best = watch.best(&|a, b| is_left(a) && is_left(b));
-        let heirs =
-            |s: &Sentinel| s.replicas.iter().filter(|r| r.why_not.is_none() && is_left(&r.name)).count();
+        let heirs = |s: &Sentinel| {
+            s.replicas.iter().filter(|r| r.why_not.is_none() && is_left(&r.name)).count()
+        };
         Row {
             sentinels_left: watch.sentinels.iter().filter(|s| is_left(&s.name)).count(),
             detects: best.as_ref().is_some_and(Attempt::detects),
@@ -137,7 +144,12 @@ fn placement(w: &World, watch: &Watch) -> Placement {
     Placement {
         group: watch.group.clone(),
         sentinels: by.map_or(0, Sentinel::known),
-        gone: by.iter().flat_map(|s| &s.others).filter(is_gone).map(|other| other.at.clone()).collect(),
+        gone: by
+            .iter()
+            .flat_map(|s| &s.others)
+            .filter(is_gone)
+            .map(|other| other.at.clone())
+            .collect(),
         quorum: by.map_or(0, |s| s.quorum),
         needed: by.map_or(0, Sentinel::needed),
         hosts,
@@ -151,7 +163,9 @@ fn subsets<'a>(names: &[&'a str], count: usize) -> Vec<Vec<&'a str>> {
         return vec![Vec::new()];
     }
     let starting_at = |i: usize| {
-        subsets(&names[i + 1..], count - 1).into_iter().map(move |rest| [&names[i..=i], &rest].concat())
+        subsets(&names[i + 1..], count - 1)
+            .into_iter()
+            .map(move |rest| [&names[i..=i], &rest].concat())
     };
     (0..names.len()).flat_map(starting_at).collect()
 }

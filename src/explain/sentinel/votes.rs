@@ -17,10 +17,12 @@ pub(super) fn ledger(c: &Scene<'_>) -> Vec<Vote> {
 fn vote(c: &Scene<'_>, of: HostId) -> Vote {
     let Scene { s, group, by, epoch, began: from, .. } = *c;
     let to = c.step(Kind::Elected).unwrap_or(c.ended);
-    let is =
-        |id: &str, host: HostId| s.names.called_by(id).is_some_and(|name| name == s.names.host_name(host));
+    let is = |id: &str, host: HostId| {
+        s.names.called_by(id).is_some_and(|name| name == s.names.host_name(host))
+    };
     let mut v = Vote { of, at: None, granted: false, heard: None, why: String::new() };
-    // Search from the start of the run, because the sentinel may have voted in this epoch before the attempt began.
+    // Search from the start of the run, because the sentinel may have voted in this epoch before
+    // the attempt began.
     for (_, e) in s.between(SimTime::ZERO, to) {
         match &e.fact {
             Fact::Sentinel(event) if e.host == of && event.event == Kind::Vote => {
@@ -31,13 +33,19 @@ fn vote(c: &Scene<'_>, of: HostId) -> Vote {
                 v.at = Some(e.at);
                 v.granted = is(leader, by);
                 v.why = match v.granted {
-                    true => if of == by { "for itself" } else { "the first to ask in this epoch" }.into(),
+                    true => if of == by { "for itself" } else { "the first to ask in this epoch" }
+                        .into(),
                     false => format!("it voted for {}", s.sentinel_name(leader)),
                 };
             }
             Fact::SentinelThought(t) if e.host == of && e.at >= from => {
-                let SentinelThought::VoteKept { group: g, by: asks, epoch: wanted, given, given_epoch } =
-                    &**t
+                let SentinelThought::VoteKept {
+                    group: g,
+                    by: asks,
+                    epoch: wanted,
+                    given,
+                    given_epoch,
+                } = &**t
                 else {
                     continue;
                 };
@@ -47,7 +55,10 @@ fn vote(c: &Scene<'_>, of: HostId) -> Vote {
                 v.at = Some(v.at.unwrap_or(e.at));
                 v.why = match given {
                     Some(id) if *given_epoch >= epoch => {
-                        format!("its vote in epoch {given_epoch} was given to {}", s.sentinel_name(id))
+                        format!(
+                            "its vote in epoch {given_epoch} was given to {}",
+                            s.sentinel_name(id)
+                        )
                     }
                     _ => format!("it was already in a later epoch than {epoch}"),
                 };
@@ -74,10 +85,18 @@ fn silent(s: Story<'_>, by: HostId, of: HostId, from: SimTime, to: SimTime) -> S
     let mut cut = false;
     for (_, e) in s.between(SimTime::ZERO, to) {
         match e.fact {
-            Fact::LinkCut { from: a, to: b } if (a, b) == (by, of) || (a, b) == (of, by) => cut = true,
-            Fact::LinkHealed { from: a, to: b } if (a, b) == (by, of) || (a, b) == (of, by) => cut = false,
+            Fact::LinkCut { from: a, to: b } if (a, b) == (by, of) || (a, b) == (of, by) => {
+                cut = true
+            }
+            Fact::LinkHealed { from: a, to: b } if (a, b) == (by, of) || (a, b) == (of, by) => {
+                cut = false
+            }
             _ => {}
         }
     }
-    if cut { "the network between the two is cut".into() } else { "no request reached it in time".into() }
+    if cut {
+        "the network between the two is cut".into()
+    } else {
+        "no request reached it in time".into()
+    }
 }

@@ -17,7 +17,8 @@ impl Recorder<'_> {
         } else {
             let step = 16384.0 / masters as f64;
             for i in 0..masters {
-                let (lo, hi) = ((i as f64 * step).round() as u32, ((i + 1) as f64 * step).round() as u32 - 1);
+                let (lo, hi) =
+                    ((i as f64 * step).round() as u32, ((i + 1) as f64 * step).round() as u32 - 1);
                 self.command(i, &["CLUSTER", "ADDSLOTSRANGE", &lo.to_string(), &hi.to_string()]);
             }
             for i in 0..n {
@@ -62,7 +63,9 @@ impl Recorder<'_> {
                     state.insert(h, self.now());
                 }
             }
-            if [&state, &knows, &slots].iter().all(|x| x.len() == n) && cli.is_some() == cli_done.is_some() {
+            if [&state, &knows, &slots].iter().all(|x| x.len() == n)
+                && cli.is_some() == cli_done.is_some()
+            {
                 break;
             }
             self.sleep(if n > 12 { 50.0 } else { 30.0 });
@@ -107,7 +110,9 @@ impl Recorder<'_> {
         let before = count(self);
         self.w.run_for(Dur::secs(self.o.idle_s));
         let after = count(self);
-        let per = |i: usize| (after[i] - before[i]) as f64 / self.o.idle_s as f64 / self.nodes.len() as f64;
+        let per = |i: usize| {
+            (after[i] - before[i]) as f64 / self.o.idle_s as f64 / self.nodes.len() as f64
+        };
         let [ping, pong, sent, bytes] = [0, 1, 2, 3].map(per);
         self.put("idle_ping_sent_per_s_per_node", round3(ping));
         self.put("idle_pong_sent_per_s_per_node", round3(pong));

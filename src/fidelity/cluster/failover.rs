@@ -91,8 +91,8 @@ impl Recorder<'_> {
         }
         self.t0 = self.now();
         self.takes(HALF_AFTER_SLEEP);
-        // The reply wakes the script, which either preempts the node until the logs have been read, or runs in parallel while
-        // the node writes to the bus.
+        // The reply wakes the script, which either preempts the node until the logs have been read,
+        // or runs in parallel while the node writes to the bus.
         let back = HALF_AFTER_SLEEP.draw(&mut self.rng);
         let beside = self.rng.below(PROCESSORS) == 0;
         self.beside = Some((rep, beside));

@@ -34,11 +34,14 @@ impl Recorder<'_> {
         for (name, is_it) in counted {
             self.put(format!("{name}_while_down"), self.all(t0, |_, f| is_it(f)).len() as f64);
         }
-        let sf: Vec<f64> =
-            live.iter().filter_map(|&h| self.states(h, t0).iter().find(|s| !s.1).map(|s| s.0)).collect();
+        let sf: Vec<f64> = live
+            .iter()
+            .filter_map(|&h| self.states(h, t0).iter().find(|s| !s.1).map(|s| s.0))
+            .collect();
         self.put_range("state_fail_*", &sf, t0);
         if let Some(s) = survivor.filter(|s| self.probers.contains_key(s)) {
-            let stop = self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|x| x.0);
+            let stop =
+                self.prober_changes(s).into_iter().find(|(t, ok)| *t >= t0 && !ok).map(|x| x.0);
             self.put_rel("survivor_stops_writes", stop, t0);
         }
         // Restart one of the masters that are down.
@@ -67,7 +70,9 @@ impl Recorder<'_> {
         self.put_rel("returning_master_ok_after_back", back_ok, base);
         self.put_rel("survivor_ok_after_back", survivor_ok, base);
         self.put_rel("ready_after_back", self.ready(back, base), base);
-        for (name, host) in [("fail_of_gone_first_after_back", gone), ("fail_of_back_after_back", back)] {
+        for (name, host) in
+            [("fail_of_gone_first_after_back", gone), ("fail_of_back_after_back", back)]
+        {
             self.put_rel(name, min(&self.fail_times(host, &now_live, base)), base);
         }
         let w = self.all(base, is_win);

@@ -1,9 +1,10 @@
 //! Reproduces the cluster recorder's trials in the simulator.
 //!
-//! The recorder is a script that starts real servers, injects a fault and observes the effects. Its method affects the
-//! measurements: log times are whole milliseconds, and the script tests every 10 ms whether a replica accepts writes, polls
-//! CLUSTER NODES every 50 ms, and restarts a node one second after the failover. So a trial here runs the same script, step by
-//! step, on a simulated world.
+//! The recorder is a script that starts real servers, injects a fault and observes the effects. Its
+//! method affects the measurements: log times are whole milliseconds, and the script tests every 10
+//! ms whether a replica accepts writes, polls CLUSTER NODES every 50 ms, and restarts a node one
+//! second after the failover. So a trial here runs the same script, step by step, on a simulated
+//! world.
 
 mod creation;
 mod failover;
@@ -31,18 +32,19 @@ pub use super::script::Trial;
 pub use crate::lab::measure::Metrics;
 pub use setup::{SCENARIOS, Setup};
 
-// Durations of the script's own steps in microseconds. They were measured inside the script (9 trials of S4, 4 of S11 with 6
-// and with 24 nodes) and are not derived from recordings.
+// Durations of the script's own steps in microseconds. They were measured inside the script (9
+// trials of S4, 4 of S11 with 6 and with 24 nodes) and are not derived from recordings.
 /// Time for a short command and its reply: CLUSTER INFO, INFO replication, SADD.
 const REQUEST: Quantiles = Quantiles::new(70, 125, 280, 1200, 4000);
-/// Round-trip time of a command when both the script and the server are asleep and must be woken by the kernel. The median
-/// comes from 48 commands, and the spread from 600 more on a slower machine with writers and probers running. A second command
-/// to the same server takes half as long.
+/// Round-trip time of a command when both the script and the server are asleep and must be woken by
+/// the kernel. The median comes from 48 commands, and the spread from 600 more on a slower machine
+/// with writers and probers running. A second command to the same server takes half as long.
 const REQUEST_AFTER_SLEEP: Quantiles = Quantiles::new(115, 285, 485, 750, 2000);
 /// Half of [`REQUEST_AFTER_SLEEP`]: the time for either the command or its reply.
 const HALF_AFTER_SLEEP: Quantiles = Quantiles::new(57, 142, 242, 375, 1000);
-/// Extra reply latency when the server goes on to write to the bus instead of sleeping. Measured over 33 commands, against a
-/// baseline of 18 that caused no bus writes. Scaled to two thirds, because the measurements were made on a slower machine.
+/// Extra reply latency when the server goes on to write to the bus instead of sleeping. Measured
+/// over 33 commands, against a baseline of 18 that caused no bus writes. Scaled to two thirds,
+/// because the measurements were made on a slower machine.
 const SERVER_GOES_ON: Quantiles = Quantiles::new(0, 290, 600, 1150, 1200);
 /// Time to run CLUSTER NODES and parse the reply.
 const VIEW: Quantiles = Quantiles::new(120, 190, 400, 1500, 5000);
@@ -53,13 +55,13 @@ type Test = fn(&Fact) -> bool;
 
 /// Duration of the first log read in a trial.
 const FIRST_LOGS: Quantiles = Quantiles::new(600, 870, 1300, 1800, 2500);
-/// Time to read the logs while five servers on two processors are saving and logging the new slot owner. Measured over 24
-/// takeovers.
+/// Time to read the logs while five servers on two processors are saving and logging the new slot
+/// owner. Measured over 24 takeovers.
 const LOGS_BESIDE_TAKEOVER: Quantiles = Quantiles::new(900, 2480, 3580, 4200, 4300);
 /// How much the script oversleeps when it has nothing else to do.
 const LATE: Quantiles = Quantiles::new(150, 210, 400, 1400, 6000);
-/// How much the script oversleeps when writers and probers share its event loop. Whenever they wake the loop, the remaining
-/// sleep is rounded up to a whole millisecond.
+/// How much the script oversleeps when writers and probers share its event loop. Whenever they wake
+/// the loop, the remaining sleep is rounded up to a whole millisecond.
 const LATE_BESIDE_CLIENTS: Quantiles = Quantiles::new(200, 790, 1200, 2900, 7000);
 /// Number of processors on the recording machines.
 const PROCESSORS: u32 = 2;
@@ -86,14 +88,16 @@ struct Recorder<'a> {
     first_event: usize,
     /// When each node's CLUSTER NODES first showed the new master owning slots, in wall-clock ms.
     view_ok: BTreeMap<HostId, f64>,
-    /// Overrides `LOGS` as the duration of the next log read. Used for a trial's first read and during a takeover.
+    /// Overrides `LOGS` as the duration of the next log read. Used for a trial's first read and
+    /// during a takeover.
     fresh_logs: Option<Dur>,
-    /// Pins whether one server shares the script's processor and is therefore blocked by the script's next computation. For all
-    /// other servers, this is decided at random.
+    /// Pins whether one server shares the script's processor and is therefore blocked by the
+    /// script's next computation. For all other servers, this is decided at random.
     beside: Option<(HostId, bool)>,
     /// The script has read the log lines of all events before this index.
     read_until: usize,
-    /// In S11, how long the script took to launch all servers, measured from the start of the run. Zero in other scenarios.
+    /// In S11, how long the script took to launch all servers, measured from the start of the run.
+    /// Zero in other scenarios.
     executed: Dur,
 }
 
@@ -102,15 +106,15 @@ script!(Recorder<'_>);
 impl<'a> Recorder<'a> {
     fn new(o: &'a Setup, seed: u64) -> Recorder<'a> {
         let mut plan = o.plan();
-        // Start at a random offset within the second. This matters because servers count in whole seconds, for example during
-        // the five-second delay before a diskless synchronisation.
+        // Start at a random offset within the second. This matters because servers count in whole
+        // seconds, for example during the five-second delay before a diskless synchronisation.
         plan.epoch_us += u64::from(Rng::named(seed, "second").below(1_000_000));
         let mut rng = Rng::named(seed, "recorder");
         let forming = plan.nodes.iter_mut().filter(|n| n.start.is_by_itself());
         let mut executed = Dur::ZERO;
         if o.scenario == "S11" {
-            // These servers start only once, and the `start` module already simulates their entire start-up, so set the host's
-            // boot time to zero.
+            // These servers start only once, and the `start` module already simulates their entire
+            // start-up, so set the host's boot time to zero.
             plan.host.boot = Quantiles::new(0, 0, 0, 0, 0);
             let mut forming: Vec<_> = forming.collect();
             let started = start::servers(forming.len(), &mut rng);
@@ -151,7 +155,8 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Stops the clients of the previous trial, like the recorder's `finish`, and discards the trial's metrics.
+    /// Stops the clients of the previous trial, like the recorder's `finish`, and discards the
+    /// trial's metrics.
     fn forget(&mut self) {
         for c in std::mem::take(&mut self.probers).values().copied().chain(self.writer.take()) {
             self.w.stop_client(c);
@@ -201,8 +206,8 @@ impl<'a> Recorder<'a> {
         let time = self.fresh_logs.take().unwrap_or_else(|| LOGS.draw(&mut self.rng));
         self.computes(time);
     }
-    /// Advances the world by `time` while the script is busy computing. Servers that share its processor are blocked, because
-    /// the kernel does not migrate them that quickly.
+    /// Advances the world by `time` while the script is busy computing. Servers that share its
+    /// processor are blocked, because the kernel does not migrate them that quickly.
     fn computes(&mut self, time: Dur) {
         let known = self.beside.take();
         self.hold_clients(time);
@@ -233,7 +238,8 @@ impl<'a> Recorder<'a> {
     fn put_rel(&mut self, name: &str, t: Option<f64>, base: f64) {
         self.put(name, t.map(|t| round1(t - base)));
     }
-    /// Stores the earliest and the latest time, relative to `base`. In `name`, `*` is replaced by `first` and `last`.
+    /// Stores the earliest and the latest time, relative to `base`. In `name`, `*` is replaced by
+    /// `first` and `last`.
     fn put_range(&mut self, name: &str, times: &[f64], base: f64) {
         self.put_rel(&name.replace('*', "first"), min(times), base);
         self.put_rel(&name.replace('*', "last"), max(times), base);
@@ -243,10 +249,15 @@ impl<'a> Recorder<'a> {
 
     /// Returns the events of the trial as (log time, host, fact). Log times are whole milliseconds.
     fn log(&self) -> impl DoubleEndedIterator<Item = (f64, HostId, &Fact)> + '_ {
-        self.w.trace.events[self.first_event..].iter().map(|e| ((e.clock / 1000) as f64, e.host, &e.fact))
+        self.w.trace.events[self.first_event..]
+            .iter()
+            .map(|e| ((e.clock / 1000) as f64, e.host, &e.fact))
     }
     fn all(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<(f64, HostId)> {
-        self.log().filter(|(t, h, f)| *t >= after - 1.0 && pick(*h, f)).map(|(t, h, _)| (t, h)).collect()
+        self.log()
+            .filter(|(t, h, f)| *t >= after - 1.0 && pick(*h, f))
+            .map(|(t, h, _)| (t, h))
+            .collect()
     }
     fn times(&self, after: f64, pick: impl Fn(HostId, &Fact) -> bool) -> Vec<f64> {
         self.all(after, pick).into_iter().map(|x| x.0).collect()
@@ -263,13 +274,19 @@ impl<'a> Recorder<'a> {
     /// Like `promoted`, but only considers the first `count` events of the trial.
     fn promoted_within(&self, count: usize) -> Option<HostId> {
         let promotes = |f: &Fact| matches!(f, Fact::ElectionWon { .. } | Fact::TakingOver);
-        self.log().take(count).find(|(t, _, f)| *t >= self.t0 - 1.0 && promotes(f)).map(|(_, h, _)| h)
+        self.log()
+            .take(count)
+            .find(|(t, _, f)| *t >= self.t0 - 1.0 && promotes(f))
+            .map(|(_, h, _)| h)
     }
-    /// Returns the node's logged `cluster_state` changes since `after`, as `(time in ms, is ok)` pairs.
+    /// Returns the node's logged `cluster_state` changes since `after`, as `(time in ms, is ok)`
+    /// pairs.
     fn states(&self, h: HostId, after: f64) -> Vec<(f64, bool)> {
         let own = self.log().filter(|(t, x, _)| *t >= after - 1.0 && *x == h);
-        own.filter_map(|(t, _, f)| if let Fact::StateChanged { ok } = f { Some((t, *ok)) } else { None })
-            .collect()
+        own.filter_map(
+            |(t, _, f)| if let Fact::StateChanged { ok } = f { Some((t, *ok)) } else { None },
+        )
+        .collect()
     }
     fn all_ok(&self, live: &[HostId]) -> bool {
         live.iter().all(|&h| self.states(h, self.t0).last().is_none_or(|s| s.1))
@@ -307,17 +324,21 @@ impl<'a> Recorder<'a> {
     }
 
     fn prober_changes(&self, node: HostId) -> Vec<(f64, bool)> {
-        let Some(c) = self.probers.get(&node).and_then(|&p| self.w.client(p)) else { return Vec::new() };
+        let Some(c) = self.probers.get(&node).and_then(|&p| self.w.client(p)) else {
+            return Vec::new();
+        };
         c.changes.iter().map(|(t, a)| (t.0 as f64 / 1000.0, *a == Answer::Ok)).collect()
     }
     /// Returns the first time at or after `after` at which the node accepted writes, in ms.
     fn first_ok(&self, node: HostId, after: f64) -> Option<f64> {
         let changes = self.prober_changes(node);
         let lasts = |i: usize| changes.get(i + 1).is_none_or(|next| next.0 > after);
-        let found = changes.iter().enumerate().find(|&(i, &(t, ok))| ok && (t >= after || lasts(i)));
+        let found =
+            changes.iter().enumerate().find(|&(i, &(t, ok))| ok && (t >= after || lasts(i)));
         found.map(|(_, (t, _))| t.max(after))
     }
-    /// Returns the total time in ms since `after` during which the node rejected writes, excluding any ongoing outage.
+    /// Returns the total time in ms since `after` during which the node rejected writes, excluding
+    /// any ongoing outage.
     fn down_ms(&self, node: HostId, after: f64) -> f64 {
         let (mut total, mut bad) = (0.0, None::<f64>);
         for (t, ok) in self.prober_changes(node) {
@@ -332,12 +353,15 @@ impl<'a> Recorder<'a> {
 
     // ---- common parts of the script -------------------------------------------------------------
 
-    /// Forms the cluster before the first trial, waits until it is stable and chooses the shard for the trial. Returns false if
-    /// the cluster doesn't become stable.
+    /// Forms the cluster before the first trial, waits until it is stable and chooses the shard for
+    /// the trial. Returns false if the cluster doesn't become stable.
     fn begin(&mut self, first: bool) -> bool {
         if first {
-            let formed =
-                if self.o.scenario == "S8" { self.form_with_spare() } else { self.w.run_until_formed() };
+            let formed = if self.o.scenario == "S8" {
+                self.form_with_spare()
+            } else {
+                self.w.run_until_formed()
+            };
             if !formed {
                 return false;
             }
@@ -357,7 +381,9 @@ impl<'a> Recorder<'a> {
         let mut masters: Vec<(u16, HostId)> = bus
             .in_order()
             .filter(|r| r.is_master() && r.numslots > 0)
-            .filter_map(|r| Some((self.w.names.slots(r.slots).iter().next()?, self.w.names.owner(r.id)?)))
+            .filter_map(|r| {
+                Some((self.w.names.slots(r.slots).iter().next()?, self.w.names.owner(r.id)?))
+            })
             .collect();
         masters.sort();
         self.masters = masters.into_iter().map(|m| m.1).collect();
@@ -421,8 +447,8 @@ impl<'a> Recorder<'a> {
         (10 * self.o.node_timeout + 15000) as f64
     }
 
-    /// Reads the logs every 20 ms until the condition holds, for at most `timeout` ms. After a promotion, also sends CLUSTER NODES
-    /// to the nodes in `views` every 50 ms.
+    /// Reads the logs every 20 ms until the condition holds, for at most `timeout` ms. After a
+    /// promotion, also sends CLUSTER NODES to the nodes in `views` every 50 ms.
     fn watch(&mut self, done: impl Fn(&Self) -> bool, timeout: f64, views: &[HostId]) {
         let end = self.now() + timeout;
         let mut next_view = 0.0;
@@ -435,7 +461,9 @@ impl<'a> Recorder<'a> {
                 next_view = self.now() + 50.0;
                 let id = self.about(new);
                 for &h in views {
-                    if !self.view_ok.contains_key(&h) && self.w.bus(h).is_some() && self.sees_slots_of(h, id)
+                    if !self.view_ok.contains_key(&h)
+                        && self.w.bus(h).is_some()
+                        && self.sees_slots_of(h, id)
                     {
                         self.view_ok.insert(h, self.now());
                     }
@@ -464,7 +492,8 @@ impl<'a> Recorder<'a> {
         self.first(self.t0, |h, f| h == by && matches!(f, Fact::Pfail { node } if *node == id))
     }
 
-    /// For each node in `by` that marked `victim` as failed since `after`, returns the log time in ms at which it first did so.
+    /// For each node in `by` that marked `victim` as failed since `after`, returns the log time in
+    /// ms at which it first did so.
     fn fail_times(&self, victim: HostId, by: &[HostId], after: f64) -> Vec<f64> {
         let id = self.about(victim);
         let fails = |f: &Fact| matches!(f, Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } if *node == id);
@@ -483,9 +512,12 @@ impl<'a> Recorder<'a> {
         self.put_range("fail_*", &fl, t0);
         let new = self.promoted();
         let won = self.first(t0, is_win).or_else(|| self.first(t0, |_, f| *f == Fact::TakingOver));
-        let counts = |t: f64, h: HostId| t >= t0 - 1.0 && Some(h) == new && won.is_some_and(|won| won >= t);
+        let counts =
+            |t: f64, h: HostId| t >= t0 - 1.0 && Some(h) == new && won.is_some_and(|won| won >= t);
         let scheduled = self.log().rev().find_map(|(t, h, f)| match *f {
-            Fact::ElectionScheduled { delay_ms, rank, .. } if counts(t, h) => Some((t, delay_ms, rank)),
+            Fact::ElectionScheduled { delay_ms, rank, .. } if counts(t, h) => {
+                Some((t, delay_ms, rank))
+            }
             _ => None,
         });
         if let Some((t, delay, rank)) = scheduled {
@@ -498,7 +530,8 @@ impl<'a> Recorder<'a> {
         let start = starts.iter().rfind(|s| Some(s.1) == new).map(|s| s.0);
         self.put_rel("election_start", start, t0);
         let new_id = new.map(|n| self.about(n));
-        let votes = self.times(t0, |_, f| matches!(f, Fact::VoteGranted { to, .. } if Some(*to) == new_id));
+        let votes =
+            self.times(t0, |_, f| matches!(f, Fact::VoteGranted { to, .. } if Some(*to) == new_id));
         self.put_range("vote_*", &votes, t0);
         self.put_rel("won", won, t0);
         if let (Some(s), Some(w)) = (start, won) {
@@ -523,29 +556,31 @@ impl<'a> Recorder<'a> {
         self.put_rel("state_ok_first", min(&oo), t0);
         let last = max(&oo).filter(|_| self.all_ok(live));
         self.put_rel("state_ok_last", last, t0);
-        let others = self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
+        let others =
+            self.masters.iter().filter(|m| **m != self.victim && self.probers.contains_key(m));
         let downs: Vec<f64> = others.map(|&m| self.down_ms(m, t0)).collect();
         if !downs.is_empty() {
             self.put("other_shards_down_max", max(&downs));
         }
     }
 
-    /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock ms. `None` if it never did,
-    /// or if the recorder doesn't recognise that line.
+    /// Returns when the node first logged "Ready to accept connections" after `base`, in wall-clock
+    /// ms. `None` if it never did, or if the recorder doesn't recognise that line.
     fn ready(&self, node: HostId, base: f64) -> Option<f64> {
         let ready = self.first(base, |h, f| h == node && matches!(f, Fact::Ready { .. }));
         ready.filter(|_| !self.o.unread.ready)
     }
 
-    /// Waits until the node is a replica in sync, for at most a minute. Returns three wall-clock timestamps in ms: when
-    /// the node accepted connections, when it became a replica, and when it was in sync. A timestamp is `None` if the script
-    /// did not see that step.
+    /// Waits until the node is a replica in sync, for at most a minute. Returns three wall-clock
+    /// timestamps in ms: when the node accepted connections, when it became a replica, and when it
+    /// was in sync. A timestamp is `None` if the script did not see that step.
     fn rejoin(&mut self, node: HostId, base: f64) -> [Option<f64>; 3] {
         let end = self.now() + 60_000.0;
         let mut up = None;
         while self.now() < end {
             if self.w.server(node).is_some() {
-                // Actually send INFO, because any command wakes the server and thereby delays its timers.
+                // Actually send INFO, because any command wakes the server and thereby delays its
+                // timers.
                 self.w.command_from_local_process(node, &["INFO", "replication"], Dur::ZERO);
             }
             self.takes(REQUEST_AFTER_SLEEP);
@@ -591,7 +626,8 @@ impl<'a> Recorder<'a> {
 
     fn cleared(&mut self, suffix: &str, base: f64) {
         let id = self.about(self.victim);
-        let cl = self.times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
+        let cl =
+            self.times(base, |_, f| matches!(f, Fact::FailCleared { node, .. } if *node == id));
         if !cl.is_empty() {
             self.put_rel(&format!("fail_cleared_first_{suffix}"), cl.first().copied(), base);
             self.put_rel(&format!("fail_cleared_last_{suffix}"), cl.last().copied(), base);
@@ -651,8 +687,8 @@ mod tests {
     use super::*;
     use crate::check::{Book, ledger};
 
-    /// The recorder and `ledger` both count lost writes. The recorder looks for them on the promoted node, and `ledger` on
-    /// the owner of the slot.
+    /// The recorder and `ledger` both count lost writes. The recorder looks for them on the
+    /// promoted node, and `ledger` on the owner of the slot.
     #[test]
     fn recorder_and_ledger_agree_on_lost_writes() {
         let mut losses = Vec::new();

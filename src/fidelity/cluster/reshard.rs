@@ -18,8 +18,8 @@ pub struct Load {
     pub slots: u32,
     pub keys_per_slot: u32,
     pub value_size: u32,
-    /// Whether a second client writes to the slot being migrated. Early recordings lack this client and use different names for
-    /// some metrics.
+    /// Whether a second client writes to the slot being migrated. Early recordings lack this client
+    /// and use different names for some metrics.
     pub chaser: bool,
 }
 
@@ -45,17 +45,23 @@ impl Recorder<'_> {
         let mut clients =
             vec![("uniform", self.setter("uniform", Spec { pick: Pick::Uniform, ..spec.clone() }))];
         if load.chaser {
-            clients.push(("chaser", self.setter("chaser", Spec { pick: Pick::Chaser, ..spec.clone() })));
+            clients.push((
+                "chaser",
+                self.setter("chaser", Spec { pick: Pick::Chaser, ..spec.clone() }),
+            ));
         }
         self.sleep(1000.0);
-        let base: Vec<(Answers, usize)> =
-            clients.iter().map(|&(_, c)| (self.set_by(c).answers, self.set_by(c).took.len())).collect();
+        let base: Vec<(Answers, usize)> = clients
+            .iter()
+            .map(|&(_, c)| (self.set_by(c).answers, self.set_by(c).took.len()))
+            .collect();
         self.t0 = self.now();
         self.w.run_for(SPAWN);
         let id = |h: HostId| self.w.names.node_name(self.about(h)).to_string();
         let (at, from, to, slots) = (self.addr(source), id(source), id(target), load.slots);
         let line = format!(
-            "--cluster reshard {at} --cluster-from {from} --cluster-to {to} --cluster-slots {slots} --cluster-yes"
+            "--cluster reshard {at} --cluster-from {from} --cluster-to {to} --cluster-slots \
+             {slots} --cluster-yes"
         );
         let words: Vec<String> = line.split(' ').map(String::from).collect();
         let cli = self.w.run_redis_cli(&words, &[]);
@@ -68,7 +74,9 @@ impl Recorder<'_> {
         self.sleep(1000.0);
         let lost = self.stop_and_count(&clients, target);
         let moved = match &self.w.hosts[cli].program {
-            Some(Program::Admin(a)) => a.output().iter().filter(|l| l.starts_with("Moving slot")).count(),
+            Some(Program::Admin(a)) => {
+                a.output().iter().filter(|l| l.starts_with("Moving slot")).count()
+            }
             _ => 0,
         };
         self.put("slots_moved", Some(moved as f64));
@@ -136,8 +144,8 @@ impl Recorder<'_> {
         }
     }
 
-    /// Waits until every node knows the new owner of all moved slots. Returns the time at which the last node found out, or
-    /// `None` after a 30 s timeout.
+    /// Waits until every node knows the new owner of all moved slots. Returns the time at which the
+    /// last node found out, or `None` after a 30 s timeout.
     fn agreement(&mut self, target: HostId, spec: &Spec) -> Option<f64> {
         let id = self.about(target);
         let mut left = self.nodes.clone();
@@ -182,7 +190,8 @@ impl Recorder<'_> {
     }
 
     fn counters(&mut self, name: &str, client: HostId, before: &Answers, from: usize) {
-        let (after, took) = (self.set_by(client).answers, self.set_by(client).took[from..].to_vec());
+        let (after, took) =
+            (self.set_by(client).answers, self.set_by(client).took[from..].to_vec());
         let counts = [
             ("moved", after.moved - before.moved),
             ("ask", after.ask - before.ask),
@@ -190,7 +199,11 @@ impl Recorder<'_> {
             ("clusterdown", after.clusterdown - before.clusterdown),
             ("other", after.other - before.other),
         ];
-        let metric = if self.o.load.chaser { format!("{name}_ok_writes") } else { "writes_ok_during".into() };
+        let metric = if self.o.load.chaser {
+            format!("{name}_ok_writes")
+        } else {
+            "writes_ok_during".into()
+        };
         self.put(metric, (after.ok - before.ok) as f64);
         for (what, n) in counts {
             if self.o.load.chaser {

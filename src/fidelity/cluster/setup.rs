@@ -31,7 +31,8 @@ pub struct Setup {
     pub idle_s: u64,
     /// Data and clients of the resharding scenario, S10.
     pub load: reshard::Load,
-    /// The counter in the writer's key wraps to 0 at this limit. This matters because key length affects the size of a write.
+    /// The counter in the writer's key wraps to 0 at this limit. This matters because key length
+    /// affects the size of a write.
     pub numbers: u64,
     /// Log lines that the recorder doesn't recognise.
     pub unread: Unread,
@@ -42,12 +43,13 @@ pub struct Setup {
 /// How long the script takes from reading the clock to executing a server, in ms.
 const SCRIPT_EXEC_MS: f64 = 0.3;
 
-/// Time in ms between a restarted master accepting connections and learning who now owns its slots. This is the median of 105
-/// restarts recorded with Redis 7.0.15.
+/// Time in ms between a restarted master accepting connections and learning who now owns its slots.
+/// This is the median of 105 restarts recorded with Redis 7.0.15.
 const HEARS_MS: f64 = 2.0;
 
 /// The recorder scenarios that the simulator can reproduce.
-pub const SCENARIOS: &[&str] = &["S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11"];
+pub const SCENARIOS: &[&str] =
+    &["S1", "S2", "S3", "S4", "S5", "S6", "S7", "S8", "S9", "S10", "S11"];
 
 impl Setup {
     /// Returns the setup of a scenario with the recorder's defaults.
@@ -110,13 +112,16 @@ impl Setup {
         self.unread = Unread::by(recording);
     }
 
-    /// Calibrates server start-up time to the recording machine. Start-up ends when a server logs "Ready to accept
-    /// connections". If the recorder didn't recognise that line, the time is estimated from the next event. Returns false if
-    /// the recording has neither.
+    /// Calibrates server start-up time to the recording machine. Start-up ends when a server logs
+    /// "Ready to accept connections". If the recorder didn't recognise that line, the time is
+    /// estimated from the next event. Returns false if the recording has neither.
     pub fn adopt_machine(&mut self, recorded: &Samples) -> bool {
         let mut ms: Vec<f64> = Vec::new();
-        let (said, later) =
-            if self.unread.ready { ("demoted_after_restart", HEARS_MS) } else { ("ready_after_", 0.0) };
+        let (said, later) = if self.unread.ready {
+            ("demoted_after_restart", HEARS_MS)
+        } else {
+            ("ready_after_", 0.0)
+        };
         for v in recorded.variants.values() {
             // Infer from the metric names whether the recording had a second client.
             self.load.chaser = !v.metrics.contains_key("writes_ok_during");
@@ -176,11 +181,13 @@ impl Setup {
         plan
     }
 
-    /// Runs several trials on the same cluster, like one recorder job. Each trial starts from the state left by the previous
-    /// one, with the same clocks and cron phases. S11 creates a new cluster for each trial. As in the recorder, the trial
-    /// number determines the variant and the victim.
+    /// Runs several trials on the same cluster, like one recorder job. Each trial starts from the
+    /// state left by the previous one, with the same clocks and cron phases. S11 creates a new
+    /// cluster for each trial. As in the recorder, the trial number determines the variant and the
+    /// victim.
     ///
-    /// Trials are numbered `first`, `first + stride` and so on. The series ends early if the cluster fails to stabilise.
+    /// Trials are numbered `first`, `first + stride` and so on. The series ends early if the
+    /// cluster fails to stabilise.
     pub fn series(&self, first: u64, stride: u64, count: u64, seed: u64) -> Vec<Trial> {
         let mut r = Recorder::new(self, seed);
         let mut out = Vec::new();

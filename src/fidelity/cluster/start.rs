@@ -1,28 +1,32 @@
 //! Simulates how servers start on a machine with two processors.
 //!
-//! The recorder starts one server after the other, and their start-up competes for the processors with each other and with the
-//! script. This models the kernel's scheduler (EEVDF): among the tasks that have had at most the average processor time, it runs
-//! the one with the earliest deadline. A new task starts with the average and gets a shorter time slice, so it runs before older
-//! ones. As a result, six servers are ready after about 35 ms, 24 after about 125 ms, and the first one started is often not the
-//! first one ready.
+//! The recorder starts one server after the other, and their start-up competes for the processors
+//! with each other and with the script. This models the kernel's scheduler (EEVDF): among the tasks
+//! that have had at most the average processor time, it runs the one with the earliest deadline. A
+//! new task starts with the average and gets a shorter time slice, so it runs before older ones. As
+//! a result, six servers are ready after about 35 ms, 24 after about 125 ms, and the first one
+//! started is often not the first one ready.
 
 use crate::base::{Dur, Quantiles, Rng};
 
-/// CPU time from exec to the end of start-up, in microseconds. Taken from the scheduler statistics of 132 servers started in
-/// groups of 6 or 24. A server that starts alone needs only 7.7 ms, because it has the CPU caches to itself.
+/// CPU time from exec to the end of start-up, in microseconds. Taken from the scheduler statistics
+/// of 132 servers started in groups of 6 or 24. A server that starts alone needs only 7.7 ms,
+/// because it has the CPU caches to itself.
 const BOOT: Quantiles = Quantiles::new(7100, 9500, 10_900, 11_700, 12_000);
 /// Processor time that the script needs to fork one server, in microseconds.
 const FORK: i64 = 200;
 /// Processor time of the child from fork to exec, in microseconds.
 const EXEC: i64 = 100;
-/// Time between two kernel ticks in microseconds. Each tick can preempt the running task. linux: CONFIG_HZ=250
+/// Time between two kernel ticks in microseconds. Each tick can preempt the running task. linux:
+/// CONFIG_HZ=250
 const TICK: i64 = 4000;
 /// Length of a time slice in microseconds. linux: sysctl_sched_base_slice, on two processors
 const TURN: i64 = 1400;
 /// Time step of the simulation in microseconds.
 const STEP: i64 = 100;
 
-/// A scheduler task. `server` is the server's index, or `None` for the script. All times are in microseconds.
+/// A scheduler task. `server` is the server's index, or `None` for the script. All times are in
+/// microseconds.
 #[derive(Clone, Copy)]
 struct Task {
     server: Option<usize>,
@@ -53,8 +57,8 @@ impl Processor {
         let best = (0..self.ready.len()).min_by_key(|&i| due(&self.ready[i]))?;
         Some(self.ready.remove(best))
     }
-    /// Adds a task whose virtual runtime is the average plus `more`. It may preempt the running task.
-    /// linux: place_entity, check_preempt_wakeup_fair
+    /// Adds a task whose virtual runtime is the average plus `more`. It may preempt the running
+    /// task. linux: place_entity, check_preempt_wakeup_fair
     fn add(&mut self, server: Option<usize>, more: i64, turn: i64) {
         let had = self.average() + more;
         self.ready.push(Task { server, had, until: had + turn });
@@ -81,7 +85,8 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
     let mut left = work.clone();
     let mut up = vec![Dur::ZERO; n];
     let (mut next, mut forking, mut done) = (0, FORK, 0);
-    // The processor that last ran the script, and how far the script's virtual runtime exceeded the average there.
+    // The processor that last ran the script, and how far the script's virtual runtime exceeded the
+    // average there.
     let (mut home, mut more) = (0, 0);
     cpus[home].add(None, 0, TURN);
     let mut now = 0;
@@ -116,8 +121,13 @@ pub fn servers(n: usize, rng: &mut Rng) -> Started {
                     (cpu.runs, home) = (None, i);
                     let loads = cpus.each_ref().map(Processor::load);
                     let least = loads.iter().min().expect("processors");
-                    let idlest: Vec<usize> = (0..cpus.len()).filter(|&c| loads[c] == *least).collect();
-                    cpus[idlest[rng.below(idlest.len() as u32) as usize]].add(Some(next), 0, TURN / 2);
+                    let idlest: Vec<usize> =
+                        (0..cpus.len()).filter(|&c| loads[c] == *least).collect();
+                    cpus[idlest[rng.below(idlest.len() as u32) as usize]].add(
+                        Some(next),
+                        0,
+                        TURN / 2,
+                    );
                     next += 1;
                 }
                 Some(k) => {
@@ -167,8 +177,8 @@ mod tests {
             first += u32::from(up[0] == *up.iter().min().expect("six"));
             sum += up[0].as_ms();
         }
-        // In 17 of 40 real cluster starts, the first server to be started was also the first to be ready. Its median start-up
-        // time was 26 ms.
+        // In 17 of 40 real cluster starts, the first server to be started was also the first to be
+        // ready. Its median start-up time was 26 ms.
         assert!((60..130).contains(&first), "{first}");
         assert!((17..28).contains(&(sum / 200)), "{}", sum / 200);
     }

@@ -40,7 +40,8 @@ impl Recorder<'_> {
     pub(super) fn migration(&mut self, variant: &str) {
         let mut by_name = self.masters.clone();
         by_name.sort_by_key(|&m| self.name(m));
-        let single: Vec<HostId> = by_name.into_iter().filter(|&m| self.replicas_of(m).len() == 1).collect();
+        let single: Vec<HostId> =
+            by_name.into_iter().filter(|&m| self.replicas_of(m).len() == 1).collect();
         let poor = single[(self.turn % single.len() as u64) as usize];
         self.victim = poor;
         self.reps = self.replicas_of(poor);
@@ -55,7 +56,8 @@ impl Recorder<'_> {
         let synced = |r: &Self, t: f64, h: HostId| {
             r.first(t, |x, f| x == h && matches!(f, Fact::SyncDone | Fact::PartialResync { .. }))
         };
-        let done = |r: &Self| migrations(r).first().is_some_and(|&(t, h)| synced(r, t, h).is_some());
+        let done =
+            |r: &Self| migrations(r).first().is_some_and(|&(t, h)| synced(r, t, h).is_some());
         let views = if variant == "master" { &live[..] } else { &[] };
         self.watch(done, self.limit() + 30000.0, views);
         self.sleep(500.0);
@@ -122,7 +124,8 @@ impl Recorder<'_> {
             let s = self.restart(n);
             let end = self.now() + 60000.0;
             let (mut ok_at, mut stable) = (None, None);
-            let is_ready = |r: &Self| r.first(s, |h, f| h == n && matches!(f, Fact::Ready { .. })).is_some();
+            let is_ready =
+                |r: &Self| r.first(s, |h, f| h == n && matches!(f, Fact::Ready { .. })).is_some();
             self.watch(is_ready, 10000.0, &[]);
             while self.now() < end {
                 self.takes(REQUEST);

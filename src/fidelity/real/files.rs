@@ -1,5 +1,5 @@
-//! Writes a deployment as files: a folder per node with its configuration (and nodes.conf, if the cluster is already formed), and
-//! a script to start and stop the servers.
+//! Writes a deployment as files: a folder per node with its configuration (and nodes.conf, if the
+//! cluster is already formed), and a script to start and stop the servers.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -60,7 +60,8 @@ pub fn homes(plan: &Plan, seed: u64) -> Vec<Home> {
 
 /// Returns the content of redis.conf or sentinel.conf.
 fn conf(n: &NodeSpec) -> String {
-    let mut out = format!("port {}\nbind {}\nprotected-mode no\n", n.conf.port, address::shown(n.ip));
+    let mut out =
+        format!("port {}\nbind {}\nprotected-mode no\n", n.conf.port, address::shown(n.ip));
     out += "dir ./\npidfile redis.pid\nlogfile redis.log\n";
     // Redis logs PFAIL only at this level.
     out += "loglevel debug\n";
@@ -70,8 +71,8 @@ fn conf(n: &NodeSpec) -> String {
     out + &directives(n)
 }
 
-/// Returns a line for each directive that has a non-default value and is supported by the node's version, except those in
-/// [`DECIDED`]. For a sentinel, also includes its `sentinel` lines.
+/// Returns a line for each directive that has a non-default value and is supported by the node's
+/// version, except those in [`DECIDED`]. For a sentinel, also includes its `sentinel` lines.
 pub(super) fn directives(n: &NodeSpec) -> String {
     let mut out = String::new();
     let mut known = (*n.conf).clone();
@@ -90,18 +91,23 @@ pub(super) fn directives(n: &NodeSpec) -> String {
     out
 }
 
-/// Returns the redis-cli arguments that create the cluster. `None` if the plan forms it some other way.
+/// Returns the redis-cli arguments that create the cluster. `None` if the plan forms it some other
+/// way.
 pub fn create_words(plan: &Plan) -> Option<Vec<String>> {
     let Formation::RedisCli { replicas } = plan.formation else { return None };
     let forming = plan.nodes.iter().filter(|n| n.start.is_by_itself() && n.sentinel.is_none());
     let mut words = vec!["--cluster".to_string(), "create".to_string()];
     words.extend(forming.map(|n| n.addr().to_string()));
-    words.extend(["--cluster-replicas".to_string(), replicas.to_string(), "--cluster-yes".to_string()]);
+    words.extend([
+        "--cluster-replicas".to_string(),
+        replicas.to_string(),
+        "--cluster-yes".to_string(),
+    ]);
     Some(words)
 }
 
-/// Returns a POSIX shell script that starts and stops the servers. It only stops Redis processes whose pid files are in the
-/// nodes' folders.
+/// Returns a POSIX shell script that starts and stops the servers. It only stops Redis processes
+/// whose pid files are in the nodes' folders.
 pub fn script(title: &str, plan: &Plan) -> String {
     let row = |n: &NodeSpec| format!("{}:{}:{}", n.name, n.conf.port, conf_name(n));
     let rows = |by_itself: bool| {
@@ -111,15 +117,18 @@ pub fn script(title: &str, plan: &Plan) -> String {
     let create = create_words(plan).map_or_else(
         || match plan.formation {
             Formation::NodesConf { .. } | Formation::Seats(_) => {
-                "    echo 'nothing to do, since nodes.conf already describes the cluster'".to_string()
+                "    echo 'nothing to do, since nodes.conf already describes the cluster'"
+                    .to_string()
             }
-            Formation::None => {
-                "    echo 'nothing to do, since the cluster is formed by steps of the scenario'".to_string()
-            }
-            _ => "    echo 'nothing to do, since the master is in the configuration files'".to_string(),
+            Formation::None => "    echo 'nothing to do, since the cluster is formed by steps of \
+                                the scenario'"
+                .to_string(),
+            _ => "    echo 'nothing to do, since the master is in the configuration files'"
+                .to_string(),
         },
         |words| {
-            let first = plan.nodes.iter().find(|n| n.start.is_by_itself()).map_or("", |n| n.name.as_str());
+            let first =
+                plan.nodes.iter().find(|n| n.start.is_by_itself()).map_or("", |n| n.name.as_str());
             format!("    cli {first} {}", words.join(" "))
         },
     );
@@ -128,25 +137,37 @@ pub fn script(title: &str, plan: &Plan) -> String {
         false => "redis",
     };
     let title: String = title.chars().filter(|c| !c.is_control()).collect();
-    let text =
-        SHELL.replace("@TITLE@", &title).replace("@NODES@", &rows(true)).replace("@LATER@", &rows(false));
-    text.replace("@SERVER@", server).replace("@CREATE@", &create).replace("@PASSWORDS@", &passwords(plan))
+    let text = SHELL
+        .replace("@TITLE@", &title)
+        .replace("@NODES@", &rows(true))
+        .replace("@LATER@", &rows(false));
+    text.replace("@SERVER@", server)
+        .replace("@CREATE@", &create)
+        .replace("@PASSWORDS@", &passwords(plan))
 }
 
 /// Returns shell code that sets redis-cli's password for each node that has one.
 fn passwords(plan: &Plan) -> String {
-    plan.nodes.iter().filter(|n| !n.conf.requirepass.is_empty()).fold(String::new(), |mut out, n| {
-        let _ =
-            writeln!(out, "        {}) export REDISCLI_AUTH={} ;;", n.name, shell_quote(&n.conf.requirepass));
-        out
-    })
+    plan.nodes.iter().filter(|n| !n.conf.requirepass.is_empty()).fold(
+        String::new(),
+        |mut out, n| {
+            let _ = writeln!(
+                out,
+                "        {}) export REDISCLI_AUTH={} ;;",
+                n.name,
+                shell_quote(&n.conf.requirepass)
+            );
+            out
+        },
+    )
 }
 
 /// Returns whether the configuration files of these nodes contain a password.
 pub fn are_secret(plan: &Plan) -> bool {
     let has_one = |n: &NodeSpec| {
-        let watches =
-            |s: &SentinelConf| s.sentinel_pass.is_some() || s.masters.iter().any(|m| m.auth_pass.is_some());
+        let watches = |s: &SentinelConf| {
+            s.sentinel_pass.is_some() || s.masters.iter().any(|m| m.auth_pass.is_some())
+        };
         !n.conf.requirepass.is_empty()
             || !n.conf.masterauth.is_empty()
             || n.sentinel.as_deref().is_some_and(watches)
@@ -154,8 +175,8 @@ pub fn are_secret(plan: &Plan) -> bool {
     plan.nodes.iter().any(has_one)
 }
 
-/// Returns the sentinels that cannot be restarted. When Redis rewrites sentinel.conf, it doesn't quote passwords that contain
-/// spaces or quotes, so it can no longer parse the file.
+/// Returns the sentinels that cannot be restarted. When Redis rewrites sentinel.conf, it doesn't
+/// quote passwords that contain spaces or quotes, so it can no longer parse the file.
 ///
 /// redis: rewriteConfigSentinelOption @7.0.15
 pub fn starts_once(plan: &Plan) -> Vec<&str> {

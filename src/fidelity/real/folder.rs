@@ -1,4 +1,5 @@
-//! Writes the folder for a defect: its scenario, a script that reproduces it on real servers, and a report.
+//! Writes the folder for a defect: its scenario, a script that reproduces it on real servers, and a
+//! report.
 
 use std::{fs, path::Path, sync::atomic::AtomicBool};
 
@@ -8,8 +9,8 @@ use crate::files::{printable, write_whole};
 use crate::lab::hunt::report;
 use crate::scenario::{self, Scenario};
 
-/// Writes the folder, and runs its script `trials` times with each server in `programs`. Returns whether the script covers
-/// every step of the scenario.
+/// Writes the folder, and runs its script `trials` times with each server in `programs`. Returns
+/// whether the script covers every step of the scenario.
 pub(crate) fn write(
     folder: &Path,
     s: &Scenario,
@@ -25,11 +26,12 @@ pub(crate) fn write(
     let script = script::script(s, broken, &ports);
     write("reproduce.sh", &script.text)?;
     let [mut page, details] = report::markdown(s, broken, report::RUNS);
-    page += "\n## Repeat it\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback and repeats the steps. \
-             [reproduce.sh](reproduce.sh) contains their configuration, needs only redis-cli, and ends with 0 if the defect occurs.\n";
+    page += "\n## Repeat it\n\n`sh reproduce.sh PATH-OF-SERVER` starts real servers on loopback \
+             and repeats the steps. [reproduce.sh](reproduce.sh) contains their configuration, \
+             needs only redis-cli, and ends with 0 if the defect occurs.\n";
     page += &script.criterion;
-    page +=
-        "\n\n`slotscope run scenario.toml` repeats the simulated run of [scenario.toml](scenario.toml).\n";
+    page += "\n\n`slotscope run scenario.toml` repeats the simulated run of \
+             [scenario.toml](scenario.toml).\n";
     for what in &script.left_out {
         page += &format!("\nThe script leaves this out: {}\n", report::plain(what));
     }
@@ -37,7 +39,9 @@ pub(crate) fn write(
     write("report.md", &format!("{page}{details}"))?;
     for program in programs {
         page += &match script::repeat(s, broken, &program.path, trials, stop) {
-            Ok(shown) => format!("\n**{program}: {} of {trials} trials**{}\n", shown.len(), evidence(&shown)),
+            Ok(shown) => {
+                format!("\n**{program}: {} of {trials} trials**{}\n", shown.len(), evidence(&shown))
+            }
             Err(e) => format!("\n**{program}:** {}\n", report::plain(&e)),
         };
         write("report.md", &format!("{page}{details}"))?;
@@ -45,11 +49,12 @@ pub(crate) fn write(
     Ok(script.left_out.is_empty())
 }
 
-/// Returns the end of the sentence on how many trials reproduced the defect, followed by their lost write counts and the first
-/// trial's output.
+/// Returns the end of the sentence on how many trials reproduced the defect, followed by their lost
+/// write counts and the first trial's output.
 fn evidence(outputs: &[String]) -> String {
     let Some(first) = outputs.first() else { return " showed the defect.".into() };
-    let lost = outputs.iter().filter_map(|text| text.split_once("Lost writes: ")?.1.split(' ').next());
+    let lost =
+        outputs.iter().filter_map(|text| text.split_once("Lost writes: ")?.1.split(' ').next());
     let lost = match lost.collect::<Vec<_>>() {
         counts if counts.iter().all(|&count| count == "0") => String::new(),
         counts => format!(" Acknowledged writes lost in each: {}.", counts.join(", ")),

@@ -13,8 +13,8 @@ use crate::world::plan::{Action, ClockSpec, NodeSpec, Plan};
 /// Maximum number of nodes. Each is a process on this machine.
 pub const MAX_PROCESSES: usize = 60;
 
-/// Returns the nodes' own ports if they are all different, at least 1024, and leave room for the bus ports. Otherwise,
-/// returns consecutive ports.
+/// Returns the nodes' own ports if they are all different, at least 1024, and leave room for the
+/// bus ports. Otherwise, returns consecutive ports.
 pub fn own_ports(plan: &Plan) -> Vec<u16> {
     let own: Vec<u16> = plan.nodes.iter().map(|n| n.conf.port).collect();
     let mut sorted = own.clone();
@@ -24,12 +24,17 @@ pub fn own_ports(plan: &Plan) -> Vec<u16> {
     if sorted.len() == own.len() && own.iter().all(fit) {
         return own;
     }
-    let first =
-        own.first().copied().filter(fit).filter(|&p| usize::from(p) + own.len() <= 55_535).unwrap_or(7000);
+    let first = own
+        .first()
+        .copied()
+        .filter(fit)
+        .filter(|&p| usize::from(p) + own.len() <= 55_535)
+        .unwrap_or(7000);
     (first..).take(own.len()).collect()
 }
 
-/// Returns a copy of the plan with node `i` at 127.0.0.1:`ports[i]`, loopback latency and no clients.
+/// Returns a copy of the plan with node `i` at 127.0.0.1:`ports[i]`, loopback latency and no
+/// clients.
 pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
     Plan { clients: Vec::new(), ..placed_with_writers(plan, ports) }
 }
@@ -37,7 +42,8 @@ pub fn placed(plan: &Plan, ports: &[u16]) -> Plan {
 /// Like [`placed`], but keeps the clients that write to one node.
 pub(super) fn placed_with_writers(plan: &Plan, ports: &[u16]) -> Plan {
     let new = |&port: &u16| Addr { ip: Ipv4Addr::LOCALHOST, port };
-    let moves: Vec<(Addr, Addr)> = plan.nodes.iter().map(NodeSpec::addr).zip(ports.iter().map(new)).collect();
+    let moves: Vec<(Addr, Addr)> =
+        plan.nodes.iter().map(NodeSpec::addr).zip(ports.iter().map(new)).collect();
     let mut plan = plan.clone();
     for (node, &(_, to)) in plan.nodes.iter_mut().zip(&moves) {
         node.ip = to.ip;
@@ -70,8 +76,9 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
     }
     if proxy::is_needed(plan) && plan.nodes.len() > proxy::MAX_NODES {
         let (nodes, most) = (plan.nodes.len(), proxy::MAX_NODES);
-        wrong
-            .push(format!("the scenario has {nodes} nodes, but slow and cut links work with at most {most}"));
+        wrong.push(format!(
+            "the scenario has {nodes} nodes, but slow and cut links work with at most {most}"
+        ));
     }
     for n in &plan.nodes {
         if n.clock != ClockSpec::default() {
@@ -83,7 +90,10 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
         }
         let announced = n.conf.changed();
         for (name, _) in announced.iter().filter(|(name, _)| name.contains("announce-")) {
-            wrong.push(format!("{} sets {name}, but on loopback, every address is 127.0.0.1", n.name));
+            wrong.push(format!(
+                "{} sets {name}, but on loopback, every address is 127.0.0.1",
+                n.name
+            ));
         }
     }
     for (_, step, trigger) in plan.scheduled() {
@@ -104,7 +114,10 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
         };
         if !can || trigger.is_some() {
             let action = step_text(plan, &step.action, trigger.as_ref());
-            wrong.push(format!("at {}: `{action}` cannot be done to processes on loopback", step.at));
+            wrong.push(format!(
+                "at {}: `{action}` cannot be done to processes on loopback",
+                step.at
+            ));
         }
     }
     wrong
@@ -161,7 +174,8 @@ fn sentinel(s: &SentinelConf, moves: &[(Addr, Addr)]) -> SentinelConf {
     s
 }
 
-/// Rewrites the node addresses in a command's arguments. An address is either one argument (`IP:PORT`) or two (`IP PORT`).
+/// Rewrites the node addresses in a command's arguments. An address is either one argument
+/// (`IP:PORT`) or two (`IP PORT`).
 fn readdressed(words: &[String], moves: &[(Addr, Addr)]) -> Vec<String> {
     let mut out: Vec<String> = words.to_vec();
     for i in 0..out.len() {
@@ -188,13 +202,14 @@ mod tests {
         (*s.plan).clone()
     }
 
-    const SENTINELS: &str = "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = 6379\nips = \"10.0.0.N\"\n\
-                             [sentinel]\nsentinels = 3\nips = \"10.0.1.N\"\n";
+    const SENTINELS: &str = "title = \"t\"\n[replication]\nreplicas = 1\nbase-port = 6379\nips = \
+                             \"10.0.0.N\"\n[sentinel]\nsentinels = 3\nips = \"10.0.1.N\"\n";
 
     #[test]
     fn addresses_follow_their_nodes() {
         let text = format!(
-            "{SENTINELS}[[step]]\nat = \"1s\"\ndo.command = {{ node = \"n2\", run = \"REPLICAOF 10.0.0.1 6379\" }}\n"
+            "{SENTINELS}[[step]]\nat = \"1s\"\ndo.command = {{ node = \"n2\", run = \"REPLICAOF \
+             10.0.0.1 6379\" }}\n"
         );
         let plan = plan(&text);
         let ports = own_ports(&plan);
@@ -204,7 +219,9 @@ mod tests {
         assert_eq!((master.host.as_str(), master.port), ("127.0.0.1", 21_000));
         let watched = &there.nodes[2].sentinel.as_ref().expect("a sentinel").masters[0];
         assert_eq!((watched.host.as_str(), watched.port), ("127.0.0.1", 21_000));
-        let Action::Command { words, .. } = &there.steps[0].action else { panic!("{:?}", there.steps) };
+        let Action::Command { words, .. } = &there.steps[0].action else {
+            panic!("{:?}", there.steps)
+        };
         assert_eq!(words.join(" "), "REPLICAOF 127.0.0.1 21000");
     }
 

@@ -1,18 +1,22 @@
-//! The metrics of a run, measured only from the logs, in the same way for real and simulated servers.
+//! The metrics of a run, measured only from the logs, in the same way for real and simulated
+//! servers.
 //!
-//! | metric | meaning |
-//! | --- | --- |
-//! | `pfail_first` ... `state_ok_last`, `announced_delay` | times of a cluster's first failover, ms since the fault |
-//! | `#2 won`, ... | the same for later failovers |
-//! | `sdown_first`, `leader_try`, ... | times of the first failover with sentinels, ms since the fault |
-//! | `n_failovers`, `n_elections_without_winner` | number of successful and failed failovers in a cluster |
-//! | `back_reconfigured`, `back_in_sync` | when the first restarted or resumed node becomes a replica and is in sync, ms since it came back |
-//! | `back_fail_cleared_first`, `_last` | when the other nodes clear that node's FAIL flag, ms since it came back |
+//! - `pfail_first` ... `state_ok_last`, `announced_delay`: times of a cluster's first failover, ms
+//!   since the fault
+//! - `#2 won`, ...: the same for later failovers
+//! - `sdown_first`, `leader_try`, ...: times of the first failover with sentinels, ms since the
+//!   fault
+//! - `n_failovers`, `n_elections_without_winner`: number of successful and failed failovers in a
+//!   cluster
+//! - `back_reconfigured`, `back_in_sync`: when the first restarted or resumed node becomes a
+//!   replica and is in sync, ms since it came back
+//! - `back_fail_cleared_first`, `_last`: when the other nodes clear that node's FAIL flag, ms since
+//!   it came back
 //!
 //! `writer` adds `n_lost_writes`, which does not come from the logs.
 //!
-//! A restarted node counts as back when it logs its first line. The time for loading the program is left out, because it depends
-//! on the machine.
+//! A restarted node counts as back when it logs its first line. The time for loading the program is
+//! left out, because it depends on the machine.
 
 use crate::explain;
 use crate::lab::measure::{Metrics, moments};
@@ -34,9 +38,10 @@ pub struct TimedAction {
 /// # Errors
 /// If the scenario has no steps or the logs are invalid.
 pub fn measure(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metrics, String> {
-    // Log times are whole milliseconds, so round action times down too. Otherwise, an action could appear to come after its
-    // effects.
-    let whole = |d: &TimedAction| TimedAction { clock: d.clock / 1000 * 1000, action: d.action.clone() };
+    // Log times are whole milliseconds, so round action times down too. Otherwise, an action could
+    // appear to come after its effects.
+    let whole =
+        |d: &TimedAction| TimedAction { clock: d.clock / 1000 * 1000, action: d.action.clone() };
     let actions: &[TimedAction] = &actions.iter().map(whole).collect::<Vec<_>>();
     let injected = actions.first().map(|d| d.clock).ok_or("the scenario has no steps")?;
     if plan.has_sentinels() {
@@ -50,8 +55,9 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     let node_timeout = plan.nodes.first().map_or(15_000, |n| n.conf.cluster_node_timeout);
     let mut known = Known { node_timeout, masters: masters(plan, logs), ..Known::default() };
     for d in actions {
-        let mut hit =
-            |node: &String, blow| known.faults.push(Fault { node: node.clone(), clock: d.clock, blow });
+        let mut hit = |node: &String, blow| {
+            known.faults.push(Fault { node: node.clone(), clock: d.clock, blow })
+        };
         match &d.action {
             Action::Kill { node } | Action::Restart { node, .. } => hit(node, Blow::Killed),
             Action::Pause { node } => hit(node, Blow::Paused),
@@ -76,13 +82,15 @@ fn of_cluster(plan: &Plan, logs: &[Log], actions: &[TimedAction]) -> Result<Metr
     Ok(m)
 }
 
-/// Returns each replica's initial master, taken from the log line `Connecting to MASTER` (or `PRIMARY`). This is needed because
-/// Redis doesn't log which master a CLUSTER FAILOVER FORCE replaced.
+/// Returns each replica's initial master, taken from the log line `Connecting to MASTER` (or
+/// `PRIMARY`). This is needed because Redis doesn't log which master a CLUSTER FAILOVER FORCE
+/// replaced.
 fn masters(plan: &Plan, logs: &[Log]) -> Vec<(String, String)> {
     let of = |log: &Log| {
         let said = log.text.lines().find_map(|line| {
-            let (_, at) =
-                line.split_once(" Connecting to MASTER ").or(line.split_once(" Connecting to PRIMARY "))?;
+            let (_, at) = line
+                .split_once(" Connecting to MASTER ")
+                .or(line.split_once(" Connecting to PRIMARY "))?;
             at.rsplit_once(':')?.1.trim().parse::<u16>().ok()
         });
         let master = plan.nodes.iter().find(|n| Some(n.conf.port) == said)?;
@@ -103,14 +111,19 @@ fn returned(actions: &[TimedAction]) -> Option<(&str, u64)> {
 
 fn back(m: &mut Metrics, all: &Ingested, node: &str, clock: u64) {
     let Some(host) = all.names.find_host(node) else { return };
-    let started =
-        |e: &&Event| e.host == host && e.clock + 1000 >= clock && matches!(e.fact, Fact::Started { .. });
+    let started = |e: &&Event| {
+        e.host == host && e.clock + 1000 >= clock && matches!(e.fact, Fact::Started { .. })
+    };
     let clock = all.trace.events.iter().find(started).map_or(clock, |e| e.clock);
     let since = |e: &Event| (e.clock as f64 - clock as f64) / 1000.0;
     let after = || all.trace.events.iter().filter(|e| e.clock + 1000 >= clock);
-    let own = |test: fn(&Fact) -> bool| after().find(|e| e.host == host && test(&e.fact)).map(since);
+    let own =
+        |test: fn(&Fact) -> bool| after().find(|e| e.host == host && test(&e.fact)).map(since);
     m.insert("back_reconfigured".into(), own(|f| matches!(f, Fact::Reconfigured { .. })));
-    m.insert("back_in_sync".into(), own(|f| matches!(f, Fact::SyncDone | Fact::PartialResync { .. })));
+    m.insert(
+        "back_in_sync".into(),
+        own(|f| matches!(f, Fact::SyncDone | Fact::PartialResync { .. })),
+    );
     let cleared: Vec<f64> = after()
         .filter(|e| matches!(e.fact, Fact::FailCleared { node, .. } if all.names.owner(node) == Some(host)))
         .map(since)

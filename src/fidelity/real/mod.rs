@@ -1,10 +1,11 @@
 //! Runs a scenario on real servers on loopback, for comparison with the simulator.
 //!
-//! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration files, [`servers`] starts and stops the
-//! processes, and [`trial`] runs the scenario on real servers and in the simulator. [`measure`](mod@measure) extracts the
-//! metrics of both runs from their logs, using [`crate::production::ingest`]. `proxy` slows and cuts links, and `writer` sends
-//! writes to the real servers. `folder` writes a bug report folder, and `script` generates its shell script. Start with
-//! [`Subject`], then [`trial`].
+//! [`loopback`] moves a deployment to 127.0.0.1, [`files`] writes its configuration files,
+//! [`servers`] starts and stops the processes, and [`trial`] runs the scenario on real servers and
+//! in the simulator. [`measure`](mod@measure) extracts the metrics of both runs from their logs,
+//! using [`crate::production::ingest`]. `proxy` slows and cuts links, and `writer` sends writes to
+//! the real servers. `folder` writes a bug report folder, and `script` generates its shell script.
+//! Start with [`Subject`], then [`trial`].
 
 pub mod files;
 pub(crate) mod folder;
@@ -52,7 +53,8 @@ impl Subject {
     pub fn new(s: &Scenario) -> Result<Subject, Vec<String>> {
         let mut wrong = loopback::obstacles(&s.plan);
         if s.oracle.is_some() {
-            let help = "the scenario repeats a recording; compare it with `slotscope verify --compare`";
+            let help =
+                "the scenario repeats a recording; compare it with `slotscope verify --compare`";
             wrong.push(help.to_string());
         } else if s.plan.steps.iter().all(|step| loopback::is_talk(&step.action)) {
             wrong.push("the scenario has no steps, so there is nothing to compare".to_string());

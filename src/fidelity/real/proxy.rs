@@ -1,8 +1,9 @@
 //! A proxy that delays traffic between real servers to simulate slow or cut links.
 //!
-//! The proxy listens on the nodes' ports on 127.0.0.1, which is the address that each server announces. Each server actually
-//! binds to, and connects from, its own loopback address, so the proxy can identify both ends of a connection. This covers the
-//! cluster bus, replication and sentinels. As with TCP, a cut link loses no data: messages are delivered once it heals.
+//! The proxy listens on the nodes' ports on 127.0.0.1, which is the address that each server
+//! announces. Each server actually binds to, and connects from, its own loopback address, so the
+//! proxy can identify both ends of a connection. This covers the cluster bus, replication and
+//! sentinels. As with TCP, a cut link loses no data: messages are delivered once it heals.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{ErrorKind, Read, Write};
@@ -14,7 +15,8 @@ use std::time::{Duration, Instant};
 use super::files::Home;
 use crate::world::plan::{Action, Plan};
 
-/// Maximum number of nodes. Each connection between two of them needs two threads and two file descriptors.
+/// Maximum number of nodes. Each connection between two of them needs two threads and two file
+/// descriptors.
 pub(super) const MAX_NODES: usize = 15;
 /// How often to check whether a cut link has been healed.
 const POLL: Duration = Duration::from_millis(5);
@@ -49,18 +51,24 @@ fn own_ip(i: usize) -> Ipv4Addr {
 }
 
 impl Proxy {
-    /// Starts a proxy in front of all nodes, and edits the configuration files in `homes` so that each node binds to its own
-    /// loopback address.
+    /// Starts a proxy in front of all nodes, and edits the configuration files in `homes` so that
+    /// each node binds to its own loopback address.
     pub(super) fn start(plan: &Plan, homes: &mut [Home]) -> Result<Proxy, String> {
         let mut proxy = Proxy::default();
-        let names: BTreeMap<IpAddr, String> =
-            plan.nodes.iter().enumerate().map(|(i, n)| (own_ip(i).into(), n.name.clone())).collect();
+        let names: BTreeMap<IpAddr, String> = plan
+            .nodes
+            .iter()
+            .enumerate()
+            .map(|(i, n)| (own_ip(i).into(), n.name.clone()))
+            .collect();
         for (i, (n, home)) in plan.nodes.iter().zip(homes).enumerate() {
             let (ip, conf) = (own_ip(i), &mut home.files[0].1);
             TcpListener::bind((ip, 0)).map_err(|e| {
                 format!("slow and cut links need the loopback address {ip}, as on Linux: {e}")
             })?;
-            *conf += &format!("bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n");
+            *conf += &format!(
+                "bind {ip}\ncluster-announce-ip 127.0.0.1\nreplica-announce-ip 127.0.0.1\n"
+            );
             // Redis 6.2 connects from its first `bind` address.
             if n.rules.version.release().number[0] >= 7 {
                 *conf += &format!("bind-source-addr {ip}\n");
@@ -78,13 +86,18 @@ impl Proxy {
     }
 
     /// Returns an address through which the client with this name reaches node `i`.
-    pub(super) fn for_client(&mut self, name: &str, plan: &Plan, i: usize) -> Result<SocketAddr, String> {
+    pub(super) fn for_client(
+        &mut self,
+        name: &str,
+        plan: &Plan,
+        i: usize,
+    ) -> Result<SocketAddr, String> {
         let link = (name.to_string(), plan.nodes[i].name.clone());
         self.listen(0, (own_ip(i), plan.nodes[i].conf.port).into(), move |_| link.clone())
     }
 
-    /// Listens on `port` on 127.0.0.1 and forwards connections to `to`. Returns the listening address. `link` maps a peer's IP
-    /// address to the names of the connection's endpoints.
+    /// Listens on `port` on 127.0.0.1 and forwards connections to `to`. Returns the listening
+    /// address. `link` maps a peer's IP address to the names of the connection's endpoints.
     #[allow(clippy::disallowed_methods)] // these threads serve real sockets, not a simulated world
     fn listen(
         &mut self,
@@ -154,7 +167,8 @@ impl Network {
         self.state().slow.get(link).copied().unwrap_or_default()
     }
 
-    /// Connects a client to the server at `to`, and relays traffic in both directions until either side closes.
+    /// Connects a client to the server at `to`, and relays traffic in both directions until either
+    /// side closes.
     fn connect(&self, client: &TcpStream, to: SocketAddr, link: &Link) {
         let back = (link.1.clone(), link.0.clone());
         // The TCP handshake needs a round trip.
@@ -179,7 +193,9 @@ impl Network {
             let wait = held.front().map(|(due, _)| due.saturating_duration_since(Instant::now()));
             if wait == Some(Duration::ZERO) && !self.is_cut(link) {
                 match held.pop_front() {
-                    Some((_, message)) if !message.is_empty() && to.write_all(&message).is_ok() => continue,
+                    Some((_, message)) if !message.is_empty() && to.write_all(&message).is_ok() => {
+                        continue;
+                    }
                     _ => break,
                 }
             }
@@ -190,9 +206,10 @@ impl Network {
             }
             match from.set_read_timeout(wait).and_then(|()| from.read(&mut bytes)) {
                 Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {}
-                read => {
-                    held.push_back((Instant::now() + self.delay(link), bytes[..read.unwrap_or(0)].to_vec()))
-                }
+                read => held.push_back((
+                    Instant::now() + self.delay(link),
+                    bytes[..read.unwrap_or(0)].to_vec(),
+                )),
             }
         }
         let _ = to.shutdown(Shutdown::Both);
@@ -208,7 +225,8 @@ mod tests {
     fn holds_messages_back_in_one_direction_and_keeps_their_order() {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let mut proxy = Proxy::default();
-        let at = proxy.listen(0, listener.local_addr().expect("an address"), |_| ("a".into(), "b".into()));
+        let at = proxy
+            .listen(0, listener.local_addr().expect("an address"), |_| ("a".into(), "b".into()));
         let mut a = TcpStream::connect(at.expect("a port")).expect("a connection");
         let mut b = listener.accept().expect("a connection").0;
         let (from, to) = (|| vec!["a".to_string()], || vec!["b".to_string()]);

@@ -1,5 +1,5 @@
-//! Generates a shell script that reproduces a defect with real servers on loopback. Besides the server, the script needs only
-//! redis-cli and a POSIX shell with the usual tools.
+//! Generates a shell script that reproduces a defect with real servers on loopback. Besides the
+//! server, the script needs only redis-cli and a POSIX shell with the usual tools.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -35,8 +35,8 @@ pub(crate) struct Script {
     pub criterion: String,
 }
 
-/// Returns a script that forms the deployment on these ports, replays the steps and then checks for the defect. `broken` lists
-/// the invariants that the defect violates.
+/// Returns a script that forms the deployment on these ports, replays the steps and then checks for
+/// the defect. `broken` lists the invariants that the defect violates.
 pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Script {
     let (plan, outcome) = (placed(&s.plan, ports), hunt::run(s));
     let mut formed = World::new(s.plan.clone(), s.seed, Level::Headline);
@@ -65,8 +65,9 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
     let mut left_out = steps.left_out;
     let wrong = plan.nodes.iter().filter(|n| n.clock != ClockSpec::default());
     left_out.extend(wrong.map(|n| format!("the wrong clock of {}", one_line(&n.name))));
-    let comment =
-        |what: &String| format!("#\n# Left out, because signals and redis-cli cannot do it: {what}\n");
+    let comment = |what: &String| {
+        format!("#\n# Left out, because signals and redis-cli cannot do it: {what}\n")
+    };
     let all = ports.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
     let names: Vec<String> =
         plan.nodes.iter().map(|n| format!("{}={}", one_line(&n.name), n.conf.port)).collect();
@@ -75,8 +76,11 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
     let mut cost = if s.plan.clients.is_empty() { String::new() } else { COST.into() };
     if gap > Dur::ZERO {
         let _ = writeln!(cost, r#"[ "$1" -ge {lost} ] && [ "$3" -ge {} ] || found="#, gap.0 / 1000);
-        let loss =
-            if lost > 0 { format!("lose at least {lost} acknowledged writes, and ") } else { String::new() };
+        let loss = if lost > 0 {
+            format!("lose at least {lost} acknowledged writes, and ")
+        } else {
+            String::new()
+        };
         let _ = write!(
             criterion,
             " The clients must also {loss}be unable to write for at least {} ms.",
@@ -102,16 +106,23 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
     Script { text, left_out, criterion }
 }
 
-/// Returns shell commands that stand in for the scenario's clients. Each data node gets a writer that uses a key in its shard.
-/// The combined write rate to the masters matches that of the simulated clients.
+/// Returns shell commands that stand in for the scenario's clients. Each data node gets a writer
+/// that uses a key in its shard. The combined write rate to the masters matches that of the
+/// simulated clients.
 fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> String {
     if s.plan.clients.is_empty() {
         return String::new();
     }
     let key = |n: &NodeSpec| {
-        let master = if let Role::ReplicaOf(name) = role_of(formed, &n.name) { name } else { n.name.clone() };
-        let slots =
-            formed.host(&master).and_then(|h| formed.bus(h)).map(|bus| formed.names.slots(bus.me().slots));
+        let master = if let Role::ReplicaOf(name) = role_of(formed, &n.name) {
+            name
+        } else {
+            n.name.clone()
+        };
+        let slots = formed
+            .host(&master)
+            .and_then(|h| formed.bus(h))
+            .map(|bus| formed.names.slots(bus.me().slots));
         let mut keys = (0..1_000_000).map(|k| format!("k{k}"));
         keys.find(|key| slots.as_ref().is_none_or(|slots| slots.contains(key_slot(key.as_bytes()))))
     };
@@ -120,23 +131,26 @@ fn writers(s: &Scenario, plan: &Plan, formed: &World, outcome: &Outcome) -> Stri
     let shards = keys.iter().map(|(_, key)| key).collect::<BTreeSet<_>>().len() as u64;
     let sent = ledger(&outcome.world, &outcome.book, None).sent.max(1);
     let interval = format!("{:.4}", (s.script.over().0 * shards / sent) as f64 / 1e6);
-    let starts: String = keys.iter().map(|(port, key)| format!("writer {port} {key} &\n")).collect();
+    let starts: String =
+        keys.iter().map(|(port, key)| format!("writer {port} {key} &\n")).collect();
     fill(WRITERS, &[("@INTERVAL@", &interval), ("@STARTS@", &starts)])
 }
 
-/// Fills in a template's placeholders. Placeholders that occur inside the values are left as they are.
+/// Fills in a template's placeholders. Placeholders that occur inside the values are left as they
+/// are.
 fn fill(mut template: &str, values: &[(&str, &str)]) -> String {
     let mut out = String::new();
     for (mark, value) in values {
-        let (before, after) = template.split_once(mark).expect("the marks are in the order of the template");
+        let (before, after) =
+            template.split_once(mark).expect("the marks are in the order of the template");
         out += &format!("{before}{value}");
         template = after;
     }
     out + template
 }
 
-/// Runs a defect's reproduction script against the executable `server`. Returns the script's output for each trial that
-/// reproduced the defect.
+/// Runs a defect's reproduction script against the executable `server`. Returns the script's output
+/// for each trial that reproduced the defect.
 ///
 /// # Errors
 /// If the script fails in every trial, or if `stop` is set.
@@ -191,7 +205,8 @@ pub(crate) fn repeat(
     }
 }
 
-/// Escapes control characters and replaces line breaks with spaces, so that the text fits in a one-line comment.
+/// Escapes control characters and replaces line breaks with spaces, so that the text fits in a
+/// one-line comment.
 fn one_line(text: &str) -> String {
     printable(text).replace(['\n', '\r'], " ")
 }
@@ -211,10 +226,11 @@ impl Steps<'_> {
         Some(self.plan.nodes.iter().find(|n| n.name == node)?.conf.port)
     }
 
-    /// Handles a command sent to the sentinel that is leading the first failover in the simulated run `w`. Real sentinels may
-    /// elect a different leader at a different time, so the script waits for the same log line and targets whichever sentinel
-    /// logged it. Returns the shell code for the wait and for the command, or `None` for any other step. `previous` is the time
-    /// of the previous step.
+    /// Handles a command sent to the sentinel that is leading the first failover in the simulated
+    /// run `w`. Real sentinels may elect a different leader at a different time, so the script
+    /// waits for the same log line and targets whichever sentinel logged it. Returns the shell code
+    /// for the wait and for the command, or `None` for any other step. `previous` is the time of
+    /// the previous step.
     fn to_leader(&self, step: &Step, previous: Dur, w: &World) -> Option<(String, String)> {
         let Action::Command { node, words } = &step.action else { return None };
         let formed = w.formed_at?;
@@ -228,9 +244,11 @@ impl Steps<'_> {
         };
         let (name, e) =
             ["+failover-end", "+promoted-slave", "+elected-leader"].into_iter().find_map(first)?;
-        let is_leading = name != "+failover-end" && w.host(node) == Some(e.host) && e.at > formed + previous;
+        let is_leading =
+            name != "+failover-end" && w.host(node) == Some(e.host) && e.at > formed + previous;
         let wait = format!(
-            "# Wait for the leader of the failover, which may be any sentinel.\nlogged '[+]{}' '*'\n",
+            "# Wait for the leader of the failover, which may be any sentinel.\nlogged '[+]{}' \
+             '*'\n",
             &name[1..]
         );
         let wait = wait + &pause(Dur::ms((formed + step.at).since(e.at).0 / 1000));
@@ -239,7 +257,8 @@ impl Steps<'_> {
 
     /// Returns the shell command for an action, or `None` if it has no equivalent.
     fn command(&mut self, action: &Action) -> Option<String> {
-        let empty = |port: u16, wipe: &bool| if *wipe { format!("empty {port}; ") } else { String::new() };
+        let empty =
+            |port: u16, wipe: &bool| if *wipe { format!("empty {port}; ") } else { String::new() };
         Some(match action {
             Action::Kill { node } | Action::Crash { node } => format!("stop {}", self.port(node)?),
             Action::Start { node, wipe } => {
@@ -267,8 +286,8 @@ impl Steps<'_> {
             }
             Action::Command { node, words } => {
                 let port = self.port(node)?;
-                // A paused server does not reply until SIGCONT, so its commands run in the background. The sleep keeps them
-                // in order.
+                // A paused server does not reply until SIGCONT, so its commands run in the
+                // background. The sleep keeps them in order.
                 let later = if self.paused.contains(&port) { " &\nsleep 0.1" } else { "" };
                 format!("ask {port} {}{later}", self.words(words))
             }
@@ -279,13 +298,15 @@ impl Steps<'_> {
         })
     }
 
-    /// Quotes the words for the shell. Placeholders such as `{n3.id}` become the shell variable with the node's cluster id.
+    /// Quotes the words for the shell. Placeholders such as `{n3.id}` become the shell variable
+    /// with the node's cluster id.
     fn words(&self, words: &[String]) -> String {
         let words = words.iter().map(|word| {
             let id = self.plan.nodes.iter().find_map(|n| {
                 let (before, after) = word.split_once(&format!("{{{}.id}}", n.name))?;
-                let quoted =
-                    |part: &str| if part.is_empty() { String::new() } else { shell_quote(part).into_owned() };
+                let quoted = |part: &str| {
+                    if part.is_empty() { String::new() } else { shell_quote(part).into_owned() }
+                };
                 Some(format!("{}\"$id_{}\"{}", quoted(before), n.conf.port, quoted(after)))
             });
             id.unwrap_or_else(|| shell_quote(word).into_owned())
@@ -294,8 +315,8 @@ impl Steps<'_> {
     }
 }
 
-/// Returns the `case` branches of the shell function that prints a server's configuration. Identical configurations share a
-/// branch.
+/// Returns the `case` branches of the shell function that prints a server's configuration.
+/// Identical configurations share a branch.
 fn configurations(plan: &Plan) -> String {
     let mut known: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for n in &plan.nodes {
@@ -326,20 +347,29 @@ fn form(w: &World, plan: &Plan) -> String {
         for n in clustered() {
             let port = n.conf.port;
             if let Role::ReplicaOf(master) = role_of(w, &n.name) {
-                let master = plan.nodes.iter().find(|other| other.name == master).map_or(0, |n| n.conf.port);
+                let master =
+                    plan.nodes.iter().find(|other| other.name == master).map_or(0, |n| n.conf.port);
                 replicas.push(format!("await {port} OK cluster replicate \"$id_{master}\""));
                 synced.push(format!("await {port} master_link_status:up info replication"));
                 continue;
             }
             epoch += 1;
             lines.push(format!("ask {port} cluster set-config-epoch {epoch}"));
-            let claim = w.host(&n.name).and_then(|h| w.bus(h)).map(|bus| w.names.slots(bus.me().slots));
+            let claim =
+                w.host(&n.name).and_then(|h| w.bus(h)).map(|bus| w.names.slots(bus.me().slots));
             for range in claim.map(|slots| slots.ranges()).unwrap_or_default() {
-                lines.push(format!("ask {port} cluster addslots $(seq {} {})", range.start(), range.end()));
+                lines.push(format!(
+                    "ask {port} cluster addslots $(seq {} {})",
+                    range.start(),
+                    range.end()
+                ));
             }
         }
         lines.push(format!("{each} ask $p cluster meet 127.0.0.1 {}; done", first.conf.port));
-        lines.push(format!("{each} await $p cluster_known_nodes:{} cluster info; done", clustered().count()));
+        lines.push(format!(
+            "{each} await $p cluster_known_nodes:{} cluster info; done",
+            clustered().count()
+        ));
         lines.push(format!("{each} eval \"id_$p=$(ask $p cluster myid)\"; done"));
         lines.extend(replicas.into_iter().chain(synced));
         lines.push(format!("{each} await $p cluster_state:ok cluster info; done"));
@@ -354,13 +384,15 @@ fn form(w: &World, plan: &Plan) -> String {
     lines.iter().fold(String::new(), |out, line| out + &format!("    {line}\n"))
 }
 
-/// Returns a sentence that explains how to recognise the defect, and shell code that prints a message only if the defect
-/// occurred. If the violation is not visible through logs or redis-cli, the code compares roles and elections with the
-/// simulated run `w` instead.
+/// Returns a sentence that explains how to recognise the defect, and shell code that prints a
+/// message only if the defect occurred. If the violation is not visible through logs or redis-cli,
+/// the code compares roles and elections with the simulated run `w` instead.
 fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (String, String) {
     for invariant in broken {
-        if let Some((_, code)) = QUESTIONS.iter().find(|(names, _)| names.contains(&invariant.name)) {
-            let criterion = format!("The script looks for a violation of this rule: {}", invariant.doc);
+        if let Some((_, code)) = QUESTIONS.iter().find(|(names, _)| names.contains(&invariant.name))
+        {
+            let criterion =
+                format!("The script looks for a violation of this rule: {}", invariant.doc);
             return (criterion, code.trim_matches('\n').into());
         }
     }
@@ -384,8 +416,8 @@ fn question(s: &Scenario, broken: &[&Invariant], w: &World, ports: &[u16]) -> (S
         format!("{}: {role}, won {} elections\n", port(&n.name), won.count())
     };
     let expected: String = s.plan.nodes.iter().map(line).collect();
-    let criterion =
-        "The script checks that all servers end with the roles and election wins of the simulated run.";
+    let criterion = "The script checks that all servers end with the roles and election wins of \
+                     the simulated run.";
     (criterion.into(), fill(ROLES, &[("@SIMULATED@", &expected)]))
 }
 
@@ -617,31 +649,42 @@ mod tests {
     use super::*;
     use crate::scenario::parse;
 
-    /// Runs shell code in a folder that contains a single file, and returns its output. The `logs` function prints that file.
+    /// Runs shell code in a folder that contains a single file, and returns its output. The `logs`
+    /// function prints that file.
     fn output(code: &str, file: &str) -> String {
         let dir = tempfile::tempdir().expect("a folder");
         std::fs::write(dir.path().join("1.writes"), file).expect("written");
         let code = format!("dir=. ended=20; logs() {{ cat 1.writes; }}\n{code}");
-        let out = Command::new("sh").args(["-c", &code]).current_dir(dir.path()).output().expect("sh runs");
+        let out = Command::new("sh")
+            .args(["-c", &code])
+            .current_dir(dir.path())
+            .output()
+            .expect("sh runs");
         String::from_utf8_lossy(&out.stdout).into_owned()
     }
 
     #[test]
     fn counts_writes_that_a_counter_repeats_or_never_reaches_again() {
-        let writes = "10.0 a 1\n11.0 a 2\n12.0 a 3\n13.0 a 4\nMOVED 1 x\n\n19.5 a 2\n19.0 b 9\n19.9 b 10\n";
-        let text = "Lost writes: 3 of 7 acknowledged. Longest time without a write to a shard: 6500 ms.\n";
+        let writes =
+            "10.0 a 1\n11.0 a 2\n12.0 a 3\n13.0 a 4\nMOVED 1 x\n\n19.5 a 2\n19.0 b 9\n19.9 b 10\n";
+        let text =
+            "Lost writes: 3 of 7 acknowledged. Longest time without a write to a shard: 6500 ms.\n";
         assert_eq!(output(COST, writes), text);
     }
 
     #[test]
     fn an_election_is_needless_only_if_no_voter_sees_a_failure() {
-        let code =
-            QUESTIONS.iter().find(|(names, _)| names == &["no-needless-failover"]).expect("a question").1;
+        let code = QUESTIONS
+            .iter()
+            .find(|(names, _)| names == &["no-needless-failover"])
+            .expect("a question")
+            .1;
         let (master, replica) = ("a".repeat(40), "b".repeat(40));
         let found = |between: &str| {
             let log = format!(
-                "2 Marking node {master} as failing\n{between}\n4 Starting a failover election for epoch 7.\n\
-                 2 Failover auth granted to {replica} for epoch 7\n4 Failover election won\n"
+                "2 Marking node {master} as failing\n{between}\n4 Starting a failover election \
+                 for epoch 7.\n2 Failover auth granted to {replica} for epoch 7\n4 Failover \
+                 election won\n"
             );
             output(code, &log)
         };
@@ -686,9 +729,14 @@ mod tests {
             let line = made.text.lines().find(|line| line.trim().starts_with(begin)).expect(begin);
             shlex::split(line).expect("whole words")
         };
-        assert_eq!(line("ask 21001 SET"), ["ask", "21001", "SET", "$(id) @STEPS@", "x$id_21002", "&"]);
+        assert_eq!(
+            line("ask 21001 SET"),
+            ["ask", "21001", "SET", "$(id) @STEPS@", "x$id_21002", "&"]
+        );
         assert_eq!(line("export"), ["export", "REDISCLI_AUTH=a'b$(id)"]);
-        assert!(made.text.contains("# it's `id` $(id) @PORTS@\n") && made.text.contains("sleep 0.5\n"));
+        assert!(
+            made.text.contains("# it's `id` $(id) @PORTS@\n") && made.text.contains("sleep 0.5\n")
+        );
         assert!(
             made.left_out.len() == 1 && made.text.contains("cannot do it: 1s: slow = "),
             "{:?}",

@@ -1,5 +1,5 @@
-//! Starts and stops real redis-server and redis-sentinel processes on loopback. They never outlive this process, even if it is
-//! killed.
+//! Starts and stops real redis-server and redis-sentinel processes on loopback. They never outlive
+//! this process, even if it is killed.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -38,8 +38,8 @@ pub struct Program {
 }
 
 impl Program {
-    /// Returns the server at `path`, or the installed redis-server if no path is given. The installed server must be version
-    /// [`VERSION`].
+    /// Returns the server at `path`, or the installed redis-server if no path is given. The
+    /// installed server must be version [`VERSION`].
     ///
     /// # Errors
     /// If the server is not found, or the simulator doesn't support its version.
@@ -52,18 +52,26 @@ impl Program {
         let path = path.unwrap_or(Path::new("redis-server"));
         let shown = path.display();
         let out = Command::new(path).arg("--version").stdin(Stdio::null()).output();
-        let out =
-            out.map_err(|e| format!("{shown}: {e}; expected the path of a redis-server or valkey-server"))?;
+        let out = out.map_err(|e| {
+            format!("{shown}: {e}; expected the path of a redis-server or valkey-server")
+        })?;
         let said = String::from_utf8_lossy(&out.stdout);
         let release = Release::of_server(&said).ok_or_else(|| {
             let said = [&out.stdout[..], &out.stderr].concat();
             let said = String::from_utf8_lossy(&said);
-            format!("{shown} is not a redis-server or valkey-server; `--version` prints `{}`", said.trim())
+            format!(
+                "{shown} is not a redis-server or valkey-server; `--version` prints `{}`",
+                said.trim()
+            )
         })?;
         let version = release.version().ok_or_else(|| {
-            format!("{shown} is {release}, but versions before {} are not supported", Version::ALL[0])
+            format!(
+                "{shown} is {release}, but versions before {} are not supported",
+                Version::ALL[0]
+            )
         })?;
-        // Make the path absolute, because each server starts in its own folder. A bare name is looked up in PATH.
+        // Make the path absolute, because each server starts in its own folder. A bare name is
+        // looked up in PATH.
         let absolute = std::path::absolute(path).ok().filter(|_| path.components().count() > 1);
         Ok(Program { path: absolute.unwrap_or_else(|| path.into()), release, version })
     }
@@ -92,7 +100,10 @@ pub fn missing() -> Option<String> {
         };
         let text = String::from_utf8_lossy(&out.stdout);
         if !text.contains(VERSION) {
-            return Some(format!("{program} is not version {VERSION}, which is simulated: {}", text.trim()));
+            return Some(format!(
+                "{program} is not version {VERSION}, which is simulated: {}",
+                text.trim()
+            ));
         }
     }
     None
@@ -126,8 +137,8 @@ static GIVEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
 /// The port range permitted by the user.
 static ALLOWED: OnceLock<RangeInclusive<u16>> = OnceLock::new();
 
-/// Reserved ports whose bus ports are also free. By default, they lie outside the kernel's ephemeral port range. They are
-/// released on drop.
+/// Reserved ports whose bus ports are also free. By default, they lie outside the kernel's
+/// ephemeral port range. They are released on drop.
 #[derive(Debug)]
 pub struct Ports(pub Vec<u16>);
 
@@ -164,8 +175,9 @@ impl Drop for Ports {
     }
 }
 
-/// Returns a command whose process the kernel kills when the spawning thread exits, even if this program dies from SIGKILL.
-/// Needs `setpriv` from util-linux, and falls back to an ordinary command without it.
+/// Returns a command whose process the kernel kills when the spawning thread exits, even if this
+/// program dies from SIGKILL. Needs `setpriv` from util-linux, and falls back to an ordinary
+/// command without it.
 pub fn tied(program: &str) -> Command {
     tied_path(Path::new(program))
 }
@@ -175,17 +187,26 @@ fn tied_path(program: &Path) -> Command {
     const TIE: [&str; 3] = ["--pdeathsig", "KILL", "--"];
     let works = || {
         let mut probe = Command::new("setpriv");
-        probe.args(TIE).arg("true").stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        probe
+            .args(TIE)
+            .arg("true")
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
         probe.status().is_ok_and(|status| status.success())
     };
     if !*TIES.get_or_init(works) {
         return Command::new(program);
     }
-    // `setpriv` asks the kernel to kill the server when this process exits, but that has no effect if this process is already
-    // gone. So the shell first checks that its parent is still this process.
+    // `setpriv` asks the kernel to kill the server when this process exits, but that has no effect
+    // if this process is already gone. So the shell first checks that its parent is still this
+    // process.
     const IF_PARENT_LIVES: &str = r#"[ "$PPID" = "$0" ] && exec "$@""#;
     let mut command = Command::new("setpriv");
-    command.args(TIE).args(["sh", "-c", IF_PARENT_LIVES, &std::process::id().to_string()]).arg(program);
+    command
+        .args(TIE)
+        .args(["sh", "-c", IF_PARENT_LIVES, &std::process::id().to_string()])
+        .arg(program);
     command
 }
 
@@ -219,7 +240,8 @@ struct Node {
     name: String,
     port: u16,
     file: &'static str,
-    /// The initial contents of `file`, which Redis rewrites. Restored when the node restarts with an empty disk.
+    /// The initial contents of `file`, which Redis rewrites. Restored when the node restarts with
+    /// an empty disk.
     conf: String,
     home: PathBuf,
     conn: Option<Conn>,
@@ -237,23 +259,28 @@ pub struct Servers {
 }
 
 impl Servers {
-    /// Creates all nodes' folders without starting the nodes. For a cluster, an in-memory file system is used if available, as
-    /// in the recordings, because syncing nodes.conf to disk would delay every vote.
+    /// Creates all nodes' folders without starting the nodes. For a cluster, an in-memory file
+    /// system is used if available, as in the recordings, because syncing nodes.conf to disk would
+    /// delay every vote.
     ///
     /// # Errors
     /// If writing fails.
     pub fn new(plan: &Plan, homes: &[Home]) -> Result<Servers, String> {
         let memory = Path::new("/dev/shm");
         let clustered = plan.nodes.iter().any(|n| n.conf.cluster_enabled);
-        let within = if clustered && memory.is_dir() { memory.to_path_buf() } else { std::env::temp_dir() };
-        let dir =
-            tempfile::Builder::new().prefix("slotscope-").tempdir_in(within).map_err(|e| e.to_string())?;
+        let within =
+            if clustered && memory.is_dir() { memory.to_path_buf() } else { std::env::temp_dir() };
+        let dir = tempfile::Builder::new()
+            .prefix("slotscope-")
+            .tempdir_in(within)
+            .map_err(|e| e.to_string())?;
         let mut nodes = Vec::new();
         for (n, home) in plan.nodes.iter().zip(homes) {
             let path = dir.path().join(&n.name);
             write_home(&path, home)?;
             let (name, port, file) = (n.name.clone(), n.conf.port, files::conf_name(n));
-            let conf = home.files.iter().find(|f| f.0 == file).map_or(String::new(), |f| f.1.clone());
+            let conf =
+                home.files.iter().find(|f| f.0 == file).map_or(String::new(), |f| f.1.clone());
             nodes.push(Node { name, port, file, conf, home: path, conn: None, process: None });
         }
         Ok(Servers { nodes, dir, program: "redis-server".into() })
@@ -285,7 +312,8 @@ impl Servers {
         if node.file == "sentinel.conf" {
             command.arg("--sentinel");
         }
-        // Give the server its own process group, so that Ctrl-C doesn't reach it. We stop it ourselves.
+        // Give the server its own process group, so that Ctrl-C doesn't reach it. We stop it
+        // ourselves.
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let err = said.try_clone().map_err(|e| e.to_string())?;
         command.stdin(Stdio::null()).stdout(said).stderr(err);
@@ -303,7 +331,8 @@ impl Servers {
         for &i in nodes {
             while !self.ask(i, &["PING"]).is_ok_and(|v| !v.is_error()) {
                 let node = &mut self.nodes[i];
-                let ended = node.process.as_mut().is_none_or(|p| !matches!(p.0.try_wait(), Ok(None)));
+                let ended =
+                    node.process.as_mut().is_none_or(|p| !matches!(p.0.try_wait(), Ok(None)));
                 if ended || Instant::now() > deadline {
                     return Err(format!("{} does not reply: {}", node.name, node.last_output()));
                 }
@@ -325,7 +354,10 @@ impl Servers {
     /// If the signal can't be sent.
     pub fn signal(&mut self, i: usize, signal: Signal) -> Result<(), String> {
         let node = &self.nodes[i];
-        node.process.as_ref().map_or(Ok(()), |p| p.signal(signal)).map_err(|e| format!("{}: {e}", node.name))
+        node.process
+            .as_ref()
+            .map_or(Ok(()), |p| p.signal(signal))
+            .map_err(|e| format!("{}: {e}", node.name))
     }
 
     /// Sends a command and returns the reply.
@@ -370,7 +402,11 @@ impl Servers {
         loop {
             if let Some(status) = cli.0.try_wait().map_err(|e| e.to_string())? {
                 let said = || fs::read_to_string(&path).unwrap_or_default();
-                return if status.success() { Ok(()) } else { Err(format!("redis-cli: {}", said())) };
+                return if status.success() {
+                    Ok(())
+                } else {
+                    Err(format!("redis-cli: {}", said()))
+                };
             }
             if Instant::now() > deadline {
                 return Err(format!("redis-cli {} takes longer than a minute", words.join(" ")));
@@ -442,7 +478,8 @@ impl Conn {
         Ok(Conn { stream, reader: ReplyReader::default() })
     }
 
-    /// Sends a command and returns the connection with the reply. On error, the connection is dropped as unusable.
+    /// Sends a command and returns the connection with the reply. On error, the connection is
+    /// dropped as unusable.
     fn ask(mut self, words: &[&str]) -> Result<(Conn, Value), String> {
         let fail = |e: &dyn std::fmt::Display| format!("{}: {e}", words.join(" "));
         let mut request = Vec::new();
@@ -466,7 +503,8 @@ impl Conn {
 mod tests {
     use super::*;
 
-    /// Simulates a dead parent by starting the command through a shell, so that its parent is no longer this process.
+    /// Simulates a dead parent by starting the command through a shell, so that its parent is no
+    /// longer this process.
     #[test]
     fn a_server_does_not_start_after_its_parent_ended() {
         let dir = tempfile::tempdir().expect("a folder");
@@ -475,9 +513,13 @@ mod tests {
         if command.get_program() != "setpriv" {
             return;
         }
-        let words =
-            || std::iter::once(command.get_program()).chain(command.get_args()).chain([file.as_os_str()]);
-        let status = Command::new("sh").args(["-c", r#""$@"; exit 0"#, "sh"]).args(words()).status();
+        let words = || {
+            std::iter::once(command.get_program())
+                .chain(command.get_args())
+                .chain([file.as_os_str()])
+        };
+        let status =
+            Command::new("sh").args(["-c", r#""$@"; exit 0"#, "sh"]).args(words()).status();
         assert!(status.expect("a shell").success() && !file.exists());
         let status = Command::new(command.get_program()).args(words().skip(1)).status();
         assert!(status.expect("setpriv").success() && file.exists());

@@ -36,8 +36,8 @@ const WATCH: Duration = Duration::from_millis(20);
 pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String> {
     let mut rng = Rng::named(seed, "clock of the trial");
     let mut plan = s.plan.clone();
-    // Start at a random offset within the millisecond, like real servers. Log times are whole milliseconds, so sub-millisecond
-    // intervals would otherwise always measure as zero.
+    // Start at a random offset within the millisecond, like real servers. Log times are whole
+    // milliseconds, so sub-millisecond intervals would otherwise always measure as zero.
     plan.epoch_us += rng.below64(1000);
     let epoch = plan.epoch_us;
     let mut w = World::new(Arc::new(plan), seed, Level::Notice);
@@ -45,8 +45,8 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
         return Err("the simulated deployment is never formed".into());
     }
     let formed = w.now();
-    // On real servers, the time of a command is recorded when it is sent. A simulated command is executed when it arrives,
-    // so subtract the latency.
+    // On real servers, the time of a command is recorded when it is sent. A simulated command is
+    // executed when it arrives, so subtract the latency.
     let mut way = |action: &Action| match action {
         Action::Command { .. } => s.plan.network.latency.draw(&mut rng).0,
         _ => 0,
@@ -79,7 +79,9 @@ pub fn simulated(s: &Subject, number: u64, seed: u64) -> Result<TrialRow, String
     let digest = w.trace.digest.to_string();
     let clients = writers(&s.plan).into_iter().filter_map(|writer| w.client(w.host(writer.name)?));
     let acked: Vec<Vec<usize>> = clients.map(|client| client.acked().collect()).collect();
-    count_lost(&mut metrics, &s.plan, &acked, |i, words| w.ask(w.host(&s.plan.nodes[i].name)?, words));
+    count_lost(&mut metrics, &s.plan, &acked, |i, words| {
+        w.ask(w.host(&s.plan.nodes[i].name)?, words)
+    });
     Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest, metrics })
 }
 
@@ -103,7 +105,14 @@ pub fn real(s: &Subject, number: u64, seed: u64, stop: &AtomicBool) -> Result<Tr
     let logs = run.servers.logs()?;
     let mut metrics = measure(&plan, &logs, &run.actions)?;
     count_lost(&mut metrics, &plan, &acked, |i, words| run.servers.ask(i, words).ok());
-    Ok(TrialRow { trial: number, seed, variant: VARIANT.into(), ok: true, digest: String::new(), metrics })
+    Ok(TrialRow {
+        trial: number,
+        seed,
+        variant: VARIANT.into(),
+        ok: true,
+        digest: String::new(),
+        metrics,
+    })
 }
 
 struct Run<'a> {
@@ -141,15 +150,18 @@ impl Run<'_> {
         let deadline = Instant::now() + FORMATION;
         while self.plan.formation != Formation::None && !self.is_stable(&nodes) {
             if Instant::now() > deadline {
-                return Err(format!("the deployment is not formed after {} s", FORMATION.as_secs()));
+                return Err(format!(
+                    "the deployment is not formed after {} s",
+                    FORMATION.as_secs()
+                ));
             }
             sleep_until(Instant::now() + WATCH, self.stop)?;
         }
         Ok(())
     }
 
-    /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The real-server equivalent of
-    /// `probe::is_stable`.
+    /// Returns whether all nodes agree, no node is suspected, and every replica is in sync. The
+    /// real-server equivalent of `probe::is_stable`.
     fn is_stable(&mut self, nodes: &[usize]) -> bool {
         let (mut views, mut groups): (Vec<View>, Vec<Group>) = (Vec::new(), Vec::new());
         for &i in nodes {
@@ -171,7 +183,8 @@ impl Run<'_> {
                 }
             }
         }
-        let replicas = nodes.iter().filter(|&&i| self.plan.nodes[i].conf.replicaof.is_some()).count();
+        let replicas =
+            nodes.iter().filter(|&&i| self.plan.nodes[i].conf.replicaof.is_some()).count();
         views.windows(2).all(|w| w[0] == w[1])
             && groups.iter().all(|g| {
                 g.iter().all(|&(ref name, n, others)| {
@@ -208,14 +221,16 @@ impl Run<'_> {
         if nodes.len() != count || !nodes.iter().all(well) {
             return None;
         }
-        let master = |m: Option<crate::text::NodeName>| m.map_or_else(String::new, |m| m.to_string());
+        let master =
+            |m: Option<crate::text::NodeName>| m.map_or_else(String::new, |m| m.to_string());
         let mut view: View =
             nodes.iter().map(|n| (n.name.to_string(), n.slots.clone(), master(n.master))).collect();
         view.sort();
         Some(view)
     }
 
-    /// Returns the masters that a sentinel monitors, or `None` if any instance is down or has not yet replied to INFO.
+    /// Returns the masters that a sentinel monitors, or `None` if any instance is down or has not
+    /// yet replied to INFO.
     fn group(&mut self, i: usize) -> Option<Group> {
         let rows = self.table(i, &["SENTINEL", "MASTERS"])?;
         let mut group = Vec::new();
@@ -227,9 +242,11 @@ impl Run<'_> {
                 let flags = row.get("flags").map_or("", String::as_str);
                 !flags.split(',').any(|f| matches!(f, "s_down" | "o_down" | "disconnected"))
             };
-            // `info-refresh` is the age of the last reply to INFO. Before the first reply, Sentinel reports a huge number.
+            // `info-refresh` is the age of the last reply to INFO. Before the first reply, Sentinel
+            // reports a huge number.
             let asked = |row: &Row| {
-                let age: u64 = row.get("info-refresh").and_then(|t| t.parse().ok()).unwrap_or(u64::MAX);
+                let age: u64 =
+                    row.get("info-refresh").and_then(|t| t.parse().ok()).unwrap_or(u64::MAX);
                 age < 86_400_000
             };
             if !rows.iter().chain(&replicas).all(|r| up(r) && asked(r)) || !others.iter().all(up) {
@@ -254,21 +271,28 @@ impl Run<'_> {
         rows.into_iter().map(row).collect()
     }
 
-    /// Executes the steps while the scenario's writers run. Returns the acknowledged writes of each writer.
+    /// Executes the steps while the scenario's writers run. Returns the acknowledged writes of each
+    /// writer.
     fn act_with_writers(&mut self, end: Dur) -> Result<Vec<Vec<usize>>, String> {
         let (plan, done) = (self.plan, &AtomicBool::new(false));
         let mut routes = Vec::new();
         for writer in writers(plan) {
             let n = &plan.nodes[writer.node];
-            let proxied = self.proxy.as_mut().map(|proxy| proxy.for_client(writer.name, plan, writer.node));
-            routes.push((writer, proxied.transpose()?.unwrap_or(SocketAddr::from((n.ip, n.conf.port)))));
+            let proxied =
+                self.proxy.as_mut().map(|proxy| proxy.for_client(writer.name, plan, writer.node));
+            routes.push((
+                writer,
+                proxied.transpose()?.unwrap_or(SocketAddr::from((n.ip, n.conf.port))),
+            ));
         }
         std::thread::scope(|scope| {
             let running: Vec<_> =
                 routes.iter().map(|(writer, to)| scope.spawn(|| writer.run(*to, done))).collect();
             let acted = self.act(end);
             done.store(true, Ordering::Relaxed);
-            acted.map(|()| running.into_iter().map(|thread| thread.join().expect("a writer")).collect())
+            acted.map(|()| {
+                running.into_iter().map(|thread| thread.join().expect("a writer")).collect()
+            })
         })
     }
 
@@ -288,7 +312,11 @@ impl Run<'_> {
     }
 
     fn number(&self, name: &str) -> Result<usize, String> {
-        self.plan.nodes.iter().position(|n| n.name == name).ok_or_else(|| format!("there is no node {name}"))
+        self.plan
+            .nodes
+            .iter()
+            .position(|n| n.name == name)
+            .ok_or_else(|| format!("there is no node {name}"))
     }
 
     fn action(&mut self, action: &Action) -> Result<(), String> {

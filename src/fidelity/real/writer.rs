@@ -1,4 +1,5 @@
-//! Runs a scenario's writers against real servers, and counts lost writes the same way for real and simulated runs.
+//! Runs a scenario's writers against real servers, and counts lost writes the same way for real and
+//! simulated runs.
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, Read, Write};
@@ -32,7 +33,8 @@ pub(super) fn writers(plan: &Plan) -> Vec<Writer<'_>> {
 }
 
 impl Writer<'_> {
-    /// Sends pipelined SADDs of 0, 1, 2, ... to the key until `done` is set. Returns the numbers that were acknowledged.
+    /// Sends pipelined SADDs of 0, 1, 2, ... to the key until `done` is set. Returns the numbers
+    /// that were acknowledged.
     pub(super) fn run(&self, to: SocketAddr, done: &AtomicBool) -> Vec<usize> {
         let (began, mut acked, mut next) = (Instant::now(), Vec::new(), 0);
         let due = |n: usize| began + Duration::from_micros(self.interval.0 * n as u64);
@@ -45,8 +47,10 @@ impl Writer<'_> {
                 encode_command(&["SADD", self.key, &next.to_string()], &mut request);
                 next += 1;
                 let Some(conn) = conn.as_mut() else { break };
-                let goes_on = conn.write_all(&request).is_ok() && sleep_until(due(next), done).is_ok();
-                let is_open = conn.read_to_end(&mut bytes).is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
+                let goes_on =
+                    conn.write_all(&request).is_ok() && sleep_until(due(next), done).is_ok();
+                let is_open =
+                    conn.read_to_end(&mut bytes).is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
                 replies.feed(&bytes);
                 while let Ok(Some(reply)) = replies.next_reply() {
                     acked.extend((!reply.is_error()).then_some(oldest));
@@ -61,9 +65,10 @@ impl Writer<'_> {
     }
 }
 
-/// Adds the `n_lost_writes` metric: the number of acknowledged writes that cannot be read back from any node.
-/// The metric is unset if no node serves a
-/// writer's key. `acked` holds the sequence numbers of each writer's acknowledged writes, and `ask` sends a command to the node with the given index.
+/// Adds the `n_lost_writes` metric: the number of acknowledged writes that cannot be read back from
+/// any node. The metric is unset if no node serves a writer's key. `acked` holds the sequence
+/// numbers of each writer's acknowledged writes, and `ask` sends a command to the node with the
+/// given index.
 pub(super) fn count_lost(
     metrics: &mut Metrics,
     plan: &Plan,
@@ -74,9 +79,11 @@ pub(super) fn count_lost(
         let replies: Vec<Value> =
             (0..plan.nodes.len()).filter_map(|i| ask(i, &["SMEMBERS", writer.key])).collect();
         let sets: Vec<&[Value]> = replies.iter().filter_map(Value::as_array).collect();
-        let kept: BTreeSet<&[u8]> = sets.iter().copied().flatten().filter_map(Value::as_bytes).collect();
-        (!sets.is_empty())
-            .then(|| acked.iter().filter(|n| !kept.contains(n.to_string().as_bytes())).count() as f64)
+        let kept: BTreeSet<&[u8]> =
+            sets.iter().copied().flatten().filter_map(Value::as_bytes).collect();
+        (!sets.is_empty()).then(|| {
+            acked.iter().filter(|n| !kept.contains(n.to_string().as_bytes())).count() as f64
+        })
     });
     if !acked.is_empty() {
         metrics.insert("n_lost_writes".into(), lost.sum());

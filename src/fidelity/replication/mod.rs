@@ -1,7 +1,7 @@
 //! Reproduces the replication trials (R1) of `sentinel_recorder.py` in the simulator.
 //!
-//! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world. `steps` extracts the timings
-//! from the logs and the network traffic.
+//! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world.
+//! `steps` extracts the timings from the logs and the network traffic.
 
 mod script;
 mod steps;
@@ -16,7 +16,18 @@ use crate::world::plan::Plan;
 pub const SCENARIOS: &[(&str, &[&str])] = &[
     ("R1handshake", &["disk", "diskless0", "default"]),
     ("R1lag", &["idle", "rate100", "rate1000"]),
-    ("R1cut", &["short2", "d8_64k_20", "d8_64k_200", "d8_256k_200", "d8_1m_200", "long20_t60", "killlink"]),
+    (
+        "R1cut",
+        &[
+            "short2",
+            "d8_64k_20",
+            "d8_64k_200",
+            "d8_256k_200",
+            "d8_1m_200",
+            "long20_t60",
+            "killlink",
+        ],
+    ),
     (
         "R1full",
         &[
@@ -49,11 +60,13 @@ pub struct Setup {
 
 impl Setup {
     pub fn new(scenario: &str, base: Arc<Plan>) -> Setup {
-        let variants = variants(scenario).unwrap_or_default().iter().map(|v| v.to_string()).collect();
+        let variants =
+            variants(scenario).unwrap_or_default().iter().map(|v| v.to_string()).collect();
         Setup { scenario: scenario.into(), variants, base }
     }
 
-    /// Copies a recording's sequence of variants, so that each variant occurs as often in the simulation as in the recording.
+    /// Copies a recording's sequence of variants, so that each variant occurs as often in the
+    /// simulation as in the recording.
     pub fn adopt(&mut self, recording: &Recording) {
         self.variants = recording.trials.iter().map(|t| t.variant.clone()).collect();
     }

@@ -32,10 +32,12 @@ pub struct Recorder {
     writer: Option<Writer>,
 }
 
-/// Resolution of the recorder's clock, in ticks per second. The clock is a Unix time in floating-point seconds.
+/// Resolution of the recorder's clock, in ticks per second. The clock is a Unix time in
+/// floating-point seconds.
 const CLOCK_STEPS: u64 = 1 << 22;
 
-/// The recorder's writer. Its interval is rounded to clock ticks, so 1,000 writes per second are actually 1,000.07.
+/// The recorder's writer. Its interval is rounded to clock ticks, so 1,000 writes per second are
+/// actually 1,000.07.
 struct Writer {
     first: SimTime,
     /// Interval between writes, in ticks of the recorder's clock.
@@ -54,9 +56,11 @@ script!(Recorder);
 impl Recorder {
     pub fn new(scenario: &str, variant: &str, base: &Plan, seed: u64) -> Recorder {
         let mut plan = plan(scenario, variant, base);
-        // Start at a random offset within the second, because replication timers count in whole seconds.
+        // Start at a random offset within the second, because replication timers count in whole
+        // seconds.
         plan.epoch_us += u64::from(Rng::named(seed, "recorder's clock").below(1_000_000));
-        // The handshake metrics depend on the commands that the master reads, which are traced only at `Level::Packet`.
+        // The handshake metrics depend on the commands that the master reads, which are traced only
+        // at `Level::Packet`.
         let level = if scenario == "R1handshake" { Level::Packet } else { Level::Notice };
         Recorder {
             scenario: scenario.into(),
@@ -116,7 +120,8 @@ impl Recorder {
         }
         None
     }
-    /// Sends a command and returns the reply. If `fresh` is set, adds the time needed to open a new connection.
+    /// Sends a command and returns the reply. If `fresh` is set, adds the time needed to open a new
+    /// connection.
     fn ask(&mut self, host: HostId, words: &[&str], fresh: bool) -> Option<Value> {
         let us = if fresh { 300 + self.rng.below(400) } else { 60 + self.rng.below(120) };
         self.pass(Dur::us(u64::from(us / 2)));
@@ -124,9 +129,9 @@ impl Recorder {
         self.pass(Dur::us(u64::from(us / 2)));
         answer
     }
-    /// Changes the firewall with `nft`, as the recorder does. The change takes effect after 2 to 8 ms. `nft` exits about 1 ms
-    /// later, or 9 to 15 ms later when deleting rules, because the kernel waits until no processor is using them. Measured with
-    /// the recorder's own invocation.
+    /// Changes the firewall with `nft`, as the recorder does. The change takes effect after 2 to 8
+    /// ms. `nft` exits about 1 ms later, or 9 to 15 ms later when deleting rules, because the
+    /// kernel waits until no processor is using them. Measured with the recorder's own invocation.
     fn nft(&mut self, action: Action) {
         let ends = match action {
             Action::Heal { .. } => 9000 + self.rng.below(6000),
@@ -149,8 +154,8 @@ impl Recorder {
         let role = self.ask(host, &["ROLE"], fresh);
         matches!(role, Some(Value::Array(items)) if items.get(3) == Some(&Value::bulk("connected")))
     }
-    /// Polls the first replica until it is connected to its master. Returns the time since `t0` in ms, or `None` after
-    /// [`LIMIT`].
+    /// Polls the first replica until it is connected to its master. Returns the time since `t0` in
+    /// ms, or `None` after [`LIMIT`].
     fn wait_connected(&mut self, fresh: bool, every: f64) -> Option<f64> {
         self.until(every, |r| r.is_connected(R1, fresh))?;
         Some(self.since())
@@ -165,8 +170,8 @@ impl Recorder {
     fn offset(&mut self, host: HostId, field: &str) -> f64 {
         number(&self.info(host, true), field)
     }
-    /// Starts the writer, a thread that connects and writes at a fixed rate. Its first write is sent 0.5 to 1.1 ms later, as
-    /// measured with the recorder's code.
+    /// Starts the writer, a thread that connects and writes at a fixed rate. Its first write is
+    /// sent 0.5 to 1.1 ms later, as measured with the recorder's code.
     fn writer(&mut self, rate: u64) {
         if let Some(interval) = (CLOCK_STEPS + rate / 2).checked_div(rate) {
             let connects = 500 + self.rng.below(600);
@@ -227,8 +232,10 @@ impl Recorder {
         }
         self.until(0.05, |r| {
             let info = r.info(M1, true);
-            let online = info.iter().filter(|(k, v)| k.starts_with("slave") && v.contains("state=online"));
-            online.count() == replicas as usize && (1..=replicas).all(|i| r.is_connected(HostId(i), true))
+            let online =
+                info.iter().filter(|(k, v)| k.starts_with("slave") && v.contains("state=online"));
+            online.count() == replicas as usize
+                && (1..=replicas).all(|i| r.is_connected(HostId(i), true))
         })
     }
 
@@ -254,7 +261,8 @@ impl Recorder {
             self.info(HostId(2), false);
             let slave = master.iter().find(|(k, _)| k == "slave0").map(|(_, v)| v.clone())?;
             let part = |name: &str| {
-                let found = slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
+                let found =
+                    slave.split(',').find_map(|kv| kv.strip_prefix(name)?.strip_prefix('='));
                 found.and_then(|v| v.parse().ok()).unwrap_or(0.0)
             };
             let (sent, applied) =
@@ -272,7 +280,8 @@ impl Recorder {
         self.put("ack_offset_behind_median", median(&behind));
         self.put("replica_behind_max", max(&column(|r| r[1] - r[4])));
         self.put("lag_s_max", max(&column(|r| r[3])));
-        let moves: Vec<f64> = rows.windows(2).filter(|p| p[1][2] != p[0][2]).map(|p| p[1][0]).collect();
+        let moves: Vec<f64> =
+            rows.windows(2).filter(|p| p[1][2] != p[0][2]).map(|p| p[1][0]).collect();
         if moves.len() > 2 {
             let gaps: Vec<f64> = moves.windows(2).map(|p| p[1] - p[0]).collect();
             self.put("ack_step_interval_median", round1(median(&gaps)));
@@ -332,14 +341,20 @@ impl Recorder {
             self.put("connected", round1(at));
         }
         self.sleep(0.3);
-        let wanted = ["sync_started", "full_resync", "receiving", "flushing", "loading", "finished"];
+        let wanted =
+            ["sync_started", "full_resync", "receiving", "flushing", "loading", "finished"];
         self.put_logged(R1, REPLICA, "", &wanted);
-        self.put_logged(M1, MASTER, "", &["bgsave_start", "bgsave_done", "transfer_done", "succeeded"]);
+        self.put_logged(
+            M1,
+            MASTER,
+            "",
+            &["bgsave_start", "bgsave_done", "transfer_done", "succeeded"],
+        );
         Some(())
     }
 
-    /// Adds a metric for each step in `wanted` that the node logged. Its value is the time of the first matching line, in ms
-    /// since `t0`.
+    /// Adds a metric for each step in `wanted` that the node logged. Its value is the time of the
+    /// first matching line, in ms since `t0`.
     fn put_logged(&mut self, host: HostId, steps: &steps::Steps, prefix: &str, wanted: &[&str]) {
         for (name, at) in steps::logged(&self.w, host, steps, self.t0) {
             if wanted.contains(&name) {
@@ -349,8 +364,8 @@ impl Recorder {
     }
 }
 
-/// Parameters for one variant of the R1cut scenario, which cuts the network between master and replica. If `seconds` is zero,
-/// the replication connection is killed instead.
+/// Parameters for one variant of the R1cut scenario, which cuts the network between master and
+/// replica. If `seconds` is zero, the replication connection is killed instead.
 struct Cut {
     backlog: &'static str,
     rate: u64,
@@ -382,7 +397,8 @@ fn median(values: &[f64]) -> f64 {
     crate::lab::stats::quantile(&sorted, 0.5).unwrap_or(0.0)
 }
 
-/// Returns the deployment of a trial: m1, r1 and so on, at the recorder's addresses. The script starts the nodes.
+/// Returns the deployment of a trial: m1, r1 and so on, at the recorder's addresses. The script
+/// starts the nodes.
 fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
     let mut conf = Config::default();
     let mut set = |name: &str, value: &str| {
@@ -420,8 +436,8 @@ fn plan(scenario: &str, variant: &str, base: &Plan) -> Plan {
     empty_plan(base, scenario, (0..=replicas).map(node).collect())
 }
 
-/// Returns a disk holding the recorder's initial dataset of 1000-byte values. The suffix of the variant name gives the total
-/// size in MB.
+/// Returns a disk holding the recorder's initial dataset of 1000-byte values. The suffix of the
+/// variant name gives the total size in MB.
 fn blobs(variant: &str) -> Disk {
     let mb: u64 = variant.rsplit_once('_').and_then(|(_, n)| n.parse().ok()).unwrap_or(1);
     let value = crate::base::Bytes::from(vec![b'x'; 1000]);

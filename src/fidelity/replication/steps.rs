@@ -39,20 +39,22 @@ pub const MASTER: &Steps = &[
     ("replica_lost", "Connection with replica"),
 ];
 
-/// Returns when each step was first logged, in ms since the wall-clock time `t0`. Ignores lines from more than 2 ms before
-/// `t0`.
+/// Returns when each step was first logged, in ms since the wall-clock time `t0`. Ignores lines
+/// from more than 2 ms before `t0`.
 pub fn logged(w: &World, host: HostId, steps: &Steps, t0: f64) -> BTreeMap<&'static str, f64> {
     let mut out = BTreeMap::new();
     for (_, line) in log::all(&w.trace.events, &w.names).filter(|(e, _)| e.host == host) {
         let at = (line.clock / 1000) as f64;
-        for (name, _) in steps.iter().filter(|(_, text)| at >= t0 - 2.0 && line.text.contains(text)) {
+        for (name, _) in steps.iter().filter(|(_, text)| at >= t0 - 2.0 && line.text.contains(text))
+        {
             out.entry(*name).or_insert(round1(at - t0));
         }
     }
     out
 }
 
-/// Returns when each kind of message between a replica and its master was first sent after `since`, in wall-clock ms.
+/// Returns when each kind of message between a replica and its master was first sent after `since`,
+/// in wall-clock ms.
 pub fn wire(w: &World, master: HostId, replica: HostId, since: f64) -> BTreeMap<&'static str, f64> {
     let mut out: BTreeMap<&'static str, f64> = BTreeMap::new();
     let ip = w.hosts[replica].ip;

@@ -12,8 +12,9 @@ use super::compare::Comparison;
 use crate::files;
 use crate::lab::{report::pretty, samples::Samples};
 
-/// Writes a comparison to `path` as JSON, plus one SVG file per variant in the same folder (such as `report.kill.svg` for
-/// `report.json`). The JSON lists these files under `charts`. Returns the paths written, starting with the JSON file.
+/// Writes a comparison to `path` as JSON, plus one SVG file per variant in the same folder (such as
+/// `report.kill.svg` for `report.json`). The JSON lists these files under `charts`. Returns the
+/// paths written, starting with the JSON file.
 ///
 /// # Errors
 /// If writing fails. The message contains the path.
@@ -29,11 +30,16 @@ pub fn write_comparison(
         comparison: &'a Comparison,
         charts: Vec<String>,
     }
-    let write = |path: &Path, text: &str| files::write_whole(path, text.as_bytes()).map_err(io::Error::other);
-    let stem = path.file_stem().map_or_else(|| "report".to_owned(), |s| s.to_string_lossy().into_owned());
+    let write = |path: &Path, text: &str| {
+        files::write_whole(path, text.as_bytes()).map_err(io::Error::other)
+    };
+    let stem =
+        path.file_stem().map_or_else(|| "report".to_owned(), |s| s.to_string_lossy().into_owned());
     let mut written = vec![path.to_owned()];
     for variant in comparison.trials.keys() {
-        let Some(chart) = svg::distributions(comparison, variant, simulated, recorded) else { continue };
+        let Some(chart) = svg::distributions(comparison, variant, simulated, recorded) else {
+            continue;
+        };
         let file = path.with_file_name(format!("{stem}.{}.svg", file_part(variant)));
         write(&file, &chart)?;
         written.push(file);
@@ -69,14 +75,24 @@ mod tests {
         let r = Recording::read(&file).unwrap();
         let s = r.samples();
         let bootstrap = Bootstrap { seed: 0, resamples: 200 };
-        let c = compare_recording("a/S2_nt2000.json", &s, &r, Options { bootstrap, ..Options::default() });
+        let c = compare_recording(
+            "a/S2_nt2000.json",
+            &s,
+            &r,
+            Options { bootstrap, ..Options::default() },
+        );
         let dir = tempfile::tempdir().unwrap();
         let files = write_comparison(&dir.path().join("out.json"), &c, &s, &s).unwrap();
-        let names: Vec<_> = files.iter().map(|f| f.file_name().unwrap().to_str().unwrap()).collect();
+        let names: Vec<_> =
+            files.iter().map(|f| f.file_name().unwrap().to_str().unwrap()).collect();
         assert_eq!(names, ["out.json", "out.equal.svg", "out.lag.svg"]);
-        let json: serde_json::Value = serde_json::from_str(&fs::read_to_string(&files[0]).unwrap()).unwrap();
+        let json: serde_json::Value =
+            serde_json::from_str(&fs::read_to_string(&files[0]).unwrap()).unwrap();
         assert_eq!(json["charts"][1], "out.lag.svg");
-        assert_eq!((&json["passes"], &json["source"]["file"]), (&true.into(), &"S2_nt2000.json".into()));
+        assert_eq!(
+            (&json["passes"], &json["source"]["file"]),
+            (&true.into(), &"S2_nt2000.json".into())
+        );
         let row = json["rows"].as_array().unwrap().iter().find(|r| r["metric"] == "won").unwrap();
         assert_eq!((&row["recorded"]["n"], &row["recorded"]["trials"]), (&15.into(), &15.into()));
         assert!(row["p_holm"].is_number() && row["interval"]["low"].is_number());

@@ -1,6 +1,7 @@
 //! Comparison charts, one per metric, showing the simulated and recorded cumulative distributions.
 //!
-//! The palette is colour-blind safe (Okabe and Ito, "Color Universal Design", 2008). The recording's lines are also dashed.
+//! The palette is colour-blind safe (Okabe and Ito, "Color Universal Design", 2008). The
+//! recording's lines are also dashed.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
@@ -11,7 +12,8 @@ use crate::fidelity::compare::{Comparison, Kind, Row, Verdict};
 use crate::lab::report::charts::{Drawn, INK, SOFT, mesh, svg};
 use crate::lab::{samples::Samples, stats};
 
-/// Draws all compared metrics of a variant as SVG. Returns `None` if no metric has both simulated and recorded values.
+/// Draws all compared metrics of a variant as SVG. Returns `None` if no metric has both simulated
+/// and recorded values.
 pub fn distributions(
     comparison: &Comparison,
     variant: &str,
@@ -40,8 +42,8 @@ pub fn distributions(
         }
         Ok(())
     });
-    // One SVG attribute makes the line dashed. Drawing each dash separately would add thousands of elements, and would
-    // require a newer glibc than some machines have.
+    // One SVG attribute makes the line dashed. Drawing each dash separately would add thousands of
+    // elements, and would require a newer glibc than some machines have.
     let RGBColor(r, g, b) = RECORDED;
     let stroke = format!("stroke=\"#{r:02X}{g:02X}{b:02X}\"");
     Some(svg.replace(&stroke, &format!("{stroke} stroke-dasharray=\"6 3\"")))
@@ -79,13 +81,19 @@ fn draw_head(page: &Area<'_>, c: &Comparison, variant: &str, width: u32) -> Draw
         about.push(format!("Redis {}", s.redis_version));
         about.extend(s.node_timeout.map(|nt| format!("node timeout {nt} ms")));
         about.extend(s.masters.map(|m| format!("{m} masters")));
-        about.extend(s.replicas.map(|r| format!("{r} replica{} each", if r == 1 { "" } else { "s" })));
+        about.extend(
+            s.replicas.map(|r| format!("{r} replica{} each", if r == 1 { "" } else { "s" })),
+        );
         about.push(s.file.clone());
     }
     about.push("share of trials with at most this value".to_owned());
     let left = MARGIN as i32 + 8;
     page.draw_text(&title, &text(22, INK, FontStyle::Bold, HPos::Left), (left, 18))?;
-    page.draw_text(&about.join("   ·   "), &text(13, SOFT, FontStyle::Normal, HPos::Left), (left, 50))?;
+    page.draw_text(
+        &about.join("   ·   "),
+        &text(13, SOFT, FontStyle::Normal, HPos::Left),
+        (left, 50),
+    )?;
     // The legend on the right.
     let sides = [
         (SIMULATED, format!("simulated, {} trials", trials.simulated)),
@@ -108,7 +116,8 @@ fn draw_panel(area: &Area<'_>, panel: &Panel<'_>) -> Drawn {
     }
     let (low, high) = x_range(panel);
     area.draw_text(&label(row), &text(15, INK, FontStyle::Bold, HPos::Left), (12, 6))?;
-    let ks = row.ks_distance.zip(row.p_holm).map(|(d, p)| format!("KS {d:.2}, Holm p {}", p_value(p)));
+    let ks =
+        row.ks_distance.zip(row.p_holm).map(|(d, p)| format!("KS {d:.2}, Holm p {}", p_value(p)));
     let verdict = match (differs, ks) {
         (true, Some(ks)) => format!("{ks}: {}", row.notes.join("; ")),
         (_, ks) => ks.unwrap_or_default(),
@@ -157,7 +166,8 @@ fn steps(values: &[f64], low: f64, high: f64) -> Vec<(f64, f64)> {
 /// Returns the range of the x axis. It contains all simulated and recorded values, with a margin.
 fn x_range(panel: &Panel<'_>) -> (f64, f64) {
     let low = panel.simulated[0].min(panel.recorded[0]);
-    let high = panel.simulated[panel.simulated.len() - 1].max(panel.recorded[panel.recorded.len() - 1]);
+    let high =
+        panel.simulated[panel.simulated.len() - 1].max(panel.recorded[panel.recorded.len() - 1]);
     let room = ((high - low) * 0.04).max(0.5);
     (low - room, high + room)
 }
@@ -198,7 +208,8 @@ mod tests {
         for i in 0..20 {
             s.push("<kill>", [("won", Some(f64::from(i))), ("a<b", Some(1.0)), ("never", None)]);
         }
-        let options = Options { bootstrap: Bootstrap { seed: 0, resamples: 50 }, ..Options::default() };
+        let options =
+            Options { bootstrap: Bootstrap { seed: 0, resamples: 50 }, ..Options::default() };
         let c = compare(&s, &s, options);
         let svg = distributions(&c, "<kill>", &s, &s).unwrap();
         assert!(

@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use crate::fidelity::compare::{Comparison, Kind, Options, Row, Side, Trials, Verdict};
 use crate::lab::report::{name, number, spark::Glyphs};
 
-/// Formats a comparison: the recording, two lines per metric (simulated above recorded), and the verdict.
+/// Formats a comparison: the recording, two lines per metric (simulated above recorded), and the
+/// verdict.
 pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
     let mut t = String::new();
     if let Some(s) = &c.source {
@@ -16,16 +17,24 @@ pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
             let _ = write!(t, ", node timeout {nt} ms");
         }
         if let (Some(m), Some(r)) = (s.masters, s.replicas) {
-            let _ = write!(t, ", {m} masters with {r} replica{} each", if r == 1 { "" } else { "s" });
+            let _ =
+                write!(t, ", {m} masters with {r} replica{} each", if r == 1 { "" } else { "s" });
         }
         t += "\n";
-        if let Some([median, worst]) = s.loop_lag_ms.map(|(median, worst)| [median, worst].map(number)) {
+        if let Some([median, worst]) =
+            s.loop_lag_ms.map(|(median, worst)| [median, worst].map(number))
+        {
             t += &format!(
-                "Scheduling delay of the recorder per trial: median {median} ms, maximum {worst} ms\n"
+                "Scheduling delay of the recorder per trial: median {median} ms, maximum {worst} \
+                 ms\n"
             );
         }
         if s.failed_trials > 0 {
-            let _ = writeln!(t, "Without {} trials that the recorder could not finish", s.failed_trials);
+            let _ = writeln!(
+                t,
+                "Without {} trials that the recorder could not finish",
+                s.failed_trials
+            );
         }
     }
     for (variant, trials) in &c.trials {
@@ -43,7 +52,9 @@ pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
             "metric", "", "n", "p10", "median", "p90", "KS", "p", "Holm", delta, level
         );
         let of_variant = || c.rows.iter().filter(|r| r.variant == *variant);
-        for row in of_variant().filter(|r| matches!(r.kind, Kind::Value | Kind::Share | Kind::OnlyRecorded)) {
+        for row in of_variant()
+            .filter(|r| matches!(r.kind, Kind::Value | Kind::Share | Kind::OnlyRecorded))
+        {
             write_row(&mut t, row, glyphs);
         }
         let aside = |k: Kind| matches!(k, Kind::Parameter | Kind::Machine | Kind::OnlySimulated);
@@ -74,12 +85,14 @@ pub fn comparison(c: &Comparison, glyphs: Glyphs) -> String {
         let Options { alpha, relative, absolute_ms, .. } = c.options;
         let (mark, tests, percent) = (mark(Verdict::Agrees, glyphs), c.tests, relative * 100.0);
         t += &format!(
-            "{mark} AGREES: none of {tests} tests has p < {alpha} after Holm's correction. All medians differ by at most \
-             {percent}%\n  or {absolute_ms} ms, or the interval of their difference contains 0.\n"
+            "{mark} AGREES: none of {tests} tests has p < {alpha} after Holm's correction. All \
+             medians differ by at most {percent}%\n  or {absolute_ms} ms, or the interval of \
+             their difference contains 0.\n"
         );
     } else {
         let compared = c.rows.iter().filter(|r| r.verdict != Verdict::NotCompared).count();
-        let (mark, colon) = (mark(Verdict::Differs, glyphs), if failures.is_empty() { "" } else { ":" });
+        let (mark, colon) =
+            (mark(Verdict::Differs, glyphs), if failures.is_empty() { "" } else { ":" });
         let _ = writeln!(t, "{mark} DIFFERS: {} of {compared} rows{colon}", failures.len());
         let simulated = |r: &&Row| c.trials.get(&r.variant).is_none_or(|t| t.simulated > 0);
         for (variant, _) in c.trials.iter().filter(|(_, t)| t.simulated == 0 && t.recorded > 0) {
@@ -115,26 +128,33 @@ const NOTES_AT: usize = 74;
 
 fn write_row(t: &mut String, row: &Row, glyphs: Glyphs) {
     let optional = |x: Option<f64>, show: fn(f64) -> String| x.map_or_else(String::new, show);
-    let interval =
-        row.interval.map_or_else(String::new, |i| format!("{} .. {}", coarse(i.low), coarse(i.high)));
+    let interval = row
+        .interval
+        .map_or_else(String::new, |i| format!("{} .. {}", coarse(i.low), coarse(i.high)));
     let line = |who: &str, s: &Side| {
         let middle = match row.kind {
-            Kind::Share => s.share().map_or_else(String::new, |x| format!("{}%", number(x * 100.0))),
+            Kind::Share => {
+                s.share().map_or_else(String::new, |x| format!("{}%", number(x * 100.0)))
+            }
             _ => optional(s.median, number),
         };
         let values = row.kind != Kind::Share;
         let end = |x: Option<f64>| if values { optional(x, number) } else { String::new() };
         format!("{who:<5}{:>5}{:>9}{middle:>9}{:>9}", s.n, end(s.p10), end(s.p90))
     };
-    let head = format!("{} {:<33}{}", mark(row.verdict, glyphs), label(row), line("sim", &row.simulated));
+    let head =
+        format!("{} {:<33}{}", mark(row.verdict, glyphs), label(row), line("sim", &row.simulated));
     let (ks, delta) =
         (optional(row.ks_distance, |d| format!("{d:.3}")), optional(row.median_difference, number));
     let (p, holm) = (optional(row.p, p_value), optional(row.p_holm, p_value));
     let first = format!("{head}{ks:>7}{p:>8}{holm:>7}{delta:>9}  {interval}");
     let _ = writeln!(t, "{}", first.trim_end());
     let mut second = format!("  {:<33}{}", "", line("real", &row.recorded));
-    let notes =
-        if row.kind == Kind::Parameter { "set by the recorder".to_owned() } else { row.notes.join("; ") };
+    let notes = if row.kind == Kind::Parameter {
+        "set by the recorder".to_owned()
+    } else {
+        row.notes.join("; ")
+    };
     if !notes.is_empty() {
         let lead = if row.verdict == Verdict::Differs { "<- " } else { "" };
         second = format!("{second:<NOTES_AT$}{lead}{notes}");
@@ -168,7 +188,9 @@ mod tests {
 
     #[test]
     fn p_values_are_short() {
-        for (p, want) in [(1.0, "1"), (0.9999, "1"), (0.0123, "0.012"), (3.4e-9, "3e-9"), (0.0, "0")] {
+        for (p, want) in
+            [(1.0, "1"), (0.9999, "1"), (0.0123, "0.012"), (3.4e-9, "3e-9"), (0.0, "0")]
+        {
             assert_eq!(p_value(p), want);
         }
     }
@@ -215,12 +237,21 @@ mod tests {
 
     #[test]
     fn every_recording_fits_120_columns() {
-        for file in
-            ["S1_nt2000.json", "S4_nt2000.json", "S5_nt2000.json", "S10_nt2000.json", "S11_n24_nt15000.json"]
-        {
+        for file in [
+            "S1_nt2000.json",
+            "S4_nt2000.json",
+            "S5_nt2000.json",
+            "S10_nt2000.json",
+            "S11_n24_nt15000.json",
+        ] {
             let r = Recording::read(&std::path::Path::new(FOLDER).join(file)).unwrap();
             let bootstrap = Bootstrap { seed: 0, resamples: 300 };
-            let c = compare_recording(file, &r.samples(), &r, Options { bootstrap, ..Options::default() });
+            let c = compare_recording(
+                file,
+                &r.samples(),
+                &r,
+                Options { bootstrap, ..Options::default() },
+            );
             let text = comparison(&c, Glyphs::Unicode);
             for line in text.lines() {
                 assert!(line.chars().count() <= 120, "{line}");

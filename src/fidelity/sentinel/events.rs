@@ -11,11 +11,18 @@ use crate::trace::{
 use crate::world::World;
 
 /// Lines that contain any of these strings are dropped.
-const NOISE: [&str; 6] =
-    ["oO0OoO", "Redis version=", "Configuration loaded", "monotonic clock", "Running mode=", "WARNING"];
+const NOISE: [&str; 6] = [
+    "oO0OoO",
+    "Redis version=",
+    "Configuration loaded",
+    "monotonic clock",
+    "Running mode=",
+    "WARNING",
+];
 /// A log line that is left out because it is frequent and says nothing about the failover.
 const QUIET: &str = "Sentinel new configuration saved on disk";
-/// Maximum number of repeats to keep of a data node's log line. Lines that differ only in their numbers count as repeats.
+/// Maximum number of repeats to keep of a data node's log line. Lines that differ only in their
+/// numbers count as repeats.
 const REPEATS: u32 = 3;
 
 /// Returns the log lines of all nodes since `t0` (wall-clock ms), sorted by time.
@@ -58,8 +65,8 @@ pub fn events(w: &World, t0: f64) -> Vec<Line> {
     out
 }
 
-/// Replaces each 40-digit id with its sentinel's name, and shortens any other id to eight digits plus `~`. Removes the address
-/// from `(user request from '...')`.
+/// Replaces each 40-digit id with its sentinel's name, and shortens any other id to eight digits
+/// plus `~`. Removes the address from `(user request from '...')`.
 fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
     let mut words: Vec<String> = Vec::new();
     for word in text.split(' ') {
@@ -72,7 +79,9 @@ fn tidy(text: &str, ids: &BTreeMap<String, String>) -> String {
     }
     let text = words.join(" ");
     match (text.find("(user request from '"), text.rfind("')")) {
-        (Some(from), Some(to)) if from < to => format!("{}(user request){}", &text[..from], &text[to + 2..]),
+        (Some(from), Some(to)) if from < to => {
+            format!("{}(user request){}", &text[..from], &text[to + 2..])
+        }
         _ => text,
     }
 }

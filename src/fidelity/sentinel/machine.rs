@@ -7,27 +7,32 @@ use crate::fidelity::compare::Exceptions;
 use crate::fidelity::recording::{Recording, Trial};
 use crate::lab::stats;
 
-/// Metrics that measure the longest gap between acknowledgements, for clients that are never isolated.
+/// Metrics that measure the longest gap between acknowledgements, for clients that are never
+/// isolated.
 const GAPS: [&str; 2] = ["longest_ack_gap:w", "longest_ack_gap:sticky"];
-/// Metric for the longest gap between acknowledgements to the client that is isolated together with the old master and
-/// continues to write to it.
+/// Metric for the longest gap between acknowledgements to the client that is isolated together with
+/// the old master and continues to write to it.
 const CUT_OFF: [&str; 1] = ["longest_ack_gap:minority"];
-/// Gaps between acknowledgements longer than this, in ms, are attributed to the machine, because clients write every 10 ms and
-/// reconnect about as fast.
+/// Gaps between acknowledgements longer than this, in ms, are attributed to the machine, because
+/// clients write every 10 ms and reconnect about as fast.
 const STALL: f64 = 60.0;
 
-/// Returns the metrics that are artefacts of the recording machine, each with an explanation. These are the longest gaps
-/// between acknowledgements in trials where neither the fault nor the failover explains the gap.
+/// Returns the metrics that are artefacts of the recording machine, each with an explanation. These
+/// are the longest gaps between acknowledgements in trials where neither the fault nor the failover
+/// explains the gap.
 pub fn machines_own(recording: &Recording) -> Exceptions {
     let mut out = Exceptions::new();
     for variant in recording.variants() {
-        let trials: Vec<&Trial> = recording.trials.iter().filter(|t| t.variant == variant).collect();
+        let trials: Vec<&Trial> =
+            recording.trials.iter().filter(|t| t.variant == variant).collect();
         let nobody_promoted = || trials.iter().all(|t| value(t, "switch_first").is_none());
         let (why, gaps) = match (recording.scenario.as_str(), variant) {
             ("T4", _) => (manual(&trials), &GAPS[..]),
             ("T6", _) => (never_stopped(&trials, CUT_OFF[0]), &CUT_OFF[..]),
             ("T10", _) if nobody_promoted() => (never_stopped(&trials, GAPS[0]), &GAPS[..]),
-            ("T2", "nomajority") | ("T5", _) | ("T7", "allprio0") => (before_the_fault(&trials), &GAPS[..]),
+            ("T2", "nomajority") | ("T5", _) | ("T7", "allprio0") => {
+                (before_the_fault(&trials), &GAPS[..])
+            }
             _ => continue,
         };
         for &metric in gaps.iter().filter(|m| trials.iter().any(|t| value(t, m).is_some())) {
@@ -40,8 +45,9 @@ pub fn machines_own(recording: &Recording) -> Exceptions {
 /// Minimum number of samples needed to estimate a distribution.
 const FEW: usize = 5;
 
-/// Returns the distribution of the time that a sentinel takes to save its state. When it votes, it saves once between the
-/// log lines `+new-epoch` and `+vote-for-leader`. `None` if the recording has too few votes.
+/// Returns the distribution of the time that a sentinel takes to save its state. When it votes, it
+/// saves once between the log lines `+new-epoch` and `+vote-for-leader`. `None` if the recording
+/// has too few votes.
 ///
 /// redis: sentinel.c sentinelVoteLeader @7.0.15
 pub fn saves(recording: &Recording) -> Option<Quantiles> {
@@ -53,29 +59,34 @@ pub fn saves(recording: &Recording) -> Option<Quantiles> {
         let (Some(epochs), Some(votes)) = (per("new_epoch"), per("vote")) else { continue };
         let leader = of("leader").and_then(|v| serde_json::from_str::<String>(v).ok());
         let voters = votes.iter().filter(|(s, _)| leader.as_ref().is_some_and(|l| l != *s));
-        ms.extend(voters.filter_map(|(s, vote)| Some(vote - epochs.get(s)?)).filter(|ms| *ms >= 0.0));
+        ms.extend(
+            voters.filter_map(|(s, vote)| Some(vote - epochs.get(s)?)).filter(|ms| *ms >= 0.0),
+        );
     }
     quantiles(&ms)
 }
 
-/// Returns the distribution of the time from the start of a server to its log line `Server initialized`. `None` if the
-/// recording has too few restarts.
+/// Returns the distribution of the time from the start of a server to its log line
+/// `Server initialized`. `None` if the recording has too few restarts.
 pub fn starts(recording: &Recording) -> Option<Quantiles> {
     let mut ms = Vec::new();
     for t in &recording.trials {
-        let marks =
-            t.marks.as_ref().and_then(|m| serde_json::from_str::<BTreeMap<String, f64>>(m.get()).ok());
+        let marks = t
+            .marks
+            .as_ref()
+            .and_then(|m| serde_json::from_str::<BTreeMap<String, f64>>(m.get()).ok());
         let Some(&start) = marks.as_ref().and_then(|m| m.get("restart")) else { continue };
         type Event = (f64, String, String, String);
-        let events = t.events.as_ref().and_then(|e| serde_json::from_str::<Vec<Event>>(e.get()).ok());
+        let events =
+            t.events.as_ref().and_then(|e| serde_json::from_str::<Vec<Event>>(e.get()).ok());
         let up = |e: &&Event| e.0 >= start - 1.0 && e.1 == "m1" && e.3 == "Server initialized";
         ms.extend(events.as_ref().and_then(|e| e.iter().find(up)).map(|e| e.0 - start));
     }
     quantiles(&ms)
 }
 
-/// Returns the quantiles of the intervals between log lines. Log timestamps have 1 ms resolution, so ties are spread evenly
-/// over 1 ms.
+/// Returns the quantiles of the intervals between log lines. Log timestamps have 1 ms resolution,
+/// so ties are spread evenly over 1 ms.
 fn quantiles(ms: &[f64]) -> Option<Quantiles> {
     if ms.len() < FEW {
         return None;
@@ -97,37 +108,41 @@ fn gaps<'a>(trials: &'a [&'a Trial]) -> impl Iterator<Item = f64> + 'a {
     trials.iter().flat_map(|t| GAPS.into_iter().filter_map(|m| value(t, m)))
 }
 
-/// Explains the gaps in a manual failover. The old master accepts writes until it becomes a replica, and then its clients
-/// only have to reconnect. So only the recording machine can have caused long gaps.
+/// Explains the gaps in a manual failover. The old master accepts writes until it becomes a
+/// replica, and then its clients only have to reconnect. So only the recording machine can have
+/// caused long gaps.
 fn manual(trials: &[&Trial]) -> String {
     let most = gaps(trials).fold(0.0, f64::max);
     let both = |t: &&&Trial| GAPS.iter().all(|m| value(t, m).is_some_and(|gap| gap > STALL));
     format!(
-        "caused by the recording machine. A manual failover stops these clients only until they reconnect, but in {} of \
-         {} recorded trials, both had a gap of more than {STALL} ms, up to {most:.0} ms",
+        "caused by the recording machine. A manual failover stops these clients only until they \
+         reconnect, but in {} of {} recorded trials, both had a gap of more than {STALL} ms, up \
+         to {most:.0} ms",
         trials.iter().filter(both).count(),
         trials.len()
     )
 }
 
-/// Explains the write gaps of a client that is never blocked, either because it is isolated along with the old master or
-/// because no failover occurs. Such gaps can only be caused by the recording machine.
+/// Explains the write gaps of a client that is never blocked, either because it is isolated along
+/// with the old master or because no failover occurs. Such gaps can only be caused by the recording
+/// machine.
 fn never_stopped(trials: &[&Trial], metric: &str) -> String {
     let gaps = trials.iter().filter_map(|t| value(t, metric));
     let least = gaps.fold(f64::INFINITY, f64::min);
     format!(
-        "caused by the recording machine. In some of these trials, nothing stops this client, which writes every 10 ms, but \
-         the shortest recorded gap is {least:.0} ms"
+        "caused by the recording machine. In some of these trials, nothing stops this client, \
+         which writes every 10 ms, but the shortest recorded gap is {least:.0} ms"
     )
 }
 
-/// Explains the gaps in trials without a failover. No write is acknowledged after the fault, so all gaps come before it, and
-/// only the recording machine can have caused them.
+/// Explains the gaps in trials without a failover. No write is acknowledged after the fault, so all
+/// gaps come before it, and only the recording machine can have caused them.
 fn before_the_fault(trials: &[&Trial]) -> String {
     let least = gaps(trials).fold(f64::INFINITY, f64::min);
     let most = gaps(trials).fold(0.0, f64::max);
     format!(
-        "caused by the recording machine. All acknowledgements come before the fault, when nothing stops a client that writes \
-         every 10 ms, but the recorded gaps are {least:.0} to {most:.0} ms"
+        "caused by the recording machine. All acknowledgements come before the fault, when \
+         nothing stops a client that writes every 10 ms, but the recorded gaps are {least:.0} to \
+         {most:.0} ms"
     )
 }

@@ -1,7 +1,7 @@
 //! Reproduces the trials of `sentinel_recorder.py` in the simulator.
 //!
-//! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world. [`events`] reads the logs, and
-//! `writers` collects the clients' results.
+//! As in [`cluster`](super::cluster), a trial runs the recorder's script on a simulated world.
+//! [`events`] reads the logs, and `writers` collects the clients' results.
 
 pub mod events;
 mod machine;

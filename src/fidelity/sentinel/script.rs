@@ -83,8 +83,9 @@ impl<'a> Recorder<'a> {
         let late = Dur::us(60 + u64::from(self.rng.below(300)));
         self.w.run_for(secs(s.max(0.0)) + late);
     }
-    /// Advances the world by the time taken by `count` commands, each on a new connection. The distribution was measured with
-    /// 900 commands to idle sentinels, then scaled up by 50% because the writers run as threads in the same Python interpreter.
+    /// Advances the world by the time taken by `count` commands, each on a new connection. The
+    /// distribution was measured with 900 commands to idle sentinels, then scaled up by 50% because
+    /// the writers run as threads in the same Python interpreter.
     fn questions(&mut self, count: usize) {
         for _ in 0..count {
             self.w.run_for(Quantiles::new(200, 450, 900, 2700, 10_000).draw(&mut self.rng));
@@ -102,7 +103,8 @@ impl<'a> Recorder<'a> {
 
     // ---- set-up ---------------------------------------------------------------------------------
 
-    /// Waits for a killed process to exit, like Python's `Popen.wait`, which polls at intervals of 1, 2, 4, ... ms.
+    /// Waits for a killed process to exit, like Python's `Popen.wait`, which polls at intervals of
+    /// 1, 2, 4, ... ms.
     fn reap(&mut self) {
         let buried = self.w.now() + Quantiles::new(800, 1100, 1500, 2500, 4000).draw(&mut self.rng);
         let mut pause = 0.001;
@@ -112,8 +114,14 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Polls a condition every `step` seconds. Returns `None` if it doesn't hold within `limit` seconds.
-    fn until(&mut self, limit: f64, step: f64, ready: impl Fn(&Recorder<'_>) -> bool) -> Option<()> {
+    /// Polls a condition every `step` seconds. Returns `None` if it doesn't hold within `limit`
+    /// seconds.
+    fn until(
+        &mut self,
+        limit: f64,
+        step: f64,
+        ready: impl Fn(&Recorder<'_>) -> bool,
+    ) -> Option<()> {
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
             self.questions(1);
@@ -202,8 +210,8 @@ impl<'a> Recorder<'a> {
 
     // ---- injection and observation --------------------------------------------------------------
 
-    /// Advances time to account for the two commands that the recorder sends to each sentinel, then records the time of the
-    /// fault. Call this immediately before injecting the fault.
+    /// Advances time to account for the two commands that the recorder sends to each sentinel, then
+    /// records the time of the fault. Call this immediately before injecting the fault.
     fn inject(&mut self) {
         self.questions(2 * self.sentinels.len());
         self.t0 = self.now();
@@ -218,8 +226,9 @@ impl<'a> Recorder<'a> {
         })
     }
 
-    /// Delays the other writers while the last one reads hundreds of replies, because all writers are threads of the same
-    /// Python interpreter. Reading a reply takes 3 us (2.4 to 3.7 in four trials).
+    /// Delays the other writers while the last one reads hundreds of replies, because all writers
+    /// are threads of the same Python interpreter. Reading a reply takes 3 us (2.4 to 3.7 in four
+    /// trials).
     fn read_queued_replies(&mut self) {
         let Some((&many, others)) = self.writers.split_last() else { return };
         let heard = |w: &World| w.sentinel_client(many).map_or(0, |c| c.acks.len());
@@ -239,8 +248,9 @@ impl<'a> Recorder<'a> {
             self.sentinels.iter().copied().filter(|&s| self.w.sentinel(s).is_some()).collect();
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
-            let switched =
-                |s: &HostId| self.sentinel_events().any(|(h, e)| h == *s && e.event == Kind::Switch);
+            let switched = |s: &HostId| {
+                self.sentinel_events().any(|(h, e)| h == *s && e.event == Kind::Switch)
+            };
             if want.iter().all(switched) {
                 return;
             }
@@ -248,11 +258,13 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Waits up to `limit` seconds for a sentinel to publish an event of this kind. The script subscribes to these events.
+    /// Waits up to `limit` seconds for a sentinel to publish an event of this kind. The script
+    /// subscribes to these events.
     fn wait_event(&mut self, kind: Kind, limit: f64) -> Option<(HostId, SentinelEvent)> {
         let end = self.now() + limit * 1000.0;
         while self.now() < end {
-            let found = self.sentinel_events().find(|(_, e)| e.event == kind).map(|(h, e)| (h, e.clone()));
+            let found =
+                self.sentinel_events().find(|(_, e)| e.event == kind).map(|(h, e)| (h, e.clone()));
             if found.is_some() {
                 // Account for the time that the message takes to reach the script's main thread.
                 let us = 200 + u64::from(self.rng.below(600));
@@ -288,7 +300,8 @@ impl<'a> Recorder<'a> {
         });
         let named: Vec<Addr> = named.collect();
         // In a tie, the address that was counted first wins, as in Python's `Counter`.
-        let addr = *named.iter().rev().max_by_key(|addr| named.iter().filter(|a| a == addr).count())?;
+        let addr =
+            *named.iter().rev().max_by_key(|addr| named.iter().filter(|a| a == addr).count())?;
         self.w.node_hosts().find(|&h| self.addr(h) == addr)
     }
 
@@ -341,7 +354,8 @@ impl<'a> Recorder<'a> {
         self.finish(self.current_master());
     }
 
-    /// T2: kills the master of a deployment with five sentinels. In the variant `nomajority`, three of them are killed first.
+    /// T2: kills the master of a deployment with five sentinels. In the variant `nomajority`, three
+    /// of them are killed first.
     fn five_sentinels(&mut self) {
         self.resolver();
         let dead = self.random_sentinels(if self.variant == "nomajority" { 3 } else { 0 });
@@ -393,7 +407,9 @@ impl<'a> Recorder<'a> {
         self.w.run_for(Dur::us(100 + u64::from(self.rng.below(150))));
         self.w.ask(s, &["SENTINEL", "FAILOVER", GROUP]);
         let second = self.w.ask(s, &["SENTINEL", "FAILOVER", GROUP]);
-        debug_assert!(second.is_none_or(|v| v == Value::error("INPROG Failover already in progress")));
+        debug_assert!(
+            second.is_none_or(|v| v == Value::error("INPROG Failover already in progress"))
+        );
         self.wait_switch(30.0);
         self.wait_synced(self.master, 60.0);
         self.sleep(1.0);
@@ -426,11 +442,17 @@ impl<'a> Recorder<'a> {
         self.wait_synced(self.master, 90.0);
         self.sleep(1.0);
         self.finish(self.current_master());
-        let times =
-            self.w.sentinel_client(minority).map(|c| writers::ack_times(c, self.t0)).unwrap_or_default();
+        let times = self
+            .w
+            .sentinel_client(minority)
+            .map(|c| writers::ack_times(c, self.t0))
+            .unwrap_or_default();
         let before = times.iter().copied().rfind(|t| *t < 15_000.0).map(round1);
         self.m.insert("minority_last_ack_before_heal".into(), before);
-        self.put("minority_acks_after_heal", times.iter().filter(|t| **t >= 15_000.0).count() as f64);
+        self.put(
+            "minority_acks_after_heal",
+            times.iter().filter(|t| **t >= 15_000.0).count() as f64,
+        );
     }
 
     /// T7: kills the master, to find out which replica is promoted.
@@ -478,7 +500,8 @@ impl<'a> Recorder<'a> {
         self.kill(self.master);
         if let Some((_, event)) = self.wait_event(kind, 40.0) {
             let at = event.about.map(|a| Addr { ip: a.at.ip, port: a.at.port });
-            if let Some(victim) = self.replicas.iter().copied().find(|&r| Some(self.addr(r)) == at) {
+            if let Some(victim) = self.replicas.iter().copied().find(|&r| Some(self.addr(r)) == at)
+            {
                 self.kill(victim);
             }
         }
@@ -514,7 +537,11 @@ impl<'a> Recorder<'a> {
             for r in self.replicas.clone() {
                 self.questions(1);
                 let offset = self.w.server(r).map_or(0, |s| s.repl.announced_offset());
-                if left.contains(&r) && self.in_sync(r) && offset > 0 && answers < self.since() - 300.0 {
+                if left.contains(&r)
+                    && self.in_sync(r)
+                    && offset > 0
+                    && answers < self.since() - 300.0
+                {
                     left.retain(|&h| h != r);
                 }
             }
@@ -545,7 +572,8 @@ impl<'a> Recorder<'a> {
         self.mark("cont");
         for &s in &stopped {
             self.act(Action::Resume { node: self.name(s) });
-            // In 3 of 6 measurements, the resumed sentinel occupied the script's processor for a while.
+            // In 3 of 6 measurements, the resumed sentinel occupied the script's processor for a
+            // while.
             self.w.run_for(Quantiles::new(40, 300, 800, 1500, 3000).draw(&mut self.rng));
         }
         if self.variant == "one" {
@@ -565,7 +593,8 @@ impl<'a> Recorder<'a> {
                 self.put(format!("d_cont_to_{name}"), round1(at - cont));
             }
         }
-        if let (Some(from), Some(to)) = (get(&self.m, "tilt_first"), get(&self.m, "tilt_end_first")) {
+        if let (Some(from), Some(to)) = (get(&self.m, "tilt_first"), get(&self.m, "tilt_end_first"))
+        {
             self.put("d_tilt_length", round1(to - from));
         }
         let Some(&killed) = self.marks.get("master_killed") else { return };

@@ -7,7 +7,9 @@ use serde_json::Value as Json;
 use super::{machine, variants};
 use crate::base::Dur;
 use crate::fidelity::{recording::Recording, script::empty_plan};
-use crate::params::{Config, LogLevel, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, Source};
+use crate::params::{
+    Config, LogLevel, MonitorConf, ReplicaOf, SENTINEL_PORT, SentinelConf, Source,
+};
 use crate::production::ingest::sentinel_metrics::may_be_missing;
 use crate::world::plan::{NodeSpec, Plan};
 
@@ -58,8 +60,8 @@ pub struct Setup {
     pub scenario: String,
     pub variants: Vec<String>,
     pub knobs: Knobs,
-    /// The recording's optional metrics, as (variant, metric) pairs. A simulated trial lists them even if the measured event
-    /// does not occur, but without a value.
+    /// The recording's optional metrics, as (variant, metric) pairs. A simulated trial lists them
+    /// even if the measured event does not occur, but without a value.
     pub looked_for: BTreeSet<(String, String)>,
     /// Network and host model.
     pub base: Arc<Plan>,
@@ -85,7 +87,8 @@ impl Setup {
         }
     }
 
-    /// Adopts the parameters of a recording, and repeats the variants of its trials in the same order.
+    /// Adopts the parameters of a recording, and repeats the variants of its trials in the same
+    /// order.
     pub fn adopt(&mut self, recording: &Recording) {
         let of_trial = |t: &crate::fidelity::recording::Trial| {
             t.params.as_ref().and_then(|p| serde_json::from_str::<Json>(p.get()).ok())
@@ -100,7 +103,8 @@ impl Setup {
             k.failover_timeout = int("failover_timeout").unwrap_or(k.failover_timeout);
             k.parallel_syncs = int("parallel_syncs").unwrap_or(k.parallel_syncs);
             k.rate = p.get("rate").and_then(Json::as_f64).unwrap_or(k.rate);
-            // In T2, the quorum depends on the variant. In T6, `knobs_of` sets `min_replicas` and `max_lag`.
+            // In T2, the quorum depends on the variant. In T6, `knobs_of` sets `min_replicas` and
+            // `max_lag`.
             if self.scenario != "T2" {
                 k.quorum = int("quorum").unwrap_or(k.quorum);
             }
@@ -114,7 +118,8 @@ impl Setup {
             let names = t.metrics.keys().filter(|name| may_be_missing(name));
             self.looked_for.extend(names.map(|name| (t.variant.clone(), name.clone())));
         }
-        // Server start-up time and the time a sentinel takes to save its state both depend on the recording machine.
+        // Server start-up time and the time a sentinel takes to save its state both depend on the
+        // recording machine.
         let mut base = (*self.base).clone();
         base.host.boot = machine::starts(recording).unwrap_or(base.host.boot);
         base.host.rewrite = machine::saves(recording).unwrap_or(base.host.rewrite);
@@ -139,7 +144,8 @@ impl Setup {
         k
     }
 
-    /// Returns the deployment of a trial: m1, r1, s1 and so on, at the recorder's addresses. The script starts the nodes.
+    /// Returns the deployment of a trial: m1, r1, s1 and so on, at the recorder's addresses. The
+    /// script starts the nodes.
     pub(super) fn plan(&self, knobs: &Knobs, variant: &str) -> Plan {
         let lo = |last: u32| Ipv4Addr::new(127, 0, 2, last as u8);
         let mut nodes = Vec::new();
@@ -173,8 +179,13 @@ impl Setup {
             master.down_after_ms = knobs.down_after;
             master.failover_timeout_ms = knobs.failover_timeout;
             master.parallel_syncs = knobs.parallel_syncs;
-            let sentinel = Some(Arc::new(SentinelConf { masters: vec![master], ..SentinelConf::default() }));
-            nodes.push(NodeSpec { ip: lo(10 + i), sentinel, ..NodeSpec::new(format!("s{i}"), conf) });
+            let sentinel =
+                Some(Arc::new(SentinelConf { masters: vec![master], ..SentinelConf::default() }));
+            nodes.push(NodeSpec {
+                ip: lo(10 + i),
+                sentinel,
+                ..NodeSpec::new(format!("s{i}"), conf)
+            });
         }
         empty_plan(&self.base, &self.scenario, nodes)
     }

@@ -5,7 +5,8 @@ use crate::redis::{Addr, tools::clients::sentinel::SentinelClient};
 use crate::trace::HostId;
 use crate::world::World;
 
-/// Adds one writer's metrics. `fin` is the final master, which should have all of the writer's acknowledged writes.
+/// Adds one writer's metrics. `fin` is the final master, which should have all of the writer's
+/// acknowledged writes.
 pub fn report(w: &World, writer: HostId, fin: Option<HostId>, m: &mut Metrics) {
     let Some(c) = w.sentinel_client(writer) else { return };
     let name = &c.spec.prefix;
@@ -19,10 +20,14 @@ pub fn report(w: &World, writer: HostId, fin: Option<HostId>, m: &mut Metrics) {
     m.insert(format!("longest_ack_gap:{name}"), Some(round1(gap)));
 }
 
-/// Returns when a node other than the old master first acknowledged a write after `t0`, in ms since `t0`.
+/// Returns when a node other than the old master first acknowledged a write after `t0`, in ms since
+/// `t0`.
 pub fn first_write_elsewhere(c: &SentinelClient, old: Addr, t0: f64) -> Option<f64> {
     let at = |t: crate::base::NodeTime| t.0 as f64 / 1000.0;
-    c.acks.iter().find(|(_, t, a)| c.addrs[*a] != old && at(*t) >= t0).map(|(_, t, _)| round1(at(*t) - t0))
+    c.acks
+        .iter()
+        .find(|(_, t, a)| c.addrs[*a] != old && at(*t) >= t0)
+        .map(|(_, t, _)| round1(at(*t) - t0))
 }
 
 /// Returns the times of all acknowledgements in ms since `t0`.

@@ -1,8 +1,9 @@
-//! Searches for bugs by fault injection. Each seed adds random faults to a scenario, then heals them all, and the
-//! deployment must recover. A run that violates an invariant is reduced to a minimal scenario that still does.
+//! Searches for bugs by fault injection. Each seed adds random faults to a scenario, then heals
+//! them all, and the deployment must recover. A run that violates an invariant is reduced to a
+//! minimal scenario that still does.
 //!
-//! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and [`crate::check::invariant`] lists the
-//! invariants. Read first: [`Hunt`], then [`swarm::FAULTS`].
+//! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and
+//! [`crate::check::invariant`] lists the invariants. Read first: [`Hunt`], then [`swarm::FAULTS`].
 
 mod orders;
 pub(crate) mod report;
@@ -53,9 +54,11 @@ pub struct Tally {
     pub kind: invariant::Kind,
     /// Number of seeds for which the invariant could be checked.
     pub judged: u64,
-    /// Number of seeds that violated the invariant. If its kind is `sometimes`, the number of seeds in which it held.
+    /// Number of seeds that violated the invariant. If its kind is `sometimes`, the number of seeds
+    /// in which it held.
     pub hits: u64,
-    /// The smallest seed counted in `hits`, and a description of the violation (empty for invariants of kind `sometimes`).
+    /// The smallest seed counted in `hits`, and a description of the violation (empty for
+    /// invariants of kind `sometimes`).
     pub first: Option<(u64, String)>,
 }
 
@@ -65,8 +68,9 @@ pub const WINDOW: Dur = Dur::secs(30);
 const CALM: Dur = Dur::secs(1);
 
 impl Hunt {
-    /// Creates a hunt from a scenario's deployment, clients and steps, ignoring its expectations and questions. `names` selects
-    /// the fault kinds. If it is empty, every kind that applies to the deployment is used.
+    /// Creates a hunt from a scenario's deployment, clients and steps, ignoring its expectations
+    /// and questions. `names` selects the fault kinds. If it is empty, every kind that applies to
+    /// the deployment is used.
     ///
     /// # Errors
     /// If a named fault is unknown or doesn't apply to the deployment, or if no fault applies.
@@ -80,8 +84,9 @@ impl Hunt {
         Ok(Hunt { base, faults, aim: None })
     }
 
-    /// Enables the search over message [`orders`]: for each seed, orders are tried until one violates `targets` in a way that
-    /// is not already `known`. Random faults are added only if `with_faults` is set.
+    /// Enables the search over message [`orders`]: for each seed, orders are tried until one
+    /// violates `targets` in a way that is not already `known`. Random faults are added only if
+    /// `with_faults` is set.
     ///
     /// # Errors
     /// If the deployment is not a cluster.
@@ -92,16 +97,21 @@ impl Hunt {
         with_faults: bool,
     ) -> Result<(), String> {
         if !self.base.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
-            return Err(
-                "--orders varies messages of the cluster bus, and this deployment is no cluster".into()
-            );
+            return Err("--orders varies messages of the cluster bus, and this deployment is no \
+                        cluster"
+                .into());
         }
         self.faults.retain(|_| with_faults);
-        self.aim = Some(Arc::new(Aim { targets: targets.to_vec(), known: known.clone(), tried: 0.into() }));
+        self.aim = Some(Arc::new(Aim {
+            targets: targets.to_vec(),
+            known: known.clone(),
+            tried: 0.into(),
+        }));
         Ok(())
     }
 
-    /// Returns the number of message orders tried so far, or `None` if the search does not reorder messages.
+    /// Returns the number of message orders tried so far, or `None` if the search does not reorder
+    /// messages.
     pub(crate) fn orders_tried(&self) -> Option<u64> {
         self.aim.as_ref().map(|aim| aim.tried.load(Ordering::Relaxed))
     }
@@ -111,7 +121,8 @@ impl Hunt {
         &self.faults
     }
 
-    /// Returns the scenario with this seed's random faults added, followed by steps that heal them and time to recover.
+    /// Returns the scenario with this seed's random faults added, followed by steps that heal them
+    /// and time to recover.
     pub fn scenario(&self, seed: u64) -> Scenario {
         match self.aim {
             Some(_) => self.search(seed).0,
@@ -143,8 +154,8 @@ impl Hunt {
         s
     }
 
-    /// Runs one seed and returns its scenario, its result and the number of message orders tried. If an order triggers a target
-    /// violation, returns that order's scenario and result.
+    /// Runs one seed and returns its scenario, its result and the number of message orders tried.
+    /// If an order triggers a target violation, returns that order's scenario and result.
     fn search(&self, seed: u64) -> (Scenario, Verdict, u64) {
         let s = self.with_faults(seed);
         let Outcome { world, findings, .. } = run(&s);
@@ -165,34 +176,38 @@ impl Hunt {
     }
 }
 
-/// Violations that the user already knows about. Two violations match if their descriptions differ only in numbers, such as
-/// those in node names.
+/// Violations that the user already knows about. Two violations match if their descriptions differ
+/// only in numbers, such as those in node names.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known(BTreeSet<String>);
 
 impl Known {
-    /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines and `#` comments.
+    /// Parses lines such as `one-win-per-epoch: n4 and n6 both won epoch 7`. Ignores blank lines
+    /// and `#` comments.
     ///
     /// # Errors
     /// If a line does not begin with the name of a check.
     pub(crate) fn parse(text: &str) -> Result<Known, String> {
-        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+        let lines =
+            text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let line = |line: &str| {
-            let (check, seen) =
-                line.split_once(':').ok_or_else(|| format!("no colon after the check in `{line}`"))?;
+            let (check, seen) = line
+                .split_once(':')
+                .ok_or_else(|| format!("no colon after the check in `{line}`"))?;
             Ok(signature(wanted(check.trim())?.name, seen.trim()))
         };
         lines.map(line).collect::<Result<_, String>>().map(Known)
     }
 
-    /// Returns whether the seed shows a known violation. Its other violations then count as known too, because they probably
-    /// have the same cause.
+    /// Returns whether the seed shows a known violation. Its other violations then count as known
+    /// too, because they probably have the same cause.
     pub(crate) fn has(&self, verdict: &Verdict) -> bool {
         !self.0.is_empty() && signatures(&verdict.findings, &[]).iter().any(|s| self.0.contains(s))
     }
 }
 
-/// Returns the signatures of the violations of the invariants in `among`, or of all invariants if it is empty.
+/// Returns the signatures of the violations of the invariants in `among`, or of all invariants if
+/// it is empty.
 fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String> {
     let is_meant = |i: &Invariant| among.is_empty() || among.iter().any(|a| a.name == i.name);
     let broken = findings.iter().filter(|f| f.is_broken() && is_meant(f.invariant));
@@ -203,9 +218,11 @@ fn signatures(findings: &[Finding], among: &[&'static Invariant]) -> Vec<String>
     broken.filter_map(signature).collect()
 }
 
-/// Returns a violation's description with the digits stripped, so that similar violations compare equal.
+/// Returns a violation's description with the digits stripped, so that similar violations compare
+/// equal.
 fn signature(check: &str, seen: &str) -> String {
-    let seen: Vec<&str> = seen.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
+    let seen: Vec<&str> =
+        seen.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
     format!("{check}: {}", seen.join("#"))
 }
 
@@ -239,8 +256,8 @@ pub fn tally(verdicts: &[Verdict]) -> Vec<Tally> {
     INVARIANTS.iter().enumerate().map(count).collect()
 }
 
-/// Returns the smallest seed that violates all invariants in `wanted`. If `wanted` is empty, returns the smallest seed that
-/// violates any invariant, and the first invariant that it violates.
+/// Returns the smallest seed that violates all invariants in `wanted`. If `wanted` is empty,
+/// returns the smallest seed that violates any invariant, and the first invariant that it violates.
 pub fn smallest(
     verdicts: &[Verdict],
     wanted: &[&'static Invariant],
@@ -273,12 +290,12 @@ pub fn wanted(name: &str) -> Result<&'static Invariant, String> {
 /// Generates the manual's page on faults and checks.
 pub fn reference_markdown() -> String {
     let mut out = String::from(
-        "# Faults and checks\n\n\
-         `slotscope hunt` injects random faults, heals them all, and then verifies the checks below. Each seed gives\n\
-         different faults. All other commands verify the checks of the kinds `always` and `eventually` too. A scenario\n\
-         with `breaks = [...]` demonstrates a known bug. Checks of the kind `sometimes` never fail. They show which rare\n\
-         situations the seeds have reached.\n\n\
-         ## Checks\n\n| check | must hold | meaning |\n| --- | --- | --- |\n",
+        "# Faults and checks\n\n`slotscope hunt` injects random faults, heals them all, and then \
+         verifies the checks below. Each seed gives\ndifferent faults. All other commands verify \
+         the checks of the kinds `always` and `eventually` too. A scenario\nwith `breaks = [...]` \
+         demonstrates a known bug. Checks of the kind `sometimes` never fail. They show which \
+         rare\nsituations the seeds have reached.\n\n## Checks\n\n| check | must hold | meaning \
+         |\n| --- | --- | --- |\n",
     );
     for i in INVARIANTS {
         out += &format!("| `{}` | {} | {} |\n", i.name, i.kind.name(), i.doc);

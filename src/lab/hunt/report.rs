@@ -1,5 +1,5 @@
-//! Generates a bug report for the server's developers: the impact of a defect, the affected versions, the rule that causes it,
-//! and a timeline of server log lines.
+//! Generates a bug report for the server's developers: the impact of a defect, the affected
+//! versions, the rule that causes it, and a timeline of server log lines.
 
 use std::fmt::Write as _;
 use std::{collections::BTreeSet, sync::Arc};
@@ -17,7 +17,8 @@ use crate::world::plan::{Action, Plan, Step};
 
 /// Number of runs per version.
 pub(crate) const RUNS: u64 = 20;
-/// Minimum number of runs that must reproduce a defect before the report attributes it to specific rules.
+/// Minimum number of runs that must reproduce a defect before the report attributes it to specific
+/// rules.
 const ENOUGH: usize = 3;
 
 /// The impact of a run on its clients.
@@ -35,9 +36,9 @@ impl Cost {
         Cost { lost: ledger(&outcome.world, &outcome.book, None).lost, gap }
     }
 
-    /// Returns the minimum cost at which another run counts as reproducing the defect. If the scenario has expectations about
-    /// writes, the cost is part of the defect, and the minimum is half the cost of the scenario's own run. Otherwise, it is
-    /// zero.
+    /// Returns the minimum cost at which another run counts as reproducing the defect. If the
+    /// scenario has expectations about writes, the cost is part of the defect, and the minimum is
+    /// half the cost of the scenario's own run. Otherwise, it is zero.
     pub(crate) fn least(s: &Scenario, outcome: &Outcome) -> Cost {
         if !s.script.expectations.iter().any(|e| matches!(e.expect, Expect::Writes(_))) {
             return Cost::default();
@@ -56,13 +57,17 @@ struct Defect<'a> {
 }
 
 impl<'a> Defect<'a> {
-    fn new(scenario: &'a Scenario, invariants: &'a [&'static Invariant], outcome: &Outcome) -> Defect<'a> {
+    fn new(
+        scenario: &'a Scenario,
+        invariants: &'a [&'static Invariant],
+        outcome: &Outcome,
+    ) -> Defect<'a> {
         let violations = signatures(&outcome.findings, invariants);
         Defect { scenario, invariants, violations, least: Cost::least(scenario, outcome) }
     }
 
-    /// Runs the scenario with a different seed and modified rules. Returns the number of lost writes, or `None` if the defect
-    /// does not occur.
+    /// Runs the scenario with a different seed and modified rules. Returns the number of lost
+    /// writes, or `None` if the defect does not occur.
     fn lost(&self, seed: u64, change: &dyn Fn(&mut Rules)) -> Option<u64> {
         let mut s = self.scenario.clone();
         s.seed = seed;
@@ -74,7 +79,8 @@ impl<'a> Defect<'a> {
         (cost.lost >= self.least.lost && cost.gap >= self.least.gap).then_some(cost.lost)
     }
 
-    /// Runs the scenario with `runs` seeds. Returns the seeds that reproduce the defect, each with its number of lost writes.
+    /// Runs the scenario with `runs` seeds. Returns the seeds that reproduce the defect, each with
+    /// its number of lost writes.
     fn seeds(&self, runs: u64, change: &(dyn Fn(&mut Rules) + Sync)) -> Vec<(u64, u64)> {
         par_filter_map(runs as usize, |i| {
             let seed = self.scenario.seed.wrapping_add(i as u64);
@@ -82,18 +88,22 @@ impl<'a> Defect<'a> {
         })
     }
 
-    /// Returns the rules that cause the defect. Each is paired with the values from other versions that prevent the defect.
+    /// Returns the rules that cause the defect. Each is paired with the values from other versions
+    /// that prevent the defect.
     fn rules(&self, seeds: &[(u64, u64)]) -> Vec<(&'static Rule, Vec<String>)> {
         let Some(node) = self.scenario.plan.nodes.first() else { return Vec::new() };
         let others = |rule: &'static Rule| {
             let values = Version::ALL.into_iter().map(move |v| Rules::of(v).value(rule));
-            let others: BTreeSet<String> = values.filter(|value| *value != node.rules.value(rule)).collect();
+            let others: BTreeSet<String> =
+                values.filter(|value| *value != node.rules.value(rule)).collect();
             others.into_iter().map(move |value| (rule, value))
         };
         let changes: Vec<(&Rule, String)> = all().flat_map(others).collect();
         let prevent = par_filter_map(changes.len(), |i| {
             let (rule, value) = &changes[i];
-            let set = |rules: &mut Rules| rules.set(rule.key, value).unwrap_or_else(|e| unreachable!("{e}"));
+            let set = |rules: &mut Rules| {
+                rules.set(rule.key, value).unwrap_or_else(|e| unreachable!("{e}"))
+            };
             let prevents = seeds.iter().all(|&(seed, _)| self.lost(seed, &set).is_none());
             prevents.then(|| changes[i].clone())
         });
@@ -108,11 +118,13 @@ impl<'a> Defect<'a> {
     }
 }
 
-/// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real servers are more likely to
-/// reproduce it too. The returned scenario uses the seed that loses the most writes.
+/// Widens the gaps between steps if that makes more seeds reproduce the defect, so that real
+/// servers are more likely to reproduce it too. The returned scenario uses the seed that loses the
+/// most writes.
 pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> Scenario {
     let outcome = run(s);
-    let seeds = |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
+    let seeds =
+        |scenario: &Scenario| Defect::new(scenario, invariants, &outcome).seeds(runs, &|_| ());
     let (mut best, mut shown) = (s.clone(), seeds(s));
     for k in 0..s.plan.steps.len() {
         for pause in [500, 1000, 2000, 4000].map(Dur::ms) {
@@ -133,8 +145,8 @@ pub(crate) fn steady(s: &Scenario, invariants: &[&'static Invariant], runs: u64)
     best
 }
 
-/// Returns a Markdown bug report in two parts: summary and details. The scenario must violate `invariants`. It is run `runs`
-/// times per version, with different seeds.
+/// Returns a Markdown bug report in two parts: summary and details. The scenario must violate
+/// `invariants`. It is run `runs` times per version, with different seeds.
 pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u64) -> [String; 2] {
     let outcome = run(s);
     let defect = Defect::new(s, invariants, &outcome);
@@ -163,37 +175,55 @@ pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u6
         let (key, now) = (rule.key, s.plan.nodes[0].rules.value(rule));
         let (values, source) = (values.join("` or `"), source(rule.source));
         line(format!(
-            "- `{key}` is `{now}` in {own}. With `{values}`, the defect does not occur. {} Source: {source}.",
+            "- `{key}` is `{now}` in {own}. With `{values}`, the defect does not occur. {} \
+             Source: {source}.",
             rule.doc
         ));
     }
     if rules.is_empty() {
         let why = match usual.len() < ENOUGH {
-            true => "The defect depends on exact timing, so too few runs show it to find the rule behind it.",
+            true => {
+                "The defect depends on exact timing, so too few runs show it to find the rule \
+                 behind it."
+            }
             false => "No single rule of another version prevents the defect.",
         };
         line(why.into());
     }
     line(format!("\n## Timeline\n\n{}\n", setup(s)));
-    let ids =
-        if s.plan.nodes.iter().any(|n| n.conf.cluster_enabled) { " `<n1>` is the id of n1." } else { "" };
+    let ids = if s.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
+        " `<n1>` is the id of n1."
+    } else {
+        ""
+    };
     line(format!(
-        "Seconds, nodes, and the lines of their simulated logs. `==>` marks steps and violations.{ids}"
+        "Seconds, nodes, and the lines of their simulated logs. `==>` marks steps and \
+         violations.{ids}"
     ));
     line(format!("\n{}", timeline(s).trim_end()));
     [summary, out]
 }
 
-/// Describes the actual behaviour, the expected behaviour and the impact. `shown` lists the seeds that reproduce the defect.
-fn summary(defect: &Defect, own: Version, outcome: &Outcome, shown: &[(u64, u64)], runs: u64) -> String {
+/// Describes the actual behaviour, the expected behaviour and the impact. `shown` lists the seeds
+/// that reproduce the defect.
+fn summary(
+    defect: &Defect,
+    own: Version,
+    outcome: &Outcome,
+    shown: &[(u64, u64)],
+    runs: u64,
+) -> String {
     let Defect { scenario: s, invariants, .. } = defect;
-    let seen = outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
-    let seen = seen.filter_map(|f| Some(plain(violation(&f.held)?.1))).collect::<Vec<_>>().join("; ");
+    let seen =
+        outcome.findings.iter().filter(|f| invariants.iter().any(|i| i.name == f.invariant.name));
+    let seen =
+        seen.filter_map(|f| Some(plain(violation(&f.held)?.1))).collect::<Vec<_>>().join("; ");
     let rules: Vec<&str> = invariants.iter().map(|i| i.doc).collect();
-    // A generated scenario's description just restates its invariants, whereas a hand-written one has a real title and
-    // explanation.
+    // A generated scenario's description just restates its invariants, whereas a hand-written one
+    // has a real title and explanation.
     let story = s.teaches.iter().filter(|text| !rules.contains(&text.as_str()));
-    let story: Vec<String> = story.zip(1..).map(|(text, n)| format!("{n}. {}\n", plain(text))).collect();
+    let story: Vec<String> =
+        story.zip(1..).map(|(text, n)| format!("{n}. {}\n", plain(text))).collect();
     let mut out = match story.is_empty() && !seen.is_empty() {
         true => format!("# {own}: {seen}\n\n"),
         false => format!("# {own}: {}\n\n{}\n", plain(&s.title), story.concat()),
@@ -201,7 +231,8 @@ fn summary(defect: &Defect, own: Version, outcome: &Outcome, shown: &[(u64, u64)
     if !seen.is_empty() {
         let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
-    let (Cost { lost, gap }, acked) = (Cost::of(outcome), ledger(&outcome.world, &outcome.book, None).acked);
+    let (Cost { lost, gap }, acked) =
+        (Cost::of(outcome), ledger(&outcome.world, &outcome.book, None).acked);
     let _ = write!(
         out,
         "In the simulator, this happens in {} of {runs} runs with different seeds. ",
@@ -212,7 +243,9 @@ fn summary(defect: &Defect, own: Version, outcome: &Outcome, shown: &[(u64, u64)
     }
     out += &match shown.iter().map(|&(_, lost)| lost).max().unwrap_or(lost) {
         0 => "None of them loses acknowledged writes.".into(),
-        most => format!("The run below loses {lost} of {acked} acknowledged writes, the worst one {most}."),
+        most => format!(
+            "The run below loses {lost} of {acked} acknowledged writes, the worst one {most}."
+        ),
     };
     out + &format!(" A shard accepts no writes for {}.\n", gap.rounded())
 }
@@ -230,7 +263,10 @@ fn setup(s: &Scenario) -> String {
         };
         format!("\n| {} | {} | {role} |", plain(&n.name), n.addr())
     });
-    format!("| node | address | role at the start |\n| --- | --- | --- |{}", rows.collect::<String>())
+    format!(
+        "| node | address | role at the start |\n| --- | --- | --- |{}",
+        rows.collect::<String>()
+    )
 }
 
 /// Describes an action in plain English, for readers who don't know the scenario syntax.
@@ -239,7 +275,9 @@ pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
     match action {
         Action::Kill { node } => format!("kill {node} (SIGKILL)"),
         Action::Start { node, wipe } => format!("start {node}{}", disk(wipe)),
-        Action::Restart { node, wipe } => format!("kill {node} (SIGKILL) and start it again{}", disk(wipe)),
+        Action::Restart { node, wipe } => {
+            format!("kill {node} (SIGKILL) and start it again{}", disk(wipe))
+        }
         Action::Pause { node } => format!("freeze {node} (SIGSTOP)"),
         Action::Resume { node } => format!("let {node} continue (SIGCONT)"),
         Action::Busy { node, time } => format!("block the event loop of {node} for {time}"),
@@ -249,7 +287,8 @@ pub(crate) fn in_words(plan: &Plan, action: &Action) -> String {
     }
 }
 
-/// Formats a rule's source references, writing pull requests as `owner/name#1` so that GitHub links them.
+/// Formats a rule's source references, writing pull requests as `owner/name#1` so that GitHub links
+/// them.
 fn source(source: &str) -> String {
     let (pulls, functions) = source.split_once(": ").unwrap_or(("", source));
     let mut repository = "";
@@ -274,31 +313,38 @@ fn violation(held: &Held) -> Option<(SimTime, &str)> {
     }
 }
 
-/// Lists the steps, the violations and the most important log lines as an indented block. If a node repeats a line, it is only
-/// listed once per step. Nodes that log the same line at almost the same time share a row.
+/// Lists the steps, the violations and the most important log lines as an indented block. If a node
+/// repeats a line, it is only listed once per step. Nodes that log the same line at almost the same
+/// time share a row.
 fn timeline(s: &Scenario) -> String {
-    // Trace at debug level, because some log lines depend on details that are not recorded otherwise.
+    // Trace at debug level, because some log lines depend on details that are not recorded
+    // otherwise.
     let outcome = s.run(s.seed, Level::Debug);
     let w = &outcome.world;
     let formed = w.formed_at.unwrap_or_default();
     let step = |(at, step): (SimTime, &Step)| (at, "==>", in_words(&s.plan, &step.action));
     let mut rows: Vec<(SimTime, &str, String)> = w.step_times().map(step).collect();
-    // A node that is down when the run ends has no bus state, so take its id from other nodes' PFAIL events.
+    // A node that is down when the run ends has no bus state, so take its id from other nodes'
+    // PFAIL events.
     let suspected = w.trace.events.iter().filter_map(|e| match e.fact {
         Fact::Pfail { node } => Some((w.names.owner(node)?, node)),
         _ => None,
     });
-    let ids: BTreeSet<_> = w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
+    let ids: BTreeSet<_> =
+        w.node_hosts().filter_map(|h| Some((h, w.node_id(h)?))).chain(suspected).collect();
     let named = |text: String| {
         ids.iter().fold(text, |text, &(host, id)| {
-            text.replace(&w.names.node_hex(id).to_string(), &format!("<{}>", w.names.host_name(host)))
+            text.replace(
+                &w.names.node_hex(id).to_string(),
+                &format!("<{}>", w.names.host_name(host)),
+            )
         })
     };
     let (mut logger, mut lines) = (Logger::default(), Vec::new());
     for (i, e) in w.trace.events.iter().enumerate() {
         logger.lines(&w.trace.events, i, &w.names, &mut lines);
-        let is_told =
-            e.fact.level() == Level::Headline && !matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
+        let is_told = e.fact.level() == Level::Headline
+            && !matches!(e.fact, Fact::Started { .. } | Fact::Ready { .. });
         for line in lines.drain(..).filter(|line| is_told && line.level >= LogLevel::Notice) {
             rows.push((e.at, w.names.host_name(e.host), named(line.text)));
         }
@@ -317,7 +363,8 @@ fn timeline(s: &Scenario) -> String {
         if !told.insert((node, text.clone())) {
             continue;
         }
-        // Don't merge into a row that precedes a step or another line from this node, because that would reorder events.
+        // Don't merge into a row that precedes a step or another line from this node, because that
+        // would reorder events.
         let is_near = |row: &&mut (SimTime, Vec<&str>, String)| {
             at.since(row.0) < Dur::ms(20) && !row.1.contains(&node) && row.1 != ["==>"]
         };
@@ -327,7 +374,8 @@ fn timeline(s: &Scenario) -> String {
         }
     }
     let row = |(at, nodes, text): (SimTime, Vec<&str>, String)| {
-        let row = format!("{:>8.3}  {:<8}  {text}", at.since(formed).0 as f64 / 1e6, nodes.join(" "));
+        let row =
+            format!("{:>8.3}  {:<8}  {text}", at.since(formed).0 as f64 / 1e6, nodes.join(" "));
         format!("    {}\n", printable(&row).replace('\n', " "))
     };
     shared.into_iter().map(row).collect()
@@ -373,7 +421,8 @@ mod tests {
 
     #[test]
     fn expected_losses_are_part_of_the_defect() {
-        let s = load("scenarios/regressions/replaced-master-returns.toml".as_ref()).expect("a scenario");
+        let s = load("scenarios/regressions/replaced-master-returns.toml".as_ref())
+            .expect("a scenario");
         let mut defect = Defect::new(&s, &s.script.breaks, &run(&s));
         let lost = defect.lost(s.seed, &|_| ()).expect("the defect");
         assert!(lost > 1 && defect.least.lost == lost.div_ceil(2));
@@ -386,12 +435,14 @@ mod tests {
         let s = load("scenarios/regressions/needless-takeover.toml".as_ref()).expect("a scenario");
         let invariants = [wanted("no-needless-failover").expect("a check")];
         let defect = Defect::new(&s, &invariants, &run(&s));
-        let without = |rules: &mut Rules| rules.set("election.none-for-best", "no").expect("a rule");
+        let without =
+            |rules: &mut Rules| rules.set("election.none-for-best", "no").expect("a rule");
         assert!(defect.lost(s.seed, &|_| ()).is_some_and(|lost| lost > 0));
         assert_eq!(defect.lost(s.seed, &without), None);
         assert_eq!(
             source("valkey 1018, 2226, redis 14504 (8.6): setSlot, update"),
-            "valkey-io/valkey#1018, valkey-io/valkey#2226, redis/redis#14504 (8.6), `setSlot`, `update`"
+            "valkey-io/valkey#1018, valkey-io/valkey#2226, redis/redis#14504 (8.6), `setSlot`, \
+             `update`"
         );
         assert_eq!(plain("a`b`\n<c>"), "a\\`b\\` \\<c\\>");
     }

@@ -1,4 +1,5 @@
-//! A search over many seeds. It can be saved and resumed, and gives the same results with any number of threads.
+//! A search over many seeds. It can be saved and resumed, and gives the same results with any
+//! number of threads.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeMap, path::Path};
@@ -19,7 +20,8 @@ const MAX_BYTES: u64 = 64 << 20;
 /// The results of a search so far.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Search {
-    /// Describes the scenario and the options. A saved search can be resumed only if both are unchanged.
+    /// Describes the scenario and the options. A saved search can be resumed only if both are
+    /// unchanged.
     subject: String,
     /// The next seed to run.
     pub next: u64,
@@ -40,8 +42,8 @@ pub(crate) struct Found {
     pub name: String,
     /// Number of seeds that trigger the defect.
     pub seeds: u64,
-    /// Whether the folder's `reproduce.sh` covers every step. It omits steps that cannot be performed with signals or
-    /// redis-cli.
+    /// Whether the folder's `reproduce.sh` covers every step. It omits steps that cannot be
+    /// performed with signals or redis-cli.
     pub is_repeatable: bool,
     /// The invariants that the reduced scenario must violate.
     checks: Vec<String>,
@@ -57,7 +59,8 @@ impl Found {
 
     /// Returns whether a scenario violates the same invariants as this defect, in the same way.
     pub(crate) fn is_shown_by(&self, s: &Scenario) -> bool {
-        let found = guarded(|| signatures(&run(s).findings, &self.invariants())).unwrap_or_default();
+        let found =
+            guarded(|| signatures(&run(s).findings, &self.invariants())).unwrap_or_default();
         found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
     }
 }
@@ -71,7 +74,8 @@ struct Count {
 }
 
 impl Search {
-    /// Resumes the search saved in `file`, if it exists. Otherwise, starts a new search at seed `first`.
+    /// Resumes the search saved in `file`, if it exists. Otherwise, starts a new search at seed
+    /// `first`.
     ///
     /// # Errors
     /// If the file belongs to another search or cannot be read.
@@ -83,9 +87,9 @@ impl Search {
         let saved: Search = serde_json::from_str(&text).map_err(|e| fail(&e))?;
         match saved.subject == new.subject {
             true => Ok(saved),
-            false => {
-                Err(fail(&"belongs to a search with another scenario or other options; use a new folder"))
-            }
+            false => Err(fail(
+                &"belongs to a search with another scenario or other options; use a new folder",
+            )),
         }
     }
 
@@ -95,8 +99,9 @@ impl Search {
         write_whole(path, pretty(self).map_err(|e| e.to_string())?.as_bytes())
     }
 
-    /// Runs the next batch of at most [`BATCH`] seeds, up to `last`. Stops if `go_on` returns false. Returns the results in
-    /// seed order, with `None` for seeds that made the simulator panic.
+    /// Runs the next batch of at most [`BATCH`] seeds, up to `last`. Stops if `go_on` returns
+    /// false. Returns the results in seed order, with `None` for seeds that made the simulator
+    /// panic.
     pub(crate) fn batch(
         &self,
         hunt: &Hunt,
@@ -131,13 +136,15 @@ impl Search {
         }
     }
 
-    /// Returns the recorded defect that has a violation in common with these findings, or `None` if there is none.
+    /// Returns the recorded defect that has a violation in common with these findings, or `None` if
+    /// there is none.
     pub(crate) fn defect(&self, findings: &[Finding]) -> Option<&Found> {
         let seen = signatures(findings, &[]);
         self.defects.iter().find(|defect| defect.violations.iter().any(|v| seen.contains(v)))
     }
 
-    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario `s` to record the violations.
+    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario `s` to record
+    /// the violations.
     pub(crate) fn found(
         &mut self,
         name: String,

@@ -1,8 +1,10 @@
-//! Shrinks a scenario to a minimal one that violates the same invariants in the same way. Removes steps (delta debugging),
-//! clients and nodes, moves steps earlier, rounds their times, and shortens the run. All candidates run with the same seed and
-//! in a fixed order, so the result is reproducible.
+//! Shrinks a scenario to a minimal one that violates the same invariants in the same way. Removes
+//! steps (delta debugging), clients and nodes, moves steps earlier, rounds their times, and
+//! shortens the run. All candidates run with the same seed and in a fixed order, so the result is
+//! reproducible.
 //!
-//! Zeller, Hildebrandt: Simplifying and isolating failure-inducing input, IEEE TSE 28 (2002), section 3.
+//! Zeller, Hildebrandt: Simplifying and isolating failure-inducing input, IEEE TSE 28 (2002),
+//! section 3.
 
 use std::{ops::Range, sync::Arc};
 
@@ -28,8 +30,9 @@ struct Shrink<'a> {
     stopped: bool,
 }
 
-/// Returns the smallest scenario found that violates all `targets`, and the number of runs. `go_on` is called after each run
-/// with the best scenario so far and the number of runs. The search stops if it returns false.
+/// Returns the smallest scenario found that violates all `targets`, and the number of runs. `go_on`
+/// is called after each run with the best scenario so far and the number of runs. The search stops
+/// if it returns false.
 pub fn shrink(
     s: &Scenario,
     targets: &[&'static Invariant],
@@ -61,8 +64,8 @@ pub fn shrink(
     }
 }
 
-/// Returns the scenario without injected errors and without network, clock and disk faults, because these are hard to
-/// reproduce on real servers.
+/// Returns the scenario without injected errors and without network, clock and disk faults, because
+/// these are hard to reproduce on real servers.
 pub(crate) fn repeatable(s: &Scenario) -> Scenario {
     let mut s = s.clone();
     Arc::make_mut(&mut s.plan).steps.retain(|step| {
@@ -87,7 +90,8 @@ impl Shrink<'_> {
         (p.steps.len(), p.nodes.len(), p.clients.len(), self.best.script.end.0)
     }
 
-    /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the invariants.
+    /// Applies `change` to a copy of the best scenario, and keeps the copy if it still violates the
+    /// invariants.
     fn try_one(&mut self, change: impl FnOnce(&mut Scenario) -> bool) -> bool {
         if self.stopped || self.runs >= MOST_RUNS {
             self.stopped = true;
@@ -121,7 +125,8 @@ impl Shrink<'_> {
         });
     }
 
-    /// Removes steps that the violation does not need, in smaller and smaller groups (the ddmin algorithm).
+    /// Removes steps that the violation does not need, in smaller and smaller groups (the ddmin
+    /// algorithm).
     fn fewer_steps(&mut self) {
         let mut parts = 2;
         while !self.stopped {
@@ -145,7 +150,8 @@ impl Shrink<'_> {
         }
     }
 
-    /// Removes clients that the violation does not need. Keeps the first one, whose lost writes show the impact.
+    /// Removes clients that the violation does not need. Keeps the first one, whose lost writes
+    /// show the impact.
     fn fewer_clients(&mut self) {
         for k in (1..self.best.plan.clients.len()).rev() {
             self.try_one(|s| {
@@ -167,8 +173,8 @@ impl Shrink<'_> {
         }
     }
 
-    /// Moves each step, along with all later ones, closer to the previous step. If the violation no longer reproduces, just
-    /// rounds the step's time.
+    /// Moves each step, along with all later ones, closer to the previous step. If the violation no
+    /// longer reproduces, just rounds the step's time.
     fn earlier(&mut self) {
         for k in 0..self.best.plan.steps.len() {
             let now = self.best.plan.steps[k].at;
@@ -213,9 +219,11 @@ impl Shrink<'_> {
     }
 }
 
-/// Drops a range of steps, along with any faults that they undo and any steps that only undo dropped faults.
+/// Drops a range of steps, along with any faults that they undo and any steps that only undo
+/// dropped faults.
 fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
-    let undo = |i: usize| (i + 1..steps.len()).find(|&j| is_undone(&steps[i].action, &steps[j].action));
+    let undo =
+        |i: usize| (i + 1..steps.len()).find(|&j| is_undone(&steps[i].action, &steps[j].action));
     let undos: Vec<Option<usize>> = (0..steps.len()).map(undo).collect();
     let stays = |i: usize| !dropped.contains(&i) && undos[i].is_none_or(|j| !dropped.contains(&j));
     let has_work = |j: usize| {
@@ -229,22 +237,29 @@ fn drop_steps(steps: &mut Vec<Step>, dropped: Range<usize>) {
 
 /// Returns whether `undo` reverses `fault`.
 fn is_undone(fault: &Action, undo: &Action) -> bool {
-    let covers = |all: &[String], names: &[String]| all.is_empty() || names.iter().all(|n| all.contains(n));
+    let covers =
+        |all: &[String], names: &[String]| all.is_empty() || names.iter().all(|n| all.contains(n));
     match (fault, undo) {
         (
             Action::Kill { node } | Action::Crash { node } | Action::Terminate { node },
             Action::Start { node: again, .. },
         )
         | (Action::Pause { node }, Action::Resume { node: again }) => node == again,
-        (Action::Cut { from, to, .. }, Action::Heal { from: a, to: b }) => covers(a, from) && covers(b, to),
+        (Action::Cut { from, to, .. }, Action::Heal { from: a, to: b }) => {
+            covers(a, from) && covers(b, to)
+        }
         (Action::Slow { from, to, extra }, Action::Slow { from: a, to: b, extra: Dur::ZERO }) => {
             *extra > Dur::ZERO && covers(a, from) && covers(b, to)
         }
         (Action::DiskFull { node, full: true }, Action::DiskFull { node: again, full: false })
-        | (Action::SlowDisk { node, extra: Dur(1..) }, Action::SlowDisk { node: again, extra: Dur::ZERO })
-        | (Action::Error { node, error: Some(_), .. }, Action::Error { node: again, error: None, .. }) => {
-            node == again
-        }
+        | (
+            Action::SlowDisk { node, extra: Dur(1..) },
+            Action::SlowDisk { node: again, extra: Dur::ZERO },
+        )
+        | (
+            Action::Error { node, error: Some(_), .. },
+            Action::Error { node: again, error: None, .. },
+        ) => node == again,
         (Action::Command { node, words }, Action::Command { node: again, words: later }) => {
             let is = |words: &[String], what: &str| {
                 words.get(1).is_some_and(|word| word.eq_ignore_ascii_case(what))
@@ -264,20 +279,25 @@ fn shift(s: &mut Scenario, k: usize, by: u64) -> bool {
     true
 }
 
-/// Drops the last node that satisfies the predicate `is`, along with its steps. Never drops the only remaining sentinel.
+/// Drops the last node that satisfies the predicate `is`, along with its steps. Never drops the
+/// only remaining sentinel.
 fn drop_last(plan: &mut Plan, is: impl Fn(&crate::world::plan::NodeSpec) -> bool) -> bool {
     let Some(k) = plan.nodes.iter().rposition(is) else { return false };
-    if plan.nodes[k].sentinel.is_some() && plan.nodes.iter().filter(|n| n.sentinel.is_some()).count() == 1 {
+    if plan.nodes[k].sentinel.is_some()
+        && plan.nodes.iter().filter(|n| n.sentinel.is_some()).count() == 1
+    {
         return false;
     }
     let gone = plan.nodes.remove(k).name;
     renamed(plan, &|name| (name != gone).then(|| name.to_string()))
 }
 
-/// Removes `masters` masters, and `replicas` replicas per master. Renumbers the remaining nodes and updates the steps, so that
-/// a step aimed at, say, the second master's first replica still targets that replica.
+/// Removes `masters` masters, and `replicas` replicas per master. Renumbers the remaining nodes and
+/// updates the steps, so that a step aimed at, say, the second master's first replica still targets
+/// that replica.
 fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
-    let deployed = plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
+    let deployed =
+        plan.nodes.iter().filter(|n| n.sentinel.is_none() && n.start.is_by_itself()).count();
     let (m, r) = match plan.formation {
         Formation::RedisCli { replicas } => (deployed / (replicas as usize + 1), replicas as usize),
         Formation::NodesConf { masters } => {
@@ -287,7 +307,8 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
         Formation::None | Formation::Seats(_) => return false,
     };
     let least = if matches!(plan.formation, Formation::RedisCli { .. }) { 3 } else { 1 };
-    let (Some(m2), Some(r2)) = (m.checked_sub(masters).filter(|&m| m >= least), r.checked_sub(replicas))
+    let (Some(m2), Some(r2)) =
+        (m.checked_sub(masters).filter(|&m| m >= least), r.checked_sub(replicas))
     else {
         return false;
     };
@@ -308,8 +329,8 @@ fn smaller(plan: &mut Plan, masters: usize, replicas: usize) -> bool {
     })
 }
 
-/// Renames the nodes in all steps, and drops steps and clients whose node no longer exists. Always returns true, since renaming
-/// cannot fail.
+/// Renames the nodes in all steps, and drops steps and clients whose node no longer exists. Always
+/// returns true, since renaming cannot fail.
 fn renamed(plan: &mut Plan, to: &dyn Fn(&str) -> Option<String>) -> bool {
     let steps = std::mem::take(&mut plan.steps);
     let renamed = |s: Step| Some(Step { at: s.at, action: action(s.action, to)? });
@@ -351,20 +372,28 @@ fn action(a: Action, to: &dyn Fn(&str) -> Option<String>) -> Option<Action> {
         Action::Crash { node } => Action::Crash { node: to(&node)? },
         Action::Pause { node } => Action::Pause { node: to(&node)? },
         Action::Resume { node } => Action::Resume { node: to(&node)? },
-        Action::Cut { from, to: other, both } => Action::Cut { from: group(from)?, to: group(other)?, both },
+        Action::Cut { from, to: other, both } => {
+            Action::Cut { from: group(from)?, to: group(other)?, both }
+        }
         Action::Heal { from, to: other } => Action::Heal { from: group(from)?, to: group(other)? },
         Action::Slow { from, to: other, extra } => {
             Action::Slow { from: group(from)?, to: group(other)?, extra }
         }
         Action::ClockJump { node, by_us } => Action::ClockJump { node: to(&node)?, by_us },
-        Action::Command { node, words: w } => Action::Command { node: to(&node)?, words: words(w)? },
+        Action::Command { node, words: w } => {
+            Action::Command { node: to(&node)?, words: words(w)? }
+        }
         Action::Busy { node, time } => Action::Busy { node: to(&node)?, time },
         Action::DiskFull { node, full } => Action::DiskFull { node: to(&node)?, full },
         Action::SlowDisk { node, extra } => Action::SlowDisk { node: to(&node)?, extra },
-        Action::Error { node, command, error } => Action::Error { node: to(&node)?, command, error },
+        Action::Error { node, command, error } => {
+            Action::Error { node: to(&node)?, command, error }
+        }
         Action::Restart { node, wipe } => Action::Restart { node: to(&node)?, wipe },
         Action::Move { node, ip, wipe } => Action::Move { node: to(&node)?, ip, wipe },
-        Action::Upgrade { node, version, wipe } => Action::Upgrade { node: to(&node)?, version, wipe },
+        Action::Upgrade { node, version, wipe } => {
+            Action::Upgrade { node: to(&node)?, version, wipe }
+        }
         Action::RedisCli { words: w, answers } => Action::RedisCli { words: words(w)?, answers },
         Action::Copy { from, to } => Action::Copy { from, to },
         Action::Say { text } => Action::Say { text },

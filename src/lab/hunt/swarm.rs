@@ -1,5 +1,6 @@
-//! Generates a seed's faults: 1 to 12 of them, at random times on random nodes. Each seed uses only about half of the
-//! applicable fault kinds, so that different seeds explore different behaviour (swarm testing).
+//! Generates a seed's faults: 1 to 12 of them, at random times on random nodes. Each seed uses only
+//! about half of the applicable fault kinds, so that different seeds explore different behaviour
+//! (swarm testing).
 
 use std::collections::BTreeSet;
 
@@ -71,11 +72,15 @@ impl Fault {
         match self.kind {
             Kind::RestartEmpty => !clustered,
             Kind::Failover | Kind::Force | Kind::BumpEpoch => clustered,
-            Kind::OneNeighbour | Kind::Reset | Kind::Forget => (1..plan.nodes.len()).contains(&masters(plan)),
+            Kind::OneNeighbour | Kind::Reset | Kind::Forget => {
+                (1..plan.nodes.len()).contains(&masters(plan))
+            }
             Kind::MoveSlot => masters(plan) >= 2,
             Kind::MoveRange => masters(plan) >= 2 && move_command(plan).is_some(),
             Kind::SentinelFailover | Kind::SentinelReset => plan.has_sentinels(),
-            Kind::Proxy => plan.has_sentinels() && plan.nodes.iter().any(|n| n.rules.replication.rdb_channel),
+            Kind::Proxy => {
+                plan.has_sentinels() && plan.nodes.iter().any(|n| n.rules.replication.rdb_channel)
+            }
             Kind::LostName => {
                 plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).any(|s| s.resolve_hostnames)
             }
@@ -96,7 +101,12 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
         let Some(fault) = FAULTS.iter().find(|f| f.name == name) else {
             let near = crate::params::nearest(name, FAULTS.iter().map(|f| f.name));
             let help = near.map_or_else(
-                || format!("; known are {}", FAULTS.iter().map(|f| f.name).collect::<Vec<_>>().join(", ")),
+                || {
+                    format!(
+                        "; known are {}",
+                        FAULTS.iter().map(|f| f.name).collect::<Vec<_>>().join(", ")
+                    )
+                },
                 |n| format!("; did you mean `{n}`?"),
             );
             return Err(format!("there is no fault `{name}`{help}"));
@@ -115,8 +125,8 @@ pub(super) fn fitting(plan: &Plan, names: &[String]) -> Result<Vec<&'static Faul
     Ok(found)
 }
 
-/// Returns a seed's random faults as steps sorted by time, all between `begin` and `begin + window`. Modifies the plan if a
-/// fault requires a different version or network.
+/// Returns a seed's random faults as steps sorted by time, all between `begin` and
+/// `begin + window`. Modifies the plan if a fault requires a different version or network.
 pub(super) fn draw(
     plan: &mut Plan,
     faults: &[&'static Fault],
@@ -124,7 +134,13 @@ pub(super) fn draw(
     begin: Dur,
     window: Dur,
 ) -> Vec<Step> {
-    let mut d = Draw { plan, rng: Rng::named(seed, "swarm"), begin, end: begin + window, steps: Vec::new() };
+    let mut d = Draw {
+        plan,
+        rng: Rng::named(seed, "swarm"),
+        begin,
+        end: begin + window,
+        steps: Vec::new(),
+    };
     let is_used = |kind: &Kind| match kind {
         // FORGET makes runs much longer, so enable it for only one in `faults.len()` seeds.
         Kind::Forget => Rng::named(seed, "forget").below(faults.len() as u32) == 0,
@@ -137,12 +153,13 @@ pub(super) fn draw(
         kinds.push(faults[k as usize].kind);
     }
     if kinds.contains(&Kind::MoveSlot) && kinds.contains(&Kind::MoveRange) {
-        // Never combine these two. After MoveSlot, the repair returns the slot to its original owner, which would be wrong if
-        // MoveRange had also moved it.
+        // Never combine these two. After MoveSlot, the repair returns the slot to its original
+        // owner, which would be wrong if MoveRange had also moved it.
         let dropped = if d.one_in(2) { Kind::MoveSlot } else { Kind::MoveRange };
         kinds.retain(|&kind| kind != dropped);
     }
-    // Half of the seeds use a shorter window, so that faults hit operations that are still in progress.
+    // Half of the seeds use a shorter window, so that faults hit operations that are still in
+    // progress.
     let span = if d.one_in(2) { window } else { Dur(window.0 / 4) };
     for _ in 0..=d.rng.below(MOST) {
         let kind = kinds[d.rng.below(kinds.len() as u32) as usize];
@@ -158,8 +175,8 @@ pub(super) fn draw(
     if kinds.contains(&Kind::LostName) {
         plan.network.lost_names.get_or_insert(Dur::ms(rng.below64(5000)));
     }
-    // Don't combine FORGET or RESET with power failures. A node cannot MEET a machine that stays off, so it would never relearn
-    // that machine's slots.
+    // Don't combine FORGET or RESET with power failures. A node cannot MEET a machine that stays
+    // off, so it would never relearn that machine's slots.
     let forgets = |s: &Step| matches!(&s.action, Action::Command { words, .. } if words[0] == "CLUSTER" && ["FORGET", "RESET"].contains(&&*words[1]));
     if steps.iter().any(forgets) {
         steps.retain(|s| !matches!(s.action, Action::Crash { .. }));
@@ -168,9 +185,9 @@ pub(super) fn draw(
     steps
 }
 
-/// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones, heal partitions, remove
-/// delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER MEET after [`BAN`]. Powered-off machines stay off,
-/// and clock errors remain.
+/// Returns steps at time `at` that undo most faults: they restart killed nodes, resume paused ones,
+/// heal partitions, remove delays and undo CLUSTER SETSLOT. CLUSTER FORGET is undone with CLUSTER
+/// MEET after [`BAN`]. Powered-off machines stay off, and clock errors remain.
 pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     let (mut down, mut paused) = (BTreeSet::new(), BTreeSet::new());
     // Each slot for which CLUSTER SETSLOT was sent, with the node that received the command.
@@ -184,7 +201,9 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
             Action::Resume { node } => drop(paused.remove(node)),
             Action::Cut { .. } => cut = true,
             Action::Slow { .. } => slowed = true,
-            Action::Command { words, .. } if words[1] == "FORGET" => drop(forgotten.insert(&words[2])),
+            Action::Command { words, .. } if words[1] == "FORGET" => {
+                drop(forgotten.insert(&words[2]))
+            }
             Action::Command { node, words } => {
                 if let [_, what, slot, ..] = words.as_slice()
                     && what == "SETSLOT"
@@ -218,11 +237,14 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     all.map(|action| Step { at, action }).chain(meet).collect()
 }
 
-/// Returns how long a healed deployment is given to recover: enough for a failed election and a retry.
+/// Returns how long a healed deployment is given to recover: enough for a failed election and a
+/// retry.
 pub(super) fn recovery(plan: &Plan) -> Dur {
-    let cluster = plan.nodes.iter().filter(|n| n.conf.cluster_enabled).map(|n| n.conf.cluster_node_timeout);
+    let cluster =
+        plan.nodes.iter().filter(|n| n.conf.cluster_enabled).map(|n| n.conf.cluster_node_timeout);
     let sentinel = plan.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters);
-    let sentinel = sentinel.map(|m| (2 * m.failover_timeout_ms + 2 * m.down_after_ms).max(0) as u64);
+    let sentinel =
+        sentinel.map(|m| (2 * m.failover_timeout_ms + 2 * m.down_after_ms).max(0) as u64);
     Dur::ms(cluster.map(|t| 8 * t).chain(sentinel).max().unwrap_or(0)) + Dur::secs(20)
 }
 
@@ -260,7 +282,8 @@ fn move_command(plan: &Plan) -> Option<&'static str> {
     release.has("Valkey 9.0").then_some("CLUSTER MIGRATESLOTS SLOTSRANGE")
 }
 
-/// Returns the release series that precedes the deployment's version, as the starting point for an upgrade.
+/// Returns the release series that precedes the deployment's version, as the starting point for an
+/// upgrade.
 fn previous_version(plan: &Plan) -> Option<Version> {
     let own = plan.nodes.first()?.rules.version.release();
     let is_before =
@@ -395,15 +418,16 @@ impl Draw<'_> {
         (masters + k, k % masters)
     }
 
-    /// Delays packets between a replica and all hosts but one (its master or a random node). During the delay, pauses or kills
-    /// a master, or sends CLUSTER FAILOVER to a replica.
+    /// Delays packets between a replica and all hosts but one (its master or a random node). During
+    /// the delay, pauses or kills a master, or sends CLUSTER FAILOVER to a replica.
     fn one_neighbour(&mut self, at: Dur) {
         let (node, master) = self.replica();
         let other = self.rng.below(self.plan.nodes.len() as u32) as usize;
         let neighbour = if self.one_in(2) { master } else { other };
         let [node, neighbour] = [node, neighbour].map(|k| self.plan.nodes[k].name.clone());
         let extra = Dur::ms(u64::from(20 + self.rng.below(1980)));
-        let others = all_hosts(self.plan).filter(|name| *name != node && *name != neighbour).collect();
+        let others =
+            all_hosts(self.plan).filter(|name| *name != node && *name != neighbour).collect();
         self.slow(at, vec![node], others, extra, 5000);
         let then = self.later(at, 3000);
         let (replica, other) = self.replica();
@@ -452,15 +476,17 @@ impl Draw<'_> {
                 let n = self.rng.below(app.keys.count);
                 key_slot(&app.key(name, n))
             }
-            Some((_, ClientSpec::Writer { key, .. } | ClientSpec::Prober { key, .. })) if written => {
+            Some((_, ClientSpec::Writer { key, .. } | ClientSpec::Prober { key, .. }))
+                if written =>
+            {
                 key_slot(key.as_bytes())
             }
             _ => any,
         }
     }
 
-    /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or failed over around the time
-    /// of the handover.
+    /// Starts an atomic slot migration between two masters. Usually, one of them is also paused or
+    /// failed over around the time of the handover.
     fn move_range(&mut self, at: Dur) {
         let (plan, masters) = (self.plan, masters(self.plan));
         let Some(command) = move_command(plan) else { return };
@@ -480,7 +506,8 @@ impl Draw<'_> {
         if self.one_in(4) {
             return;
         }
-        // Half of the time, delay propagation of the handover, so that a failover can begin before other nodes learn of it.
+        // Half of the time, delay propagation of the handover, so that a failover can begin before
+        // other nodes learn of it.
         let is_late = self.one_in(2);
         if is_late {
             let (target, others) = self.alone(target.clone());
@@ -496,12 +523,12 @@ impl Draw<'_> {
         }
     }
 
-    /// Makes all servers connect from the source address of a local proxy. Then restarts `node`, so that its client ids are
-    /// small, and kills one of its connections.
+    /// Makes all servers connect from the source address of a local proxy. Then restarts `node`, so
+    /// that its client ids are small, and kills one of its connections.
     fn proxy(&mut self, at: Dur, node: String) {
         for server in self.plan.nodes.iter().filter(|n| n.sentinel.is_none()) {
-            // Set both in one command, so that shrinking cannot drop just the announced address, which would be a
-            // misconfiguration in any version.
+            // Set both in one command, so that shrinking cannot drop just the announced address,
+            // which would be a misconfiguration in any version.
             let own = Some(server.conf.replica_announce_ip.clone()).filter(|ip| !ip.is_empty());
             let own = own.unwrap_or_else(|| address::shown(server.ip));
             let line = format!("CONFIG SET bind-source-addr 127.0.0.6 replica-announce-ip {own}");
@@ -509,7 +536,8 @@ impl Draw<'_> {
         }
         let restart = self.later(at, 1000);
         self.strike(Kind::Restart, restart, node.clone());
-        let (then, id) = (self.later(restart, 5000), 1 + self.rng.below(2 * self.plan.nodes.len() as u32));
+        let (then, id) =
+            (self.later(restart, 5000), 1 + self.rng.below(2 * self.plan.nodes.len() as u32));
         self.command(then, &node, &format!("CLIENT KILL ID {id}"));
     }
 
@@ -530,13 +558,17 @@ impl Draw<'_> {
         let (plan, replica, all) = (self.plan, self.replica().0, self.one_in(2));
         for (k, node) in plan.nodes.iter().enumerate().filter(|(_, n)| n.start.is_by_itself()) {
             if k != replica && (all || self.one_in(2)) {
-                self.command(at, &node.name, &format!("CLUSTER FORGET {{{}.id}}", plan.nodes[replica].name));
+                self.command(
+                    at,
+                    &node.name,
+                    &format!("CLUSTER FORGET {{{}.id}}", plan.nodes[replica].name),
+                );
             }
         }
     }
 
-    /// Performs a rolling upgrade to the plan's versions, spread over the window: first sentinels and replicas, then each
-    /// master after a failover.
+    /// Performs a rolling upgrade to the plan's versions, spread over the window: first sentinels
+    /// and replicas, then each master after a failover.
     fn upgrade(&mut self) {
         let (plan, masters) = (self.plan, masters(self.plan));
         let nodes: Vec<&NodeSpec> = plan.nodes.iter().filter(|n| n.start.is_by_itself()).collect();
@@ -551,7 +583,11 @@ impl Draw<'_> {
             let then = self.later(at, each.as_ms() as u32);
             self.push(
                 then,
-                Action::Upgrade { node: node.name.clone(), version: node.rules.version, wipe: false },
+                Action::Upgrade {
+                    node: node.name.clone(),
+                    version: node.rules.version,
+                    wipe: false,
+                },
             );
         }
     }

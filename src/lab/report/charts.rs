@@ -1,5 +1,5 @@
-//! SVG charts: cumulative distributions, box plots, proportions, failover phases, heat maps, and an outcome's probability over the
-//! course of a run.
+//! SVG charts: cumulative distributions, box plots, proportions, failover phases, heat maps, and an
+//! outcome's probability over the course of a run.
 //!
 //! The palette is colour-blind safe (Okabe and Ito, "Color Universal Design", 2008).
 
@@ -49,7 +49,8 @@ pub(crate) fn svg(
 /// The plotting area of a chart with numbers on both axes.
 type Plot<'a, 'b> = ChartContext<'a, SVGBackend<'b>, Cartesian2d<RangedCoordf64, RangedCoordf64>>;
 
-/// Returns the style of a chart's grid and axes. `x` is the x-axis label. The y axis shows percentages.
+/// Returns the style of a chart's grid and axes. `x` is the x-axis label. The y axis shows
+/// percentages.
 pub(crate) fn mesh<'a, 'b, 'c>(
     chart: &'b mut Plot<'a, 'c>,
     x: &str,
@@ -73,8 +74,8 @@ fn style(size: i32, colour: RGBColor, h: HPos) -> TextStyle<'static> {
 /// The index of a grid point, and its values in ascending order.
 type Sample = (usize, Vec<f64>);
 
-/// Returns the first [`MOST`] points that have the metric, with their values, and the range of these values with a margin.
-/// `None` if no point has the metric.
+/// Returns the first [`MOST`] points that have the metric, with their values, and the range of
+/// these values with a margin. `None` if no point has the metric.
 fn drawn(r: &Results<'_>, metric: &str) -> Option<(Vec<Sample>, f64, f64)> {
     let points: Vec<Sample> = (0..r.grid.points.len())
         .map(|p| (p, sorted(r.values(p, metric))))
@@ -94,7 +95,8 @@ fn axis(metric: &str) -> String {
 /// Maximum number of lines in a chart, limited by the space for the legend.
 const MOST_LINES: usize = 17;
 
-/// Draws the cumulative distribution of a metric, one line per point. `None` if no point has the metric, or too many do.
+/// Draws the cumulative distribution of a metric, one line per point. `None` if no point has the
+/// metric, or too many do.
 pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
     let (points, low, high) = drawn(r, metric).filter(|(points, ..)| points.len() <= MOST_LINES)?;
     Some(svg((WIDTH, 380), |page| {
@@ -128,8 +130,8 @@ pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
     }))
 }
 
-/// Plots the share of branches that reach `ending` against the time at which they branch off, with a 95% confidence interval.
-/// Marks the events that changed the odds.
+/// Plots the share of branches that reach `ending` against the time at which they branch off, with
+/// a 95% confidence interval. Marks the events that changed the odds.
 pub fn chances(ending: &str, a: &Answer) -> String {
     let seconds = |us: u64| us as f64 / 1e6;
     svg((WIDTH, 380), |page| {
@@ -154,9 +156,14 @@ pub fn chances(ending: &str, a: &Answer) -> String {
             let Some(event) = leap.events.last() else { continue };
             let right = x < seconds(a.end_us) * 0.6;
             let h = if right { HPos::Left } else { HPos::Right };
-            let (px, py) = chart.backend_coord(&(x, f64::midpoint(leap.before.share(), leap.after.share())));
+            let (px, py) =
+                chart.backend_coord(&(x, f64::midpoint(leap.before.share(), leap.after.share())));
             let name = cut(&format!("{} {}", event.host, event.text), 56);
-            page.draw_text(&name, &style(12, COLOURS[1], h), (px + if right { 8 } else { -8 }, py))?;
+            page.draw_text(
+                &name,
+                &style(12, COLOURS[1], h),
+                (px + if right { 8 } else { -8 }, py),
+            )?;
         }
         Ok(())
     })
@@ -178,7 +185,10 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
             let y = points.len() as f64 - i as f64 - 0.5;
             let q = |at| quantile(v, at).unwrap_or_default();
             let line = |a, b| PathElement::new(vec![a, b], colour.stroke_width(2));
-            chart.draw_series([line((q(0.01), y), (q(0.25), y)), line((q(0.75), y), (q(0.99), y))])?;
+            chart.draw_series([
+                line((q(0.01), y), (q(0.25), y)),
+                line((q(0.75), y), (q(0.99), y)),
+            ])?;
             let corners = [(q(0.25), y - 0.3), (q(0.75), y + 0.3)];
             chart.draw_series([Rectangle::new(corners, colour.mix(0.25).filled())])?;
             chart.draw_series([line((q(0.5), y - 0.3), (q(0.5), y + 0.3))])?;
@@ -189,8 +199,8 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
     }))
 }
 
-/// Plots the share of each grid point's trials that met the expectations, with its 95% confidence interval, coloured by the
-/// value of the last sweep. Returns `None` if all trials met them.
+/// Plots the share of each grid point's trials that met the expectations, with its 95% confidence
+/// interval, coloured by the value of the last sweep. Returns `None` if all trials met them.
 pub(crate) fn shares(r: &Results<'_>) -> Option<String> {
     let count = r.grid.points.len().min(MOST);
     r.rows.iter().find(|row| !row.ok)?;
@@ -206,16 +216,22 @@ pub(crate) fn shares(r: &Results<'_>) -> Option<String> {
         for (p, point) in r.grid.points.iter().enumerate().take(count) {
             let colour = COLOURS[point.at.last().map_or(0, |at| at % COLOURS.len())];
             let trials = || r.rows.iter().filter(|row| row.variant == point.label);
-            let Interval { low, high } = wilson(trials().filter(|row| row.ok).count(), trials().count());
+            let Interval { low, high } =
+                wilson(trials().filter(|row| row.ok).count(), trials().count());
             let (share, y) = (100.0 * r.ok(p), (count - p) as f64 - 0.5);
             chart.draw_series([Rectangle::new(
                 [(0.0, y - 0.35), (share, y + 0.35)],
                 colour.mix(0.6).filled(),
             )])?;
-            chart.draw_series([PathElement::new(vec![(100.0 * low, y), (100.0 * high, y)], INK)])?;
+            chart
+                .draw_series([PathElement::new(vec![(100.0 * low, y), (100.0 * high, y)], INK)])?;
             let (right, at) = chart.backend_coord(&(100.0, y));
             page.draw_text(&cut(&r.short(p), 28), &style(12, INK, HPos::Right), (202, at))?;
-            page.draw_text(&format!("{share:.1}%"), &style(12, INK, HPos::Right), (right + 56, at))?;
+            page.draw_text(
+                &format!("{share:.1}%"),
+                &style(12, INK, HPos::Right),
+                (right + 56, at),
+            )?;
         }
         Ok(())
     }))
@@ -227,7 +243,8 @@ pub fn phases(r: &Results<'_>) -> Option<String> {
     let mut names: Vec<&str> = phases.filter(|name| *name != BESIDE).collect();
     let order = |n: &&str| ORDER.iter().position(|o| o == n).unwrap_or(ORDER.len());
     names.sort_by_key(order);
-    let median = |p, n: &str| quantile(&sorted(r.values(p, &format!("phase: {n}"))), 0.5).unwrap_or(0.0);
+    let median =
+        |p, n: &str| quantile(&sorted(r.values(p, &format!("phase: {n}"))), 0.5).unwrap_or(0.0);
     let bars: Vec<(usize, Vec<f64>)> = (0..r.grid.points.len())
         .map(|p| (p, names.iter().map(|n| median(p, n)).collect::<Vec<f64>>()))
         .filter(|(_, b)| b.iter().sum::<f64>() > 0.0)
@@ -238,7 +255,10 @@ pub fn phases(r: &Results<'_>) -> Option<String> {
     Some(svg((WIDTH, height), |page| {
         let mut x = 12;
         for (k, n) in names.iter().enumerate() {
-            page.draw(&Rectangle::new([(x, 12), (x + 12, 24)], COLOURS[k % COLOURS.len()].filled()))?;
+            page.draw(&Rectangle::new(
+                [(x, 12), (x + 12, 24)],
+                COLOURS[k % COLOURS.len()].filled(),
+            ))?;
             page.draw_text(n, &style(12, INK, HPos::Left), (x + 17, 18))?;
             x += 34 + 7 * n.chars().count() as i32;
         }
@@ -255,7 +275,8 @@ pub fn phases(r: &Results<'_>) -> Option<String> {
             let mut from = 0.0;
             for (k, length) in lengths.iter().enumerate() {
                 let colour = COLOURS[k % COLOURS.len()];
-                let bar = Rectangle::new([(from, y - 0.35), (from + length, y + 0.35)], colour.filled());
+                let bar =
+                    Rectangle::new([(from, y - 0.35), (from + length, y + 0.35)], colour.filled());
                 chart.draw_series([bar])?;
                 from += length;
             }
@@ -266,12 +287,13 @@ pub fn phases(r: &Results<'_>) -> Option<String> {
     }))
 }
 
-/// Draws a heat map of a metric's medians over two sweeps. Returns `None` if the experiment does not have exactly two
-/// sweeps, or if no trial has the metric.
+/// Draws a heat map of a metric's medians over two sweeps. Returns `None` if the experiment does
+/// not have exactly two sweeps, or if no trial has the metric.
 pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
     let Medians { down, across, cells } = medians(r, metric)?;
     let known: Vec<f64> = cells.iter().flatten().copied().collect();
-    let (low, high) = (known.iter().copied().reduce(f64::min)?, known.iter().copied().reduce(f64::max)?);
+    let (low, high) =
+        (known.iter().copied().reduce(f64::min)?, known.iter().copied().reduce(f64::max)?);
     let [a, b] = &r.grid.identity.sweeps[..] else { return None };
     let (left, top, tall) = (150, 64, 30);
     let wide = ((WIDTH as i32 - left - 20) / across.len().max(1) as i32).clamp(30, 110);
@@ -289,15 +311,26 @@ pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
             for k in 0..across.len() {
                 let x = left + wide * k as i32;
                 let Some(value) = cells[i * across.len() + k] else {
-                    page.draw_text("never", &style(12, SOFT, HPos::Center), (x + wide / 2, y + tall / 2))?;
+                    page.draw_text(
+                        "never",
+                        &style(12, SOFT, HPos::Center),
+                        (x + wide / 2, y + tall / 2),
+                    )?;
                     continue;
                 };
                 let share = if high > low { (value - low) / (high - low) } else { 0.0 };
                 let shade = |light: f64, dark: f64| (light + (dark - light) * share) as u8;
                 let colour = RGBColor(shade(235.0, 8.0), shade(243.0, 64.0), shade(250.0, 129.0));
-                page.draw(&Rectangle::new([(x, y), (x + wide - 2, y + tall - 2)], colour.filled()))?;
+                page.draw(&Rectangle::new(
+                    [(x, y), (x + wide - 2, y + tall - 2)],
+                    colour.filled(),
+                ))?;
                 let ink = if share > 0.5 { WHITE } else { INK };
-                page.draw_text(&number(value), &style(12, ink, HPos::Center), (x + wide / 2, y + tall / 2))?;
+                page.draw_text(
+                    &number(value),
+                    &style(12, ink, HPos::Center),
+                    (x + wide / 2, y + tall / 2),
+                )?;
             }
         }
         Ok(())

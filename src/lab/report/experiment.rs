@@ -1,5 +1,6 @@
-//! The report of an experiment as text: one table per metric with a row for each point of the grid, and a heat map of the
-//! medians if there are two sweeps. For a grid with a single point, one table lists all metrics.
+//! The report of an experiment as text: one table per metric with a row for each point of the grid,
+//! and a heat map of the medians if there are two sweeps. For a grid with a single point, one table
+//! lists all metrics.
 
 use std::collections::BTreeSet;
 
@@ -52,7 +53,8 @@ impl<'a> Results<'a> {
         let first = trials(&self.rows, &self.grid.points[0].label);
         for rows in self.rows.chunk_by(|a, b| a.variant == b.variant) {
             let point = &rows[0].variant;
-            let Some(summaries) = self.summary.get_mut(point).filter(|_| *point != self.grid.points[0].label)
+            let Some(summaries) =
+                self.summary.get_mut(point).filter(|_| *point != self.grid.points[0].label)
             else {
                 continue;
             };
@@ -61,7 +63,10 @@ impl<'a> Results<'a> {
                 let name = format!("paired {} {point}", metrics[i]);
                 Difference::of(&name, &differences(first, rows, metrics[i]), bootstrap)
             });
-            summaries.values_mut().zip(found).for_each(|(summary, found)| summary.difference = found);
+            summaries
+                .values_mut()
+                .zip(found)
+                .for_each(|(summary, found)| summary.difference = found);
         }
     }
 
@@ -70,7 +75,8 @@ impl<'a> Results<'a> {
         Progress::of(self.grid, &self.rows, Shard::WHOLE)
     }
 
-    /// Returns the metrics in `asked`. If that is empty, returns the metrics in [`MAIN`] that have values.
+    /// Returns the metrics in `asked`. If that is empty, returns the metrics in [`MAIN`] that have
+    /// values.
     pub fn metrics(&self, asked: &[String]) -> Vec<String> {
         if !asked.is_empty() {
             return asked.to_vec();
@@ -93,10 +99,15 @@ impl<'a> Results<'a> {
     /// Returns a metric's values at a point, in the order of trials.
     pub fn values(&self, point: usize, metric: &str) -> &[f64] {
         let label = &self.grid.points[point].label;
-        self.samples.variants.get(label).and_then(|v| v.metrics.get(metric)).map_or(&[], Vec::as_slice)
+        self.samples
+            .variants
+            .get(label)
+            .and_then(|v| v.metrics.get(metric))
+            .map_or(&[], Vec::as_slice)
     }
 
-    /// Subtracts a metric's value at the first point from its value at `point`, for each seed that has both.
+    /// Subtracts a metric's value at the first point from its value at `point`, for each seed that
+    /// has both.
     pub fn differences(&self, point: usize, metric: &str) -> Vec<f64> {
         let rows = |p: usize| trials(&self.rows, &self.grid.points[p].label);
         differences(rows(0), rows(point), metric)
@@ -117,12 +128,16 @@ impl<'a> Results<'a> {
     }
 }
 
-/// Returns the trials of the grid point with this label. Each point's trials must be contiguous in `rows`.
+/// Returns the trials of the grid point with this label. Each point's trials must be contiguous in
+/// `rows`.
 fn trials<'r>(rows: &'r [TrialRow], label: &str) -> &'r [TrialRow] {
-    rows.chunk_by(|a, b| a.variant == b.variant).find(|rows| rows[0].variant == label).unwrap_or_default()
+    rows.chunk_by(|a, b| a.variant == b.variant)
+        .find(|rows| rows[0].variant == label)
+        .unwrap_or_default()
 }
 
-/// Returns the difference in the metric for each pair of trials that have the same number, and therefore the same seed.
+/// Returns the difference in the metric for each pair of trials that have the same number, and
+/// therefore the same seed.
 fn differences(first: &[TrialRow], rows: &[TrialRow], metric: &str) -> Vec<f64> {
     let value = |row: &TrialRow| row.metrics.get(metric).copied().flatten();
     let difference = |row: &TrialRow| {
@@ -132,19 +147,23 @@ fn differences(first: &[TrialRow], rows: &[TrialRow], metric: &str) -> Vec<f64> 
     rows.iter().filter_map(difference).collect()
 }
 
-/// Formats the report. The bootstrap argument is unused, because `r` already contains all confidence intervals.
+/// Formats the report. The bootstrap argument is unused, because `r` already contains all
+/// confidence intervals.
 pub fn text(r: &Results<'_>, asked: &[String], _: Bootstrap, glyphs: Glyphs) -> String {
     let stopped = r.stopped_at();
     let notes: String = r.notes.iter().map(|note| format!("note: {note}\n")).collect();
     if r.grid.points.len() == 1 {
-        let head = stopped.map_or_else(String::new, |progress| format!("{progress}; stopped early\n"));
+        let head =
+            stopped.map_or_else(String::new, |progress| format!("{progress}; stopped early\n"));
         let mut summary = r.summary.clone();
         let is_shown = |metric: &String| asked.is_empty() || asked.contains(metric);
         summary.values_mut().for_each(|metrics| metrics.retain(|metric, _| is_shown(metric)));
         return notes + &head + &summary_text(&r.samples, &summary, glyphs);
     }
-    let trials = stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
-    let (name, points, seed) = (&r.grid.identity.scenario, r.grid.points.len(), r.grid.identity.first_seed);
+    let trials =
+        stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
+    let (name, points, seed) =
+        (&r.grid.identity.scenario, r.grid.points.len(), r.grid.identity.first_seed);
     let mut out = format!("{notes}{name}: {points} points, {trials}, first seed {seed}\n");
     for metric in r.metrics(asked) {
         out += &format!("\n{}\n", table(r, &metric, glyphs).trim_end());
@@ -164,8 +183,12 @@ fn table(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> String {
     let n = r.grid.points.len();
     let keys: Vec<&str> = r.grid.identity.sweeps.iter().map(|s| s.key.as_str()).collect();
     let head = keys.join(" x ");
-    let wide =
-        (0..n).map(|p| r.short(p).chars().count()).max().unwrap_or(0).max(head.chars().count()).min(48);
+    let wide = (0..n)
+        .map(|p| r.short(p).chars().count())
+        .max()
+        .unwrap_or(0)
+        .max(head.chars().count())
+        .min(48);
     let all: Vec<f64> = (0..n).flat_map(|p| r.values(p, metric)).copied().collect();
     let all = sorted(&all);
     let (low, high) = (all.first().copied().unwrap_or(0.0), all.last().copied().unwrap_or(0.0));
@@ -199,14 +222,16 @@ pub struct Medians<'a> {
 /// Returns the medians of a metric as a grid, or `None` if there are not exactly two sweeps.
 pub fn medians<'r>(r: &'r Results<'_>, metric: &str) -> Option<Medians<'r>> {
     let [down, across] = &r.grid.identity.sweeps[..] else { return None };
-    let cells = (0..r.grid.points.len()).map(|p| r.summary_of(p, metric).map(|s| s.median)).collect();
+    let cells =
+        (0..r.grid.points.len()).map(|p| r.summary_of(p, metric).map(|s| s.median)).collect();
     Some(Medians { down: &down.values, across: &across.values, cells })
 }
 
 fn heat_map(r: &Results<'_>, metric: &str, glyphs: Glyphs) -> Option<String> {
     let Medians { down, across, cells } = medians(r, metric)?;
     let known: Vec<f64> = cells.iter().flatten().copied().collect();
-    let (low, high) = (known.iter().copied().reduce(f64::min)?, known.iter().copied().reduce(f64::max)?);
+    let (low, high) =
+        (known.iter().copied().reduce(f64::min)?, known.iter().copied().reduce(f64::max)?);
     let shades: &[char] = match glyphs {
         Glyphs::Unicode => &[' ', '░', '▒', '▓', '█'],
         Glyphs::Ascii => &[' ', '.', ':', '+', '#'],
@@ -272,7 +297,10 @@ mod tests {
         let r = Results::new(&e, rows(&e), b);
         assert_eq!(r.differences(2, "won"), vec![2000.0; 20]);
         let summary = |point: usize| &r.summary[&e.points[point].label]["won"];
-        assert_eq!((summary(0).difference, summary(2).difference.map(|d| d.median)), (None, Some(2000.0)));
+        assert_eq!(
+            (summary(0).difference, summary(2).difference.map(|d| d.median)),
+            (None, Some(2000.0))
+        );
         let t = text(&r, &[], b, Glyphs::Ascii);
         assert!(t.contains("+2000 (2000 .. 2000)") && t.contains("95.0%"), "{t}");
         assert!(t.lines().all(|l| l.chars().count() <= 140), "{t}");
@@ -285,7 +313,9 @@ mod tests {
     #[test]
     fn a_stopped_run_shows_its_progress() {
         let b = Bootstrap { seed: 1, resamples: 50 };
-        for (sweeps, progress) in [(vec![], "7 of 20 trials"), (vec!["loss=0%,1%"], "7 of 40 trials")] {
+        for (sweeps, progress) in
+            [(vec![], "7 of 20 trials"), (vec!["loss=0%,1%"], "7 of 40 trials")]
+        {
             let e = grid(&sweeps);
             let r = Results::new(&e, rows(&e).into_iter().take(7).collect(), b);
             let (text, page) = (text(&r, &[], b, Glyphs::Ascii), html::page(&r, &[], b));
@@ -301,6 +331,9 @@ mod tests {
         let b = Bootstrap { seed: 1, resamples: 50 };
         let r = Results::new(&e, rows(&e), b);
         let t = text(&r, &["won".into()], b, Glyphs::Ascii);
-        assert!(t.contains("cluster-node-timeout down, loss across") && t.contains("##   3009.5"), "{t}");
+        assert!(
+            t.contains("cluster-node-timeout down, loss across") && t.contains("##   3009.5"),
+            "{t}"
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! Formats numbers and names for the columns of a report.
 
-/// Formats a number with up to two decimal places below 10, one below 99,999, and none above that. The result fits in 8
-/// characters for numbers from -9,999,999 to 99,999,999.
+/// Formats a number with up to two decimal places below 10, one below 99,999, and none above that.
+/// The result fits in 8 characters for numbers from -9,999,999 to 99,999,999.
 pub(crate) fn number(x: f64) -> String {
     let rounded = (x * 10.0).round() / 10.0;
     let finer = (x * 100.0).round() / 100.0;

@@ -11,12 +11,14 @@ th:first-child,td:first-child{text-align:left}th{color:#6b7480;font-weight:600}\
 .wide{overflow-x:auto}svg{max-width:100%;height:auto}pre{background:#f6f7f9;padding:.8rem;overflow-x:auto}\
 small{color:#6b7480}";
 
-/// Renders the page. The bootstrap argument is unused, because `r` already contains all confidence intervals.
+/// Renders the page. The bootstrap argument is unused, because `r` already contains all confidence
+/// intervals.
 pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
     let id = &r.grid.identity;
     let title = escape(&id.title);
     let stopped = r.stopped_at();
-    let trials = stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
+    let trials =
+        stopped.map_or_else(|| format!("{} trials", r.rows.len()), |progress| progress.to_string());
     let mut out = format!(
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width\"><title>{title}</title><style>{STYLE}</style></head>\n\
@@ -33,13 +35,18 @@ pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
         out += &format!(" Set: <code>{}</code>.", escape(&id.settings.join(" ")));
     }
     out += "</p>\n";
-    out.extend(r.notes.iter().map(|note| format!("<p><strong>Note:</strong> {}</p>\n", escape(note))));
+    out.extend(
+        r.notes.iter().map(|note| format!("<p><strong>Note:</strong> {}</p>\n", escape(note))),
+    );
     out += &chart(charts::shares(r));
     out += &chart(charts::phases(r));
     for metric in r.metrics(asked) {
-        out += &format!("<h2>{} <small>{}</small></h2>\n", escape(&metric), Unit::of(&metric).label());
+        out +=
+            &format!("<h2>{} <small>{}</small></h2>\n", escape(&metric), Unit::of(&metric).label());
         out += &table(r, &metric);
-        for svg in [charts::map(r, &metric), charts::distributions(r, &metric), charts::boxes(r, &metric)] {
+        for svg in
+            [charts::map(r, &metric), charts::distributions(r, &metric), charts::boxes(r, &metric)]
+        {
             out += &chart(svg);
         }
     }
@@ -55,8 +62,10 @@ fn chart(svg: Option<String>) -> String {
 fn table(r: &Results<'_>, metric: &str) -> String {
     let keys: Vec<&str> = r.grid.identity.sweeps.iter().map(|s| s.key.as_str()).collect();
     let heads: String = Table::Html.columns().map(|c| format!("<th>{}</th>", c.head)).collect();
-    let mut out =
-        format!("<div class=\"wide\"><table><tr><th>{}</th>{heads}</tr>\n", escape(&keys.join(" x ")));
+    let mut out = format!(
+        "<div class=\"wide\"><table><tr><th>{}</th>{heads}</tr>\n",
+        escape(&keys.join(" x "))
+    );
     for p in 0..r.grid.points.len() {
         let cells = match r.summary_of(p, metric) {
             Some(s) => Table::Html.columns().map(|c| format!("<td>{}</td>", (c.cell)(s))).collect(),
@@ -80,7 +89,9 @@ fn all_metrics(r: &Results<'_>) -> String {
         out += &format!("<tr><td>{}</td>", escape(metric));
         for p in 0..points {
             let cell = match r.summary_of(p, metric) {
-                Some(s) if s.n < s.trials => format!("{} ({:.0}%)", number(s.median), s.share * 100.0),
+                Some(s) if s.n < s.trials => {
+                    format!("{} ({:.0}%)", number(s.median), s.share * 100.0)
+                }
                 Some(s) => number(s.median),
                 None => String::new(),
             };

@@ -1,4 +1,5 @@
-//! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from [`stats`](super::stats).
+//! Reports of an experiment as text, HTML, JSON and CSV. All numbers come from
+//! [`stats`](super::stats).
 
 pub mod charts;
 mod columns;

@@ -1,7 +1,7 @@
 //! One row per trial as JSON, JSON lines or CSV, and a summary over all trials.
 //!
-//! The CSV has a column for each field of a [`TrialRow`]. Instead of `metrics` there is one column per metric, sorted
-//! by name.
+//! The CSV has a column for each field of a [`TrialRow`]. Instead of `metrics` there is one column
+//! per metric, sorted by name.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
@@ -19,17 +19,19 @@ use crate::lab::{parallel::par_filter_map, remaining::Progress};
 pub struct TrialRow {
     /// Zero-based index of the trial.
     pub trial: u64,
-    /// Seed of the trial. Without `--set` and `--sweep`, `slotscope run FILE --seed SEED` repeats the trial.
+    /// Seed of the trial. Without `--set` and `--sweep`, `slotscope run FILE --seed SEED` repeats
+    /// the trial.
     pub seed: u64,
-    /// The label of the grid point, such as `key=value key=value`. Without a sweep, this is the scenario's name. For a
-    /// recording, it is the variant.
+    /// The label of the grid point, such as `key=value key=value`. Without a sweep, this is the
+    /// scenario's name. For a recording, it is the variant.
     pub variant: String,
-    /// Whether all expectations of the scenario were met and all invariants had the expected result.
+    /// Whether all expectations of the scenario were met and all invariants had the expected
+    /// result.
     pub ok: bool,
     /// Digest of the trace. Two runs with the same digest are identical, event for event.
     pub digest: String,
-    /// Metric values, keyed by name. [`measure`](mod@crate::lab::measure) lists the simulation's metrics and their units. A
-    /// value is null (empty in CSV) if the measured event did not occur.
+    /// Metric values, keyed by name. [`measure`](mod@crate::lab::measure) lists the simulation's
+    /// metrics and their units. A value is null (empty in CSV) if the measured event did not occur.
     pub metrics: BTreeMap<String, Option<f64>>,
 }
 
@@ -50,8 +52,8 @@ pub fn summarise(samples: &Samples, bootstrap: Bootstrap) -> SummaryTable {
     samples.variants.iter().map(of_variant).collect()
 }
 
-/// Writes `{"trials": [...], "summary": {...}}`, one trial per line. A trial is a [`TrialRow`], or a type that adds fields to
-/// it.
+/// Writes `{"trials": [...], "summary": {...}}`, one trial per line. A trial is a [`TrialRow`], or
+/// a type that adds fields to it.
 ///
 /// # Errors
 /// If writing fails.
@@ -63,7 +65,8 @@ pub fn write_json<T: Serialize>(
     write_json_of(out, trials, summary, None)
 }
 
-/// Like [`write_json`]. If the run was stopped early, adds the number of trials that were `finished` and `planned`.
+/// Like [`write_json`]. If the run was stopped early, adds the number of trials that were
+/// `finished` and `planned`.
 ///
 /// # Errors
 /// If writing fails.
@@ -160,7 +163,8 @@ pub fn summary_text(samples: &Samples, table: &SummaryTable, glyphs: Glyphs) -> 
 
 // ---- helpers ----
 
-/// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed with an apostrophe.
+/// Quotes a CSV field if necessary. Text that a spreadsheet would evaluate as a formula is prefixed
+/// with an apostrophe.
 fn field(text: &str) -> String {
     if text.starts_with(['=', '+', '-', '@']) {
         return field(&format!("'{text}"));
@@ -203,9 +207,8 @@ mod tests {
         write_csv(&mut out, &rows()).unwrap();
         assert_eq!(
             String::from_utf8(out).unwrap(),
-            "trial,seed,variant,ok,digest,\"a\"\"b\",won\n\
-             0,1,\"kill, twice\",true,00ff,,3831.5\n\
-             1,2,\"kill, twice\",true,00ff,2,\n"
+            "trial,seed,variant,ok,digest,\"a\"\"b\",won\n0,1,\"kill, \
+             twice\",true,00ff,,3831.5\n1,2,\"kill, twice\",true,00ff,2,\n"
         );
     }
 
@@ -222,7 +225,10 @@ mod tests {
         assert_eq!(json["trials"][1]["metrics"]["won"], serde_json::Value::Null);
         assert_eq!(json["trials"][0]["metrics"]["won"], 3831.5);
         let won = &json["summary"]["kill, twice"]["won"];
-        assert_eq!((&won["n"], &won["trials"], &won["median"]), (&1.into(), &2.into(), &3831.5.into()));
+        assert_eq!(
+            (&won["n"], &won["trials"], &won["median"]),
+            (&1.into(), &2.into(), &3831.5.into())
+        );
         let mut out = Vec::new();
         write_json_lines(&mut out, rows()).unwrap();
         assert_eq!(out.iter().filter(|&&b| b == b'\n').count(), 2);
@@ -235,7 +241,10 @@ mod tests {
     fn summaries_fit_a_wide_terminal() {
         let mut samples = Samples::default();
         for i in 0..40 {
-            samples.push("kill", [("fail_cleared_first_after_restart", Some(10_000.0 + f64::from(i * i)))]);
+            samples.push(
+                "kill",
+                [("fail_cleared_first_after_restart", Some(10_000.0 + f64::from(i * i)))],
+            );
         }
         let table = summarise(&samples, Bootstrap::default());
         let text = summary_text(&samples, &table, Glyphs::Ascii);

@@ -17,7 +17,8 @@ impl Glyphs {
     }
 }
 
-/// Counts `values` into `bins` equal-width bins spanning `low..=high`. Out-of-range values go into the nearest bin.
+/// Counts `values` into `bins` equal-width bins spanning `low..=high`. Out-of-range values go into
+/// the nearest bin.
 pub fn histogram(values: &[f64], low: f64, high: f64, bins: usize) -> Vec<usize> {
     let mut counts = vec![0; bins];
     let width = (high - low) / bins as f64;
@@ -46,7 +47,8 @@ pub fn spark(values: &[f64], low: f64, high: f64, width: usize, glyphs: Glyphs) 
     sparkline(&histogram(values, low, high, width), glyphs)
 }
 
-/// Draws a bar `width` characters wide for a fraction from 0 to 1. With Unicode, the resolution is an eighth of a character.
+/// Draws a bar `width` characters wide for a fraction from 0 to 1. With Unicode, the resolution is
+/// an eighth of a character.
 pub fn bar(share: f64, width: usize, glyphs: Glyphs) -> String {
     const EIGHTHS: [char; 8] = [' ', '▏', '▎', '▍', '▌', '▋', '▊', '▉'];
     let share = if share.is_finite() { share.clamp(0.0, 1.0) } else { 0.0 };
@@ -92,6 +94,9 @@ mod tests {
         assert_eq!(bar(0.5, 4, Glyphs::Unicode), "██  ");
         assert_eq!(bar(0.3, 4, Glyphs::Unicode), "█▎  ");
         assert_eq!(bar(0.3, 4, Glyphs::Ascii), "#...");
-        assert_eq!((bar(9.0, 2, Glyphs::Ascii), bar(f64::NAN, 2, Glyphs::Ascii)), ("##".into(), "..".into()));
+        assert_eq!(
+            (bar(9.0, 2, Glyphs::Ascii), bar(f64::NAN, 2, Glyphs::Ascii)),
+            ("##".into(), "..".into())
+        );
     }
 }

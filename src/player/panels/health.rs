@@ -1,4 +1,5 @@
-//! Shows what a monitoring system that polls each node would report, and which problems it would miss.
+//! Shows what a monitoring system that polls each node would report, and which problems it would
+//! miss.
 
 use super::{Ink, Line, Moment};
 use crate::base::{Id, Localized, localized};
@@ -8,17 +9,19 @@ use crate::world::probe::health::Overall;
 
 const RULE: [Localized; 4] = [
     localized(
-        "Most monitors follow this rule: a state other than ok, or a slot of a failed node, means unhealthy; \
-         a slot without an owner means degraded.",
-        "多数监控的规则：状态不是 ok，或有槽由已下线（FAIL）的节点负责，就是不健康；有槽没有负责节点，就是降级。",
+        "Most monitors follow this rule: a state other than ok, or a slot of a failed node, means \
+         unhealthy; a slot without an owner means degraded.",
+        "多数监控的规则：状态不是 \
+         ok，或有槽由已下线（FAIL）的节点负责，就是不健康；有槽没有负责节点，就是降级。",
     ),
     localized(
-        "A monitor sees the cluster through the node that it asks. An isolated node may report ok for up to one \
-         cluster-node-timeout.",
+        "A monitor sees the cluster through the node that it asks. An isolated node may report ok \
+         for up to one cluster-node-timeout.",
         "这只是被询问的那个节点的看法：被隔离的节点在整个 cluster-node-timeout 之内都可能回答 ok。",
     ),
     localized(
-        "Slots of a suspected node (PFAIL) don't count: a cluster with a dead master looks healthy until the master is FAIL.",
+        "Slots of a suspected node (PFAIL) don't count: a cluster with a dead master looks \
+         healthy until the master is FAIL.",
         "疑似下线（PFAIL）的节点的槽不计入：宕机的主节点在被判定为 FAIL 之前看起来都是“健康”的。",
     ),
     localized(
@@ -38,7 +41,8 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     let level = m.say(crate::player::words::health(h.level));
     let mut out = vec![vec![(format!(" {level} "), ink), (numbers, Ink::Text)]];
     out.extend(h.issues.iter().map(|issue| vec![(format!("   {issue}"), ink)]));
-    let what = localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么");
+    let what =
+        localized("what a monitor reports if it asks this node", "监控询问这个节点时会得到什么");
     out.push(m.heading(&m.say(localized("node", "节点")), &m.say(what)));
     for (i, verdict) in m.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
@@ -50,7 +54,10 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
                 Overall::Unhealthy => (v.text(m.lang), Ink::Bad),
             },
         };
-        out.push(vec![(format!("   {}", padded(m.name(HostId::new(i)), 9)), Ink::Text), (text, ink)]);
+        out.push(vec![
+            (format!("   {}", padded(m.name(HostId::new(i)), 9)), Ink::Text),
+            (text, ink),
+        ]);
     }
     out.extend(RULE.map(|rule| vec![(format!(" · {}", rule.get(m.lang)), Ink::Faint)]));
     out

@@ -10,7 +10,9 @@ const NAME: usize = 24;
 pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     let mut out = Vec::new();
     if let Some(node) = m.view.nodes.get(m.node) {
-        out.push(m.heading(&node.name, &m.say(localized("↑ ↓ select another node", "↑ ↓ 选择其他节点"))));
+        out.push(
+            m.heading(&node.name, &m.say(localized("↑ ↓ select another node", "↑ ↓ 选择其他节点"))),
+        );
     }
     for e in &m.details.node {
         if e.value.is_empty() {

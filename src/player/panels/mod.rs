@@ -1,6 +1,7 @@
 //! The contents of text-only panels, which the terminal and the web page share.
 //!
-//! For all other panels, [`content`] returns `None`, and the terminal and the page draw them themselves.
+//! For all other panels, [`content`] returns `None`, and the terminal and the page draw them
+//! themselves.
 
 mod health;
 mod inspector;
@@ -47,7 +48,8 @@ impl From<HealthLevel> for Ink {
     }
 }
 
-/// A line of a panel, as a list of styled spans. Lines with a single span are wrapped, and all others are truncated.
+/// A line of a panel, as a list of styled spans. Lines with a single span are wrapped, and all
+/// others are truncated.
 pub(crate) type Line = Vec<(String, Ink)>;
 
 /// Returns the function that builds a panel's lines, or `None` if the panel is graphical.
@@ -68,7 +70,8 @@ pub(crate) fn content(panel: Panel) -> Option<fn(&Moment<'_>) -> Vec<Line>> {
     }
 }
 
-/// The context for rendering a panel: a run at its current time, the selected node and the language.
+/// The context for rendering a panel: a run at its current time, the selected node and the
+/// language.
 pub(crate) struct Moment<'a> {
     pub timeline: &'a Timeline,
     pub accounts: &'a Accounts,
@@ -116,16 +119,20 @@ pub struct Details {
     pub sentinels: Vec<SentinelView>,
     pub flights: Vec<Flight>,
     pub failovers: Vec<Failover>,
-    /// Each node's health, as a monitoring system would report it. `None` if the node does not respond.
+    /// Each node's health, as a monitoring system would report it. `None` if the node does not
+    /// respond.
     pub health: Vec<Option<crate::world::probe::health::Health>>,
 }
 
 impl Details {
-    /// Loads the data for a text-only panel, except [`Details::failovers`], which is expensive to compute.
+    /// Loads the data for a text-only panel, except [`Details::failovers`], which is expensive to
+    /// compute.
     pub(crate) fn load(&mut self, panel: Panel, world: &World, node: usize, lang: Lang) {
         match panel {
             Panel::Inspector => self.node = world.inspect_node_in(HostId::new(node), lang),
-            Panel::Health => self.health = world.node_hosts().map(|h| world.health_in(h, lang)).collect(),
+            Panel::Health => {
+                self.health = world.node_hosts().map(|h| world.health_in(h, lang)).collect()
+            }
             _ => {}
         }
     }

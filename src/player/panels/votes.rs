@@ -51,7 +51,8 @@ fn failover(m: &Moment<'_>, f: &Failover, out: &mut Vec<Line>) {
         (title, if f.injected_at > m.now() { Ink::Faint } else { Ink::Accent }),
         (outage, if f.winner.is_some() { Ink::Good } else { Ink::Bad }),
     ]);
-    let phase = |p: &explain::Phase| format!("{} {}", m.say(words::phase(p.name)), about(p.length()));
+    let phase =
+        |p: &explain::Phase| format!("{} {}", m.say(words::phase(p.name)), about(p.length()));
     let phases: Vec<String> = f.phases.iter().map(phase).collect();
     out.push(vec![(format!("   {}", phases.join(" · ")), Ink::Text)]);
     let is_open = f.winner.is_none();
@@ -80,8 +81,11 @@ fn loser(m: &Moment<'_>, l: &Loser, is_open: bool) -> String {
         .with(m.lang, &[&name, &p.rank, &p.offset]),
         (why, plan) => {
             let plan = plan.map_or(String::new(), |p| {
-                localized(" (rank {0}, offset {1}, due at {2})", "（排名 {0}，偏移量 {1}，原定于 {2}）")
-                    .with(m.lang, &[&p.rank, &p.offset, &m.time(p.due)])
+                localized(
+                    " (rank {0}, offset {1}, due at {2})",
+                    "（排名 {0}，偏移量 {1}，原定于 {2}）",
+                )
+                .with(m.lang, &[&p.rank, &p.offset, &m.time(p.due)])
             });
             localized("{0} did not win: {1}{2}", "{0} 没有当选：{1}{2}")
                 .with(m.lang, &[&name, &why.text(m.lang), &plan])
@@ -101,7 +105,10 @@ fn ballot(m: &Moment<'_>, b: &Ballot, is_open: bool, out: &mut Vec<Line>) {
     out.push(head);
     for (by, at) in &b.granted {
         let text = localized("       yes  {0} ({1} later)", "       同意 {0}（{1} 后）");
-        out.push(vec![(text.with(m.lang, &[&m.name(*by), &about(at.since(b.started))]), Ink::Good)]);
+        out.push(vec![(
+            text.with(m.lang, &[&m.name(*by), &about(at.since(b.started))]),
+            Ink::Good,
+        )]);
     }
     for r in &b.denied {
         let text = localized("       no   {0}: {1}", "       拒绝 {0}：{1}");

@@ -13,12 +13,14 @@ const REFUSED: Localized = localized("refused", "被拒绝");
 /// Width of the bars.
 const BAR: usize = 16;
 
-/// Returns advice on preventing writes from being lost for this reason. Omits settings that the deployment already uses.
+/// Returns advice on preventing writes from being lost for this reason. Omits settings that the
+/// deployment already uses.
 fn advice(m: &Moment<'_>, cause: Cause) -> Localized {
     let is_set = || m.timeline.world().servers().any(|(_, s)| s.conf.min_replicas_to_write > 0);
     match cause {
         Cause::Partitioned if is_set() => localized(
-            "run WAIT 1 after the write. min-replicas-to-write takes effect only after min-replicas-max-lag",
+            "run WAIT 1 after the write. min-replicas-to-write takes effect only after \
+             min-replicas-max-lag",
             "写入后执行 WAIT 1。min-replicas-to-write 要过了 min-replicas-max-lag 才起作用",
         ),
         _ => cause.advice(),
@@ -35,13 +37,19 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
         return vec![m.heading(&m.say(localized("Writes", "写入")), &m.say(none))];
     };
     let is_behind = m.accounts.counted_to() < m.now();
-    let behind =
-        if is_behind { m.say(localized("   counting…", "   正在统计…")) } else { String::new() };
-    let sent = localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入").with(m.lang, &[&l.sent]);
+    let behind = if is_behind {
+        m.say(localized("   counting…", "   正在统计…"))
+    } else {
+        String::new()
+    };
+    let sent =
+        localized(" {0} writes sent so far", " 到现在共发出 {0} 次写入").with(m.lang, &[&l.sent]);
     let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
     out.extend(clients(m));
-    let unserved = localized("acknowledged, but its slot is down", "已确认，但现在没有节点为它的槽服务");
-    let unknown = localized("never answered: may have succeeded or not", "没有回答：可能写了，也可能没写");
+    let unserved =
+        localized("acknowledged, but its slot is down", "已确认，但现在没有节点为它的槽服务");
+    let unknown =
+        localized("never answered: may have succeeded or not", "没有回答：可能写了，也可能没写");
     let refused = localized("answered with an error: not written", "返回了错误：没有写");
     let rows = [
         (KEPT, l.kept, Ink::Good, localized("acknowledged, and still there", "已确认，数据还在")),
@@ -60,24 +68,29 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     }
     if l.reads > 0 {
         let ink = if l.stale_reads > 0 { Ink::Warn } else { Ink::Text };
-        let text =
-            localized("   reads      {0}, {1} of them stale", "   读取       {0}，其中 {1} 次是旧数据");
+        let text = localized(
+            "   reads      {0}, {1} of them stale",
+            "   读取       {0}，其中 {1} 次是旧数据",
+        );
         out.push(vec![(text.with(m.lang, &[&format!("{:>8}", l.reads), &l.stale_reads]), ink)]);
     }
     for (cause, n) in &l.lost_by_cause {
-        let lost =
-            localized(" lost {0}: {1}", " 丢失 {0}：{1}").with(m.lang, &[n, &cause.text().get(m.lang)]);
+        let lost = localized(" lost {0}: {1}", " 丢失 {0}：{1}")
+            .with(m.lang, &[n, &cause.text().get(m.lang)]);
         out.push(vec![(lost, Ink::Bad)]);
         let advice = advice(m, *cause).get(m.lang);
         if !advice.is_empty() {
-            let text = localized("How to prevent this: {0}.", "怎样避免：{0}。").with(m.lang, &[&advice]);
+            let text =
+                localized("How to prevent this: {0}.", "怎样避免：{0}。").with(m.lang, &[&advice]);
             out.push(vec![(format!("     {text}"), Ink::Text)]);
         }
     }
-    let loss = |(at, n)| localized("{0} at {1} s", "{1} s 丢失 {0}").with(m.lang, &[&n, &m.time(at)]);
+    let loss =
+        |(at, n)| localized("{0} at {1} s", "{1} s 丢失 {0}").with(m.lang, &[&n, &m.time(at)]);
     let losses: Vec<String> = m.accounts.losses().map(loss).collect();
     if losses.is_empty() {
-        let none = localized(" no acknowledged write lost so far", " 到目前为止没有丢失已确认的写入");
+        let none =
+            localized(" no acknowledged write lost so far", " 到目前为止没有丢失已确认的写入");
         out.push(vec![(m.say(none), Ink::Good)]);
     } else {
         let next = localized("press u to jump to the next one", "按 u 跳到下一次");
@@ -87,7 +100,8 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     out
 }
 
-/// Returns a row with the write counts of each client. Empty if there is only one client, or if there are too many.
+/// Returns a row with the write counts of each client. Empty if there is only one client, or if
+/// there are too many.
 fn clients(m: &Moment<'_>) -> Vec<Line> {
     let plan = &m.timeline.world().plan;
     let wide = plan.clients.iter().map(|c| c.name.len()).max().unwrap_or(0);

@@ -24,8 +24,8 @@ pub(super) struct Causes {
     asks: BTreeMap<HostId, HostId>,
     /// The master of each replica, if the user or the replica's log names it.
     follows: BTreeMap<HostId, NodeId>,
-    /// The masters that each host replaced, in the order of its log. They are collected in advance, because Valkey logs that
-    /// an election was won before it names the old master.
+    /// The masters that each host replaced, in the order of its log. They are collected in advance,
+    /// because Valkey logs that an election was won before it names the old master.
     told: BTreeMap<HostId, VecDeque<NodeId>>,
 }
 
@@ -34,8 +34,8 @@ pub(super) fn node_of(host: HostId, names: &Registry) -> Option<NodeId> {
 }
 
 impl Causes {
-    /// Pre-collects information that the logs reveal too late or not at all: each winner's old master, and any
-    /// replica-to-master mappings supplied by the user.
+    /// Pre-collects information that the logs reveal too late or not at all: each winner's old
+    /// master, and any replica-to-master mappings supplied by the user.
     pub(super) fn from(events: &[Event], known: &Known, names: &Registry) -> Causes {
         let mut causes = Causes::default();
         for (replica, master) in &known.masters {
@@ -52,8 +52,9 @@ impl Causes {
         causes
     }
 
-    /// Expands a logged fact into the facts to record. An election win or takeover is followed by [`Fact::Promoted`] with the
-    /// old master, if known. A `Promoted` from the log itself is dropped, because it has already been added.
+    /// Expands a logged fact into the facts to record. An election win or takeover is followed by
+    /// [`Fact::Promoted`] with the old master, if known. A `Promoted` from the log itself is
+    /// dropped, because it has already been added.
     pub(super) fn completed(&mut self, host: HostId, fact: Fact, names: &Registry) -> Vec<Fact> {
         match fact {
             Fact::ElectionWon { .. } | Fact::TakingOver => {}
@@ -77,7 +78,9 @@ impl Causes {
             Fact::ElectionScheduled { .. } => last(&self.asked).or_else(failed),
             Fact::CantFailover { .. } | Fact::StateChanged { ok: false } => failed(),
             Fact::ManualReady | Fact::ManualOffset { .. } => last(&self.asked),
-            Fact::ElectionStarted { .. } => last(&self.planned).or(last(&self.asked)).or_else(failed),
+            Fact::ElectionStarted { .. } => {
+                last(&self.planned).or(last(&self.asked)).or_else(failed)
+            }
             Fact::VoteGranted { epoch, .. } => {
                 self.started.values().find(|(_, e)| e == epoch).map(|(id, _)| *id)
             }
@@ -93,14 +96,16 @@ impl Causes {
     pub(super) fn note(&mut self, id: FactId, e: &Event, names: &Registry) {
         let host = e.host;
         match e.fact {
-            // A replica only schedules an election after its own master has failed. Once the election is scheduled, ignore
-            // failures of other nodes.
+            // A replica only schedules an election after its own master has failed. Once the
+            // election is scheduled, ignore failures of other nodes.
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. }
                 if !self.planned.contains_key(&host) || !self.failed.contains_key(&host) =>
             {
                 self.failed.insert(host, (id, node));
             }
-            Fact::FailCleared { node, .. } if self.failed.get(&host).is_some_and(|(_, n)| *n == node) => {
+            Fact::FailCleared { node, .. }
+                if self.failed.get(&host).is_some_and(|(_, n)| *n == node) =>
+            {
                 self.failed.remove(&host);
                 self.planned.remove(&host);
             }

@@ -8,7 +8,9 @@ use crate::explain::obstacle::{LostMaster, MasterState, Obstacle, Replica};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
 use crate::trace::text::{denied, headline};
-use crate::trace::{CantFailover, DenyReason, Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace};
+use crate::trace::{
+    CantFailover, DenyReason, Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace,
+};
 use std::collections::BTreeMap;
 
 const SECOND: u64 = 1_000_000;
@@ -70,7 +72,8 @@ struct Reader<'a> {
     states: BTreeMap<HostId, bool>,
     /// When each running node began to report that the cluster is down.
     failing: BTreeMap<HostId, u64>,
-    /// Whether the cluster is down because a node cannot reach a majority of the masters, according to the latest report.
+    /// Whether the cluster is down because a node cannot reach a majority of the masters, according
+    /// to the latest report.
     is_minority: bool,
     /// When each process restarted.
     restarted: BTreeMap<HostId, u64>,
@@ -78,13 +81,20 @@ struct Reader<'a> {
     loose: Vec<u64>,
     /// Time of the latest vote for a node without a log, and the id of that node.
     granted: Option<(u64, NodeId)>,
-    /// Nodes that won an election but do not serve the slots yet, with the index of the outage in `out`.
+    /// Nodes that won an election but do not serve the slots yet, with the index of the outage in
+    /// `out`.
     waiting: BTreeMap<HostId, usize>,
     out: Vec<Outage>,
 }
 
 /// Returns the outages in the logs, which end at `end`. `timeout` is `cluster-node-timeout` in ms.
-pub(super) fn outages(trace: &Trace, names: &Registry, signs: &Signs, timeout: u64, end: u64) -> Vec<Outage> {
+pub(super) fn outages(
+    trace: &Trace,
+    names: &Registry,
+    signs: &Signs,
+    timeout: u64,
+    end: u64,
+) -> Vec<Outage> {
     let mut reader = Reader {
         trace,
         names,
@@ -137,15 +147,15 @@ impl Reader<'_> {
             }
             Fact::MasterTimedOut => said.timed_out = Some(now),
             Fact::MasterLinkLost => {
-                // If the replica closed the connection because of a timeout, the master was lost much earlier, so ignore this
-                // timestamp.
+                // If the replica closed the connection because of a timeout, the master was lost
+                // much earlier, so ignore this timestamp.
                 let is_late = said.timed_out.is_some_and(|at| now.saturating_sub(at) < SECOND);
                 said.lost = said.lost.or((!is_late).then_some(now));
             }
             Fact::SyncDone | Fact::PartialResync { .. } => {
                 said.lost = None;
-                // If the master that the replica tried to replace is unknown, discard the replica's elections once it has
-                // synced with any master.
+                // If the master that the replica tried to replace is unknown, discard the replica's
+                // elections once it has synced with any master.
                 if said.victim.is_none() {
                     said.elections.clear();
                 }
@@ -229,8 +239,9 @@ impl Reader<'_> {
         self.states.insert(host, ok);
         if !ok {
             self.failing.entry(host).or_insert(now);
-            let is_new =
-                |w: &&mut Watched| w.failed.is_some_and(|(at, _)| now.saturating_sub(at) < 2 * SECOND);
+            let is_new = |w: &&mut Watched| {
+                w.failed.is_some_and(|(at, _)| now.saturating_sub(at) < 2 * SECOND)
+            };
             return self.nodes.values_mut().filter(is_new).for_each(|w| w.is_missed = true);
         }
         let was_minority = std::mem::take(&mut self.is_minority);
@@ -240,20 +251,21 @@ impl Reader<'_> {
             let what = format!("{} serves the slots", self.names.host_name(host));
             outage.phase("first write", Some(now), what);
         } else {
-            // All slots are served again. Assume that a node with no log replaced the failed master in two cases: some log
-            // records a vote for such a node, or no log shows a candidate and the outage was not caused by an unreachable
-            // majority.
+            // All slots are served again. Assume that a node with no log replaced the failed master
+            // in two cases: some log records a vote for such a node, or no log shows a candidate
+            // and the outage was not caused by an unreachable majority.
             let is_tried = |node: NodeId| self.hosts.values().any(|said| said.victim == Some(node));
             let is_replaced = |&(&node, w): &(&NodeId, &Watched)| {
                 w.is_missed && (self.elected(w).is_some() || !was_minority && !is_tried(node))
             };
-            let served: Vec<NodeId> = self.nodes.iter().filter(is_replaced).map(|(&node, _)| node).collect();
+            let served: Vec<NodeId> =
+                self.nodes.iter().filter(is_replaced).map(|(&node, _)| node).collect();
             served.into_iter().for_each(|node| self.not_replaced(node, now, End::Replaced));
         }
     }
 
-    /// Returns the most recent vote for a node without a log (its time and the node), if it came after the failure. That node
-    /// has probably replaced the failed one.
+    /// Returns the most recent vote for a node without a log (its time and the node), if it came
+    /// after the failure. That node has probably replaced the failed one.
     fn elected(&self, failed: &Watched) -> Option<(u64, NodeId)> {
         self.granted.filter(|(at, _)| failed.failed.is_some_and(|(since, _)| since <= *at))
     }
@@ -266,11 +278,12 @@ impl Reader<'_> {
 
     /// Returns when the node was lost, and the evidence for that time.
     fn began(&self, node: NodeId, failed: u64, winner: Option<HostId>) -> Option<(u64, Sign)> {
-        /// Maximum time between a node going down and being marked FAIL, as a multiple of the node timeout. Timeouts below 15 s
-        /// are treated as 15 s.
+        /// Maximum time between a node going down and being marked FAIL, as a multiple of the node
+        /// timeout. Timeouts below 15 s are treated as 15 s.
         const LONG: u64 = 20;
         let owner = self.names.owner(node);
-        let is_near = |at: &u64| *at <= failed && failed - at < self.node_timeout.max(15 * SECOND) * LONG;
+        let is_near =
+            |at: &u64| *at <= failed && failed - at < self.node_timeout.max(15 * SECOND) * LONG;
         let down = || self.hosts.get(&owner?)?.down.filter(|(at, _)| *at <= failed);
         let loose = || {
             let wrote = owner.is_some_and(|host| self.signs.wrote(host));
@@ -285,7 +298,8 @@ impl Reader<'_> {
     fn detection(&self, out: &mut Outage, suspected: &[(u64, HostId)], failed: (u64, HostId)) {
         let name = |host: HostId| self.names.host_name(host);
         let mut first: Option<(u64, HostId)> = None;
-        // Failure reports expire after two node timeouts, so a PFAIL followed by a longer gap is unrelated to this failure.
+        // Failure reports expire after two node timeouts, so a PFAIL followed by a longer gap is
+        // unrelated to this failure.
         for &(at, by) in suspected.iter().rev() {
             let next = first.map_or(failed.0, |(at, _)| at);
             if next.saturating_sub(at) <= 2 * self.node_timeout {
@@ -295,13 +309,16 @@ impl Reader<'_> {
         let by = name(failed.1);
         if let Some((at, first)) = first {
             let first = name(first);
-            let what =
-                format!("until {first}, as the first node, has waited cluster-node-timeout for an answer");
+            let what = format!(
+                "until {first}, as the first node, has waited cluster-node-timeout for an answer"
+            );
             out.phase("silence", Some(at), what);
             let what = format!("until {by} has heard by gossip that a majority suspects it");
             out.phase("agreement", Some(failed.0), what);
         } else {
-            let what = format!("silence and agreement: until {by} knows that a majority has waited in vain");
+            let what = format!(
+                "silence and agreement: until {by} knows that a majority has waited in vain"
+            );
             out.phase("until FAIL", Some(failed.0), what);
         }
     }
@@ -309,10 +326,12 @@ impl Reader<'_> {
     fn promoted(&mut self, host: HostId, now: u64, from: Option<NodeId>) {
         let winner = self.names.host_name(host).to_string();
         let watched = from.and_then(|node| self.nodes.remove(&node)).unwrap_or_default();
-        let began = from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
+        let began =
+            from.zip(watched.failed).and_then(|(node, (at, _))| self.began(node, at, Some(host)));
         let said = std::mem::take(self.hosts.entry(host).or_default());
         let began = said.asked.map(|asked| (asked, Sign::Command)).or(began);
-        let mut out = Outage::of(from.map_or_else(|| UNKNOWN.into(), |node| self.name(node)), began);
+        let mut out =
+            Outage::of(from.map_or_else(|| UNKNOWN.into(), |node| self.name(node)), began);
         if said.asked.is_some() {
             let what = format!("until {winner} has all of its master's data and asks for votes");
             out.phase("hand-over", said.elections.last().copied(), what);
@@ -328,8 +347,8 @@ impl Reader<'_> {
                 Some((_, 0)) => format!("{winner} asks for votes at once"),
                 // Redis always waits at least 500 ms, so this is Valkey 9.0 or later.
                 Some((_, ms)) if ms < 500 => format!(
-                    "{winner} waits {ms} ms: a thirtieth of the node timeout, a random part, and a fifteenth for each \
-                     replica with newer data"
+                    "{winner} waits {ms} ms: a thirtieth of the node timeout, a random part, and \
+                     a fifteenth for each replica with newer data"
                 ),
                 Some((_, ms)) => {
                     format!("{winner} waits {ms} ms: 500, chance, and 1000 for each better sibling")
@@ -354,15 +373,18 @@ impl Reader<'_> {
         self.out.push(out);
     }
 
-    /// Stops tracking a node whose replacement, if any, left no log. Records an outage if the node had failed and either its
-    /// slots had no master or a replica tried to take over. The outage ends at `now`, or stays open if `end` is
-    /// [`End::Unknown`].
+    /// Stops tracking a node whose replacement, if any, left no log. Records an outage if the node
+    /// had failed and either its slots had no master or a replica tried to take over. The outage
+    /// ends at `now`, or stays open if `end` is [`End::Unknown`].
     fn not_replaced(&mut self, node: NodeId, now: u64, end: End) {
         let Some(watched) = self.nodes.remove(&node) else { return };
         let elected = self.elected(&watched);
-        let Some(failed) = watched.failed.filter(|_| watched.is_missed || elected.is_some()) else { return };
+        let Some(failed) = watched.failed.filter(|_| watched.is_missed || elected.is_some()) else {
+            return;
+        };
         let name = self.name(node);
-        let first = self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
+        let first =
+            self.hosts.iter().find(|(_, said)| said.victim == Some(node)).map(|(&host, _)| host);
         let mut out = Outage::of(name.clone(), self.began(node, failed.0, first));
         self.detection(&mut out, &watched.suspected, failed);
         out.ended = (end != End::Unknown).then_some(now);
@@ -371,7 +393,8 @@ impl Reader<'_> {
             let winner = self.name(winner);
             out.phase("election", Some(at), format!("until the last vote for {winner}"));
             out.phase("first write", out.ended, served);
-            let remark = format!("{winner} left no log: what is known of its election is what others say");
+            let remark =
+                format!("{winner} left no log: what is known of its election is what others say");
             (out.winner, out.remarks, self.granted) = (Some(winner), vec![remark], None);
             return self.out.push(out);
         }
@@ -385,16 +408,18 @@ impl Reader<'_> {
             out.winner = Some("a node whose log is missing".into());
             return self.out.push(out);
         }
-        let nobody = "no replica tried to take over: there was none that ran, or its log is missing";
+        let nobody =
+            "no replica tried to take over: there was none that ran, or its log is missing";
         out.remarks.extend(first.is_none().then(|| nobody.into()));
         let tried = self.hosts.iter_mut().filter(|(_, said)| said.victim == Some(node));
-        let tried: Vec<(HostId, Said)> = tried.map(|(&host, said)| (host, std::mem::take(said))).collect();
+        let tried: Vec<(HostId, Said)> =
+            tried.map(|(&host, said)| (host, std::mem::take(said))).collect();
         self.explain(&mut out, &tried, end != End::Unknown);
         self.out.push(out);
     }
 
-    /// Adds an outage if replicas were still asking for votes at the end of the logs, and no log says which master they
-    /// wanted to replace.
+    /// Adds an outage if replicas were still asking for votes at the end of the logs, and no log
+    /// says which master they wanted to replace.
     fn unfinished(&mut self, end: u64) {
         let asks = |_: &HostId, said: &mut Said| !said.elections.is_empty() && said.asked.is_none();
         let tried: Vec<(HostId, Said)> = self.hosts.extract_if(.., asks).collect();
@@ -407,10 +432,11 @@ impl Reader<'_> {
         self.out.push(out);
     }
 
-    /// Adds an outage if some nodes still report `cluster_state:fail` at the end of the logs, and no other unfinished outage
-    /// explains this.
+    /// Adds an outage if some nodes still report `cluster_state:fail` at the end of the logs, and
+    /// no other unfinished outage explains this.
     fn down(&mut self, end: u64) {
-        /// If a node reports cluster_state:fail within this many node timeouts after its restart, the restart is the probable cause.
+        /// If a node reports cluster_state:fail within this many node timeouts after its restart,
+        /// the restart is the probable cause.
         const SOON: u64 = 5;
         let is_open = self.out.iter().any(|o| o.winner.is_none() && o.ended.is_none());
         let since = self.failing.values().copied().min();
@@ -424,12 +450,14 @@ impl Reader<'_> {
         let failing: Vec<HostId> = self.failing.keys().copied().collect();
         let say = if failing.len() == 1 { "says" } else { "say" };
         out.remarks.push(format!("{} {say} cluster_state:fail", names(&failing)));
-        let is_master = |host: &HostId| self.states.contains_key(host) && !self.signs.is_replica(*host);
+        let is_master =
+            |host: &HostId| self.states.contains_key(host) && !self.signs.is_replica(*host);
         let masters: Vec<HostId> = self.hosts.keys().copied().filter(is_master).collect();
         let gone: Vec<HostId> =
             masters.iter().copied().filter(|host| !self.failing.contains_key(host)).collect();
         let soon = SOON * self.node_timeout.max(SECOND);
-        let running_for = |host: &HostId| self.failing[host].checked_sub(*self.restarted.get(host)?);
+        let running_for =
+            |host: &HostId| self.failing[host].checked_sub(*self.restarted.get(host)?);
         let is_restarted = |host: &&HostId| running_for(host).is_some_and(|time| time < soon);
         let rules = Rules::of(Version::default()).cluster;
         let lost = |state: MasterState| LostMaster {
@@ -445,7 +473,9 @@ impl Reader<'_> {
             out.remarks.extend(lost.obstacles().first().map(Obstacle::cause));
             out.remarks.extend(lost.advice());
         } else if failing.iter().filter(is_restarted).count() * 2 > failing.len() {
-            out.remarks.push("most of them had just been restarted, and they do not reach each other".into());
+            out.remarks.push(
+                "most of them had just been restarted, and they do not reach each other".into(),
+            );
             let meet = lost(MasterState::Moved).advice().unwrap_or_default();
             out.remarks.push(format!("if their addresses have changed: {meet}"));
         } else {
@@ -454,8 +484,8 @@ impl Reader<'_> {
         self.out.push(out);
     }
 
-    /// Explains why these replicas did not take over. If the outage is not over, adds advice or the time of the next
-    /// attempt.
+    /// Explains why these replicas did not take over. If the outage is not over, adds advice or the
+    /// time of the next attempt.
     fn explain(&self, out: &mut Outage, tried: &[(HostId, Said)], is_over: bool) {
         for (host, said) in tried {
             out.remarks.extend(self.why_not(*host, said));
@@ -463,9 +493,10 @@ impl Reader<'_> {
         if is_over {
             return;
         }
-        // A single refusal doesn't count. Since Valkey 8.0.5 and 8.1.2, the refused replica then learns the newer epoch, so
-        // its next attempt succeeds.
-        let is_stuck = |(count, why): &(u32, _)| *count > 1 && matches!(why, DenyReason::SlotEpoch { .. });
+        // A single refusal doesn't count. Since Valkey 8.0.5 and 8.1.2, the refused replica then
+        // learns the newer epoch, so its next attempt succeeds.
+        let is_stuck =
+            |(count, why): &(u32, _)| *count > 1 && matches!(why, DenyReason::SlotEpoch { .. });
         let replica = |(host, said): &(HostId, Said)| Replica {
             name: self.names.host_name(*host).into(),
             data_too_old: said.hindered == Some(CantFailover::DataAge),
@@ -476,19 +507,24 @@ impl Reader<'_> {
         let lost = LostMaster {
             name: if out.master == UNKNOWN { "the master".into() } else { out.master.clone() },
             state: MasterState::Down,
-            // Dummy counts that only encode whether there are enough votes. Marking this master FAIL took a majority, so assume
-            // that a majority can vote unless a node has since reported that it cannot reach one.
+            // Dummy counts that only encode whether there are enough votes. Marking this master
+            // FAIL took a majority, so assume that a majority can vote unless a node has since
+            // reported that it cannot reach one.
             voters: 1,
             votes: usize::from(!self.is_minority),
             replicas: tried.iter().map(replica).collect(),
             rules: &rules,
         };
         let Some(advice) = lost.advice() else {
-            return out.remarks.extend(tried.iter().filter_map(|(_, said)| self.next_attempt(said)));
+            return out
+                .remarks
+                .extend(tried.iter().filter_map(|(_, said)| self.next_attempt(said)));
         };
         out.remarks.extend(lost.obstacles().iter().filter_map(|o| match o {
             Obstacle::NoReplica { .. } => None,
-            Obstacle::TooFewVotes { .. } => Some("too few masters are running to elect a replica".into()),
+            Obstacle::TooFewVotes { .. } => {
+                Some("too few masters are running to elect a replica".into())
+            }
             obstacle => Some(obstacle.cause()),
         }));
         out.remarks.push(advice);
@@ -501,12 +537,16 @@ impl Reader<'_> {
             let why = said.hindered.map(|why| headline(&Fact::CantFailover { why }, self.names));
             return why.into_iter().map(|why| format!("{name} {why}")).collect();
         };
-        let times =
-            if said.elections.len() == 1 { "once" } else { &format!("{} times", said.elections.len()) };
+        let times = if said.elections.len() == 1 {
+            "once"
+        } else {
+            &format!("{} times", said.elections.len())
+        };
         let (votes, epoch, at) = (said.votes, said.epoch, time_of_day(last));
         let s = if votes == 1 { "" } else { "s" };
         let mut out = vec![format!(
-            "{name} asked for votes {times}, last in epoch {epoch} at {at}, and got no majority: {votes} vote{s} in these logs"
+            "{name} asked for votes {times}, last in epoch {epoch} at {at}, and got no majority: \
+             {votes} vote{s} in these logs"
         )];
         for (voter, (_, why)) in &said.denied {
             out.push(format!("{} refused: {}", self.names.host_name(*voter), denied(why)));
@@ -514,7 +554,8 @@ impl Reader<'_> {
         out
     }
 
-    /// Describes when a replica will ask for votes again. `None` if it has neither scheduled nor started an election.
+    /// Describes when a replica will ask for votes again. `None` if it has neither scheduled nor
+    /// started an election.
     fn next_attempt(&self, said: &Said) -> Option<String> {
         let planned = said.planned.map(|(at, ms)| at.saturating_add_signed(ms * 1000));
         match (planned, said.elections.last()) {

@@ -6,7 +6,8 @@ use crate::files::shell_quote;
 use crate::redis::registry::NodeName;
 use std::collections::BTreeSet;
 
-/// Returns the id of the node or sentinel that wrote each log, or `None` where it is unknown. In order of preference, uses:
+/// Returns the id of the node or sentinel that wrote each log, or `None` where it is unknown. In
+/// order of preference, uses:
 /// - the id supplied by the user
 /// - the id that the process logged as its own
 /// - the id that others voted for in an epoch that the process won
@@ -31,7 +32,8 @@ pub(super) fn find(
     for (k, own) in own.iter_mut().enumerate().filter(|(_, own)| own.is_none()) {
         *own = elected(looks, k);
     }
-    let all: BTreeSet<&str> = looks.iter().flat_map(|l| l.mentioned.keys()).map(String::as_str).collect();
+    let all: BTreeSet<&str> =
+        looks.iter().flat_map(|l| l.mentioned.keys()).map(String::as_str).collect();
     let can_tell = looks.iter().all(|l| l.mentioned.len() <= MAX_IDS);
     loop {
         let taken: Vec<&str> = own.iter().flatten().map(String::as_str).collect();
@@ -49,7 +51,10 @@ pub(super) fn find(
     }
     let cluster = |k: usize| looks[k].is_server && !all.is_empty();
     for log in (0..logs.len()).filter(|&k| own[k].is_none() && cluster(k)).map(|k| logs[k]) {
-        notes.push(format!("which node wrote {log} is not clear: say --node {}=ID", shell_quote(log)));
+        notes.push(format!(
+            "which node wrote {log} is not clear: say --node {}=ID",
+            shell_quote(log)
+        ));
     }
     own
 }

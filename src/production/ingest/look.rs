@@ -1,4 +1,5 @@
-//! The first pass over a log, which identifies the processes that wrote it, the ids they mention and any unparsable lines.
+//! The first pass over a log, which identifies the processes that wrote it, the ids they mention
+//! and any unparsable lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +8,8 @@ use crate::base::listed;
 use crate::text::paste::log::Unwrapper;
 use crate::trace::read::{self, Line, is_broken, is_id, line};
 
-/// Maximum number of node ids to remember from a log. If any log contains more, writers are not identified by elimination.
+/// Maximum number of node ids to remember from a log. If any log contains more, writers are not
+/// identified by elimination.
 pub(super) const MAX_IDS: usize = 100_000;
 
 /// The result of the first pass over a log.
@@ -25,7 +27,8 @@ pub(super) struct Looked {
     pub year: Option<u64>,
     /// The time of the last line.
     last: u64,
-    /// How often the timestamp increased and decreased between consecutive lines, as `[forwards, backwards]`.
+    /// How often the timestamp increased and decreased between consecutive lines, as
+    /// `[forwards, backwards]`.
     steps: [u64; 2],
 }
 
@@ -54,7 +57,8 @@ pub(super) struct Look {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Writers {
     pub names: Vec<String>,
-    /// Whether to tell processes apart by pid, because their output is interleaved and their names are missing or identical.
+    /// Whether to tell processes apart by pid, because their output is interleaved and their names
+    /// are missing or identical.
     by_pid: bool,
     last: usize,
 }
@@ -78,8 +82,8 @@ impl Writers {
 }
 
 impl Looked {
-    /// Scans a log and appends any error to `wrong`. At least one line must come from a server. Other lines are tolerated,
-    /// because they occur in crash reports.
+    /// Scans a log and appends any error to `wrong`. At least one line must come from a server.
+    /// Other lines are tolerated, because they occur in crash reports.
     pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> Looked {
         let mut looked = Looked::default();
         let mut read = looked.read(log);
@@ -121,8 +125,8 @@ impl Looked {
             if writer == self.looks.len() {
                 self.looks.push(Look::default());
             }
-            // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes, so multiple pids do not imply
-            // that multiple servers share the log.
+            // In Redis 2.8 and earlier, lines start with `[` and do not identify child processes,
+            // so multiple pids do not imply that multiple servers share the log.
             let is_marked = !unwrapped.text.starts_with('[');
             is_mixed |= self.looks[writer].take(&line) && is_marked;
             Ok(())
@@ -132,15 +136,18 @@ impl Looked {
 
     fn pass_over(&mut self, number: u64, text: &str) {
         // The start-up logo and stack traces are indented, and signal handlers use another format.
-        let is_known =
-            text.trim().is_empty() || text.starts_with([' ', '\t']) || text.contains(":signal-handler (");
+        let is_known = text.trim().is_empty()
+            || text.starts_with([' ', '\t'])
+            || text.contains(":signal-handler (");
         if !is_known {
             self.unread += 1;
-            self.first_unread.get_or_insert_with(|| (number, text.trim_end().chars().take(200).collect()));
+            self.first_unread
+                .get_or_insert_with(|| (number, text.trim_end().chars().take(200).collect()));
         }
     }
 
-    /// Returns whether the log is in reverse chronological order, as exported by some log collectors.
+    /// Returns whether the log is in reverse chronological order, as exported by some log
+    /// collectors.
     pub fn is_newest_first(&self) -> bool {
         self.steps[1] > self.steps[0]
     }
@@ -157,12 +164,15 @@ impl Looked {
     }
 }
 
-/// If a line looks like a server log line with parts stripped off, returns an error that names the missing parts.
+/// If a line looks like a server log line with parts stripped off, returns an error that names the
+/// missing parts.
 fn missing(text: &str) -> Option<String> {
     let words = || text.split_ascii_whitespace();
     let is_process = |word: &str| {
         let parts = word.split_once(':');
-        parts.is_some_and(|(pid, role)| pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C"))
+        parts.is_some_and(|(pid, role)| {
+            pid.parse::<u32>().is_ok() && matches!(role, "M" | "S" | "X" | "C")
+        })
     };
     let is_time = |word: &str| read::clock(&format!("2000-01-01 {word}")).is_some();
     let is_date = |word: &str| read::clock(&format!("{word} 00:00:00")).is_some();
@@ -179,14 +189,15 @@ fn missing(text: &str) -> Option<String> {
         ("the time", has_time),
         ("the mark of the log level", words().any(|word| matches!(word, "." | "-" | "*" | "#"))),
     ];
-    let gone: Vec<&str> = parts.iter().filter(|(_, is_there)| !is_there).map(|(name, _)| *name).collect();
+    let gone: Vec<&str> =
+        parts.iter().filter(|(_, is_there)| !is_there).map(|(name, _)| *name).collect();
     let gone = if gone.is_empty() { "a part".into() } else { listed(&gone) };
     Some(format!("this is a line of a redis log without {gone}"))
 }
 
 impl Look {
-    /// Processes a line. Returns true if the log interleaves the output of several processes. At least two pids must have
-    /// reappeared, because a single one could be due to a corrupt line.
+    /// Processes a line. Returns true if the log interleaves the output of several processes. At
+    /// least two pids must have reappeared, because a single one could be due to a corrupt line.
     fn take(&mut self, l: &Line<'_>) -> bool {
         self.is_server |= matches!(l.role, 'M' | 'S');
         self.is_sentinel |= l.role == 'X';
@@ -194,7 +205,8 @@ impl Look {
             self.said = Some(id.to_string());
         }
         for (id, name) in mentioned(l.text) {
-            if self.mentioned.len() <= MAX_IDS && self.mentioned.get(id).is_none_or(|n| n.len() < name.len())
+            if self.mentioned.len() <= MAX_IDS
+                && self.mentioned.get(id).is_none_or(|n| n.len() < name.len())
             {
                 self.mentioned.insert(id.to_string(), name.to_string());
             }
@@ -223,7 +235,9 @@ impl Look {
             self.granted.push((epoch.into(), id.into()));
         }
         let won = text.strip_prefix("configEpoch set to ");
-        self.won.extend(won.and_then(|t| t.strip_suffix(" after successful failover")).map(str::to_string));
+        self.won.extend(
+            won.and_then(|t| t.strip_suffix(" after successful failover")).map(str::to_string),
+        );
     }
 }
 
@@ -263,8 +277,8 @@ fn said<'a>(l: &Line<'a>) -> Option<&'a str> {
     HEADS.into_iter().filter(may_begin).find_map(|head| l.text.strip_prefix(head))
 }
 
-/// Returns the ids and names of other nodes in a line. Only the leading ids count, because later ones may identify a shard or the writer
-/// itself.
+/// Returns the ids and names of other nodes in a line. Only the leading ids count, because later
+/// ones may identify a shard or the writer itself.
 fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
     const OF_OTHERS: [(&str, usize); 21] = [
         ("Pinging node ", 1),
@@ -301,7 +315,8 @@ fn mentioned(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let ids = text.split([' ', ',', '.', ':']).filter(|word| is_id(word)).take(most);
     ids.map(move |id| {
         let after = &text[id.as_ptr() as usize - text.as_ptr() as usize + id.len()..];
-        let name = after.strip_prefix(" (").and_then(|t| t.split_once(')')).map_or("", |(name, _)| name);
+        let name =
+            after.strip_prefix(" (").and_then(|t| t.split_once(')')).map_or("", |(name, _)| name);
         (id, name)
     })
 }
@@ -324,12 +339,16 @@ mod tests {
         let turns = |pids: [u32; 5]| looked(&pids.map(|pid| line(pid, "x")).concat()).writers.names;
         assert_eq!(turns([1, 2, 1, 2, 3]), ["#1", "#2", "#3"]);
         assert_eq!(turns([1, 2, 1, 3, 1]), [""]);
-        let starts = |pid| line(pid, "oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo") + &line(pid, "x");
+        let starts =
+            |pid| line(pid, "oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo") + &line(pid, "x");
         assert_eq!(looked(&[starts(1), starts(2), starts(1)].concat()).writers.names, [""]);
         assert_eq!(
-            looked("[9] 20 Dec 10:00:00.000 * a\n[8] 20 Dec 10:00:00.000 * b\n[9] 20 Dec 10:00:00.000 * c")
-                .looks
-                .len(),
+            looked(
+                "[9] 20 Dec 10:00:00.000 * a\n[8] 20 Dec 10:00:00.000 * b\n[9] 20 Dec \
+                 10:00:00.000 * c"
+            )
+            .looks
+            .len(),
             1
         );
     }
@@ -340,7 +359,10 @@ mod tests {
         let ids = |text: String| {
             mentioned(&text).map(|(id, name)| format!("{}{name}", &id[..1])).collect::<String>()
         };
-        assert_eq!(ids(format!("Node {a} (x:1) is now a replica of node {b} () in shard {b}")), "ax:1");
+        assert_eq!(
+            ids(format!("Node {a} (x:1) is now a replica of node {b} () in shard {b}")),
+            "ax:1"
+        );
         assert_eq!(ids(format!("Node {a} () reported node {b} (y) as not reachable.")), "aby");
         assert_eq!(ids(format!("Node configuration loaded, I'm {a}")), "");
         assert_eq!(ids(format!("Reconfiguring node {a} () as primary for shard {b}")), "");

@@ -1,12 +1,15 @@
-//! Converts real server logs to a trace, so that they get the same timeline and explanations as a simulated run.
+//! Converts real server logs to a trace, so that they get the same timeline and explanations as a
+//! simulated run.
 //!
-//! [`ingest`] merges the logs of servers and sentinels by their timestamps, which are only as accurate as the machines' clocks.
-//! A node logs its own id only when it starts, so `ids` infers it if the log begins later. Logs do not contain faults such as
-//! `kill -9`. Users can supply each one as a [`Fault`]. Otherwise, the start of an outage is inferred.
+//! [`ingest`] merges the logs of servers and sentinels by their timestamps, which are only as
+//! accurate as the machines' clocks. A node logs its own id only when it starts, so `ids` infers it
+//! if the log begins later. Logs do not contain faults such as `kill -9`. Users can supply each one
+//! as a [`Fault`]. Otherwise, the start of an outage is inferred.
 //!
-//! Start with [`Log`], then [`ingest`], or [`ingest_files`] for logs of any length. `source` reads lines, `look` identifies
-//! their writers, and [`outage`] analyses failovers (`cluster` for clusters, `watched` for sentinels). [`sentinel`] calculates
-//! the same failover metrics as the recordings have.
+//! Start with [`Log`], then [`ingest`], or [`ingest_files`] for logs of any length. `source` reads
+//! lines, `look` identifies their writers, and [`outage`] analyses failovers (`cluster` for
+//! clusters, `watched` for sentinels). [`sentinel`] calculates the same failover metrics as the
+//! recordings have.
 
 mod causes;
 mod cluster;
@@ -43,7 +46,8 @@ pub struct Log {
     pub text: String,
 }
 
-/// A fault that hit a node. `clock` is in microseconds since the epoch, on the same clock as the log timestamps.
+/// A fault that hit a node. `clock` is in microseconds since the epoch, on the same clock as the
+/// log timestamps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fault {
     pub node: String,
@@ -79,8 +83,8 @@ pub struct Ingested {
     pub trace: Trace,
     pub names: Registry,
     pub plan: Plan,
-    /// Time zero of the trace, in microseconds since the Unix epoch. This is the time of the first log line, or of an
-    /// earlier fault.
+    /// Time zero of the trace, in microseconds since the Unix epoch. This is the time of the first
+    /// log line, or of an earlier fault.
     pub zero: u64,
     /// Notes about missing information.
     pub notes: Vec<String>,
@@ -96,8 +100,8 @@ pub const MAX_EVENTS: usize = 2_000_000;
 /// Merges logs into one trace.
 ///
 /// # Errors
-/// Fails if a text is not a log, two logs have the same name, an id is invalid, a fault refers to an unknown node, or there are more than
-/// [`MAX_EVENTS`] events.
+/// Fails if a text is not a log, two logs have the same name, an id is invalid, a fault refers to
+/// an unknown node, or there are more than [`MAX_EVENTS`] events.
 pub fn ingest(logs: &[Log], known: &Known) -> Result<Ingested, Vec<String>> {
     join(logs, known, &ALWAYS, &mut |_, _| {})
 }
@@ -105,8 +109,8 @@ pub fn ingest(logs: &[Log], known: &Known) -> Result<Ingested, Vec<String>> {
 /// An unlimited time range.
 pub const ALWAYS: RangeInclusive<u64> = 0..=u64::MAX;
 
-/// Like [`ingest`], but streams the files, so they can be of any length and only the events are kept in memory. Lines outside the time
-/// range `within` are ignored.
+/// Like [`ingest`], but streams the files, so they can be of any length and only the events are
+/// kept in memory. Lines outside the time range `within` are ignored.
 ///
 /// # Errors
 /// Same as [`ingest`], plus I/O errors.
@@ -141,8 +145,8 @@ struct Writer {
     name: String,
 }
 
-/// Returns the processes that wrote the logs. A log's sole writer is named after the file. Processes that share a log are named
-/// after their host or pid.
+/// Returns the processes that wrote the logs. A log's sole writer is named after the file.
+/// Processes that share a log are named after their host or pid.
 fn writers<S: Source>(logs: &[S], looked: &[Looked]) -> Vec<Writer> {
     let mut out: Vec<Writer> = Vec::new();
     for (log, l) in looked.iter().enumerate() {
@@ -150,7 +154,8 @@ fn writers<S: Source>(logs: &[S], looked: &[Looked]) -> Vec<Writer> {
         let names = &l.writers.names;
         // Names have the form `host/program`. If they all have the same program, use just the host.
         let program = |name: &str| name.split_once('/').map(|(_, program)| program.to_string());
-        let is_common = names.iter().all(|n| program(n).is_some() && program(n) == program(&names[0]));
+        let is_common =
+            names.iter().all(|n| program(n).is_some() && program(n) == program(&names[0]));
         for (place, name) in names.iter().enumerate() {
             let short = if is_common { name.split('/').next().unwrap_or(name) } else { name };
             let name = match short {
@@ -166,7 +171,8 @@ fn writers<S: Source>(logs: &[S], looked: &[Looked]) -> Vec<Writer> {
     out
 }
 
-/// Merges the logs. If any come from sentinels, also calls `hear` with each line and its writer's name, one log at a time.
+/// Merges the logs. If any come from sentinels, also calls `hear` with each line and its writer's
+/// name, one log at a time.
 fn join<S: Source>(
     logs: &[S],
     known: &Known,
@@ -196,7 +202,10 @@ fn join<S: Source>(
             names.set_owner(node, HostId::new(k));
         }
     }
-    let year = looked.iter().find_map(|l| l.year).or(known.faults.iter().find_map(|f| read::year(f.clock)));
+    let year = looked
+        .iter()
+        .find_map(|l| l.year)
+        .or(known.faults.iter().find_map(|f| read::year(f.clock)));
     let dated = |clock: u64| Years::from(year).put(clock);
     let within = dated(*within.start())..=dated(*within.end());
     let faults = faults(known, &looks, &mut names, &dated, &mut wrong);
@@ -210,8 +219,9 @@ fn join<S: Source>(
     for (k, log) in logs.iter().enumerate() {
         let first = writers.iter().position(|w| w.log == k).unwrap_or(0);
         let mut shared = looked[k].writers.clone();
-        let mut processes: Vec<Process> =
-            (0..looked[k].looks.len()).map(|place| Process::new(HostId::new(first + place), year)).collect();
+        let mut processes: Vec<Process> = (0..looked[k].looks.len())
+            .map(|place| Process::new(HostId::new(first + place), year))
+            .collect();
         let mut unwrapper = Unwrapper::default();
         let mut hear_line = |_: u64, text: &str| {
             let unwrapped = unwrapper.line(text);
@@ -237,8 +247,11 @@ fn join<S: Source>(
     events.sort_by_key(|e| e.clock);
     name_the_lost(&events, &looks, &mut names);
     let zero = events.first().map_or(0, |e| e.clock.min(zero));
-    let trace =
-        Trace { level: Level::Debug, events: caused(events, zero, &names, known), digest: Digest::default() };
+    let trace = Trace {
+        level: Level::Debug,
+        events: caused(events, zero, &names, known),
+        digest: Digest::default(),
+    };
     let plan = plan(&called, known);
     let outages = outage::find(&trace, &names, &signs, known.node_timeout);
     let findings = watched::shared_ids(&trace);
@@ -261,14 +274,18 @@ fn name_the_lost(events: &[Event], looks: &[&Look], names: &mut Registry) {
             continue;
         }
         let id = names.node_name(node).to_string();
-        let called = looks.iter().filter_map(|l| l.mentioned.get(&id)).find(|name| !name.is_empty());
+        let called =
+            looks.iter().filter_map(|l| l.mentioned.get(&id)).find(|name| !name.is_empty());
         let called = called.map_or_else(|| format!("{}~", &id[..8]), Clone::clone);
-        let host = names.find_host(&called).unwrap_or_else(|| names.add_host(&called, Ipv4Addr::LOCALHOST));
+        let host = names
+            .find_host(&called)
+            .unwrap_or_else(|| names.add_host(&called, Ipv4Addr::LOCALHOST));
         names.set_owner(node, host);
     }
 }
 
-/// Converts the user-supplied faults to events. A node without a log is identified by its address or an id prefix.
+/// Converts the user-supplied faults to events. A node without a log is identified by its address
+/// or an id prefix.
 fn faults(
     known: &Known,
     looks: &[&Look],
@@ -287,9 +304,11 @@ fn faults(
         let is_it = |id: &str, name: &str| {
             name == f.node || f.node.len() >= 4 && id.starts_with(f.node.trim_end_matches('~'))
         };
-        let id = ids().find(|(id, name)| is_it(id, name)).and_then(|(id, _)| NodeName::from_hex(id));
+        let id =
+            ids().find(|(id, name)| is_it(id, name)).and_then(|(id, _)| NodeName::from_hex(id));
         let node = id.map(|id| names.node(id));
-        let is_address = f.node.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+        let is_address =
+            f.node.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
         let host = match names.find_host(&f.node).or(node.and_then(|n| names.owner(n))) {
             Some(host) => host,
             _ if node.is_some() || is_address => {
@@ -299,8 +318,8 @@ fn faults(
             }
             _ => {
                 wrong.push(format!(
-                    "{} was hit by a fault, but there is no log of that name: say the address or the id of a node that \
-                     left no log",
+                    "{} was hit by a fault, but there is no log of that name: say the address or \
+                     the id of a node that left no log",
                     f.node
                 ));
                 continue;
@@ -340,8 +359,8 @@ struct Process {
     host: HostId,
     years: Years,
     pid: Option<u32>,
-    /// Whether a new process has logged its start-up banner but is still using the role `C`, as servers do until they are
-    /// initialised.
+    /// Whether a new process has logged its start-up banner but is still using the role `C`, as
+    /// servers do until they are initialised.
     starts: bool,
     started: u64,
 }
@@ -351,8 +370,8 @@ impl Process {
         Process { host, years: Years::from(year), pid: None, starts: false, started: 0 }
     }
 
-    /// Adds the events that a line reports, plus a start event if it is a process's first line. In containers, every process has
-    /// pid 1, so a new process is recognised by its start-up banner.
+    /// Adds the events that a line reports, plus a start event if it is a process's first line. In
+    /// containers, every process has pid 1, so a new process is recognised by its start-up banner.
     fn tell(&mut self, l: &Line<'_>, names: &mut Registry, out: &mut Vec<Event>) {
         const STILL_STARTING: u64 = 1_000_000;
         if is_start(l.text) && l.clock > self.started + STILL_STARTING {
@@ -379,7 +398,8 @@ impl Process {
     }
 }
 
-/// Creates a plan with one cluster node per log. Each node is named after its log and uses the supplied node timeout.
+/// Creates a plan with one cluster node per log. Each node is named after its log and uses the
+/// supplied node timeout.
 fn plan(logs: &[&str], known: &Known) -> Plan {
     let node = |log: &&str| {
         let mut conf = Config::default();
@@ -387,7 +407,11 @@ fn plan(logs: &[&str], known: &Known) -> Plan {
         conf.cluster_node_timeout = known.node_timeout;
         NodeSpec::new(log.to_string(), conf)
     };
-    Plan { network: NetModel::LAN, epoch_us: 0, ..Plan::new("logs", logs.iter().map(node).collect()) }
+    Plan {
+        network: NetModel::LAN,
+        epoch_us: 0,
+        ..Plan::new("logs", logs.iter().map(node).collect())
+    }
 }
 
 #[cfg(test)]
@@ -399,10 +423,12 @@ mod tests {
 
     /// Returns logs of a cluster node, a master and a sentinel.
     fn logs() -> [String; 3] {
-        ["example_S1_nt2000/n1.log", "example_T1_2000/m1.log", "example_T1_2000/s2.log"].map(|file| {
-            let path = format!("{}/tests/fixtures/oracle/{file}", env!("CARGO_MANIFEST_DIR"));
-            std::fs::read_to_string(path).expect("a log")
-        })
+        ["example_S1_nt2000/n1.log", "example_T1_2000/m1.log", "example_T1_2000/s2.log"].map(
+            |file| {
+                let path = format!("{}/tests/fixtures/oracle/{file}", env!("CARGO_MANIFEST_DIR"));
+                std::fs::read_to_string(path).expect("a log")
+            },
+        )
     }
 
     proptest! {
@@ -413,7 +439,8 @@ mod tests {
             let text = fuzz::mutate(which.get(&logs()).as_bytes(), &changes);
             let log = Log { name: "n1".into(), text: String::from_utf8_lossy(&text).into_owned() };
             match ingest(&[log], &Known::default()) {
-                // There may be several processes, because a mutated line can appear to come from a different one.
+                // There may be several processes, because a mutated line can appear to come from a
+                // different one.
                 Ok(read) => {
                     let all = (0..).map(|k| read.names.host_name(HostId(k))).take_while(|&name| name != "world");
                     prop_assert!(all.count() > 0 && !read.names.host_name(HostId(0)).is_empty());

@@ -1,5 +1,5 @@
-//! Failovers as reconstructed from logs: the lost node, its replacement, and the phases. `notice`-level logs have fewer events
-//! than a simulated run, so some values remain unknown.
+//! Failovers as reconstructed from logs: the lost node, its replacement, and the phases.
+//! `notice`-level logs have fewer events than a simulated run, so some values remain unknown.
 
 use super::{cluster, watched};
 use crate::redis::registry::Registry;
@@ -12,8 +12,8 @@ pub const UNKNOWN: &str = "a master";
 /// The loss of a master, or a manual failover.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Outage {
-    /// Name of the lost master, or [`UNKNOWN`] if the logs do not identify it. For Sentinel, the name of the monitored
-    /// master, normally with its address.
+    /// Name of the lost master, or [`UNKNOWN`] if the logs do not identify it. For Sentinel, the
+    /// name of the monitored master, normally with its address.
     pub master: String,
     /// A heading for an outage that is not a failover of `master`.
     pub title: Option<String>,
@@ -23,12 +23,13 @@ pub struct Outage {
     pub leader: Option<String>,
     /// When the outage began, in microseconds since the epoch, and the evidence for it.
     pub began: Option<(u64, Sign)>,
-    /// When the shard was served again, by a new master or by the old one. For Sentinel, when the sentinels announced the new
-    /// master.
+    /// When the shard was served again, by a new master or by the old one. For Sentinel, when the
+    /// sentinels announced the new master.
     pub ended: Option<u64>,
     /// The phases in order, without gaps.
     pub phases: Vec<Stretch>,
-    /// Notes on why the failover failed, when the next attempt is due and what could not be determined.
+    /// Notes on why the failover failed, when the next attempt is due and what could not be
+    /// determined.
     pub remarks: Vec<String>,
 }
 
@@ -43,7 +44,8 @@ pub enum Sign {
     Exit,
     /// A replica lost the connection to the master.
     Link,
-    /// The timestamp of the last line in the master's log. The master was lost at some point after this.
+    /// The timestamp of the last line in the master's log. The master was lost at some point after
+    /// this.
     LastLine,
 }
 
@@ -62,8 +64,8 @@ impl Outage {
         Outage { master, began, ..Outage::default() }
     }
 
-    /// Appends a phase that runs from the end of the previous one until `to`. If `to` is unknown or too early, the phase is
-    /// skipped and the next one absorbs its time.
+    /// Appends a phase that runs from the end of the previous one until `to`. If `to` is unknown or
+    /// too early, the phase is skipped and the next one absorbs its time.
     pub(super) fn phase(&mut self, name: &'static str, to: Option<u64>, what: impl Into<String>) {
         let Some(to) = to else { return };
         let from = self.phases.last().map(|p| p.to).or(self.began.map(|(at, _)| at));
@@ -72,13 +74,15 @@ impl Outage {
         }
     }
 
-    /// Returns when the outage began or, failing that, its earliest known time. This is the sort key for outages.
+    /// Returns when the outage began or, failing that, its earliest known time. This is the sort
+    /// key for outages.
     pub fn first(&self) -> u64 {
         let phase = self.phases.first().map(|p| p.from.unwrap_or(p.to));
         self.began.map(|(at, _)| at).or(phase).or(self.ended).unwrap_or(0)
     }
 
-    /// Returns whether `began` is only a lower bound, so that the outage may be shorter than it appears.
+    /// Returns whether `began` is only a lower bound, so that the outage may be shorter than it
+    /// appears.
     pub fn is_at_most(&self) -> bool {
         matches!(self.began, Some((_, Sign::LastLine)))
     }
@@ -100,10 +104,11 @@ struct Life {
 }
 
 impl Signs {
-    /// Records that the host wrote a log line at this time. `role` is the letter in the line: `M`, `S`, `X` or `C`.
+    /// Records that the host wrote a log line at this time. `role` is the letter in the line: `M`,
+    /// `S`, `X` or `C`.
     pub fn put(&mut self, host: HostId, clock: u64, role: char) {
-        /// Maximum number of log gaps to keep. Short ones are dropped first, because only gaps of at least a node timeout
-        /// matter.
+        /// Maximum number of log gaps to keep. Short ones are dropped first, because only gaps of
+        /// at least a node timeout matter.
         const MOST: usize = 1 << 16;
         const PAUSE: u64 = 500_000;
         let life = self.hosts.entry(host).or_default();
@@ -134,8 +139,8 @@ impl Signs {
         self.hosts.contains_key(&host)
     }
 
-    /// Returns the last time, at or before `missed`, that the host's log went silent, temporarily or permanently. `missed` is
-    /// when other nodes noticed the failure.
+    /// Returns the last time, at or before `missed`, that the host's log went silent, temporarily
+    /// or permanently. `missed` is when other nodes noticed the failure.
     pub fn last(&self, host: HostId, missed: u64) -> Option<u64> {
         let life = self.hosts.get(&host)?;
         let ends = life.ends.iter().map(|(end, _)| *end).chain([life.last]);
@@ -149,7 +154,12 @@ pub fn time_of_day(clock: u64) -> String {
 }
 
 /// Returns all outages in chronological order. `node_timeout` is in ms.
-pub(super) fn find(trace: &Trace, names: &Registry, signs: &Signs, node_timeout: u64) -> Vec<Outage> {
+pub(super) fn find(
+    trace: &Trace,
+    names: &Registry,
+    signs: &Signs,
+    node_timeout: u64,
+) -> Vec<Outage> {
     let end = signs.end().max(trace.events.last().map_or(0, |e| e.clock));
     let mut all = cluster::outages(trace, names, signs, node_timeout, end);
     all.extend(watched::outages(trace, names, end));

@@ -1,4 +1,5 @@
-//! Determines the phases of a Sentinel failover from log files, and calculates the same metrics as for recorded failovers.
+//! Determines the phases of a Sentinel failover from log files, and calculates the same metrics as
+//! for recorded failovers.
 
 use super::Log;
 use super::sentinel_metrics::{self, Extract, Line, Marks};
@@ -25,7 +26,8 @@ pub struct Story {
     pub phases: Vec<Phase>,
 }
 
-/// The phases in order: name, metric at the end of the phase, description. Each phase starts where the previous one ends.
+/// The phases in order: name, metric at the end of the phase, description. Each phase starts where
+/// the previous one ends.
 const PHASES: [(&str, &str, &str); 8] = [
     ("silence", "sdown_first", "until the first sentinel has waited down-after-milliseconds"),
     ("agreement", "leader_odown", "until the leader knows that a quorum agrees"),
@@ -42,14 +44,16 @@ pub(super) fn what(phase: &str) -> &'static str {
     PHASES.iter().find(|(name, ..)| *name == phase).map_or("", |(.., what)| what)
 }
 
-/// Analyses the failover. `injected` is the time of the fault in microseconds. If it is `None`, times are relative to the first
-/// `+sdown` or `+try-failover` for a master. Returns `None` if no sentinel logged either event.
+/// Analyses the failover. `injected` is the time of the fault in microseconds. If it is `None`,
+/// times are relative to the first `+sdown` or `+try-failover` for a master. Returns `None` if no
+/// sentinel logged either event.
 pub fn story(logs: &[Log], injected: Option<u64>) -> Option<Story> {
     Heard::all(logs).story(injected)
 }
 
-/// Computes the same metrics as in Sentinel failover recordings. `old` is the name of the initial master's log. `marks` holds
-/// the times of the test's later actions, such as restarts, in ms since the fault. Either may be empty.
+/// Computes the same metrics as in Sentinel failover recordings. `old` is the name of the initial
+/// master's log. `marks` holds the times of the test's later actions, such as restarts, in ms since
+/// the fault. Either may be empty.
 pub fn measured(logs: &[Log], injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
     Heard::all(logs).measured(injected, old, marks)
 }
@@ -102,7 +106,12 @@ impl Heard {
             _ => l.text.replace("PRIMARY", "MASTER").replace("primary", "master"),
         };
         if sentinel_metrics::is_read(&text) {
-            self.lines.push(Told { clock: l.clock, by: by as u32, level: l.level, text: text.into() });
+            self.lines.push(Told {
+                clock: l.clock,
+                by: by as u32,
+                level: l.level,
+                text: text.into(),
+            });
         }
     }
 
@@ -119,15 +128,17 @@ impl Heard {
             }
             begin = end;
         }
-        let leader = x.attempts.iter().find(|a| a.steps.contains_key("switch-master")).map(|a| a.by.clone());
+        let leader =
+            x.attempts.iter().find(|a| a.steps.contains_key("switch-master")).map(|a| a.by.clone());
         Some(Story { metrics: x.metrics, promoted: x.promoted, leader, phases })
     }
 
     fn measured(mut self, injected: Option<u64>, old: &str, marks: &Marks) -> Option<Extract> {
         self.lines.sort_by_key(|l| l.clock);
         let since = injected.unwrap_or(0);
-        let of_master =
-            |text: &str| ["+sdown master ", "+try-failover master "].iter().any(|t| text.starts_with(t));
+        let of_master = |text: &str| {
+            ["+sdown master ", "+try-failover master "].iter().any(|t| text.starts_with(t))
+        };
         let down = self.lines.iter().find(|l| l.clock + 1000 >= since && of_master(&l.text))?;
         let words: Vec<&str> = down.text.split(' ').collect();
         let [_, _, _, ip, port, ..] = words[..] else { return None };
@@ -144,14 +155,15 @@ impl Heard {
             let ms = (l.clock as f64 - zero as f64) / 1000.0;
             Line { ms, node: names[l.by as usize].clone(), level: l.level, text }
         };
-        let events: Vec<Line> = self.lines.into_iter().filter(|l| l.clock + 1000 >= zero).map(line).collect();
+        let events: Vec<Line> =
+            self.lines.into_iter().filter(|l| l.clock + 1000 >= zero).map(line).collect();
         Some(sentinel_metrics::extract(&events, old, &address, marks))
     }
 }
 
 impl Writer {
-    /// Returns the writer's name for use in metrics, adding a prefix if needed so that it starts with `s` if and only if the
-    /// writer is a sentinel.
+    /// Returns the writer's name for use in metrics, adding a prefix if needed so that it starts
+    /// with `s` if and only if the writer is a sentinel.
     fn called(&self) -> String {
         match (self.is_sentinel, self.name.starts_with('s')) {
             (true, false) => format!("s-{}", self.name),

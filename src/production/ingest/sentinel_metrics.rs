@@ -1,6 +1,6 @@
-//! Calculates the same metrics as the recorder's `extract`. `X_first` and `X_last` are the times of an event on the first
-//! and on the last sentinel that logged it. `leader_*` are times on the sentinel whose failover succeeded, and `d_A_to_B` is
-//! the time between two metrics.
+//! Calculates the same metrics as the recorder's `extract`. `X_first` and `X_last` are the times of
+//! an event on the first and on the last sentinel that logged it. `leader_*` are times on the
+//! sentinel whose failover succeeded, and `d_A_to_B` is the time between two metrics.
 
 use std::collections::BTreeMap;
 
@@ -65,7 +65,8 @@ const FIRSTS: [(&str, &str); 9] = [
     ("tilt_end", "-tilt"),
 ];
 
-/// Steps of an attempt, each with the name of its `leader_` metric. Steps are named after their event, without the `+`.
+/// Steps of an attempt, each with the name of its `leader_` metric. Steps are named after their
+/// event, without the `+`.
 const LEADER: [(&str, &str); 10] = [
     ("try", "try"),
     ("elected-leader", "elected"),
@@ -119,12 +120,13 @@ fn between(a: &str, b: &str) -> String {
     format!("d_{}_to_{}", a.replace("leader_", ""), b.replace("leader_", ""))
 }
 
-/// Returns whether a trial may lack this metric, because the event that it measures does not always occur.
+/// Returns whether a trial may lack this metric, because the event that it measures does not always
+/// occur.
 pub fn may_be_missing(metric: &str) -> bool {
     let between = BETWEEN.iter().any(|(a, b)| metric == between(a, b));
     let of = |prefix: &str| metric.strip_prefix(prefix);
-    let leader =
-        of("leader_").is_some_and(|m| m == "sdown" || m == "odown" || LEADER.iter().any(|l| l.1 == m));
+    let leader = of("leader_")
+        .is_some_and(|m| m == "sdown" || m == "odown" || LEADER.iter().any(|l| l.1 == m));
     let back = of("d_return_to_old_").or(of("old_")).is_some_and(|m| {
         ["convert_to_slave", "sdown_cleared_first", "sdown_cleared_last"].contains(&m)
             || RETURN.iter().any(|r| r.0 == m)
@@ -132,15 +134,22 @@ pub fn may_be_missing(metric: &str) -> bool {
     let at = metric.strip_suffix("_first").or(metric.strip_suffix("_last"));
     let spread = at.is_some_and(|m| {
         FIRSTS.iter().any(|f| f.0 == m)
-            || ["slave_reconf_sent", "slave_reconf_inprog", "slave_reconf_done", "d_leader_switch_to_others"]
-                .contains(&m)
+            || [
+                "slave_reconf_sent",
+                "slave_reconf_inprog",
+                "slave_reconf_done",
+                "d_leader_switch_to_others",
+            ]
+            .contains(&m)
     });
-    let others = ["try_first", "replica_master_mode", "replica_resync_last", "first_write_new_master"];
+    let others =
+        ["try_first", "replica_master_mode", "replica_resync_last", "first_write_new_master"];
     let other = others.contains(&metric) || metric == "d_switch_first_to_first_write";
     between || leader || back || spread || other
 }
 
-/// Calculates the metrics. `old` is the address of the original master, such as `127.0.2.1 24000`, and `old_name` its name.
+/// Calculates the metrics. `old` is the address of the original master, such as `127.0.2.1 24000`,
+/// and `old_name` its name.
 pub fn extract(events: &[Line], old_name: &str, old: &str, marks: &Marks) -> Extract {
     let mut m = Metrics::new();
     let (first, attempts) = sentinels_first(events, old);
@@ -174,8 +183,8 @@ fn put_range(m: &mut Metrics, name: &str, times: impl Iterator<Item = f64> + Clo
     put(m, &format!("{name}_last"), times.max_by(f64::total_cmp));
 }
 
-/// Returns when each sentinel first logged each event, and all failover attempts. Times are in ms. SDOWN and ODOWN events
-/// only count if they are about the master at the address `old`.
+/// Returns when each sentinel first logged each event, and all failover attempts. Times are in ms.
+/// SDOWN and ODOWN events only count if they are about the master at the address `old`.
 fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f64>, Vec<Attempt>) {
     let mut first: BTreeMap<(String, String), f64> = BTreeMap::new();
     let mut attempts: Vec<Attempt> = Vec::new();
@@ -194,7 +203,12 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
         if tag == "+try-failover" {
             current.insert(e.node.clone(), attempts.len());
             let of_new_master = !e.text.contains(old);
-            attempts.push(Attempt { by: e.node.clone(), began: e.ms, of_new_master, ..Attempt::default() });
+            attempts.push(Attempt {
+                by: e.node.clone(),
+                began: e.ms,
+                of_new_master,
+                ..Attempt::default()
+            });
             continue;
         }
         let Some(&i) = current.get(&e.node) else { continue };
@@ -214,7 +228,8 @@ fn sentinels_first(events: &[Line], old: &str) -> (BTreeMap<(String, String), f6
     (first, attempts)
 }
 
-/// Adds metrics for when the leader reached each failover step, and for the intervals between steps.
+/// Adds metrics for when the leader reached each failover step, and for the intervals between
+/// steps.
 fn leader(m: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64>) {
     let at = |tag: &str| first.get(&(win.by.clone(), tag.to_string())).copied();
     put(m, "leader_sdown", at("+sdown"));
@@ -229,7 +244,11 @@ fn leader(m: &mut Metrics, win: &Attempt, first: &BTreeMap<(String, String), f64
         }
     }
     let others = first.iter().filter(|((node, tag), _)| *node != win.by && tag == "+switch-master");
-    put_range(m, "d_leader_switch_to_others", others.map(|(_, ms)| round1(ms - win.steps["switch-master"])));
+    put_range(
+        m,
+        "d_leader_switch_to_others",
+        others.map(|(_, ms)| round1(ms - win.steps["switch-master"])),
+    );
 }
 
 /// Adds the replica metrics and returns the name of the promoted replica.
@@ -252,8 +271,12 @@ fn replicas(m: &mut Metrics, events: &[Line], old: &str, won_from: Option<f64>) 
     let (at, promoted) = mode?;
     m.insert("replica_master_mode".into(), Some(at));
     let mut synced: BTreeMap<&str, f64> = BTreeMap::new();
-    for e in events.iter().filter(|e| !e.by_sentinel() && e.node != old && e.node != promoted && e.ms > at) {
-        let done = ["sync: Finished with success", "Successful partial resynchronization with master"];
+    for e in events
+        .iter()
+        .filter(|e| !e.by_sentinel() && e.node != old && e.node != promoted && e.ms > at)
+    {
+        let done =
+            ["sync: Finished with success", "Successful partial resynchronization with master"];
         if done.iter().any(|text| e.text.contains(text)) {
             synced.entry(&e.node).or_insert(e.ms);
         }

@@ -13,8 +13,8 @@ use crate::trace::read::line;
 
 /// Maximum size of a log in bytes.
 pub const MAX_LOG_BYTES: u64 = 16 << 30;
-/// Maximum line length in bytes. Redis never writes longer lines, so they are skipped. If the first line exceeds the limit, the
-/// whole file is rejected.
+/// Maximum line length in bytes. Redis never writes longer lines, so they are skipped. If the first
+/// line exceeds the limit, the whole file is rejected.
 ///
 /// redis: server.h LOG_MAX_LEN @7.0.15
 pub const MAX_LOG_LINE: usize = 64 << 10;
@@ -24,7 +24,8 @@ pub const MAX_TURNED_BYTES: usize = 256 << 20;
 /// A callback that receives each line and its 1-based number. Returning an error stops reading.
 pub type Hearer<'a> = dyn FnMut(u64, &str) -> Result<(), String> + 'a;
 
-/// A log that can be read more than once, since a first pass must identify its writers before it can be interpreted.
+/// A log that can be read more than once, since a first pass must identify its writers before it
+/// can be interpreted.
 pub trait Source {
     /// Returns the name of the log.
     fn name(&self) -> &str;
@@ -44,7 +45,9 @@ pub trait Source {
         self.read(&mut |number, line| {
             bytes += line.len();
             lines.push((number, line.to_string()));
-            let says = || format!("{}: the newest line comes first: turn it round with `tac`", self.name());
+            let says = || {
+                format!("{}: the newest line comes first: turn it round with `tac`", self.name())
+            };
             if bytes <= MAX_TURNED_BYTES { Ok(()) } else { Err(says()) }
         })?;
         lines.iter().rev().try_for_each(|(number, line)| hear(*number, line))
@@ -82,7 +85,8 @@ impl LogFile {
     /// Opens a log and names it after the file stem. A path of `-` means standard input.
     ///
     /// # Errors
-    /// Fails if the file does not exist or is too large, or if the first line of piped input is too long.
+    /// Fails if the file does not exist or is too large, or if the first line of piped input is too
+    /// long.
     pub fn open(path: &Path) -> Result<LogFile, String> {
         let shown = path.display();
         if path == Path::new("-") {
@@ -96,7 +100,9 @@ impl LogFile {
         if meta.len() > MAX_LOG_BYTES {
             return Err(format!("{shown}: {}", too_large()));
         }
-        let name = path.file_name().map_or_else(|| shown.to_string(), |n| n.to_string_lossy().into_owned());
+        let name = path
+            .file_name()
+            .map_or_else(|| shown.to_string(), |n| n.to_string_lossy().into_owned());
         let part = Part { path: path.to_path_buf(), len: meta.len(), kept: None };
         Ok(LogFile { name: stem(&name).into(), parts: vec![part] })
     }
@@ -119,8 +125,8 @@ impl LogFile {
         Ok(LogFile { name: name.into(), parts: vec![part] })
     }
 
-    /// Opens the files, ignoring duplicates. Rotated parts in the same folder are combined. Logs with the same name in
-    /// different folders get the folder added to their name.
+    /// Opens the files, ignoring duplicates. Rotated parts in the same folder are combined. Logs
+    /// with the same name in different folders get the folder added to their name.
     ///
     /// # Errors
     /// Same as [`LogFile::open`], for each file.
@@ -131,7 +137,10 @@ impl LogFile {
             match LogFile::open(path) {
                 Err(e) => wrong.push(e),
                 Ok(log) => {
-                    match logs.iter_mut().find(|other| other.name == log.name && other.is_beside(path)) {
+                    match logs
+                        .iter_mut()
+                        .find(|other| other.name == log.name && other.is_beside(path))
+                    {
                         Some(other) => other.parts.extend(log.parts),
                         None => logs.push(log),
                     }
@@ -147,7 +156,9 @@ impl LogFile {
         let names: Vec<String> = logs.iter().map(|log| log.name.clone()).collect();
         for log in &mut logs {
             let folder = log.parts[0].path.parent().and_then(Path::file_name);
-            if let Some(folder) = folder.filter(|_| names.iter().filter(|n| **n == log.name).count() > 1) {
+            if let Some(folder) =
+                folder.filter(|_| names.iter().filter(|n| **n == log.name).count() > 1)
+            {
                 log.name = format!("{}/{}", folder.to_string_lossy(), log.name);
             }
         }
@@ -155,20 +166,23 @@ impl LogFile {
     }
 
     fn is_beside(&self, path: &Path) -> bool {
-        let is_rotated = |path: &Path| path.file_name().is_some_and(|n| is_log(&n.to_string_lossy()));
-        self.parts.iter().all(|p| p.path.parent() == path.parent() && is_rotated(&p.path)) && is_rotated(path)
+        let is_rotated =
+            |path: &Path| path.file_name().is_some_and(|n| is_log(&n.to_string_lossy()));
+        self.parts.iter().all(|p| p.path.parent() == path.parent() && is_rotated(&p.path))
+            && is_rotated(path)
     }
 }
 
-/// Returns whether a file name looks like a log, including rotated ones such as `redis.log.1` and `redis.log-20261220.gz`.
+/// Returns whether a file name looks like a log, including rotated ones such as `redis.log.1` and
+/// `redis.log-20261220.gz`.
 pub fn is_log(name: &str) -> bool {
     let is_number = |c: char| c.is_ascii_digit() || matches!(c, '-' | '.' | '_');
     let name = name.strip_suffix(".gz").unwrap_or(name);
     name.rfind(".log").is_some_and(|at| name[at + ".log".len()..].chars().all(is_number))
 }
 
-/// Returns a file name without its extension. For a rotated log, this also removes the rotation suffix, so `redis.log.1`
-/// becomes `redis`.
+/// Returns a file name without its extension. For a rotated log, this also removes the rotation
+/// suffix, so `redis.log.1` becomes `redis`.
 fn stem(name: &str) -> &str {
     let ending = if is_log(name) { name.rfind(".log") } else { name.rfind('.') };
     ending.filter(|&at| at > 0).map_or(name, |at| &name[..at])
@@ -183,7 +197,8 @@ impl Part {
         };
         let file = open().map_err(|e| format!("{shown}: {e}"))?;
         let mut input = BufReader::with_capacity(64 << 10, file.take(self.len));
-        let packed = |with: &str| Err(format!("{shown}: packed with {with}: unpack it first ({with} -d)"));
+        let packed =
+            |with: &str| Err(format!("{shown}: packed with {with}: unpack it first ({with} -d)"));
         let text: Box<dyn Read> = match input.fill_buf().map_err(|e| format!("{shown}: {e}"))? {
             [0x1f, 0x8b, ..] => Box::new(Gunzip::new(input)),
             [0x28, 0xb5, 0x2f, 0xfd, ..] => return packed("zstd"),
@@ -221,7 +236,8 @@ fn read_lines(input: impl Read, hear: &mut Hearer<'_>) -> Result<(), String> {
     let mut input = BufReader::with_capacity(64 << 10, input);
     let start = input.fill_buf().map_err(|e| e.to_string())?;
     let encoding = match start {
-        // If there is no byte order mark, infer the encoding from the first character, which is always ASCII.
+        // If there is no byte order mark, infer the encoding from the first character, which is
+        // always ASCII.
         [0xff, 0xfe, ..] | [1..0x80, 0, ..] => UTF_16LE,
         [0xfe, 0xff, ..] | [0, 1..0x80, ..] => UTF_16BE,
         _ => return split(input, hear),
@@ -246,7 +262,8 @@ fn split(mut input: impl BufRead, hear: &mut Hearer<'_>) -> Result<(), String> {
             input.skip_until(b'\n').map_err(|e| e.to_string())?;
             continue;
         }
-        let text = line.strip_prefix("\u{feff}".as_bytes()).filter(|_| number == 1).unwrap_or(&line);
+        let text =
+            line.strip_prefix("\u{feff}".as_bytes()).filter(|_| number == 1).unwrap_or(&line);
         // Lines may end with CR LF, or with CR alone.
         let text = String::from_utf8_lossy(text);
         text.trim_end_matches('\r').split('\r').try_for_each(|line| hear(number, line))?;

@@ -31,7 +31,8 @@ struct Attempt {
     /// When the failover was requested by a command. `None` for an automatic failover.
     asked: Option<u64>,
     began: u64,
-    /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the candidate, and the epoch.
+    /// The first vote that the sentinel cast in this attempt, normally for itself: the id of the
+    /// candidate, and the epoch.
     vote: Option<(Arc<str>, u64)>,
     /// The steps since the sentinel was elected: the name of each phase, and when it ended.
     steps: Vec<(&'static str, u64)>,
@@ -40,7 +41,16 @@ struct Attempt {
 impl Attempt {
     /// Creates an attempt for which the logs show neither votes nor steps.
     fn unknown(by: HostId, master: String, down: Option<u64>, began: u64) -> Attempt {
-        Attempt { by, master, down, agreed: None, asked: None, began, vote: None, steps: Vec::new() }
+        Attempt {
+            by,
+            master,
+            down,
+            agreed: None,
+            asked: None,
+            began,
+            vote: None,
+            steps: Vec::new(),
+        }
     }
 }
 
@@ -67,7 +77,8 @@ struct Order {
     follow: Option<String>,
 }
 
-/// A failover attempt that a sentinel aborted at time `given_up`. `at` is the index of the outage in `Reader::out`.
+/// A failover attempt that a sentinel aborted at time `given_up`. `at` is the index of the outage
+/// in `Reader::out`.
 struct Failed {
     group: Arc<str>,
     by: HostId,
@@ -79,7 +90,8 @@ struct Reader<'a> {
     names: &'a Registry,
     groups: BTreeMap<Arc<str>, Group>,
     faults: Vec<(u64, HostId)>,
-    /// When each replica lost contact with its master. The entry is removed once the replica has a master again.
+    /// When each replica lost contact with its master. The entry is removed once the replica has a
+    /// master again.
     lost: BTreeMap<HostId, u64>,
     /// The data nodes that were promoted to master by a command, with the time of each promotion.
     masters: Vec<(u64, HostId)>,
@@ -88,7 +100,8 @@ struct Reader<'a> {
     failed: Vec<Failed>,
     /// Sentinels in TILT, and when they entered it.
     tilts: BTreeMap<HostId, u64>,
-    /// Whether some of the logs come from cluster nodes, which replace a failed master without sentinels.
+    /// Whether some of the logs come from cluster nodes, which replace a failed master without
+    /// sentinels.
     is_cluster: bool,
     /// Host names that could not be resolved.
     unresolved: BTreeSet<Arc<str>>,
@@ -117,7 +130,10 @@ pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Outage> 
         match &e.fact {
             Fact::Killed | Fact::Crashed | Fact::Paused => reader.faults.push((e.clock, e.host)),
             Fact::MasterLinkLost => _ = reader.lost.entry(e.host).or_insert(e.clock),
-            Fact::SyncDone | Fact::PartialResync { .. } | Fact::Started { .. } | Fact::Exited { .. } => {
+            Fact::SyncDone
+            | Fact::PartialResync { .. }
+            | Fact::Started { .. }
+            | Fact::Exited { .. } => {
                 reader.lost.remove(&e.host);
             }
             Fact::StateChanged { .. } => reader.is_cluster = true,
@@ -135,8 +151,8 @@ fn address(at: &Place) -> String {
     format!("{}:{}", at.ip, at.port)
 }
 
-/// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel flapping between addresses.
-/// Returns two lines per id: the problem and the fix.
+/// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel
+/// flapping between addresses. Returns two lines per id: the problem and the fix.
 pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     let mut shared = BTreeSet::new();
@@ -146,8 +162,8 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
         let (seen, place) = (places.entry(id).or_default(), format!("{ip}:{port}"));
         match seen.iter().position(|known| *known == place) {
             None => seen.push(place),
-            // The id has gone back to an earlier address. A repeat of the latest address only means that another sentinel
-            // logged the same change.
+            // The id has gone back to an earlier address. A repeat of the latest address only means
+            // that another sentinel logged the same change.
             Some(at) if at + 1 < seen.len() => drop(shared.insert(&**id)),
             Some(_) => {}
         }
@@ -155,8 +171,11 @@ pub(super) fn shared_ids(trace: &Trace) -> Vec<String> {
     let finding = |id: &str| {
         let (places, id) = (listed(&places[id]), &id[..id.len().min(8)]);
         [
-            format!("The sentinels at {places} share the id {id}, so the others know only one of them."),
-            "To repair it, stop one, delete the line `sentinel myid` from its sentinel.conf, and start it again."
+            format!(
+                "The sentinels at {places} share the id {id}, so the others know only one of them."
+            ),
+            "To repair it, stop one, delete the line `sentinel myid` from its sentinel.conf, and \
+             start it again."
                 .into(),
         ]
     };
@@ -171,13 +190,16 @@ fn called(about: &Subject) -> String {
 impl Reader<'_> {
     fn note(&mut self, host: HostId, now: u64, note: &SentinelNote) {
         match note {
-            SentinelNote::Manual { group } => self.groups.entry(group.clone()).or_default().asked = Some(now),
+            SentinelNote::Manual { group } => {
+                self.groups.entry(group.clone()).or_default().asked = Some(now)
+            }
             SentinelNote::VoteHeard { by, leader, epoch } => {
                 self.votes.entry((leader.clone(), *epoch)).or_default().insert(by.clone());
             }
             SentinelNote::Delay { until, .. } => {
                 let next = format!("next attempt at {}", &time_of_day(until * 1_000_000)[..8]);
-                let last = self.failed.iter().rfind(|f| f.by == host).and_then(|f| self.out.get_mut(f.at));
+                let last =
+                    self.failed.iter().rfind(|f| f.by == host).and_then(|f| self.out.get_mut(f.at));
                 if let Some(out) = last.filter(|out| !out.remarks.contains(&next)) {
                     out.remarks.push(next);
                 }
@@ -187,7 +209,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the id of the sentinel that wrote this log, or the name of the log if the id is unknown.
+    /// Returns the id of the sentinel that wrote this log, or the name of the log if the id is
+    /// unknown.
     fn id(&self, host: HostId) -> Arc<str> {
         let id = node_of(host, self.names).map(|node| self.names.node_name(node).to_string());
         id.as_deref().unwrap_or(self.names.host_name(host)).into()
@@ -195,8 +218,10 @@ impl Reader<'_> {
 
     fn event(&mut self, host: HostId, now: u64, e: &SentinelEvent) {
         if let Detail::Vote { leader, epoch } = &e.detail {
-            let open = self.groups.iter_mut().flat_map(|(_, g)| &mut g.attempts).find(|a| a.by == host);
-            let own = open.filter(|a| a.vote.is_none()).map(|a| a.vote.insert((leader.clone(), *epoch)));
+            let open =
+                self.groups.iter_mut().flat_map(|(_, g)| &mut g.attempts).find(|a| a.by == host);
+            let own =
+                open.filter(|a| a.vote.is_none()).map(|a| a.vote.insert((leader.clone(), *epoch)));
             let voter = if own.is_some() { leader.clone() } else { self.id(host) };
             self.votes.entry((leader.clone(), *epoch)).or_default().insert(voter);
         }
@@ -261,8 +286,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns when the master was lost, and the evidence: a known fault or, failing that, the first time a replica lost its
-    /// connection.
+    /// Returns when the master was lost, and the evidence: a known fault or, failing that, the
+    /// first time a replica lost its connection.
     fn began(&self, name: &str, group: &Group, attempt: &Attempt) -> Option<(u64, Sign)> {
         /// Maximum plausible `down-after-milliseconds`, in microseconds.
         const LONG: u64 = 600_000_000;
@@ -274,15 +299,20 @@ impl Reader<'_> {
         };
         let near = || self.faults.iter().rev().filter(|(at, _)| is_near(*at));
         let fault = near().find(|(_, host)| is_named(*host));
-        let other = || near().find(|(_, host)| !self.groups.values().any(|g| g.views.contains_key(host)));
-        let lost = || self.lost.values().copied().filter(|&at| is_near(at) && self.groups.len() < 2).min();
+        let other =
+            || near().find(|(_, host)| !self.groups.values().any(|g| g.views.contains_key(host)));
+        let lost =
+            || self.lost.values().copied().filter(|&at| is_near(at) && self.groups.len() < 2).min();
         let fault = fault.or_else(other).map(|(at, _)| (*at, Sign::Fault));
         fault.or_else(|| lost().map(|at| (at, Sign::Link)))
     }
 
     /// Builds the outage record for a failover attempt from the phases that the sentinel logged.
     fn outage(&self, name: &str, group: &Group, attempt: &Attempt) -> Outage {
-        let began = attempt.asked.map(|at| (at, Sign::Command)).or_else(|| self.began(name, group, attempt));
+        let began = attempt
+            .asked
+            .map(|at| (at, Sign::Command))
+            .or_else(|| self.began(name, group, attempt));
         let mut out = Outage::of(attempt.master.clone(), began);
         out.leader = Some(self.names.host_name(attempt.by).into());
         if attempt.asked.is_none() {
@@ -309,7 +339,11 @@ impl Reader<'_> {
         let why = if e.event == Kind::AbortNotElected {
             let known = group.views.get(&host).map_or(0, |v| v.others.len()) + 1;
             let needed = votes_needed(known, usize::try_from(group.quorum).unwrap_or(0));
-            let votes = attempt.vote.as_ref().and_then(|vote| self.votes.get(vote)).map_or(0, BTreeSet::len);
+            let votes = attempt
+                .vote
+                .as_ref()
+                .and_then(|vote| self.votes.get(vote))
+                .map_or(0, BTreeSet::len);
             let s = if votes == 1 { "" } else { "s" };
             out.phase("votes", Some(now), "until it gives up: no majority has voted for it");
             format!("not elected: {votes} vote{s} of {known} known sentinels, {needed} needed")
@@ -318,7 +352,8 @@ impl Reader<'_> {
             e.headline(self.names)
         };
         let by = self.names.host_name(host);
-        // Several sentinels may attempt a failover at the same time and all fail. Report this as one outage.
+        // Several sentinels may attempt a failover at the same time and all fail. Report this as
+        // one outage.
         let other = self.failed.iter().rfind(|f| f.group == *name && f.given_up >= attempt.began);
         let at = other.map_or(self.out.len(), |f| f.at);
         match self.out.get_mut(at) {
@@ -368,15 +403,19 @@ impl Reader<'_> {
         // The new master is the server whose log says that it became a master during this attempt.
         let is_it = |(at, _): &&(u64, HostId)| (attempt.began..=now).contains(at);
         let new = self.masters.iter().rfind(is_it).filter(|_| has_led);
-        let log = new.map_or_else(String::new, |(_, host)| format!(" ({})", self.names.host_name(*host)));
+        let log =
+            new.map_or_else(String::new, |(_, host)| format!(" ({})", self.names.host_name(*host)));
         let end_of = |name: &str| out.phases.iter().find(|p| p.name == name).map(|p| p.to);
         let promoted = new.map(|(at, _)| *at).or_else(|| end_of("order"));
-        if let Some((at, named)) = promoted.zip(end_of("promotion")).filter(|_| attempt.asked.is_none()) {
+        if let Some((at, named)) =
+            promoted.zip(end_of("promotion")).filter(|_| attempt.asked.is_none())
+        {
             let after = out.began.map(|(began, _)| (named.saturating_sub(began)) as f64 / 1000.0);
             let after = after.map_or_else(String::new, |ms| format!(", after {ms:.1} ms"));
             let (at, named) = (time_of_day(at), time_of_day(named));
             out.remarks.push(format!(
-                "{to} takes writes from {at} on, but sentinels tell clients its address only from {named} on{after}"
+                "{to} takes writes from {at} on, but sentinels tell clients its address only from \
+                 {named} on{after}"
             ));
         }
         (out.winner, out.ended) = (Some(format!("{to}{log}")), Some(now));
@@ -387,8 +426,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Adds outages that are still ongoing at the end of the logs: unfinished failover attempts, and down masters that no
-    /// sentinel tried to replace.
+    /// Adds outages that are still ongoing at the end of the logs: unfinished failover attempts,
+    /// and down masters that no sentinel tried to replace.
     fn end(&mut self) {
         let mut open = Vec::new();
         for (name, group) in self.groups.iter() {
@@ -398,24 +437,32 @@ impl Reader<'_> {
                 open.push(out);
             }
             let down = group.views.values().filter_map(|v| Some((v.down?, v.agreed))).min();
-            let is_tried = !group.attempts.is_empty() || self.failed.iter().any(|f| f.group == *name);
+            let is_tried =
+                !group.attempts.is_empty() || self.failed.iter().any(|f| f.group == *name);
             open.extend(self.nobody_is_master(name, group));
             let Some((down, agreed)) = down.filter(|_| !is_tried) else { continue };
-            let attempt = Attempt::unknown(HostId::new(0), group.master.clone(), Some(down), self.last);
+            let attempt =
+                Attempt::unknown(HostId::new(0), group.master.clone(), Some(down), self.last);
             let mut out = Outage::of(group.master.clone(), self.began(name, group, &attempt));
             out.phase("silence", Some(down), what("silence"));
             out.phase("no master", Some(self.last), "until the logs end");
             let count = group.views.values().filter(|v| v.down.is_some()).count();
             out.remarks.push(match agreed {
-                Some(_) => {
-                    "enough sentinels say that it is down, and none whose log is here began a failover".into()
-                }
+                Some(_) => "enough sentinels say that it is down, and none whose log is here \
+                            began a failover"
+                    .into(),
                 None if group.quorum == 0 => format!(
-                    "no failover was begun: {} that it is down, and the quorum is not in these logs",
-                    if count == 1 { "1 sentinel says".into() } else { format!("{count} sentinels say") }
+                    "no failover was begun: {} that it is down, and the quorum is not in these \
+                     logs",
+                    if count == 1 {
+                        "1 sentinel says".into()
+                    } else {
+                        format!("{count} sentinels say")
+                    }
                 ),
                 None => format!(
-                    "no failover was begun: {count} of {} needed sentinels say here that it is down",
+                    "no failover was begun: {count} of {} needed sentinels say here that it is \
+                     down",
                     group.quorum
                 ),
             });
@@ -428,9 +475,11 @@ impl Reader<'_> {
         self.out.extend(open);
     }
 
-    /// Returns an outage if every data node was last told to replicate from another, leaving no master.
+    /// Returns an outage if every data node was last told to replicate from another, leaving no
+    /// master.
     fn nobody_is_master(&self, name: &str, group: &Group) -> Option<Outage> {
-        let followed = |order: &Order| group.orders.contains_key(order.follow.as_deref()?).then_some(());
+        let followed =
+            |order: &Order| group.orders.contains_key(order.follow.as_deref()?).then_some(());
         let last = group.orders.values().max_by_key(|order| order.at)?;
         group.orders.values().try_for_each(followed)?;
         let mut out = Outage::of(name.into(), Some((last.at, Sign::Command)));
@@ -440,27 +489,32 @@ impl Reader<'_> {
             let (master, by) = (order.follow.as_ref()?, self.names.host_name(order.by));
             out.remarks.push(format!("{at} follows {master}, which {by} considers the master"));
         }
-        // The last REPLICAOF demoted the legitimate master, because the sentinel that sent it had missed the promotion. That
-        // sentinel must be fixed first, or it will demote the node again.
+        // The last REPLICAOF demoted the legitimate master, because the sentinel that sent it had
+        // missed the promotion. That sentinel must be fixed first, or it will demote the node
+        // again.
         let wrong = self.names.host_name(last.by);
-        let master = group.orders.iter().find(|(_, order)| order.at == last.at).map_or("", |(at, _)| at);
+        let master =
+            group.orders.iter().find(|(_, order)| order.at == last.at).map_or("", |(at, _)| at);
         let words = master.replace(':', " ");
         out.remarks.push(format!(
-            "to repair it, send SENTINEL REMOVE {name} and SENTINEL MONITOR {name} {words} QUORUM to {wrong},"
+            "to repair it, send SENTINEL REMOVE {name} and SENTINEL MONITOR {name} {words} QUORUM \
+             to {wrong},"
         ));
         out.remarks.push(format!("then REPLICAOF NO ONE to {master}"));
         Some(out)
     }
 
-    /// Returns an outage if a replica lost its master and was still without one at the end of the logs, yet no sentinel
-    /// reported the master as down.
+    /// Returns an outage if a replica lost its master and was still without one at the end of the
+    /// logs, yet no sentinel reported the master as down.
     fn unnoticed(&self) -> Option<Outage> {
-        /// Minimum time between losing the master and the end of the logs, in microseconds. Replicas try to reconnect every
-        /// second, so a shorter interruption may be harmless.
+        /// Minimum time between losing the master and the end of the logs, in microseconds.
+        /// Replicas try to reconnect every second, so a shorter interruption may be harmless.
         const SOON: u64 = 2_000_000;
-        let is_promoted = |host: HostId, since: u64| self.masters.iter().any(|m| m.1 == host && m.0 >= since);
+        let is_promoted =
+            |host: HostId, since: u64| self.masters.iter().any(|m| m.1 == host && m.0 >= since);
         let lost = self.lost.iter().map(|(&host, &at)| (at, host));
-        let (at, host) = lost.filter(|&(at, host)| at + SOON <= self.last && !is_promoted(host, at)).min()?;
+        let (at, host) =
+            lost.filter(|&(at, host)| at + SOON <= self.last && !is_promoted(host, at)).min()?;
         let group = self.groups.iter().next().filter(|_| self.groups.len() == 1);
         if self.groups.values().any(|group| group.over > at) {
             return None;
@@ -470,14 +524,19 @@ impl Reader<'_> {
         out.phase("no master", Some(self.last), "until the logs end");
         let replica = self.names.host_name(host);
         out.remarks.push(match group {
-            None => format!("{replica} does not reach its master, and no log of a sentinel says why"),
-            Some(_) => format!("{replica} does not reach its master, but no sentinel says that it is down"),
+            None => {
+                format!("{replica} does not reach its master, and no log of a sentinel says why")
+            }
+            Some(_) => {
+                format!("{replica} does not reach its master, but no sentinel says that it is down")
+            }
         });
         let idle = self.idle_sentinels();
         if let (Some((name, _)), false) = (group, idle.is_empty()) {
             out.remarks.extend(idle);
             let promote = promote_by_hand(name, replica, "ITS-IP PORT", "QUORUM", "each sentinel");
-            out.remarks.push(format!("start the master again. If it is lost permanently, {promote}"));
+            out.remarks
+                .push(format!("start the master again. If it is lost permanently, {promote}"));
         }
         Some(out)
     }

@@ -1,5 +1,5 @@
-//! Builds a deployment (one master, its replicas and its sentinels) from a sentinel's replies, with notes about anything
-//! unusual.
+//! Builds a deployment (one master, its replicas and its sentinels) from a sentinel's replies, with
+//! notes about anything unusual.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,10 +11,11 @@ use crate::text::paste::{Kind, Pasted, clean, mistaken};
 
 /// The default `failover-timeout` in ms.
 const FAILOVER_TIMEOUT: i64 = 180_000;
-/// A sentinel counts as running if its last hello message is at most this old, in ms. Sentinels send one every two seconds.
+/// A sentinel counts as running if its last hello message is at most this old, in ms. Sentinels
+/// send one every two seconds.
 const FRESH: i64 = 10_000;
-/// A replica cannot be promoted if its link to the master had already been down for longer than this multiple of `down-after-milliseconds` when the
-/// sentinel marked the master as down.
+/// A replica cannot be promoted if its link to the master had already been down for longer than
+/// this multiple of `down-after-milliseconds` when the sentinel marked the master as down.
 ///
 /// redis: sentinel.c sentinelSelectSlave @7.0.15
 const STALE: i64 = 10;
@@ -38,7 +39,8 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         None => vec![format!("{file}:{e}")],
     })?;
     let mut wrong = Vec::new();
-    let masters: Vec<&Record> = records.iter().filter(|(_, r)| part(r) == Some(Part::Master)).collect();
+    let masters: Vec<&Record> =
+        records.iter().filter(|(_, r)| part(r) == Some(Part::Master)).collect();
     let Some((at, master)) = masters.first() else {
         let unknown = records.iter().find(|(_, r)| part(r).is_none());
         return Err(vec![match unknown {
@@ -51,17 +53,20 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let ask = |what| format!("sentinel {what} {a}");
         let [master, replicas, sentinels] = ["master", "replicas", "sentinels"].map(ask);
         return Err(vec![format!(
-            "{file}:{line}: a second master, {b}: give the replies for one at a time: `{master}`, `{replicas}` and `{sentinels}`"
+            "{file}:{line}: a second master, {b}: give the replies for one at a time: `{master}`, \
+             `{replicas}` and `{sentinels}`"
         )]);
     }
-    // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the replicas and other sentinels.
+    // After a restart or SENTINEL RESET, a sentinel's lists stay empty until it rediscovers the
+    // replicas and other sentinels.
     let is_new = get(master, "role-reported-time").parse().is_ok_and(|ms: i64| ms < FRESH)
         && ["num-slaves", "num-other-sentinels"].iter().all(|key| get(master, key) == "0");
     if is_unconnected(master) || is_new {
         let master = format!("{}:{}", get(master, "ip"), get(master, "port"));
         return Err(vec![format!(
-            "{file}:{at}: the sentinel that was asked has only begun to watch {master}, as after a start or SENTINEL RESET. It does not know \
-             all replicas and sentinels yet. Ask it again in {} s",
+            "{file}:{at}: the sentinel that was asked has only begun to watch {master}, as after \
+             a start or SENTINEL RESET. It does not know all replicas and sentinels yet. Ask it \
+             again in {} s",
             FRESH / 1000
         )]);
     }
@@ -92,7 +97,9 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let (ip, port) = (get(r, "ip"), get(r, "port"));
         let addr = format!("{ip}:{port}");
         if port.parse::<u16>().is_err() || ip.is_empty() {
-            wrong.push(format!("{file}:{line}: `{addr}` is no address: the record lacks ip or port"));
+            wrong.push(format!(
+                "{file}:{line}: `{addr}` is no address: the record lacks ip or port"
+            ));
         } else if let Some(first) = seen.insert(addr.clone(), *line) {
             wrong.push(format!("{file}:{line}: {addr} is there twice, first in line {first}"));
         } else {
@@ -109,7 +116,8 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let here = have(part);
         if wrong.is_empty() && (here < known || here != known && part == Part::Sentinel) {
             wrong.push(format!(
-                "{file}: {name} knows {known} {what}, and {here} are here: add the answer of SENTINEL {command} {name}"
+                "{file}: {name} knows {known} {what}, and {here} are here: add the answer of \
+                 SENTINEL {command} {name}"
             ));
         }
     }
@@ -118,8 +126,8 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     }
     if get(master, "ip").parse::<std::net::IpAddr>().is_err() {
         watch.notes.push(format!(
-            "{} is a name. If it no longer resolves when its machine is gone, as with Kubernetes pods, there may be no failover. The \
-             simulated outages assume that it does",
+            "{} is a name. If it no longer resolves when its machine is gone, as with Kubernetes \
+             pods, there may be no failover. The simulated outages assume that it does",
             get(master, "ip")
         ));
     }
@@ -128,7 +136,8 @@ pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
     Ok(watch)
 }
 
-/// Returns the IP address of the sentinel that replied, if the pasted prompt or command contains it.
+/// Returns the IP address of the sentinel that replied, if the pasted prompt or command contains
+/// it.
 fn asked_at(text: &str, pasted: &Pasted<'_>) -> Option<String> {
     let around = pasted.left_out.iter().flat_map(|l| l.lines.iter().copied());
     let ip = |line: &str| {
@@ -158,13 +167,14 @@ fn is_down(r: &Fields) -> bool {
     has_flag(r, "s_down") || has_flag(r, "o_down")
 }
 
-/// Returns whether the sentinel has no connection to this process but does not consider it down yet, because
-/// `down-after-milliseconds` has not passed.
+/// Returns whether the sentinel has no connection to this process but does not consider it down
+/// yet, because `down-after-milliseconds` has not passed.
 fn is_unconnected(r: &Fields) -> bool {
     has_flag(r, "disconnected") && !is_down(r)
 }
 
-/// Returns the role of the process that the record describes. `None` if it is not a master, replica or sentinel.
+/// Returns the role of the process that the record describes. `None` if it is not a master, replica
+/// or sentinel.
 fn part(r: &Fields) -> Option<Part> {
     let has = |word: &str| has_flag(r, word);
     if r.contains_key("num-other-sentinels") || has("master") && !r.contains_key("master-host") {
@@ -185,12 +195,13 @@ impl Watch {
             let advice = "ask again in some seconds";
             self.notes.push(format!("{addr} has no connection yet, or has just lost it: {advice}"));
         }
-        let greets =
-            part == Part::Sentinel && down && ms("last-hello-message").is_some_and(|age| age < self.fresh());
+        let greets = part == Part::Sentinel
+            && down
+            && ms("last-hello-message").is_some_and(|age| age < self.fresh());
         if greets {
             self.notes.push(format!(
-                "{addr} cannot be reached, but says hello: it runs. Look at `bind` and `protected-mode` in its \
-                 sentinel.conf, and at firewalls on its port"
+                "{addr} cannot be reached, but says hello: it runs. Look at `bind` and \
+                 `protected-mode` in its sentinel.conf, and at firewalls on its port"
             ));
         }
         let alone = ms("master-link-down-time").unwrap_or(0);
@@ -200,8 +211,8 @@ impl Watch {
             && alone > STALE * self.down_after_ms;
         if stale {
             self.notes.push(format!(
-                "{addr} has had no link to its master for {} s and is not promoted: look at `masterauth`, `bind` and \
-                 firewalls",
+                "{addr} has had no link to its master for {} s and is not promoted: look at \
+                 `masterauth`, `bind` and firewalls",
                 alone / 1000
             ));
         }
@@ -217,19 +228,24 @@ impl Watch {
         });
     }
 
-    /// Returns the maximum age, in ms, at which a hello message still counts as evidence that its sentinel is running.
+    /// Returns the maximum age, in ms, at which a hello message still counts as evidence that its
+    /// sentinel is running.
     fn fresh(&self) -> i64 {
         (self.down_after_ms - 2000).clamp(2500, FRESH)
     }
 
-    /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be on any host that has no
-    /// sentinel, or on any host at all if they all have one.
+    /// Adds the queried sentinel, which does not list itself. If its host is unknown, it could be
+    /// on any host that has no sentinel, or on any host at all if they all have one.
     fn add_asked(&mut self, ip: Option<String>) {
         let has_sentinel =
             |host: &str| self.processes.iter().any(|p| p.host == host && p.part == Part::Sentinel);
         let is_full = self.processes.iter().all(|p| has_sentinel(&p.host));
         let mut seen = BTreeSet::new();
-        let hosts = self.processes.iter().map(|p| &p.host).filter(|host| ip.is_none() && seen.insert(*host));
+        let hosts = self
+            .processes
+            .iter()
+            .map(|p| &p.host)
+            .filter(|host| ip.is_none() && seen.insert(*host));
         let maybe = hosts.filter(|host| is_full || !has_sentinel(host)).cloned().collect();
         let host = ip.unwrap_or_else(|| ASKED.into());
         self.processes.push(Process { addr: ASKED.into(), host, maybe, ..Process::default() });

@@ -1,5 +1,5 @@
-//! Compares the node tables that several nodes print with CLUSTER NODES. The tables differ if some nodes cannot reach each
-//! other, or have missed a failover.
+//! Compares the node tables that several nodes print with CLUSTER NODES. The tables differ if some
+//! nodes cannot reach each other, or have missed a failover.
 
 use std::collections::BTreeSet;
 
@@ -11,26 +11,30 @@ use crate::text::{NodeLine, NodeName, NodesText};
 /// Maximum number of differing node tables to describe. The others are only counted.
 const SHOWN: usize = 3;
 
-/// Tables printed at least this many ms apart may differ simply because the cluster changed in between.
+/// Tables printed at least this many ms apart may differ simply because the cluster changed in
+/// between.
 const APART: i64 = 10_000;
 
-/// Returns the latest ping or pong time in a node table, in Unix milliseconds. This approximates when the table was printed.
+/// Returns the latest ping or pong time in a node table, in Unix milliseconds. This approximates
+/// when the table was printed.
 pub(super) fn time(view: &NodesText) -> i64 {
     view.nodes.iter().map(|n| n.pong_received.max(n.ping_sent)).max().unwrap_or(0)
 }
 
-/// Returns the index of the most credible table. Among the most recent tables, prefers the one whose slot owners have the
-/// highest configEpoch, then the one whose node can reach the most peers.
+/// Returns the index of the most credible table. Among the most recent tables, prefers the one
+/// whose slot owners have the highest configEpoch, then the one whose node can reach the most
+/// peers.
 pub(super) fn most_credible(views: &[NodesText]) -> usize {
     let last = views.iter().map(time).max().unwrap_or(0);
-    let newest = |v: &NodesText| v.nodes.iter().filter(|n| !n.slots.is_empty()).map(|n| n.epoch).max();
+    let newest =
+        |v: &NodesText| v.nodes.iter().filter(|n| !n.slots.is_empty()).map(|n| n.epoch).max();
     let reached = |v: &NodesText| v.nodes.iter().filter(|n| !is_failing(n)).count();
     let latest = (0..views.len()).filter(|&i| last.saturating_sub(time(&views[i])) < APART);
     latest.max_by_key(|&i| (newest(&views[i]), reached(&views[i]), i)).unwrap_or(0)
 }
 
-/// Returns a sentence that names the most credible node, followed by how the other nodes' tables differ from its table. Empty
-/// if all tables agree.
+/// Returns a sentence that names the most credible node, followed by how the other nodes' tables
+/// differ from its table. Empty if all tables agree.
 pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
     let Some(best) = views.get(believed) else { return Vec::new() };
     let mut found = Vec::new();
@@ -38,7 +42,11 @@ pub(crate) fn differences(views: &[NodesText], believed: usize) -> Vec<String> {
         let age = time(best).saturating_sub(time(view));
         found.extend(difference(view, best).map(|text| match age {
             APART.. => {
-                format!("{} was asked {} s earlier: ask all nodes at the same time", name(view), age / 1000)
+                format!(
+                    "{} was asked {} s earlier: ask all nodes at the same time",
+                    name(view),
+                    age / 1000
+                )
             }
             _ => text,
         }));
@@ -73,22 +81,28 @@ fn difference(view: &NodesText, best: &NodesText) -> Option<String> {
         (!names.is_empty()).then(|| listed(&names))
     };
     let (this, believed, mut parts) = (name(view), name(best), Vec::new());
-    for (one, lost, other, also) in [(&this, &here, &believed, &there), (&believed, &there, &this, &here)] {
-        let only =
-            |n: &&NodeLine| lost.contains(&n.name) && !also.contains(&n.name) && known.contains(&n.name);
+    for (one, lost, other, also) in
+        [(&this, &here, &believed, &there), (&believed, &there, &this, &here)]
+    {
+        let only = |n: &&NodeLine| {
+            lost.contains(&n.name) && !also.contains(&n.name) && known.contains(&n.name)
+        };
         if let Some(names) = names(&only) {
-            parts
-                .push(format!("{one} cannot reach {names}, but {other} can: check the network between them"));
+            parts.push(format!(
+                "{one} cannot reach {names}, but {other} can: check the network between them"
+            ));
         }
     }
     let (old, new) = (owners(view), owners(best));
-    let mut moved = (0..old.len()).filter(|&slot| old[slot].map(|n| n.name) != new[slot].map(|n| n.name));
+    let mut moved =
+        (0..old.len()).filter(|&slot| old[slot].map(|n| n.name) != new[slot].map(|n| n.name));
     if let Some(first) = moved.next() {
         let [old, new] = [old[first], new[first]].map(|n| n.map_or("nobody".into(), address));
         let count = 1 + moved.count();
         parts.push(format!(
-            "for {this}, {count} slots from {first} on still belong to {old}, not {new}: writes to {old} will be lost"
-));
+            "for {this}, {count} slots from {first} on still belong to {old}, not {new}: writes \
+             to {old} will be lost"
+        ));
     }
     let unknown = names(&|n| !known.contains(&n.name) && !is_failing(n));
     parts.extend(unknown.map(|names| format!("{this} does not know {names}: CLUSTER MEET")));
@@ -109,17 +123,23 @@ mod tests {
     use super::*;
     use crate::text::parse_nodes;
 
-    /// Returns node `me`'s CLUSTER NODES table for a cluster with masters `a`, `b` and `c`, where `d` replicates `a`. `changes`
-    /// lists text substitutions to apply.
+    /// Returns node `me`'s CLUSTER NODES table for a cluster with masters `a`, `b` and `c`, where
+    /// `d` replicates `a`. `changes` lists text substitutions to apply.
     fn view(me: char, changes: &[(&str, &str)]) -> NodesText {
         let id = |c: char| String::from(c).repeat(40);
         let mut text = String::new();
         for (i, c) in "abc".chars().enumerate() {
             let (first, last) = (i * 5461, [5460, 10_921, 16_383][i]);
-            text += &format!("{} 10.0.0.{c}:7000@17000 master - 0 0 {i} connected {first}-{last}\n", id(c));
+            text += &format!(
+                "{} 10.0.0.{c}:7000@17000 master - 0 0 {i} connected {first}-{last}\n",
+                id(c)
+            );
         }
         text += &format!("{} 10.0.0.d:7000@17000 slave {} 0 0 0 connected\n", id('d'), id('a'));
-        text = text.replace(&format!("10.0.0.{me}:7000@17000 "), &format!("10.0.0.{me}:7000@17000 myself,"));
+        text = text.replace(
+            &format!("10.0.0.{me}:7000@17000 "),
+            &format!("10.0.0.{me}:7000@17000 myself,"),
+        );
         parse_nodes(changes.iter().fold(text, |text, (from, to)| text.replace(from, to))).unwrap()
     }
 
@@ -130,11 +150,17 @@ mod tests {
         assert_eq!(most_credible(&views), 1);
         let says = differences(&views, 1).join("\n");
         assert!(says.contains("Believe 10.0.0.c:7000"), "{says}");
-        assert!(says.contains("10.0.0.a:7000 cannot reach 10.0.0.b:7000, but 10.0.0.c:7000 can"), "{says}");
+        assert!(
+            says.contains("10.0.0.a:7000 cannot reach 10.0.0.b:7000, but 10.0.0.c:7000 can"),
+            "{says}"
+        );
         // The replica of `a` has taken over, and `a` does not know.
         let after = view(
             'd',
-            &[("master - 0 0 0 connected 0-5460", "master,fail - 0 0 0 connected"), ("slave", "master")],
+            &[
+                ("master - 0 0 0 connected 0-5460", "master,fail - 0 0 0 connected"),
+                ("slave", "master"),
+            ],
         );
         let mut after = after;
         let d = after.nodes.last_mut().unwrap();

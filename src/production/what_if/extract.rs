@@ -1,8 +1,9 @@
 //! Reduces a large cluster to the part that determines what happens when certain nodes are lost.
 //!
-//! Only masters vote and report failures. So an extract keeps the complete shards that lose their master, plus other masters
-//! without their replicas. It keeps several spare votes after the loss, unless the full cluster has fewer. A cluster with half
-//! or a third of the nodes sends only a quarter or a ninth of the messages.
+//! Only masters vote and report failures. So an extract keeps the complete shards that lose their
+//! master, plus other masters without their replicas. It keeps several spare votes after the loss,
+//! unless the full cluster has fewer. A cluster with half or a third of the nodes sends only a
+//! quarter or a ninth of the messages.
 
 use std::collections::BTreeSet;
 
@@ -13,18 +14,21 @@ use super::{shards::Shards, survey::MANY_VOTES};
 #[derive(Clone, Debug)]
 pub struct Extract {
     pub layout: Layout,
-    /// For each set of failing nodes, its index in the list passed to [`extracts`], and the indices of its nodes in `layout`.
+    /// For each set of failing nodes, its index in the list passed to [`extracts`], and the indices
+    /// of its nodes in `layout`.
     pub losses: Vec<(usize, BTreeSet<usize>)>,
 }
 
-/// Minimum number of masters in an extract, unless the cluster has fewer. Additional masters do not affect the outages unless
-/// their votes are needed.
+/// Minimum number of masters in an extract, unless the cluster has fewer. Additional masters do not
+/// affect the outages unless their votes are needed.
 const MASTERS: usize = 100;
 
-/// Several failure scenarios can share an extract only if it has at least this many masters per replica.
+/// Several failure scenarios can share an extract only if it has at least this many masters per
+/// replica.
 const ROOM: usize = 4;
 
-/// Returns reduced clusters for simulating the given node failures. Failures that affect the fewest replicas come first.
+/// Returns reduced clusters for simulating the given node failures. Failures that affect the fewest
+/// replicas come first.
 pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) -> Vec<Extract> {
     let heirs = |lost: &BTreeSet<usize>| -> BTreeSet<usize> {
         let masters = lost.iter().filter(|&&m| shards.votes(m));
@@ -35,14 +39,18 @@ pub fn extracts(layout: &Layout, shards: &Shards, losses: &[BTreeSet<usize>]) ->
     let mut groups: Vec<(Vec<usize>, BTreeSet<usize>)> = Vec::new();
     for (k, heirs) in by_size {
         match groups.last_mut() {
-            Some((group, all)) if all.union(&heirs).count() <= MASTERS.min(shards.size() as usize) / ROOM => {
+            Some((group, all))
+                if all.union(&heirs).count() <= MASTERS.min(shards.size() as usize) / ROOM =>
+            {
                 group.push(k);
                 all.extend(heirs);
             }
             _ => groups.push((vec![k], heirs)),
         }
     }
-    let of = |(group, heirs): (Vec<usize>, BTreeSet<usize>)| extract(layout, shards, losses, group, &heirs);
+    let of = |(group, heirs): (Vec<usize>, BTreeSet<usize>)| {
+        extract(layout, shards, losses, group, &heirs)
+    };
     groups.into_iter().map(of).collect()
 }
 
@@ -73,7 +81,8 @@ fn extract(
         m
     };
     let members = kept.iter().map(member).collect();
-    let losses = group.into_iter().map(|k| (k, losses[k].iter().filter_map(place).collect())).collect();
+    let losses =
+        group.into_iter().map(|k| (k, losses[k].iter().filter_map(place).collect())).collect();
     Extract { layout: Layout { members, notes: Vec::new(), version: layout.version }, losses }
 }
 

@@ -1,5 +1,5 @@
-//! Grows a cluster to three masters with slots. With only one or two, no master can fail over, because the survivors are not a
-//! majority.
+//! Grows a cluster to three masters with slots. With only one or two, no master can fail over,
+//! because the survivors are not a majority.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +12,9 @@ use crate::slot::SLOTS;
 /// Minimum number of masters with slots for an automatic failover.
 const MASTERS: usize = 3;
 
-/// Returns commands that grow the cluster to three masters with slots and replicas, and the resulting layout. `None` if three
-/// masters already have slots. Uses masters without slots first, then spare replicas, then new nodes.
+/// Returns commands that grow the cluster to three masters with slots and replicas, and the
+/// resulting layout. `None` if three masters already have slots. Uses masters without slots first,
+/// then spare replicas, then new nodes.
 pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     let mut l = layout.clone();
     let first = l.voters().find(|&k| !l.members[k].failing)?;
@@ -36,19 +37,28 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
             let m = &mut l.members[spare];
             m.master = None;
             lines.push(format!("{} cluster reset", m.ask()));
-            // Use CLUSTER MEET, because `add-node` rejects a node that is already known to the cluster.
+            // Use CLUSTER MEET, because `add-node` rejects a node that is already known to the
+            // cluster.
             let (ip, port) = first_addr.rsplit_once(':').unwrap_or((&first_addr, ""));
-            lines.push(format!("{} cluster meet {} {}", m.ask(), shell_quote(ip), shell_quote(port)));
+            lines.push(format!(
+                "{} cluster meet {} {}",
+                m.ask(),
+                shell_quote(ip),
+                shell_quote(port)
+            ));
             spare
         } else {
             new += 1;
             let host = if new == 1 { NEW_HOST } else { THIRD_HOST };
-            lines.push(format!("on {host}: start a node, then {cli} --cluster add-node ITS-IP:PORT {entry}"));
+            lines.push(format!(
+                "on {host}: start a node, then {cli} --cluster add-node ITS-IP:PORT {entry}"
+            ));
             newcomer(&mut l, new, None, host.into())
         };
         masters.push(next);
     }
-    // `rebalance` requires all nodes to agree on the configuration, so allow a few seconds for gossip.
+    // `rebalance` requires all nodes to agree on the configuration, so allow a few seconds for
+    // gossip.
     let wait = if lines.is_empty() { "" } else { "sleep 10; " };
     lines.push(format!("{wait}{cli} --cluster rebalance {entry} --cluster-use-empty-masters"));
     for (i, &k) in masters.iter().enumerate() {
@@ -61,15 +71,17 @@ pub fn grow(layout: &Layout) -> Option<(Vec<String>, Layout)> {
             new += 1;
             let host = quiet_host(&l, k);
             let add = "--cluster add-node ITS-IP:PORT";
-            lines.push(format!("on {host}: start a node, then {cli} {add} {entry} --cluster-slave"));
+            lines
+                .push(format!("on {host}: start a node, then {cli} {add} {entry} --cluster-slave"));
             newcomer(&mut l, new, Some(k), host);
         }
     }
     Some((lines, l))
 }
 
-/// Returns the commands that move masters to a third host, and the resulting layout. With only two hosts, one of them is always
-/// needed for a majority. Returns `None` unless there are exactly two hosts.
+/// Returns the commands that move masters to a third host, and the resulting layout. With only two
+/// hosts, one of them is always needed for a majority. Returns `None` unless there are exactly two
+/// hosts.
 pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     let mut l = layout.clone();
     let hosts: BTreeSet<&str> = layout.members.iter().map(|m| m.host.as_str()).collect();
@@ -78,10 +90,12 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     let mut lines = Vec::new();
     for host in hosts.iter().filter(|_| hosts.len() == 2) {
         let masters: Vec<usize> = l.voters().filter(|&k| l.members[k].host == *host).collect();
-        // Leave only a minority of the masters on this host, so that the others keep the majority without it.
+        // Leave only a minority of the masters on this host, so that the others keep the majority
+        // without it.
         for &master in masters.iter().skip(voters - (voters / 2 + 1)) {
             lines.push(format!(
-                "on {THIRD_HOST}: start a node, then {cli} --cluster add-node ITS-IP:PORT {} --cluster-slave --cluster-master-id {}",
+                "on {THIRD_HOST}: start a node, then {cli} --cluster add-node ITS-IP:PORT {} \
+                 --cluster-slave --cluster-master-id {}",
                 shell_quote(&entry.addr),
                 l.members[master].id
             ));
@@ -93,11 +107,14 @@ pub(crate) fn add_host(layout: &Layout) -> Option<(Vec<String>, Layout)> {
     (!lines.is_empty()).then_some((lines, l))
 }
 
-/// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no master has more than one.
+/// Picks a spare replica from the master with the most healthy replicas. Returns `None` if no
+/// master has more than one.
 fn spare(l: &Layout) -> Option<usize> {
     let alive = |m: usize| l.replicas(m).filter(|&r| !l.members[r].failing);
-    let richest =
-        l.voters().filter(|&m| alive(m).count() > 1).max_by_key(|&m| (alive(m).count(), usize::MAX - m))?;
+    let richest = l
+        .voters()
+        .filter(|&m| alive(m).count() > 1)
+        .max_by_key(|&m| (alive(m).count(), usize::MAX - m))?;
     // Prefer the replica whose host has the fewest nodes.
     let company = |r: usize| l.members.iter().filter(|m| m.host == l.members[r].host).count();
     alive(richest).min_by_key(|&r| (company(r), r))
@@ -106,7 +123,8 @@ fn spare(l: &Layout) -> Option<usize> {
 /// Returns the host with the fewest nodes, excluding the one that `master` runs on.
 fn quiet_host(l: &Layout, master: usize) -> String {
     let nodes = |host: &str| l.members.iter().filter(|m| m.host == host).count();
-    let others = l.members.iter().map(|m| m.host.as_str()).filter(|host| *host != l.members[master].host);
+    let others =
+        l.members.iter().map(|m| m.host.as_str()).filter(|host| *host != l.members[master].host);
     others.min_by_key(|host| nodes(host)).unwrap_or(NEW_HOST).into()
 }
 

@@ -1,4 +1,5 @@
-//! The layout of a cluster, parsed from pasted output: its nodes with their roles, slots, hosts, racks and zones.
+//! The layout of a cluster, parsed from pasted output: its nodes with their roles, slots, hosts,
+//! racks and zones.
 
 use super::compare::most_credible;
 use super::places::{Key, places_of};
@@ -38,7 +39,8 @@ impl Member {
         if self.tls { "redis-cli --tls" } else { "redis-cli" }
     }
 
-    /// Returns a `redis-cli` command line that connects to the node. The caller appends the Redis command.
+    /// Returns a `redis-cli` command line that connects to the node. The caller appends the Redis
+    /// command.
     pub(super) fn ask(&self) -> String {
         let (host, port) = self.addr.rsplit_once(':').unwrap_or((&self.addr, ""));
         format!("{} -h {} -p {}", self.redis_cli(), shell_quote(host), shell_quote(port))
@@ -60,24 +62,32 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Parses CLUSTER NODES output, a nodes.conf or `redis-cli --cluster check` output. Nodes with the same IP address are assumed to share
-    /// a host.
+    /// Parses CLUSTER NODES output, a nodes.conf or `redis-cli --cluster check` output. Nodes with
+    /// the same IP address are assumed to share a host.
     ///
     /// # Errors
-    /// Returns all errors: invalid lines, duplicate names or addresses, slots with several owners or none, and replicas of unknown masters.
+    /// Returns all errors: invalid lines, duplicate names or addresses, slots with several owners
+    /// or none, and replicas of unknown masters.
     pub fn read(name: &str, text: &[u8]) -> Result<Layout, Vec<String>> {
         Ok(Layout::read_views(name, &String::from_utf8_lossy(text))?.0)
     }
 
-    /// Like [`Layout::read`], for input that contains the node tables of several nodes. Builds the layout from the most
-    /// credible table, and also returns all tables and that table's index.
-    pub(crate) fn read_views(name: &str, text: &str) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
+    /// Like [`Layout::read`], for input that contains the node tables of several nodes. Builds the
+    /// layout from the most credible table, and also returns all tables and that table's index.
+    pub(crate) fn read_views(
+        name: &str,
+        text: &str,
+    ) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
         let (views, note) = paste::views(name, text)?;
         let believed = most_credible(&views);
         let mut table = views.get(believed).cloned().unwrap_or_default();
         // Each node lists only its own open slots, so collect them from all tables.
         for me in views.iter().filter_map(NodesText::myself) {
-            table.nodes.iter_mut().filter(|n| n.name == me.name).for_each(|n| n.open.clone_from(&me.open));
+            table
+                .nodes
+                .iter_mut()
+                .filter(|n| n.name == me.name)
+                .for_each(|n| n.open.clone_from(&me.open));
         }
         let is_up = |n: &NodeLine| {
             n.slots.is_empty() || n.flags.has(NodeFlags::MYSELF) || n.connected && !is_failing(n)
@@ -88,12 +98,17 @@ impl Layout {
         Ok((layout, views, believed))
     }
 
-    /// Sets the host, rack and zone of each node according to a host map. See [`places`] for its format.
+    /// Sets the host, rack and zone of each node according to a host map. See [`places`] for its
+    /// format.
     ///
     /// # Errors
     /// Same as [`places`].
     pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<String>> {
-        let key = |m: &Member| Key { addr: m.addr.clone(), id: m.id.clone(), hostname: m.hostname.clone() };
+        let key = |m: &Member| Key {
+            addr: m.addr.clone(),
+            id: m.id.clone(),
+            hostname: m.hostname.clone(),
+        };
         let found = places_of(name, text, &self.members.iter().map(key).collect::<Vec<_>>())?;
         for (m, at) in self.members.iter_mut().zip(found) {
             (m.host, m.rack, m.zone) = (at.host, at.rack, at.zone);
@@ -130,14 +145,19 @@ pub(super) mod tests {
     use super::*;
     use crate::base::fuzz;
 
-    /// Returns CLUSTER NODES output for a cluster with one replica per master. Each node has its own IP address.
+    /// Returns CLUSTER NODES output for a cluster with one replica per master. Each node has its
+    /// own IP address.
     fn nodes(masters: usize) -> String {
         let id = |i: usize| format!("{i:040x}");
         let mut text = String::new();
         for i in 0..masters {
             let (a, b) = (i * 16384 / masters, (i + 1) * 16384 / masters - 1);
-            text +=
-                &format!("{} 10.0.0.{}:7000@17000 master - 0 0 {} connected {a}-{b}\n", id(i), i + 1, i + 1);
+            text += &format!(
+                "{} 10.0.0.{}:7000@17000 master - 0 0 {} connected {a}-{b}\n",
+                id(i),
+                i + 1,
+                i + 1
+            );
         }
         for i in 0..masters {
             let m = (i + 1) % masters;
@@ -198,10 +218,16 @@ pub(super) mod tests {
         for (text, says) in [
             ("".to_string(), "no node"),
             ("hello".into(), "line 1"),
-            (line('a', "master - 0 0 1 connected 0-16382"), "1 slots have no owner, the first is 16383"),
+            (
+                line('a', "master - 0 0 1 connected 0-16382"),
+                "1 slots have no owner, the first is 16383",
+            ),
             (all.clone() + &all, "twice"),
             (all.clone() + &line('b', "master - 0 0 2 connected 5"), "slot 5 has two owners"),
-            (all.clone() + &line('b', &format!("slave {} 0 0 2 connected", id('c'))), "not in the text"),
+            (
+                all.clone() + &line('b', &format!("slave {} 0 0 2 connected", id('c'))),
+                "not in the text",
+            ),
             (all.clone() + &line('b', "master,bogus - 0 0 2 connected"), "line 2"),
         ] {
             let e = Layout::read("n", text.as_bytes()).unwrap_err().join("\n");
@@ -213,7 +239,8 @@ pub(super) mod tests {
     fn requires_every_node_in_a_map() {
         let mut l = ring(3, &["a", "b", "c"]);
         assert_eq!((l.members[0].host.as_str(), l.members[3].host.as_str()), ("a", "a"));
-        let e = l.place("m", "10.0.0.1:7000 x r1 z1\n10.9.9.9 y\n10.0.0.2\n").unwrap_err().join("\n");
+        let e =
+            l.place("m", "10.0.0.1:7000 x r1 z1\n10.9.9.9 y\n10.0.0.2\n").unwrap_err().join("\n");
         assert!(
             e.contains("m:2: there is no node `10.9.9.9`")
                 && e.contains("m:3")

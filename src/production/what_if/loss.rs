@@ -1,4 +1,5 @@
-//! Applies the rules of Redis Cluster to determine what happens when nodes fail: which can still vote, and which can be elected.
+//! Applies the rules of Redis Cluster to determine what happens when nodes fail: which can still
+//! vote, and which can be elected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +27,8 @@ pub struct Unit {
     pub nodes: BTreeSet<usize>,
 }
 
-/// The loss of one node, host, rack or zone, or of two of them, either together or one after the other.
+/// The loss of one node, host, rack or zone, or of two of them, either together or one after the
+/// other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loss {
     pub units: Vec<Unit>,
@@ -62,13 +64,14 @@ pub struct Verdict {
     pub bare: usize,
     /// A one-sentence explanation of the verdict.
     pub why: String,
-    /// For two units, the severity if they fail one after the other, with time to recover in between. Assumes the worse of the
-    /// two orders.
+    /// For two units, the severity if they fail one after the other, with time to recover in
+    /// between. Assumes the worse of the two orders.
     pub staggered: Option<Class>,
 }
 
 impl Layout {
-    /// Returns every failure domain, in this order: nodes, hosts with several nodes, racks and zones.
+    /// Returns every failure domain, in this order: nodes, hosts with several nodes, racks and
+    /// zones.
     pub fn units(&self) -> Vec<Unit> {
         units_of(&self.members.iter().map(Member::placed).collect::<Vec<_>>())
     }
@@ -93,14 +96,19 @@ pub(super) struct Placed<'a> {
     pub host: &'a str,
     pub rack: Option<&'a str>,
     pub zone: Option<&'a str>,
-    /// Other hosts that the process may be running on. As a worst case, it is assumed to go down if any of them fails.
+    /// Other hosts that the process may be running on. As a worst case, it is assumed to go down if
+    /// any of them fails.
     pub maybe: &'a [String],
 }
 
-/// Returns every failure domain: each process, each host with several processes, each rack and each zone.
+/// Returns every failure domain: each process, each host with several processes, each rack and each
+/// zone.
 pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
-    let node =
-        |(k, p): (usize, &Placed<'_>)| Unit { kind: Kind::Node, name: p.addr.into(), nodes: [k].into() };
+    let node = |(k, p): (usize, &Placed<'_>)| Unit {
+        kind: Kind::Node,
+        name: p.addr.into(),
+        nodes: [k].into(),
+    };
     let mut out: Vec<Unit> = all.iter().enumerate().map(node).collect();
     for kind in [Kind::Host, Kind::Rack, Kind::Zone] {
         let mut found: BTreeMap<&str, BTreeSet<usize>> = BTreeMap::new();
@@ -111,7 +119,9 @@ pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
                 _ => Some(p.host),
             };
             let maybe = p.maybe.iter().map(String::as_str).filter(|_| kind == Kind::Host);
-            name.into_iter().chain(maybe).for_each(|name| _ = found.entry(name).or_default().insert(k));
+            name.into_iter()
+                .chain(maybe)
+                .for_each(|name| _ = found.entry(name).or_default().insert(k));
         }
         // Skip hosts with a single node, because losing such a host is the same as losing its node.
         found.retain(|_, nodes| kind != Kind::Host || nodes.len() > 1);
@@ -120,8 +130,8 @@ pub(super) fn units_of(all: &[Placed<'_>]) -> Vec<Unit> {
     out
 }
 
-/// Returns whether two units should be checked as a double failure. They must be of the same kind and have no nodes in common,
-/// apart from nodes whose host is unknown.
+/// Returns whether two units should be checked as a double failure. They must be of the same kind
+/// and have no nodes in common, apart from nodes whose host is unknown.
 pub(crate) fn are_two(a: &Unit, b: &Unit, unplaced: &BTreeSet<usize>) -> bool {
     a.kind == b.kind && a.nodes.intersection(&b.nodes).all(|k| unplaced.contains(k))
 }
@@ -159,7 +169,9 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) ->
         }
         (Class::Fatal, _) if votes < needed => {
             let all = shards.size();
-            return format!("no majority: {votes} of {all} masters left, an election needs {needed} votes");
+            return format!(
+                "no majority: {votes} of {all} masters left, an election needs {needed} votes"
+            );
         }
         (Class::Fatal, _) => {}
     }
@@ -183,7 +195,8 @@ fn why(layout: &Layout, shards: &Shards, lost: &BTreeSet<usize>, toll: &Toll) ->
     }
 }
 
-/// Determines what happens when one or two nodes, hosts, racks or zones are lost. For two, also checks losing one after the other.
+/// Determines what happens when one or two nodes, hosts, racks or zones are lost. For two, also
+/// checks losing one after the other.
 pub fn judge_loss(layout: &Layout, loss: &Loss) -> Verdict {
     let (shards, already) = (Shards::of(layout), layout.failing());
     let nodes = |u: &Unit| -> BTreeSet<usize> { u.nodes.union(&already).copied().collect() };
@@ -229,7 +242,8 @@ mod tests {
         assert_eq!((two.class, two.staggered), (Class::Fatal, Some(Class::Fatal)));
         assert!(two.why.starts_with("no majority: 1 of 3"), "{}", two.why);
         assert_eq!(of(&l, &["10.0.1.1:7000"]).class, Class::Survivable);
-        // Losing both masters at once leaves no majority. If they are lost one after the other, replicas replace them.
+        // Losing both masters at once leaves no majority. If they are lost one after the other,
+        // replicas replace them.
         let masters = of(&l, &["10.0.0.1:7000", "10.0.0.3:7000"]);
         assert_eq!((masters.class, masters.staggered), (Class::Fatal, Some(Class::Degraded)));
     }

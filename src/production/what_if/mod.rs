@@ -1,10 +1,12 @@
-//! Determines what happens to a real cluster when any node, host, rack or zone fails, or any two of them.
+//! Determines what happens to a real cluster when any node, host, rack or zone fails, or any two of
+//! them.
 //!
-//! [`layout`] reads the nodes and their hosts, [`loss`] applies Redis's rules to a set of failed nodes (using the counts in
-//! `shards`), and [`moves`] looks for the fewest commands that let the cluster recover automatically from any single failure.
-//! `survey` checks the failure of each node, host, rack and zone, and groups equivalent cases. [`trial`] simulates one case
-//! from each group, on an `extract` if the cluster is large. [`sentinels`] and [`rearrange`] do the same for Sentinel
-//! deployments. Start with [`loss::judge`].
+//! [`layout`] reads the nodes and their hosts, [`loss`] applies Redis's rules to a set of failed
+//! nodes (using the counts in `shards`), and [`moves`] looks for the fewest commands that let the
+//! cluster recover automatically from any single failure. `survey` checks the failure of each node,
+//! host, rack and zone, and groups equivalent cases. [`trial`] simulates one case from each group,
+//! on an `extract` if the cluster is large. [`sentinels`] and [`rearrange`] do the same for
+//! Sentinel deployments. Start with [`loss::judge`].
 
 mod answers;
 pub(crate) mod compare;

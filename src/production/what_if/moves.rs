@@ -1,7 +1,9 @@
-//! Looks for the fewest commands that let the cluster recover automatically from any single node, host, rack or zone failure.
+//! Looks for the fewest commands that let the cluster recover automatically from any single node,
+//! host, rack or zone failure.
 //!
-//! The search is greedy. It repeatedly picks the single command or replica swap with the best gain per command, until no single failure
-//! needs an operator, or nothing helps. Ties are broken by the number of lost slots and then by node order, so the result is deterministic.
+//! The search is greedy. It repeatedly picks the single command or replica swap with the best gain
+//! per command, until no single failure needs an operator, or nothing helps. Ties are broken by the
+//! number of lost slots and then by node order, so the result is deterministic.
 
 use smallvec::SmallVec;
 
@@ -30,7 +32,9 @@ impl Move {
         let ask = l.members[self.node].ask();
         match self.deed {
             Deed::Failover => format!("{ask} cluster failover"),
-            Deed::Replicate(m) => format!("{ask} cluster replicate {}", shell_quote(&l.members[m].id)),
+            Deed::Replicate(m) => {
+                format!("{ask} cluster replicate {}", shell_quote(&l.members[m].id))
+            }
         }
     }
 
@@ -42,14 +46,19 @@ impl Move {
     }
 }
 
-/// Returns moves that help the cluster recover automatically from any single node, host, rack or zone failure, and the
-/// resulting layout. `most` limits the number of moves, but a final replica swap may exceed it by one.
+/// Returns moves that help the cluster recover automatically from any single node, host, rack or
+/// zone failure, and the resulting layout. `most` limits the number of moves, but a final replica
+/// swap may exceed it by one.
 pub fn repair(layout: &Layout, most: usize) -> (Vec<Move>, Layout) {
     repair_while(layout, most, &|| true)
 }
 
 /// Like [`repair`], but stops early with the moves found so far if `wanted` returns false.
-pub fn repair_while(layout: &Layout, most: usize, wanted: &dyn Fn() -> bool) -> (Vec<Move>, Layout) {
+pub fn repair_while(
+    layout: &Layout,
+    most: usize,
+    wanted: &dyn Fn() -> bool,
+) -> (Vec<Move>, Layout) {
     let start = Exposure::of(layout);
     let moves = necessary(&start, greedy(&mut start.clone(), most, wanted));
     let (mut exposure, mut after) = (start, layout.clone());
@@ -58,8 +67,8 @@ pub fn repair_while(layout: &Layout, most: usize, wanted: &dyn Fn() -> bool) -> 
     (moves, after)
 }
 
-/// Drops moves that do not help, such as a move that a later one undoes. A move helps if it reduces the number of nodes,
-/// hosts, racks and zones whose loss would be fatal.
+/// Drops moves that do not help, such as a move that a later one undoes. A move helps if it reduces
+/// the number of nodes, hosts, racks and zones whose loss would be fatal.
 fn necessary(start: &Exposure, mut moves: Vec<Move>) -> Vec<Move> {
     let fatal = |moves: &[Move]| {
         let mut e = start.clone();
@@ -91,10 +100,14 @@ pub(super) trait Puzzle {
     fn apply(&mut self, m: &Self::Move);
 }
 
-/// Repeatedly applies the candidate with the largest cost reduction per move, taking the first in a tie. Stops when the first
-/// cost component is 0, no candidate reduces the cost, at least `most` moves have been applied, or `wanted` returns false.
-/// Returns the applied moves.
-pub(super) fn greedy<P: Puzzle>(puzzle: &mut P, most: usize, wanted: &dyn Fn() -> bool) -> Vec<P::Move> {
+/// Repeatedly applies the candidate with the largest cost reduction per move, taking the first in a
+/// tie. Stops when the first cost component is 0, no candidate reduces the cost, at least `most`
+/// moves have been applied, or `wanted` returns false. Returns the applied moves.
+pub(super) fn greedy<P: Puzzle>(
+    puzzle: &mut P,
+    most: usize,
+    wanted: &dyn Fn() -> bool,
+) -> Vec<P::Move> {
     let mut done = Vec::new();
     while done.len() < most && wanted() {
         let now = puzzle.cost();
@@ -105,7 +118,8 @@ pub(super) fn greedy<P: Puzzle>(puzzle: &mut P, most: usize, wanted: &dyn Fn() -
         puzzle.candidates(&mut |moves, then| {
             let saved = (now.0 as i64 - then.0 as i64, now.1 as i64 - then.1 as i64);
             let n = moves.len() as i64;
-            // Compare the savings per command: `saved / n > b / m` is the same as `saved * m > b * n`.
+            // Compare the savings per command: `saved / n > b / m` is the same as
+            // `saved * m > b * n`.
             let better = best.as_ref().is_none_or(|(b, with)| {
                 let m = with.len() as i64;
                 (saved.0 * m, saved.1 * m) > (b.0 * n, b.1 * n)
@@ -122,13 +136,13 @@ pub(super) fn greedy<P: Puzzle>(puzzle: &mut P, most: usize, wanted: &dyn Fn() -
     done
 }
 
-/// The effect of losing each unit (node, host, rack or zone). Updated incrementally, since a move affects at most two shards
-/// and only the units that contain their masters.
+/// The effect of losing each unit (node, host, rack or zone). Updated incrementally, since a move
+/// affects at most two shards and only the units that contain their masters.
 #[derive(Clone)]
 struct Exposure {
     shards: Shards,
-    /// For each node, the units that contain it: the node itself, and its host, rack and zone. If its host is unknown, all
-    /// possible hosts are included.
+    /// For each node, the units that contain it: the node itself, and its host, rack and zone. If
+    /// its host is unknown, all possible hosts are included.
     of_node: Vec<SmallVec<[usize; 4]>>,
     /// Nodes that are down and cannot execute commands.
     down: Vec<bool>,
@@ -137,8 +151,8 @@ struct Exposure {
     stranded: u64,
 }
 
-/// The number of masters in a unit and the number of slots they own. `orphans` and `orphaned` are the same counts, restricted
-/// to masters with no eligible replica outside the unit.
+/// The number of masters in a unit and the number of slots they own. `orphans` and `orphaned` are
+/// the same counts, restricted to masters with no eligible replica outside the unit.
 #[derive(Clone, Copy, Default)]
 struct Taken {
     masters: i64,
@@ -161,10 +175,12 @@ impl Exposure {
         e
     }
 
-    /// Returns the number of slots that stay without a master if the unit is lost, or `None` if that loss is not fatal.
+    /// Returns the number of slots that stay without a master if the unit is lost, or `None` if
+    /// that loss is not fatal.
     fn fatal(&self, unit: usize) -> Option<u64> {
         let t = self.units[unit];
-        let no_majority = i64::from(self.shards.size()) - t.masters < i64::from(self.shards.needed());
+        let no_majority =
+            i64::from(self.shards.size()) - t.masters < i64::from(self.shards.needed());
         let slots = if no_majority { t.slots } else { t.orphaned };
         (t.masters > 0 && (no_majority || t.orphans > 0)).then_some(slots as u64)
     }
@@ -227,7 +243,8 @@ impl Exposure {
         both.iter().flatten().for_each(|&m| self.count(m, true));
     }
 
-    /// Returns the cost that the deployment would have after these moves. Undoes them before returning.
+    /// Returns the cost that the deployment would have after these moves. Undoes them before
+    /// returning.
     fn after(&mut self, moves: &[Move]) -> (usize, u64) {
         let undo: SmallVec<[Option<Undo>; 2]> = moves.iter().map(|m| self.carry_out(m)).collect();
         let cost = self.cost();
@@ -238,8 +255,8 @@ impl Exposure {
         cost
     }
 
-    /// Returns whether the loss of the node, its host, its rack or its zone is fatal. If not, moving the node to another
-    /// shard cannot help.
+    /// Returns whether the loss of the node, its host, its rack or its zone is fatal. If not,
+    /// moving the node to another shard cannot help.
     fn is_threatened(&self, k: usize) -> bool {
         self.of_node[k].iter().any(|&unit| self.fatal(unit).is_some())
     }
@@ -249,21 +266,22 @@ impl Exposure {
 enum Undo {
     /// Promotes the old master again.
     Failover(usize),
-    /// Reattaches a node to its old master. With `None`, the node reverts to a master without slots.
+    /// Reattaches a node to its old master. With `None`, the node reverts to a master without
+    /// slots.
     Follow(usize, Option<usize>),
 }
 
 impl Puzzle for Exposure {
     type Move = Move;
 
-    /// Returns the number of nodes, hosts, racks and zones whose loss is fatal, and the number of slots that would stay
-    /// without a master, summed over these losses.
+    /// Returns the number of nodes, hosts, racks and zones whose loss is fatal, and the number of
+    /// slots that would stay without a master, summed over these losses.
     fn cost(&self) -> (usize, u64) {
         (self.fatal, self.stranded)
     }
 
-    /// Tries single commands first, then replica swaps in which one of the two replicas shares a host, rack or zone with its
-    /// master.
+    /// Tries single commands first, then replica swaps in which one of the two replicas shares a
+    /// host, rack or zone with its master.
     fn candidates(&mut self, each: Each<'_, Move>) {
         let all = || (0..self.shards.len()).filter(|&k| !self.down[k]);
         let replicas: Vec<(usize, usize)> =
@@ -279,13 +297,19 @@ impl Puzzle for Exposure {
         let helps = |a: usize, b: usize| a != b && (threatened[a] || threatened[b]);
         let mut promotable = replicas.iter().filter(|(_, m)| threatened[*m] && !down[*m]);
         let _ = promotable.all(|&(node, _)| ask(self, &[Move { node, deed: Deed::Failover }]))
-            && idle.iter().all(|&r| masters.iter().all(|&m| !threatened[m] || ask(self, &[to(r, m)])))
+            && idle
+                .iter()
+                .all(|&r| masters.iter().all(|&m| !threatened[m] || ask(self, &[to(r, m)])))
             && replicas.iter().all(|&(r, old)| {
-                masters.iter().filter(|&&m| helps(m, old) && !together(r, m)).all(|&m| ask(self, &[to(r, m)]))
+                masters
+                    .iter()
+                    .filter(|&&m| helps(m, old) && !together(r, m))
+                    .all(|&m| ask(self, &[to(r, m)]))
             })
             && replicas.iter().filter(|&&(a, ma)| together(a, ma)).all(|&(a, ma)| {
-                let fits =
-                    |&&(b, mb): &&(usize, usize)| helps(ma, mb) && !together(a, mb) && !together(b, ma);
+                let fits = |&&(b, mb): &&(usize, usize)| {
+                    helps(ma, mb) && !together(a, mb) && !together(b, ma)
+                };
                 replicas.iter().filter(fits).all(|&(b, mb)| ask(self, &[to(a, mb), to(b, ma)]))
             });
     }
@@ -309,9 +333,11 @@ mod tests {
         cost(l).0
     }
 
-    /// Recomputes `Exposure::cost` from scratch, by evaluating the failure of every node, host, rack and zone.
+    /// Recomputes `Exposure::cost` from scratch, by evaluating the failure of every node, host,
+    /// rack and zone.
     fn cost(l: &Layout) -> (usize, u64) {
-        let fatal = l.units().into_iter().map(|u| judge(l, &u.nodes)).filter(|v| v.class == Class::Fatal);
+        let fatal =
+            l.units().into_iter().map(|u| judge(l, &u.nodes)).filter(|v| v.class == Class::Fatal);
         fatal.fold((0, 0), |(n, slots), v| (n + 1, slots + u64::from(v.stranded)))
     }
 
@@ -355,7 +381,11 @@ mod tests {
         let (moves, after) = repair(&l, 20);
         assert_eq!((fatal(&l), fatal(&after)), (4, 0));
         assert_eq!(moves.len(), 4);
-        assert!(moves[0].command(&l).contains("cluster replicate 00000000"), "{}", moves[0].command(&l));
+        assert!(
+            moves[0].command(&l).contains("cluster replicate 00000000"),
+            "{}",
+            moves[0].command(&l)
+        );
         assert_eq!(repair(&after, 20).0, []);
     }
 
@@ -379,8 +409,9 @@ mod tests {
         }
         let (moves, after) = repair(&l, 20);
         assert_eq!((moves.len(), fatal(&after)), (3, 0), "{moves:?}");
-        // One of two hosts always has the majority of the masters. If it is lost, 10,923 slots have no master. A failover
-        // could only reduce this to 10,922, which is not worth a resynchronisation.
+        // One of two hosts always has the majority of the masters. If it is lost, 10,923 slots have
+        // no master. A failover could only reduce this to 10,922, which is not worth a
+        // resynchronisation.
         let mut l = ring(3, &["a", "b"]);
         l.members[5].host = "b".into();
         assert_eq!(repair(&l, 20).0, []);

@@ -1,4 +1,5 @@
-//! Describes which nodes were down when a node table was printed, whether replicas will take over, and what to do next.
+//! Describes which nodes were down when a node table was printed, whether replicas will take over,
+//! and what to do next.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +29,8 @@ pub(crate) struct Present {
 struct Now<'a> {
     layout: &'a Layout,
     rows: BTreeMap<&'a str, &'a NodeLine>,
-    /// The latest ping or pong time in the table, in Unix milliseconds. This approximates when the table was printed.
+    /// The latest ping or pong time in the table, in Unix milliseconds. This approximates when the
+    /// table was printed.
     asked_at: i64,
     node_timeout_ms: u64,
 }
@@ -46,17 +48,26 @@ impl Now<'_> {
         if down.is_empty() {
             return Present { lines: self.disconnected().into_iter().collect(), heals: true };
         }
-        let names: Vec<&str> = down.iter().take(SHOWN).map(|&k| l.members[k].addr.as_str()).collect();
-        let more =
-            if down.len() > SHOWN { format!(" and {} more", down.len() - SHOWN) } else { String::new() };
-        let mut lines = vec![format!("already failing, and treated as lost: {}{more}", names.join(", "))];
+        let names: Vec<&str> =
+            down.iter().take(SHOWN).map(|&k| l.members[k].addr.as_str()).collect();
+        let more = if down.len() > SHOWN {
+            format!(" and {} more", down.len() - SHOWN)
+        } else {
+            String::new()
+        };
+        let mut lines =
+            vec![format!("already failing, and treated as lost: {}{more}", names.join(", "))];
         let rules = Rules::of(l.version).cluster;
-        let masters = l.voters().filter(|&k| l.members[k].failing).map(|k| (k, self.lost(k, &rules)));
+        let masters =
+            l.voters().filter(|&k| l.members[k].failing).map(|k| (k, self.lost(k, &rules)));
         // The failed master that needs the most drastic repair.
         let worst = masters.max_by_key(|(k, lost)| (lost.cure(), self.silence(*k)));
         let Some((k, lost)) = worst else {
             lines.push("  ok     every slot has a master".into());
-            lines.push(format!("Next: start {} again.", if down.len() == 1 { "it" } else { "them" }));
+            lines.push(format!(
+                "Next: start {} again.",
+                if down.len() == 1 { "it" } else { "them" }
+            ));
             return Present { lines, heals: true };
         };
         let slots: u32 = down.iter().map(|&k| l.members[k].owned()).sum();
@@ -69,20 +80,30 @@ impl Now<'_> {
             let (is_late, addr) = (self.silence(k).is_some_and(|s| s > usual), &replica.addr);
             if is_late && self.has(k, NodeFlags::FAIL) {
                 cure = Some(Cure::Force);
-                why = format!("{addr} should have taken over within {usual} s: its log says why it has not");
-                advice = Some(format!("start {} again, or run CLUSTER FAILOVER FORCE on {addr}", lost.name));
+                why = format!(
+                    "{addr} should have taken over within {usual} s: its log says why it has not"
+                );
+                advice = Some(format!(
+                    "start {} again, or run CLUSTER FAILOVER FORCE on {addr}",
+                    lost.name
+                ));
             } else if is_late {
-                why = "marked `fail?` only: the other masters have not agreed, so no replica takes over yet"
+                why = "marked `fail?` only: the other masters have not agreed, so no replica \
+                       takes over yet"
                     .into();
                 let ask = replica.ask();
-                advice = Some(format!("run `{ask} cluster nodes` to see whether others can reach it"));
+                advice =
+                    Some(format!("run `{ask} cluster nodes` to see whether others can reach it"));
             }
         }
         let heals = advice.is_none();
         let class = if heals { "outage" } else { "FATAL " };
         let since = self.since(k, down.len() > 1);
         lines.push(format!("  {class} {slots:>5} slots  {since}{why}"));
-        lines.push(format!("Next: {}.", advice.unwrap_or("wait, then run CLUSTER NODES again".into())));
+        lines.push(format!(
+            "Next: {}.",
+            advice.unwrap_or("wait, then run CLUSTER NODES again".into())
+        ));
         let option = match cure {
             Some(Cure::Force) => Some("force"),
             Some(Cure::Takeover) => Some("takeover"),
@@ -91,25 +112,31 @@ impl Now<'_> {
         if let Some((option, replica)) = option.zip(candidate) {
             let ask = replica.ask();
             lines.push(format!(
-                "  if it cannot be started: {ask} cluster failover {option}   # loses writes that this replica has not received"
+                "  if it cannot be started: {ask} cluster failover {option}   # loses writes that \
+                 this replica has not received"
             ));
         }
         Present { lines, heals }
     }
 
-    /// Warns about masters that have just stopped answering. CLUSTER NODES marks them as failing only after
-    /// `cluster-node-timeout`.
+    /// Warns about masters that have just stopped answering. CLUSTER NODES marks them as failing
+    /// only after `cluster-node-timeout`.
     fn disconnected(&self) -> Option<String> {
         let is_cut = |n: &NodeLine| !n.connected && !n.flags.has(NodeFlags::MYSELF);
-        // A nodes.conf may show every node as disconnected, so trust the link state only if some peer is connected.
+        // A nodes.conf may show every node as disconnected, so trust the link state only if some
+        // peer is connected.
         let has_links = self.rows.values().any(|n| n.connected && !n.flags.has(NodeFlags::MYSELF));
         let masters = self.layout.voters().map(|k| &self.layout.members[k]);
         let cut = |m: &&Member| has_links && self.rows.get(&*m.id).is_some_and(|n| is_cut(n));
         let names: Vec<&str> = masters.filter(cut).map(|m| m.addr.as_str()).collect();
         let wait = self.node_timeout_ms.div_ceil(1000);
         (!names.is_empty()).then(|| {
-            let (names, do_not) = (listed(&names), if names.len() == 1 { "does not" } else { "do not" });
-            format!("{names} {do_not} answer the node that was asked. Run CLUSTER NODES again in {wait} s: it may be down.")
+            let (names, do_not) =
+                (listed(&names), if names.len() == 1 { "does not" } else { "do not" });
+            format!(
+                "{names} {do_not} answer the node that was asked. Run CLUSTER NODES again in \
+                 {wait} s: it may be down."
+            )
         })
     }
 
@@ -123,18 +150,19 @@ impl Now<'_> {
         (last > 0).then(|| self.asked_at.saturating_sub(last).unsigned_abs() / 1000)
     }
 
-    /// Returns the start of a sentence that says when a node last answered. If `named` is true, it includes the node's
-    /// address.
+    /// Returns the start of a sentence that says when a node last answered. If `named` is true, it
+    /// includes the node's address.
     fn since(&self, k: usize, named: bool) -> String {
         let Some(age) = self.silence(k) else { return String::new() };
         let last = Date((self.asked_at.unsigned_abs() / 1000 - age) * 1_000_000).to_string();
         let last = last.split('.').next().unwrap_or_default();
-        let name = if named { format!("{} is ", self.layout.members[k].addr) } else { String::new() };
+        let name =
+            if named { format!("{} is ", self.layout.members[k].addr) } else { String::new() };
         format!("{name}silent since {last} UTC ({age} s): ")
     }
 
-    /// Returns the number of seconds within which a failover normally finishes: up to one and a half node timeouts for
-    /// detection, plus a few seconds for the election.
+    /// Returns the number of seconds within which a failover normally finishes: up to one and a
+    /// half node timeouts for detection, plus a few seconds for the election.
     fn usual_outage_s(&self) -> u64 {
         self.node_timeout_ms * 3 / 2000 + 4
     }

@@ -36,26 +36,34 @@ const COLUMNS: [&[&str]; 5] = [
 /// The expected format of a line, for error messages.
 const WANTED: &str = "write NODE HOST [RACK [ZONE]]";
 
-/// A line of a host map: its line number and its fields (node, host, rack and zone). The last two may be missing or empty.
+/// A line of a host map: its line number and its fields (node, host, rack and zone). The last two
+/// may be missing or empty.
 type Line = (u64, Vec<String>);
 
-/// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare `ip` for all nodes at that
-/// address, or a node id prefix. `#` starts a comment. The map may also be a table with an optional header, where names may
-/// contain spaces and the port may have its own column. `keys` has the address and id of each node. Matching is
-/// case-insensitive. A line with a node's port or id overrides one with just its IP address.
+/// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare
+/// `ip` for all nodes at that address, or a node id prefix. `#` starts a comment. The map may also
+/// be a table with an optional header, where names may contain spaces and the port may have its own
+/// column. `keys` has the address and id of each node. Matching is case-insensitive. A line with a
+/// node's port or id overrides one with just its IP address.
 ///
 /// # Errors
-/// Reports every line that matches no node, every node that no line matches, and every node with conflicting lines.
+/// Reports every line that matches no node, every node that no line matches, and every node with
+/// conflicting lines.
 pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place>, Vec<String>> {
-    let key = |&(addr, id): &(&str, &str)| Key { addr: addr.into(), id: id.into(), hostname: String::new() };
+    let key = |&(addr, id): &(&str, &str)| Key {
+        addr: addr.into(),
+        id: id.into(),
+        hostname: String::new(),
+    };
     places_of(name, text, &keys.iter().map(key).collect::<Vec<_>>())
 }
 
-/// Like [`places`], but a process can also be referred to by its hostname instead of its IP address.
+/// Like [`places`], but a process can also be referred to by its hostname instead of its IP
+/// address.
 pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
     let mut wrong = Vec::new();
-    // Each node's location and the map line that it came from. The flag is false if the line names a host without a port and
-    // could therefore match several nodes.
+    // Each node's location and the map line that it came from. The flag is false if the line names
+    // a host without a port and could therefore match several nodes.
     let mut found: Vec<Option<(bool, u64, Place)>> = vec![None; keys.len()];
     let (names, mut spellings) = (Names::new(keys), BTreeMap::new());
     for (line, mut words) in lines(text).map_err(|e| vec![format!("{name}: {e}")])? {
@@ -81,8 +89,11 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
         // If a name is spelled in several ways, use the first spelling everywhere.
         let mut spelled =
             |name: &String| spellings.entry(folded(name)).or_insert_with(|| name.clone()).clone();
-        let place =
-            Place { host: spelled(host), rack: word(2).map(&mut spelled), zone: word(3).map(spelled) };
+        let place = Place {
+            host: spelled(host),
+            rack: word(2).map(&mut spelled),
+            zone: word(3).map(spelled),
+        };
         let hits = names.find(node);
         if hits.is_empty() {
             wrong.push(format!("{at}: there is no node `{node}`"));
@@ -92,7 +103,9 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
                 Some((true, ..)) if !exact => {}
                 Some((was_exact, first, other)) if *was_exact == exact && *other != place => {
                     let (addr, other) = (&keys[k].addr, &other.host);
-                    wrong.push(format!("{at}: {addr} is on `{host}` here, and on `{other}` in line {first}"));
+                    wrong.push(format!(
+                        "{at}: {addr} is on `{host}` here, and on `{other}` in line {first}"
+                    ));
                 }
                 _ => found[k] = Some((exact, line, place.clone())),
             }
@@ -108,8 +121,8 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
     Ok(places)
 }
 
-/// Expands a short host name such as `db1` to a fully qualified one such as `db1.example.com`, if the map has exactly one
-/// match.
+/// Expands a short host name such as `db1` to a fully qualified one such as `db1.example.com`, if
+/// the map has exactly one match.
 fn complete_hosts(places: &mut [Place]) {
     let mut full: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for host in places.iter().map(|p| &p.host).filter(|host| host.parse::<IpAddr>().is_err()) {
@@ -125,8 +138,8 @@ fn complete_hosts(places: &mut [Place]) {
 
 /// The names by which a host map can refer to the processes.
 struct Names<'a> {
-    /// Process indices, keyed by address or hostname. The flag is false for a host without a port, because several processes
-    /// may run there.
+    /// Process indices, keyed by address or hostname. The flag is false for a host without a port,
+    /// because several processes may run there.
     hosts: BTreeMap<String, Vec<(usize, bool)>>,
     ids: BTreeMap<&'a str, usize>,
 }
@@ -136,7 +149,8 @@ impl<'a> Names<'a> {
         let mut names = Names { hosts: BTreeMap::new(), ids: BTreeMap::new() };
         for (k, key) in keys.iter().enumerate() {
             let (ip, port) = key.addr.rsplit_once(':').unwrap_or((&key.addr, ""));
-            let mut add = |name: &str, exact| names.hosts.entry(folded(name)).or_default().push((k, exact));
+            let mut add =
+                |name: &str, exact| names.hosts.entry(folded(name)).or_default().push((k, exact));
             add(&key.addr, true);
             for host in [ip, &key.hostname].into_iter().filter(|host| !host.is_empty()) {
                 add(&format!("{host}:{port}"), true);
@@ -147,11 +161,12 @@ impl<'a> Names<'a> {
         names
     }
 
-    /// Returns the processes whose address or hostname is `name`, or whose node id starts with it. The flag is false for a
-    /// match on a host without a port, which may run several processes.
+    /// Returns the processes whose address or hostname is `name`, or whose node id starts with it.
+    /// The flag is false for a match on a host without a port, which may run several processes.
     fn find(&self, name: &str) -> Vec<(usize, bool)> {
         let name = folded(name);
-        let ids = self.ids.range(&*name..).take_while(|(id, _)| name.len() >= 4 && id.starts_with(&name));
+        let ids =
+            self.ids.range(&*name..).take_while(|(id, _)| name.len() >= 4 && id.starts_with(&name));
         let hosts = self.hosts.get(&name).into_iter().flatten().copied();
         let mut found: Vec<(usize, bool)> = ids.map(|(_, &k)| (k, true)).chain(hosts).collect();
         found.sort_unstable();
@@ -160,10 +175,11 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Normalises a name for comparison: lower-cases it, strips a trailing dot, and composes accented letters, because some systems
-/// store `ü` as `u` plus a combining mark.
+/// Normalises a name for comparison: lower-cases it, strips a trailing dot, and composes accented
+/// letters, because some systems store `ü` as `u` plus a combining mark.
 fn folded(name: &str) -> String {
-    /// Combining marks, each with the letters that it can follow and the accented letters that result.
+    /// Combining marks, each with the letters that it can follow and the accented letters that
+    /// result.
     const LETTERS: [(char, &str, &str); 8] = [
         ('\u{300}', "aeiou", "àèìòù"),
         ('\u{301}', "aceilnorsuyz", "áćéíĺńóŕśúýź"),
@@ -177,7 +193,8 @@ fn folded(name: &str) -> String {
     let mut out = String::with_capacity(name.len());
     for c in name.trim_end_matches('.').chars().flat_map(char::to_lowercase) {
         let row = LETTERS.iter().find(|(mark, ..)| *mark == c);
-        let whole = row.and_then(|(_, plain, marked)| marked.chars().nth(plain.find(out.chars().last()?)?));
+        let whole =
+            row.and_then(|(_, plain, marked)| marked.chars().nth(plain.find(out.chars().last()?)?));
         if whole.is_some() {
             out.pop();
         }
@@ -186,7 +203,8 @@ fn folded(name: &str) -> String {
     out
 }
 
-/// Returns whether the address is loopback or unspecified (`0.0.0.0`), so it does not identify a host.
+/// Returns whether the address is loopback or unspecified (`0.0.0.0`), so it does not identify a
+/// host.
 pub(super) fn is_loopback(ip: &str) -> bool {
     let is_here = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
     ip.eq_ignore_ascii_case("localhost") || ip.parse().is_ok_and(is_here)
@@ -209,8 +227,10 @@ fn lines(text: &str) -> Result<Vec<Line>, String> {
             Some(header) => {
                 let mut words: Vec<String> =
                     header.columns.iter().map(|c| c.map_or(String::new(), cell)).collect();
-                let port = words.pop().filter(|port| !port.is_empty()).map(|port| format!(":{port}"));
-                let is_ip = |port: &String| NodeName::new(&words[0]).is_none() && !words[0].ends_with(port);
+                let port =
+                    words.pop().filter(|port| !port.is_empty()).map(|port| format!(":{port}"));
+                let is_ip =
+                    |port: &String| NodeName::new(&words[0]).is_none() && !words[0].ends_with(port);
                 let port = port.filter(is_ip).unwrap_or_default();
                 words[0] += &port;
                 words
@@ -222,8 +242,9 @@ fn lines(text: &str) -> Result<Vec<Line>, String> {
     Ok(found)
 }
 
-/// Returns whether a row looks like part of an exported, headerless table rather than a hand-typed line. Typed lines may have a
-/// space after the node, a comment, or consecutive tabs, but no semicolons.
+/// Returns whether a row looks like part of an exported, headerless table rather than a hand-typed
+/// line. Typed lines may have a space after the node, a comment, or consecutive tabs, but no
+/// semicolons.
 fn is_row(row: &Row<'_>) -> bool {
     let node = row.get(0).unwrap_or(b"").trim_ascii();
     let typed = |c: &[u8]| c.contains(&b'#') || c.is_empty() && row.separator == b'\t';
@@ -231,7 +252,8 @@ fn is_row(row: &Row<'_>) -> bool {
     node.starts_with(b"#") || row.width() > 1 && cells
 }
 
-/// Splits lines into words at whitespace and commas, and removes comments. Lines with quotes are split only at whitespace.
+/// Splits lines into words at whitespace and commas, and removes comments. Lines with quotes are
+/// split only at whitespace.
 fn words(text: &str) -> Result<Vec<Line>, String> {
     let mut found = Vec::new();
     for (i, line) in text.lines().enumerate() {
@@ -278,7 +300,8 @@ mod tests {
         for text in [
             "10.0.0.1;db1;r1;z 1\n10.0.0.2;db 2;;z2\n",
             "10.0.0.1,db1,r1,z 1\n10.0.0.2,db 2,,z2\n",
-            "Our hosts;;;\n;;;\nHost;Node;Zone;Rack\ndb1;10.0.0.1:7000;z 1;r1\n\ndb 2;10.0.0.2;z2;\n;;;\n",
+            "Our hosts;;;\n;;;\nHost;Node;Zone;Rack\ndb1;10.0.0.1:7000;z 1;r1\n\ndb \
+             2;10.0.0.2;z2;\n;;;\n",
             "节点\t主机\t机架\t可用区\t备注\n10.0.0.1\tdb1\tr1\tz 1\tok\n10.0.0.2\tdb 2\t\tz2\t\n",
             "node, host, rack, zone\n10.0.0.1, db1, r1, \"z 1\"\n10.0.0.2, db 2, , z2\n",
         ] {

@@ -1,9 +1,10 @@
-//! Looks for the fewest changes that let a Sentinel deployment recover automatically from any single process, host, rack or
-//! zone failure.
+//! Looks for the fewest changes that let a Sentinel deployment recover automatically from any
+//! single process, host, rack or zone failure.
 //!
-//! The search is the same as in [`super::moves`], with more kinds of changes: moving or adding a sentinel or replica, a
-//! failover, forgetting dead sentinels, lowering the quorum to a majority, and making a replica eligible for promotion.
-//! Processes can be placed on the known hosts and on one or two new ones.
+//! The search is the same as in [`super::moves`], with more kinds of changes: moving or adding a
+//! sentinel or replica, a failover, forgetting dead sentinels, lowering the quorum to a majority,
+//! and making a replica eligible for promotion. Processes can be placed on the known hosts and on
+//! one or two new ones.
 
 use std::collections::BTreeSet;
 
@@ -41,13 +42,14 @@ pub enum Change {
     Add(Part, Place),
 }
 
-/// Returns changes that help the deployment recover automatically from any single process, host, rack or zone failure, and the resulting
-/// deployment.
+/// Returns changes that help the deployment recover automatically from any single process, host,
+/// rack or zone failure, and the resulting deployment.
 pub fn repair(watch: &Watch, most: usize) -> (Vec<Change>, Watch) {
     let mut after = watch.clone();
     let changes = greedy(&mut after, most, &|| true);
     // Once sentinels have been added, lowering the quorum may no longer be necessary.
-    let lean: Vec<Change> = changes.iter().filter(|c| !matches!(c, Change::Quorum(_))).cloned().collect();
+    let lean: Vec<Change> =
+        changes.iter().filter(|c| !matches!(c, Change::Quorum(_))).cloned().collect();
     let leaner = changed(watch, &lean);
     let is_enough = lean.len() < changes.len() && leaner.cost() <= after.cost();
     if is_enough { (lean, leaner) } else { (changes, after) }
@@ -63,8 +65,8 @@ fn changed(w: &Watch, changes: &[Change]) -> Watch {
 impl Puzzle for Watch {
     type Move = Change;
 
-    /// Counts the processes, hosts, racks and zones whose loss is fatal. Includes the state after a failover to each replica,
-    /// so that the advice still holds after the first failover.
+    /// Counts the processes, hosts, racks and zones whose loss is fatal. Includes the state after a
+    /// failover to each replica, so that the advice still holds after the first failover.
     fn cost(&self) -> (usize, u64) {
         // An ongoing outage is worse than any hypothetical one.
         let down = self.judge(&self.down()).class == Class::Fatal;
@@ -80,38 +82,46 @@ impl Puzzle for Watch {
     }
 }
 
-/// Returns the number of processes, hosts, racks and zones whose loss is fatal. Ignores those that are already down.
+/// Returns the number of processes, hosts, racks and zones whose loss is fatal. Ignores those that
+/// are already down.
 pub(crate) fn fatal(w: &Watch) -> usize {
     let down = w.down();
     let units = w.units().into_iter().filter(|u| !u.nodes.is_subset(&down));
     units.filter(|u| w.judge(&u.nodes).class == Class::Fatal).count()
 }
 
-/// For each replica that can be promoted, returns the deployment after a failover to it. The old master is then a replica.
+/// For each replica that can be promoted, returns the deployment after a failover to it. The old
+/// master is then a replica.
 pub(crate) fn after_failovers(w: &Watch) -> Vec<Watch> {
-    (0..w.processes.len()).filter(|&i| w.is_heir(i)).map(|i| changed(w, &[Change::Failover(i)])).collect()
+    (0..w.processes.len())
+        .filter(|&i| w.is_heir(i))
+        .map(|i| changed(w, &[Change::Failover(i)]))
+        .collect()
 }
 
-/// Returns all single changes, easiest first. If none of them is sufficient, also returns pairs of changes.
+/// Returns all single changes, easiest first. If none of them is sufficient, also returns pairs of
+/// changes.
 fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     let mut places: Vec<Place> = Vec::new();
-    // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved there.
+    // Without a host map, the host of the sentinel that replied is unknown, so nothing can be moved
+    // there.
     for p in w.processes.iter().filter(|p| p.host != ASKED) {
         let at = Place { host: p.host.clone(), rack: p.rack.clone(), zone: p.zone.clone() };
         if !places.contains(&at) {
             places.push(at);
         }
     }
-    // Always offer one new host, and a second if that still makes fewer than three. With only two hosts, one has at least half
-    // of the sentinels, so losing it prevents a failover.
+    // Always offer one new host, and a second if that still makes fewer than three. With only two
+    // hosts, one has at least half of the sentinels, so losing it prevents a failover.
     for host in [NEW_HOST, THIRD_HOST] {
         let is_wanted = host == NEW_HOST || places.len() < 3;
         if is_wanted && !places.iter().any(|p| p.host == host) {
             places.push(Place { host: host.into(), ..Place::default() });
         }
     }
-    let up =
-        |part| (0..w.processes.len()).filter(move |&i| w.processes[i].part == part && !w.processes[i].down);
+    let up = |part| {
+        (0..w.processes.len()).filter(move |&i| w.processes[i].part == part && !w.processes[i].down)
+    };
     let mut out: Vec<Vec<Change>> = Vec::new();
     if w.processes.iter().any(|p| p.greets) {
         out.push(vec![Change::Admit]);
@@ -120,18 +130,24 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
         out.push(vec![Change::Forget]);
     }
     let dead = |p: &Process| p.part != Part::Sentinel && p.down;
-    out.extend((0..w.processes.len()).filter(|&i| dead(&w.processes[i])).map(|i| vec![Change::Start(i)]));
+    out.extend(
+        (0..w.processes.len()).filter(|&i| dead(&w.processes[i])).map(|i| vec![Change::Start(i)]),
+    );
     let majority = w.processes.iter().filter(|p| p.part == Part::Sentinel).count() / 2 + 1;
     if w.quorum > majority {
         out.push(vec![Change::Quorum(majority)]);
     }
-    out.extend(up(Part::Replica).filter(|&i| w.processes[i].priority == 0).map(|i| vec![Change::Allow(i)]));
+    out.extend(
+        up(Part::Replica).filter(|&i| w.processes[i].priority == 0).map(|i| vec![Change::Allow(i)]),
+    );
     let heirs = up(Part::Replica).filter(|&i| w.processes[i].priority > 0);
     out.extend(heirs.map(|i| vec![Change::Failover(i)]));
     let elsewhere = |i: usize| places.iter().filter(move |at| at.host != w.processes[i].host);
     for part in [Part::Sentinel, Part::Replica] {
         let movable = up(part).filter(|&i| w.processes[i].maybe.is_empty());
-        out.extend(movable.flat_map(|i| elsewhere(i).map(move |at| vec![Change::Go(i, at.clone())])));
+        out.extend(
+            movable.flat_map(|i| elsewhere(i).map(move |at| vec![Change::Go(i, at.clone())])),
+        );
     }
     for part in [Part::Sentinel, Part::Replica] {
         out.extend(places.iter().map(|at| vec![Change::Add(part, at.clone())]));
@@ -139,16 +155,24 @@ fn candidates(w: &Watch) -> Vec<Vec<Change>> {
     if out.iter().any(|changes| changed(w, changes).cost().0 == 0) {
         return out;
     }
-    let alone: Vec<Change> = out.iter().flatten().filter(|c| **c != Change::Forget).cloned().collect();
+    let alone: Vec<Change> =
+        out.iter().flatten().filter(|c| **c != Change::Forget).cloned().collect();
     // Move a replica and make it the master.
     out.extend(alone.iter().filter_map(|c| match c {
-        Change::Go(i, _) if w.processes[*i].part == Part::Replica && w.processes[*i].priority > 0 => {
+        Change::Go(i, _)
+            if w.processes[*i].part == Part::Replica && w.processes[*i].priority > 0 =>
+        {
             Some(vec![c.clone(), Change::Failover(*i)])
         }
         _ => None,
     }));
     for (i, a) in alone.iter().enumerate() {
-        out.extend(alone[i + 1..].iter().filter(|b| !a.same_process(b)).map(|b| vec![a.clone(), b.clone()]));
+        out.extend(
+            alone[i + 1..]
+                .iter()
+                .filter(|b| !a.same_process(b))
+                .map(|b| vec![a.clone(), b.clone()]),
+        );
     }
     out
 }
@@ -186,17 +210,24 @@ impl Change {
                 (p.maybe, p.stale) = (Vec::new(), false);
             }
             Change::Add(part, at) => {
-                w.processes.push(Process { part: *part, priority: USUAL_PRIORITY, ..Process::default() });
+                w.processes.push(Process {
+                    part: *part,
+                    priority: USUAL_PRIORITY,
+                    ..Process::default()
+                });
                 Change::Go(w.processes.len() - 1, at.clone()).apply(w);
             }
         }
     }
 
-    /// Returns the steps that an operator must take for this change, as redis-cli commands or plain-text instructions.
+    /// Returns the steps that an operator must take for this change, as redis-cli commands or
+    /// plain-text instructions.
     fn lines(&self, w: &Watch) -> Vec<String> {
         let name = shell_quote(&w.name);
         let ask = |p: &Process, words: &str| match p.addr.rsplit_once(':') {
-            Some((ip, port)) => format!("redis-cli -h {} -p {} {words}", shell_quote(ip), shell_quote(port)),
+            Some((ip, port)) => {
+                format!("redis-cli -h {} -p {} {words}", shell_quote(ip), shell_quote(port))
+            }
             None if p.addr == ASKED => format!("on the sentinel that was asked: {words}"),
             None => format!("on the {}: {words}", p.addr),
         };
@@ -211,7 +242,10 @@ impl Change {
         let (ip, port) = master.and_then(|p| p.addr.rsplit_once(':')).unwrap_or(("MASTER", "6379"));
         let start = |part: Part, host: &str| match part {
             Part::Sentinel => {
-                format!("on {host}: start a sentinel with `sentinel monitor {name} {ip} {port} {}`", w.quorum)
+                format!(
+                    "on {host}: start a sentinel with `sentinel monitor {name} {ip} {port} {}`",
+                    w.quorum
+                )
             }
             _ => format!("on {host}: start a redis-server with `replicaof {ip} {port}`"),
         };
@@ -219,18 +253,26 @@ impl Change {
             Change::Forget => tell(None, &format!("sentinel reset {name}")),
             Change::Admit => {
                 let admit = |p: &Process| {
-                    format!("on {}: let the other sentinels in: `bind`, `protected-mode`, firewalls", p.addr)
+                    format!(
+                        "on {}: let the other sentinels in: `bind`, `protected-mode`, firewalls",
+                        p.addr
+                    )
                 };
                 w.processes.iter().filter(|p| p.greets).map(admit).collect()
             }
             Change::Start(i) => vec![format!("start {} again", w.processes[*i].addr)],
             Change::Quorum(n) => tell(None, &format!("sentinel set {name} quorum {n}")),
             Change::Allow(i) => {
-                vec![ask(&w.processes[*i], &format!("config set replica-priority {USUAL_PRIORITY}"))]
+                vec![ask(
+                    &w.processes[*i],
+                    &format!("config set replica-priority {USUAL_PRIORITY}"),
+                )]
             }
             Change::Failover(i) => {
-                let mut out =
-                    vec![ask(&w.processes[*i], &format!("config set replica-priority {FIRST_PRIORITY}"))];
+                let mut out = vec![ask(
+                    &w.processes[*i],
+                    &format!("config set replica-priority {FIRST_PRIORITY}"),
+                )];
                 out.push("wait 10 s: sentinels learn the priority with their next INFO".into());
                 out.extend(tell(None, &format!("sentinel failover {name}")).into_iter().take(1));
                 out
@@ -264,11 +306,14 @@ pub fn commands(watch: &Watch, changes: &[Change]) -> Vec<String> {
     out
 }
 
-/// Simulates every loss that was fatal before the changes but no longer is. Returns the number of such losses, and how many of
-/// them left a running master (the old one or a promoted replica).
+/// Simulates every loss that was fatal before the changes but no longer is. Returns the number of
+/// such losses, and how many of them left a running master (the old one or a promoted replica).
 pub fn prove(before: &Watch, after: &Watch, seed: u64) -> (usize, usize) {
-    let fatal: Vec<_> =
-        before.units().into_iter().filter(|u| before.judge(&u.nodes).class == Class::Fatal).collect();
+    let fatal: Vec<_> = before
+        .units()
+        .into_iter()
+        .filter(|u| before.judge(&u.nodes).class == Class::Fatal)
+        .collect();
     let again = after.units().into_iter().filter(|u| {
         fatal.iter().any(|f| (f.kind, &f.name) == (u.kind, &u.name))
             && after.judge(&u.nodes).class != Class::Fatal
@@ -281,8 +326,9 @@ pub fn prove(before: &Watch, after: &Watch, seed: u64) -> (usize, usize) {
     (again.len(), served)
 }
 
-/// After each possible failover, simulates the loss of the largest host, rack or zone that contains the new master. Returns the
-/// number of possible failovers and the number of runs in which the sentinels failed over a second time.
+/// After each possible failover, simulates the loss of the largest host, rack or zone that contains
+/// the new master. Returns the number of possible failovers and the number of runs in which the
+/// sentinels failed over a second time.
 pub fn prove_next(after: &Watch, seed: u64) -> (usize, usize) {
     let all = after_failovers(after);
     let lose = |w: &Watch| {
@@ -323,7 +369,10 @@ mod tests {
         let c = Place { host: "c".into(), ..Place::default() };
         assert_eq!(changes, [Change::Go(3, c)]);
         let told = commands(&w, &changes);
-        assert_eq!(told[0], "on c: start a sentinel with `sentinel monitor mymaster 10.0.0.1 6379 2`");
+        assert_eq!(
+            told[0],
+            "on c: start a sentinel with `sentinel monitor mymaster 10.0.0.1 6379 2`"
+        );
         assert!(told[2].ends_with("sentinel reset mymaster"), "{told:?}");
         assert_eq!((prove(&w, &after, 1), prove_next(&after, 1)), ((1, 1), (1, 1)));
     }
@@ -357,7 +406,10 @@ mod tests {
         w.processes.remove(1);
         let (changes, after) = repair(&w, 5);
         assert_eq!(changes, [Change::Allow(1)]);
-        assert_eq!(commands(&w, &changes), ["redis-cli -h 10.0.0.3 -p 6379 config set replica-priority 100"]);
+        assert_eq!(
+            commands(&w, &changes),
+            ["redis-cli -h 10.0.0.3 -p 6379 config set replica-priority 100"]
+        );
         let (lost, served) = prove(&w, &after, 1);
         assert!(lost > 0 && served == lost, "{served} of {lost}");
     }
@@ -369,8 +421,8 @@ mod tests {
         for k in 0..2 {
             w.processes.push(Process { addr: format!("10.0.9.{k}:26379"), ..dead.clone() });
         }
-        // Three of the five known sentinels are running, and three votes are needed. Without the master's host, only two
-        // sentinels are left.
+        // Three of the five known sentinels are running, and three votes are needed. Without the
+        // master's host, only two sentinels are left.
         let (changes, after) = repair(&w, 5);
         assert_eq!(changes, [Change::Forget]);
         assert_eq!(after.processes.len(), 6);

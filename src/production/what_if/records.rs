@@ -1,14 +1,12 @@
 //! Parses the replies of a sentinel into records, in any output format of redis-cli.
 //!
-//! | form | a field |
-//! | --- | --- |
-//! | terminal | `1)  1) "name"`, and `2) "cache"` on the next line |
-//! | terminal, `-3` | `1# "name" => "cache"` |
-//! | `--raw`, or in a pipe | `name`, and `cache` on the next line; an empty value is an empty line |
-//! | the same, `-3` | `name cache` |
-//! | `--csv` | `"name","cache"` |
-//! | `--json` | `"name":"cache"` |
-//! | the same, `-2` | `"name","cache"` |
+//! - terminal: `1) 1) "name"`, and `2) "cache"` on the next line
+//! - terminal, `-3`: `1# "name" => "cache"`
+//! - `--raw`, or in a pipe: `name`, and `cache` on the next line; an empty value is an empty line
+//! - the same, `-3`: `name cache`
+//! - `--csv`: `"name","cache"`
+//! - `--json`: `"name":"cache"`
+//! - the same, `-2`: `"name","cache"`
 
 use crate::resp::split_words;
 use crate::text::paste::Pasted;
@@ -24,8 +22,8 @@ const CSV: &str = "\",\"";
 
 /// A token parsed from a line of redis-cli output.
 enum Said {
-    /// A key or a value. `shown` is true if redis-cli quoted or numbered it. An empty line after such a key is skipped instead
-    /// of being read as its value.
+    /// A key or a value. `shown` is true if redis-cli quoted or numbered it. An empty line after
+    /// such a key is skipped instead of being read as its value.
     Word { text: String, shown: bool },
     /// A key with its value.
     Field(String, String),
@@ -48,15 +46,20 @@ pub(super) fn records(text: &Pasted<'_>) -> Result<Vec<Record>, String> {
     // Whether lines have the form `key value`, in which case a key on its own has an empty value.
     let mut is_spaced = false;
     for (number, line) in text.lines() {
-        for said in said(line, open.is_none(), &mut is_spaced).map_err(|why| format!("{number}: {why}"))? {
+        for said in
+            said(line, open.is_none(), &mut is_spaced).map_err(|why| format!("{number}: {why}"))?
+        {
             match (said, open.take()) {
                 (Said::Nothing, None) => {}
                 (Said::Nothing, Some((at, key, shown))) if shown => open = Some((at, key, shown)),
                 (Said::Nothing, Some((at, key, _))) => found.field(at, key, String::new())?,
                 (Said::Field(key, value), None) => found.field(number, key, value)?,
                 (Said::Word { text, shown }, None) => open = Some((number, text, shown)),
-                // If blank lines were stripped from the paste, an empty `runid` is directly followed by the key `flags`.
-                (Said::Word { text, shown }, Some((at, key, _))) if key == "runid" && text == "flags" => {
+                // If blank lines were stripped from the paste, an empty `runid` is directly
+                // followed by the key `flags`.
+                (Said::Word { text, shown }, Some((at, key, _)))
+                    if key == "runid" && text == "flags" =>
+                {
                     found.field(at, key, String::new())?;
                     open = Some((number, text, shown));
                 }
@@ -78,8 +81,8 @@ fn cut_off(line: usize, key: &str) -> String {
     format!("{line}: `{key}` has no value: the text is cut off")
 }
 
-/// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if the line shows that keys
-/// and values are separated by spaces.
+/// Parses the keys and values in a line. `at_key` is true if a key comes next. Sets `is_spaced` if
+/// the line shows that keys and values are separated by spaces.
 fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Result<Vec<Said>, String> {
     let line = line.trim();
     let rest = without_numbers(line);
@@ -111,13 +114,14 @@ fn said(line: &str, at_key: bool, is_spaced: &mut bool) -> Result<Vec<Said>, Str
     Ok(vec![Said::Word { text: line.into(), shown: false }])
 }
 
-/// Removes redis-cli's item numbers from the start of a line, such as `1)  2)` in `1)  2) "ip"`, or `3#` in
-/// `3# "port" => "6379"`.
+/// Removes redis-cli's item numbers from the start of a line, such as `1) 2)` in `1) 2) "ip"`, or
+/// `3#` in `3# "port" => "6379"`.
 fn without_numbers(line: &str) -> &str {
     let mut rest = line;
     loop {
         let after = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        let Some(next) = after.strip_prefix([')', '#', '~']).filter(|_| after.len() < rest.len()) else {
+        let Some(next) = after.strip_prefix([')', '#', '~']).filter(|_| after.len() < rest.len())
+        else {
             return rest;
         };
         rest = next.trim_start();
@@ -143,7 +147,8 @@ impl Records {
             self.0.push((line, BTreeMap::new()));
         }
         let Some((_, record)) = self.0.last_mut() else {
-            let help = "expected what redis-cli prints for SENTINEL MASTERS, REPLICAS and SENTINELS";
+            let help =
+                "expected what redis-cli prints for SENTINEL MASTERS, REPLICAS and SENTINELS";
             return Err(format!("{line}: `{key}` begins no record: {help}"));
         };
         match record.insert(key.clone(), value) {
@@ -170,7 +175,10 @@ impl Records {
             Value::Object(fields) => {
                 // JSON fields can come in any order, but a record must start with `name`.
                 let name = fields.get(FIRST).map(|name| (FIRST.to_string(), text(name)));
-                let rest = fields.iter().filter(|(key, _)| *key != FIRST).map(|(k, v)| (k.clone(), text(v)));
+                let rest = fields
+                    .iter()
+                    .filter(|(key, _)| *key != FIRST)
+                    .map(|(k, v)| (k.clone(), text(v)));
                 name.into_iter().chain(rest).try_for_each(|(k, v)| self.field(line, k, v))
             }
             Value::Array(items) if items.first().is_some_and(Value::is_string) => {
@@ -192,8 +200,9 @@ mod tests {
 
     fn shown(text: &str) -> String {
         let records = records(&clean(text)).unwrap_or_else(|e| panic!("{e}\n{text}"));
-        let fields =
-            |(_, r): &Record| r.iter().map(|(k, v)| format!("{k}={v}")).collect::<Vec<_>>().join(" ");
+        let fields = |(_, r): &Record| {
+            r.iter().map(|(k, v)| format!("{k}={v}")).collect::<Vec<_>>().join(" ")
+        };
         records.iter().map(fields).collect::<Vec<_>>().join(" | ")
     }
 
@@ -201,16 +210,23 @@ mod tests {
     fn reads_all_output_formats_of_redis_cli() {
         let same = "flags=master name=a \"b\" runid= | flags=slave name=c runid=9";
         for text in [
-            "1)  1) \"name\"\n    2) \"a \\\"b\\\"\"\n    3) \"runid\"\n    4) \"\"\n    5) \"flags\"\n    6) \"master\"\n\
-             (empty array)\n1) 1) \"name\"\n   2) \"c\"\n   3) \"runid\"\n   4) \"9\"\n   5) \"flags\"\n   6) \"slave\"\n",
-            "1) 1# \"name\" => \"a \\\"b\\\"\"\n   2# \"runid\" => \"\"\n   3# \"flags\" => \"master\"\n\n\
-             1# \"name\" => \"c\"\n2# \"runid\" => \"9\"\n3# \"flags\" => \"slave\"\n",
+            "1)  1) \"name\"\n    2) \"a \\\"b\\\"\"\n    3) \"runid\"\n    4) \"\"\n    5) \
+             \"flags\"\n    6) \"master\"\n(empty array)\n1) 1) \"name\"\n   2) \"c\"\n   3) \
+             \"runid\"\n   4) \"9\"\n   5) \"flags\"\n   6) \"slave\"\n",
+            "1) 1# \"name\" => \"a \\\"b\\\"\"\n   2# \"runid\" => \"\"\n   3# \"flags\" => \
+             \"master\"\n\n1# \"name\" => \"c\"\n2# \"runid\" => \"9\"\n3# \"flags\" => \
+             \"slave\"\n",
             "name\na \"b\"\nrunid\n\nflags\nmaster\n\nname\nc\nrunid\n9\nflags\nslave\n",
             "name\na \"b\"\nrunid\nflags\nmaster\nname\nc\nrunid\n9\nflags\nslave\n",
             "name a \"b\"\nrunid \nflags master\n\nname c\nrunid 9\nflags slave\n",
-            "\"name\",\"a \\\"b\\\"\",\"runid\",\"\",\"flags\",\"master\"\n\n\"name\",\"c\",\"runid\",\"9\",\"flags\",\"slave\"\n",
-            "[{\"flags\":\"master\",\"name\":\"a \\\"b\\\"\",\"runid\":\"\"}]\n[]\n{\"name\":\"c\",\"runid\":9,\"flags\":\"slave\"}\n",
-            "[[\"name\",\"a \\\"b\\\"\",\"runid\",\"\",\"flags\",\"master\"]]\n[\"name\",\"c\",\"runid\",\"9\",\"flags\",\"slave\"]",
+            "\"name\",\"a \
+             \\\"b\\\"\",\"runid\",\"\",\"flags\",\"master\"\n\n\"name\",\"c\",\"runid\",\"9\",\"\
+             flags\",\"slave\"\n",
+            "[{\"flags\":\"master\",\"name\":\"a \
+             \\\"b\\\"\",\"runid\":\"\"}]\n[]\n{\"name\":\"c\",\"runid\":9,\"flags\":\"slave\"}\n",
+            "[[\"name\",\"a \
+             \\\"b\\\"\",\"runid\",\"\",\"flags\",\"master\"]]\n[\"name\",\"c\",\"runid\",\"9\",\"\
+             flags\",\"slave\"]",
         ] {
             assert_eq!(shown(text), same, "{text}");
         }
@@ -223,7 +239,10 @@ mod tests {
             ("name\na\nflags\nx\nflags\ny\n", "5: `flags` is there twice"),
             ("1) \"name\"\n", "1: `name` has no value"),
             ("[{\"name\":\n", "not JSON"),
-            ("\n(error) ERR No such master with that name\n", "2: the sentinel refused: ERR No such master"),
+            (
+                "\n(error) ERR No such master with that name\n",
+                "2: the sentinel refused: ERR No such master",
+            ),
         ] {
             let e = records(&clean(text)).unwrap_err();
             assert!(e.contains(says), "{e}");

@@ -1,7 +1,9 @@
-//! Builds a Sentinel deployment from one sentinel's replies, and determines which process and host failures it survives.
+//! Builds a Sentinel deployment from one sentinel's replies, and determines which process and host
+//! failures it survives.
 //!
-//! The input is redis-cli output for SENTINEL MASTERS, REPLICAS and SENTINELS for one master, in any format (see `records`). The queried
-//! sentinel does not list itself, so it is given the placeholder name [`ASKED`].
+//! The input is redis-cli output for SENTINEL MASTERS, REPLICAS and SENTINELS for one master, in
+//! any format (see `records`). The queried sentinel does not list itself, so it is given the
+//! placeholder name [`ASKED`].
 
 use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
@@ -48,9 +50,11 @@ pub struct Process {
     pub zone: Option<String>,
     /// Other hosts that the process may run on, if its host is unknown.
     pub maybe: Vec<String>,
-    /// Whether this is a sentinel that sends hello messages but cannot be reached by the sentinel that replied.
+    /// Whether this is a sentinel that sends hello messages but cannot be reached by the sentinel
+    /// that replied.
     pub greets: bool,
-    /// Whether this replica has been disconnected from its running master for too long to be eligible for promotion.
+    /// Whether this replica has been disconnected from its running master for too long to be
+    /// eligible for promotion.
     pub stale: bool,
 }
 
@@ -81,12 +85,14 @@ pub struct Judged {
     pub master: bool,
 }
 
-/// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or configuration file.
+/// Returns whether the text looks like output from a SENTINEL command, or like a sentinel's INFO or
+/// configuration file.
 pub fn is_sentinel(text: &str) -> bool {
     let pasted = clean(text);
     let has_masters = || pasted.text.lines().any(|line| line.starts_with("sentinel_masters:"));
-    let is_read =
-        || records(&pasted).is_ok_and(|all| all.first().is_some_and(|(_, r)| r.contains_key("flags")));
+    let is_read = || {
+        records(&pasted).is_ok_and(|all| all.first().is_some_and(|(_, r)| r.contains_key("flags")))
+    };
     match kind(&pasted.text) {
         Some(Kind::Info) if has_masters() => true,
         Some(kind) if ANSWERS.contains(&kind) || kind == Kind::SentinelConf => true,
@@ -110,14 +116,16 @@ impl Watch {
         read(file, text)
     }
 
-    /// Sets each process's host, rack and zone from a host map (see `places` for the format). In the map, [`ASKED`] refers to
-    /// the sentinel that replied.
+    /// Sets each process's host, rack and zone from a host map (see `places` for the format). In
+    /// the map, [`ASKED`] refers to the sentinel that replied.
     ///
     /// # Errors
     /// Same as `places`.
     pub fn place(&mut self, name: &str, text: &str) -> Result<(), Vec<String>> {
-        // The map can refer to the queried sentinel as `ASKED`, or by its IP address if that is known.
-        let key = |p: &Process| Key { addr: p.addr.clone(), id: String::new(), hostname: p.host.clone() };
+        // The map can refer to the queried sentinel as `ASKED`, or by its IP address if that is
+        // known.
+        let key =
+            |p: &Process| Key { addr: p.addr.clone(), id: String::new(), hostname: p.host.clone() };
         let found = places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
         for (p, at) in self.processes.iter_mut().zip(found) {
             (p.host, p.rack, p.zone) = (at.host, at.rack, at.zone);
@@ -135,8 +143,8 @@ impl Watch {
     pub(crate) fn remarks(&self) -> Vec<String> {
         let guess = self.processes.iter().find(|p| !p.maybe.is_empty()).map(|p| {
             format!(
-                "the place of the sentinel that was asked is unknown: it may run on {}. The worst case is taken until a \
-                 line `{ASKED} HOST` in --hosts FILE names it",
+                "the place of the sentinel that was asked is unknown: it may run on {}. The worst \
+                 case is taken until a line `{ASKED} HOST` in --hosts FILE names it",
                 p.maybe.join(" or ")
             )
         });
@@ -153,7 +161,8 @@ impl Watch {
         (0..self.processes.len()).filter(|&i| self.processes[i].down).collect()
     }
 
-    /// Describes which processes are down, whether a failover will follow, and what to do next. Empty if every process is up.
+    /// Describes which processes are down, whether a failover will follow, and what to do next.
+    /// Empty if every process is up.
     pub(crate) fn present(&self) -> Vec<String> {
         let down: Vec<&Process> = self.processes.iter().filter(|p| p.down).collect();
         let master = self.of(Part::Master).next();
@@ -182,12 +191,15 @@ impl Watch {
                 ("FATAL ", now.why, format!("{start}{or}. SENTINEL FAILOVER needs no votes"))
             }
             _ if is_late && !self.is_agreed => {
-                let why = "only the sentinel that was asked says so, and no failover follows until the quorum agrees";
-                let next = "run `sentinel master` on another sentinel, and check the network between them";
+                let why = "only the sentinel that was asked says so, and no failover follows \
+                           until the quorum agrees";
+                let next =
+                    "run `sentinel master` on another sentinel, and check the network between them";
                 ("FATAL ", why.into(), next.into())
             }
             _ if is_late => {
-                let why = "a failover should have followed: the logs of the sentinels say why it has not";
+                let why =
+                    "a failover should have followed: the logs of the sentinels say why it has not";
                 ("FATAL ", why.into(), format!("{start}, or run SENTINEL FAILOVER"))
             }
             _ => ("outage", now.why, "wait, then ask the sentinel again".into()),
@@ -196,15 +208,16 @@ impl Watch {
         lines.push(format!("Next: {next}."));
         if next.contains("SENTINEL FAILOVER") {
             lines.push(format!(
-                "  if it cannot be started: redis-cli -p 26379 sentinel failover {}   # loses writes that the new master has not received",
+                "  if it cannot be started: redis-cli -p 26379 sentinel failover {}   # loses \
+                 writes that the new master has not received",
                 shell_quote(&self.name)
             ));
         }
         lines
     }
 
-    /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose host was guessed, the reason
-    /// mentions the guess.
+    /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose
+    /// host was guessed, the reason mentions the guess.
     pub(crate) fn judge_units(&self, units: &[Unit]) -> Judged {
         let mut judged = self.judge(&units.iter().flat_map(|u| u.nodes.iter().copied()).collect());
         let guessed = |u: &Unit, i: usize| {
@@ -227,9 +240,11 @@ impl Watch {
         self.processes.iter().filter(move |p| p.part == part)
     }
 
-    /// Determines the effect of losing these processes. Processes that are already down count as lost, too.
+    /// Determines the effect of losing these processes. Processes that are already down count as
+    /// lost, too.
     ///
-    /// redis: sentinel.c sentinelCheckObjectivelyDown, sentinelGetLeader, sentinelSelectSlave @7.0.15
+    /// redis: sentinel.c sentinelCheckObjectivelyDown, sentinelGetLeader,
+    /// sentinelSelectSlave @7.0.15
     pub fn judge(&self, lost: &BTreeSet<usize>) -> Judged {
         let lives = |i: usize| !lost.contains(&i) && !self.processes[i].down;
         let all = self.of(Part::Sentinel).count();
@@ -237,7 +252,8 @@ impl Watch {
         let votes = living().filter(|&i| self.processes[i].part == Part::Sentinel).count();
         let heirs = living().filter(|&i| self.is_heir(i)).count();
         let needed = votes_needed(all, self.quorum);
-        let master = (0..self.processes.len()).any(|i| self.processes[i].part == Part::Master && !lives(i));
+        let master =
+            (0..self.processes.len()).any(|i| self.processes[i].part == Part::Master && !lives(i));
         let authorised = votes >= needed && votes >= self.quorum;
         let class = match master {
             false => Class::Survivable,
@@ -247,22 +263,32 @@ impl Watch {
         let why = match (master, authorised) {
             (false, true) => format!("the master lives; {votes} sentinels, {heirs} replicas"),
             (false, false) => {
-                format!("the master lives, but {votes} of {all} sentinels cannot elect a leader ({needed})")
+                format!(
+                    "the master lives, but {votes} of {all} sentinels cannot elect a leader \
+                     ({needed})"
+                )
             }
             (true, _) if votes < self.quorum => {
-                format!("not objectively down: {votes} sentinels left, the quorum is {}", self.quorum)
+                format!(
+                    "not objectively down: {votes} sentinels left, the quorum is {}",
+                    self.quorum
+                )
             }
             (true, false) => {
-                format!("no leader: {votes} of {all} sentinels left, an election needs {needed} votes")
+                format!(
+                    "no leader: {votes} of {all} sentinels left, an election needs {needed} votes"
+                )
             }
             (true, true) if heirs == 0 => "no replica may be promoted".to_string(),
-            (true, true) => format!("a failover: {votes} votes for {needed} needed, {heirs} replicas"),
+            (true, true) => {
+                format!("a failover: {votes} votes for {needed} needed, {heirs} replicas")
+            }
         };
         Judged { class, why, master }
     }
 
-    /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new master (the earliest that clients
-    /// could discover it), or `None` on timeout.
+    /// Simulates the loss of these processes. Returns the time in ms until a sentinel reports a new
+    /// master (the earliest that clients could discover it), or `None` on timeout.
     pub fn outage(&self, lost: &BTreeSet<usize>, seed: u64) -> Option<f64> {
         let mut w = World::new(Arc::new(self.plan()), seed, Level::Headline);
         if !w.run_until_formed() {
@@ -274,7 +300,8 @@ impl Watch {
         for i in (0..self.processes.len()).filter(|&i| gone(i)) {
             w.act(&Action::Kill { node: format!("p{i}") });
         }
-        let limit = at + Dur::ms((self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64 + 30_000);
+        let limit = at
+            + Dur::ms((self.down_after_ms + 2 * self.failover_timeout_ms).max(0) as u64 + 30_000);
         let named = |w: &World, i: usize| {
             let s = w.sentinel(HostId(i as u32)).filter(|_| !gone(i))?;
             Some(s.current_address(s.group(&self.name)?))
@@ -290,7 +317,8 @@ impl Watch {
         None
     }
 
-    /// Returns a plan of the deployment on a local network, with a separate address for each process.
+    /// Returns a plan of the deployment on a local network, with a separate address for each
+    /// process.
     fn plan(&self) -> Plan {
         let ip = |i: usize| Ipv4Addr::new(10, 0, (i / 250) as u8, (i % 250 + 1) as u8);
         let master = self.processes.iter().position(|p| p.part == Part::Master).unwrap_or(0);
@@ -307,16 +335,25 @@ impl Watch {
             n.start = Start::Random(Dur::ms(200));
             n.rules = rules.clone();
             if p.part == Part::Sentinel {
-                let mut m =
-                    MonitorConf::new(&self.name, ip(master).to_string(), 6379, self.quorum.max(1) as i64);
+                let mut m = MonitorConf::new(
+                    &self.name,
+                    ip(master).to_string(),
+                    6379,
+                    self.quorum.max(1) as i64,
+                );
                 m.down_after_ms = self.down_after_ms.max(1);
                 m.failover_timeout_ms = self.failover_timeout_ms.max(1);
-                n.sentinel = Some(Arc::new(SentinelConf { masters: vec![m], ..SentinelConf::default() }));
+                n.sentinel =
+                    Some(Arc::new(SentinelConf { masters: vec![m], ..SentinelConf::default() }));
             }
             n
         };
         let nodes = self.processes.iter().enumerate().map(node).collect();
-        Plan { formation: Formation::Sentinel, network: NetModel::LAN, ..Plan::new("what if", nodes) }
+        Plan {
+            formation: Formation::Sentinel,
+            network: NetModel::LAN,
+            ..Plan::new("what if", nodes)
+        }
     }
 }
 
@@ -331,7 +368,8 @@ pub(super) mod tests {
         pairs.iter().map(|(k, v)| format!("{k}\n{v}\n")).collect()
     }
 
-    /// Returns sample Sentinel replies for a master with two replicas and three sentinels, in redis-cli's raw format.
+    /// Returns sample Sentinel replies for a master with two replicas and three sentinels, in
+    /// redis-cli's raw format.
     pub fn text() -> String {
         let mut out = record(&[
             ("name", "mymaster"),
@@ -357,8 +395,13 @@ pub(super) mod tests {
             ]);
         }
         for ip in ["10.0.0.1", "10.0.0.2"] {
-            let pairs =
-                [("name", "0f3e"), ("ip", ip), ("port", "26379"), ("runid", "c"), ("flags", "sentinel")];
+            let pairs = [
+                ("name", "0f3e"),
+                ("ip", ip),
+                ("port", "26379"),
+                ("runid", "c"),
+                ("flags", "sentinel"),
+            ];
             out += &record(&pairs);
         }
         out
@@ -403,7 +446,11 @@ pub(super) mod tests {
             ("port\n26379\n", "port\nx\n", "is no address"),
             ("10.0.0.3\n", "10.0.0.2\n", "is there twice"),
             ("quorum\n2\n", "quorum\n", "s:"),
-            ("num-other-sentinels\n2", "num-other-sentinels\n3", "add the answer of SENTINEL SENTINELS"),
+            (
+                "num-other-sentinels\n2",
+                "num-other-sentinels\n3",
+                "add the answer of SENTINEL SENTINELS",
+            ),
             ("name\nmymaster\n", "nome\nmymaster\n", "s:1: `nome` begins no record"),
         ] {
             let e = Watch::read("s", &t.replace(from, to)).unwrap_err().join("\n");

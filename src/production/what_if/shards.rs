@@ -1,6 +1,8 @@
-//! A compact representation of slot owners and their replicas, for quickly evaluating the loss of nodes.
+//! A compact representation of slot owners and their replicas, for quickly evaluating the loss of
+//! nodes.
 //!
-//! Only the lost nodes and their shards are examined, so the cost does not depend on the size of the cluster.
+//! Only the lost nodes and their shards are examined, so the cost does not depend on the size of
+//! the cluster.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +30,8 @@ struct Node {
     rank: usize,
 }
 
-/// A numeric summary of the effect of losing some nodes. Kept small, because a survey can hold a million of them.
+/// A numeric summary of the effect of losing some nodes. Kept small, because a survey can hold a
+/// million of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Toll {
     pub class: Class,
@@ -75,7 +78,8 @@ impl Shards {
 
     /// Applies these roles and slots to the layout.
     pub fn put_into(&self, l: &mut Layout) {
-        let mut slots: Vec<_> = l.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
+        let mut slots: Vec<_> =
+            l.members.iter_mut().map(|m| std::mem::take(&mut m.slots)).collect();
         for (m, n) in l.members.iter_mut().zip(&self.nodes) {
             (m.master, m.slots) = (n.master, std::mem::take(&mut slots[n.estate]));
         }
@@ -137,7 +141,8 @@ impl Shards {
         Toll { class, masters, slots, stranded, votes, needed, bare: self.bare_after(lost) }
     }
 
-    /// Returns the number of masters left without a replica once these nodes are lost and the failovers have completed.
+    /// Returns the number of masters left without a replica once these nodes are lost and the
+    /// failovers have completed.
     fn bare_after(&self, lost: &BTreeSet<usize>) -> u32 {
         let mut touched: Vec<usize> = lost.iter().map(|&k| self.master(k).unwrap_or(k)).collect();
         touched.extend(lost.iter().copied().filter(|&k| self.master(k).is_some()));
@@ -152,8 +157,8 @@ impl Shards {
         self.bare + touched.iter().filter(is_bare).count() as u32 - before as u32
     }
 
-    /// Returns the shards after replicas have replaced the lost masters, and spare replicas have migrated to masters that
-    /// lost all of theirs.
+    /// Returns the shards after replicas have replaced the lost masters, and spare replicas have
+    /// migrated to masters that lost all of theirs.
     ///
     /// redis: cluster.c clusterFailoverReplaceYourMaster, clusterHandleSlaveMigration @7.0.15
     pub fn recovered(&self, lost: &BTreeSet<usize>) -> Shards {
@@ -164,8 +169,8 @@ impl Shards {
         }
         let alive = |s: &Shards, m: usize| s.replicas[m].iter().filter(|&&r| !gone(r)).count();
         for m in s.voters().filter(|&m| !gone(m)).collect::<Vec<_>>() {
-            // Replica migration: an orphaned master takes a replica from the master with the most healthy replicas, provided
-            // that the donor has at least two.
+            // Replica migration: an orphaned master takes a replica from the master with the most
+            // healthy replicas, provided that the donor has at least two.
             if s.replicas[m].is_empty() || alive(&s, m) > 0 {
                 continue;
             }
@@ -223,7 +228,8 @@ impl Aftermath {
         Aftermath { class, lost, shards }
     }
 
-    /// Returns the effect of also losing `more` after the recovery, or the effect of the first loss if that was worse.
+    /// Returns the effect of also losing `more` after the recovery, or the effect of the first loss
+    /// if that was worse.
     pub fn then(&self, more: &BTreeSet<usize>) -> Class {
         let Some(shards) = &self.shards else { return self.class };
         shards.toll(&self.lost.union(more).copied().collect()).class.max(self.class)
@@ -239,8 +245,8 @@ pub(super) mod tests {
     use super::*;
     use crate::base::fuzz;
 
-    /// Generates small clusters spread over hosts and racks, with up to three replicas per master. Some masters have no slots, and some
-    /// replicas cannot be promoted.
+    /// Generates small clusters spread over hosts and racks, with up to three replicas per master.
+    /// Some masters have no slots, and some replicas cannot be promoted.
     pub fn layouts() -> impl Strategy<Value = Layout> {
         let replica = (0..5usize, prop::bool::weighted(0.15));
         let shard = (0..5usize, prop::collection::vec(replica, 0..4), prop::bool::weighted(0.9));
@@ -266,10 +272,14 @@ pub(super) mod tests {
                 k
             };
             let owners = shards.iter().skip(1).filter(|(.., owns)| *owns).count() + 1;
-            let mut cuts =
-                (0..=owners).map(|i| (i * 16_384 / owners) as u16).collect::<Vec<_>>().into_iter().peekable();
+            let mut cuts = (0..=owners)
+                .map(|i| (i * 16_384 / owners) as u16)
+                .collect::<Vec<_>>()
+                .into_iter()
+                .peekable();
             for (i, (host, replicas, owns)) in shards.into_iter().enumerate() {
-                let mut range = || vec![(cuts.next().unwrap_or(0), cuts.peek().map_or(0, |end| end - 1))];
+                let mut range =
+                    || vec![(cuts.next().unwrap_or(0), cuts.peek().map_or(0, |end| end - 1))];
                 let slots = if owns || i == 0 { range() } else { Vec::new() };
                 let master = add(host, None, slots, false);
                 for (host, no_failover) in replicas {

@@ -1,8 +1,9 @@
-//! Determines what happens to a cluster when it loses a node, host, rack or zone, or two of the same type, and simulates the resulting
-//! outages.
+//! Determines what happens to a cluster when it loses a node, host, rack or zone, or two of the
+//! same type, and simulates the resulting outages.
 //!
-//! Losses are equivalent if the protocol cannot tell them apart: they have the same number of lost masters, surviving replicas and spare
-//! votes. Only one loss from each equivalence class is simulated.
+//! Losses are equivalent if the protocol cannot tell them apart: they have the same number of lost
+//! masters, surviving replicas and spare votes. Only one loss from each equivalence class is
+//! simulated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +14,13 @@ use super::trial::{SMALL, outages};
 use crate::base::listed;
 use crate::lab::parallel::{par_filter_map, par_map};
 
-/// The loss of one or two units (nodes, hosts, racks or zones) and its effect. Holds no strings, because a survey can have a
-/// million cases.
+/// The loss of one or two units (nodes, hosts, racks or zones) and its effect. Holds no strings,
+/// because a survey can have a million cases.
 #[derive(Clone, Copy, Debug)]
 pub struct Case {
     pub toll: Toll,
-    /// For a pair of units, the effect of losing them one at a time, with time to recover in between, in whichever order is
-    /// worse.
+    /// For a pair of units, the effect of losing them one at a time, with time to recover in
+    /// between, in whichever order is worse.
     pub staggered: Option<Class>,
     first: u32,
     second: Option<u32>,
@@ -72,23 +73,36 @@ pub struct Survey<'a> {
     untried: u64,
 }
 
-/// Maximum cluster size, in nodes, for which double failures are checked. A cluster this large has eight million pairs, which
-/// take more than a gigabyte of memory.
+/// Maximum cluster size, in nodes, for which double failures are checked. A cluster this large has
+/// eight million pairs, which take more than a gigabyte of memory.
 pub const MOST_NODES: usize = 4_000;
 
-/// The properties that determine how the cluster handles a failure: each lost master's number of surviving replicas, and the
-/// number of spare votes, capped at [`MANY_VOTES`].
+/// The properties that determine how the cluster handles a failure: each lost master's number of
+/// surviving replicas, and the number of spare votes, capped at [`MANY_VOTES`].
 type Likeness = (Vec<usize>, u32);
-/// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no difference to the outcome.
+/// Cap on the number of spare votes (surviving votes beyond a majority). Any more make no
+/// difference to the outcome.
 pub(super) const MANY_VOTES: u32 = 3;
 
 impl<'a> Survey<'a> {
-    /// Checks the loss of each unit. If `with_doubles` is set and the cluster has at most [`MOST_NODES`] nodes, also checks
-    /// pairs of units of the same kind. If the observer cancels the job, some pairs are left unchecked.
+    /// Checks the loss of each unit. If `with_doubles` is set and the cluster has at most
+    /// [`MOST_NODES`] nodes, also checks pairs of units of the same kind. If the observer cancels
+    /// the job, some pairs are left unchecked.
     pub fn new(layout: &'a Layout, with_doubles: bool, watch: &impl Observer) -> Survey<'a> {
         let (units, shards, already) = (layout.units(), Shards::of(layout), layout.failing());
-        let (unplaced, singles, doubles, kinds) = (layout.unplaced().collect(), vec![], vec![], vec![]);
-        let mut s = Survey { layout, units, shards, already, unplaced, singles, doubles, kinds, untried: 0 };
+        let (unplaced, singles, doubles, kinds) =
+            (layout.unplaced().collect(), vec![], vec![], vec![]);
+        let mut s = Survey {
+            layout,
+            units,
+            shards,
+            already,
+            unplaced,
+            singles,
+            doubles,
+            kinds,
+            untried: 0,
+        };
         let lost_now = (0..s.units.len() as u32).filter(|&a| !s.is_gone(a as usize));
         s.singles = lost_now.map(|a| s.judged(a, None, None)).collect();
         // A small cluster is surveyed in milliseconds, so don't check for cancellation.
@@ -104,11 +118,13 @@ impl<'a> Survey<'a> {
         s
     }
 
-    /// Returns the number of pairs in a complete survey. Every pair of units of the same type counts, because such units
-    /// overlap only in nodes whose host is unknown.
+    /// Returns the number of pairs in a complete survey. Every pair of units of the same type
+    /// counts, because such units overlap only in nodes whose host is unknown.
     fn count_pairs(&self) -> u64 {
         let mut of_kind: BTreeMap<UnitKind, u64> = BTreeMap::new();
-        self.singles.iter().for_each(|c| *of_kind.entry(self.units[c.first()].kind).or_default() += 1);
+        self.singles
+            .iter()
+            .for_each(|c| *of_kind.entry(self.units[c.first()].kind).or_default() += 1);
         of_kind.into_values().map(|n| n * (n - 1) / 2).sum()
     }
 
@@ -132,7 +148,9 @@ impl<'a> Survey<'a> {
         let units = &self.units;
         let all = 0..units.len();
         let gone: Vec<bool> = all.clone().map(|u| self.is_gone(u)).collect();
-        let fits = |a: usize, b: usize| !gone[a] && !gone[b] && are_two(&units[a], &units[b], &self.unplaced);
+        let fits = |a: usize, b: usize| {
+            !gone[a] && !gone[b] && are_two(&units[a], &units[b], &self.unplaced)
+        };
         // For each other unit, the effect of losing it after `a`, once the cluster has recovered.
         let in_turn = |a: usize| -> Option<Vec<Option<Class>>> {
             let end = goes_on().then(|| Aftermath::new(&self.shards, self.gone(a as u32, None)))?;
@@ -146,8 +164,9 @@ impl<'a> Survey<'a> {
             let staggered = in_turn[a][b]?.max(in_turn[b][a]?);
             Some(self.judged(a as u32, Some(b as u32), Some(staggered)))
         };
-        let of_one =
-            |a: usize| goes_on().then(|| (a + 1..units.len()).filter_map(|b| pair(a, b)).collect::<Vec<_>>());
+        let of_one = |a: usize| {
+            goes_on().then(|| (a + 1..units.len()).filter_map(|b| pair(a, b)).collect::<Vec<_>>())
+        };
         par_filter_map(units.len(), of_one).into_iter().flatten().collect()
     }
 
@@ -181,32 +200,41 @@ impl<'a> Survey<'a> {
         self.kinds.len() as u64 * trials
     }
 
-    /// Simulates one representative of each group of equivalent losses, with `trials` different seeds. The observer can stop this early.
+    /// Simulates one representative of each group of equivalent losses, with `trials` different
+    /// seeds. The observer can stop this early.
     ///
     /// # Errors
     /// See [`Base::new`].
-    pub fn simulate(&mut self, timeout_ms: u64, trials: u64, watch: &impl Observer) -> Result<(), String> {
+    pub fn simulate(
+        &mut self,
+        timeout_ms: u64,
+        trials: u64,
+        watch: &impl Observer,
+    ) -> Result<(), String> {
         watch.expects(self.simulations(trials));
-        let losses: Vec<BTreeSet<usize>> = self.kinds.iter().map(|kind| kind.lost.clone()).collect();
+        let losses: Vec<BTreeSet<usize>> =
+            self.kinds.iter().map(|kind| kind.lost.clone()).collect();
         let known = outages(self.layout, &self.shards, &losses, timeout_ms, trials, watch)?;
         self.kinds.iter_mut().zip(known).for_each(|(kind, outages)| kind.outages = outages);
         Ok(())
     }
 
-    /// Returns the sorted outage durations in ms for this loss or an equivalent one. `f64::MAX` means that some slots never got
-    /// a new master. Empty if nothing was simulated.
+    /// Returns the sorted outage durations in ms for this loss or an equivalent one. `f64::MAX`
+    /// means that some slots never got a new master. Empty if nothing was simulated.
     pub fn outages(&self, c: &Case) -> &[f64] {
         c.kind.map_or(&[], |k| &self.kinds[k as usize].outages)
     }
 
-    /// Returns the nodes that are down, excluding slot-owning masters. The advice treats these nodes as permanently lost. It
-    /// assumes that slot-owning masters will come back, because no moves are possible without them.
+    /// Returns the nodes that are down, excluding slot-owning masters. The advice treats these
+    /// nodes as permanently lost. It assumes that slot-owning masters will come back, because no
+    /// moves are possible without them.
     fn dead(&self) -> impl Iterator<Item = usize> + '_ {
         self.already.iter().copied().filter(|&k| !self.shards.votes(k))
     }
 
-    /// Returns two counts: the units (nodes, hosts, racks or zones) whose loss is fatal now but not in the rearranged layout
-    /// `after`, and those among them for which a simulation confirms that all slots recover.
+    /// Returns two counts: the units (nodes, hosts, racks or zones) whose loss is fatal now but not
+    /// in the rearranged layout `after`, and those among them for which a simulation confirms that
+    /// all slots recover.
     ///
     /// # Errors
     /// See [`Base::new`].
@@ -221,8 +249,9 @@ impl<'a> Survey<'a> {
             units.iter().map(|u| ((u.kind, u.name.as_str()), u)).collect();
         let (mut mended, mut kinds) = (0, BTreeMap::new());
         for unit in self.singles.iter().map(|c| &self.units[c.first()]) {
-            let with_dead =
-                |u: &Unit| -> BTreeSet<usize> { u.nodes.iter().copied().chain(self.dead()).collect() };
+            let with_dead = |u: &Unit| -> BTreeSet<usize> {
+                u.nodes.iter().copied().chain(self.dead()).collect()
+            };
             if self.shards.toll(&with_dead(unit)).class != Class::Fatal {
                 continue;
             }
@@ -240,12 +269,14 @@ impl<'a> Survey<'a> {
         Ok((mended, served.map(|(n, _)| n).sum()))
     }
 
-    /// Returns whether outages are simulated on extracts instead of the whole cluster. See [`super::extract`].
+    /// Returns whether outages are simulated on extracts instead of the whole cluster. See
+    /// [`super::extract`].
     pub fn takes_extracts(&self) -> bool {
         self.layout.members.len() > SMALL && !self.kinds.is_empty()
     }
 
-    /// Returns the number of finished cases and the total. A case that needs simulating is finished after `trials` runs.
+    /// Returns the number of finished cases and the total. A case that needs simulating is finished
+    /// after `trials` runs.
     pub fn tried(&self, trials: u64) -> (u64, u64) {
         let all = || self.singles.iter().chain(&self.doubles);
         let is_settled =
@@ -260,8 +291,9 @@ impl<'a> Survey<'a> {
         if v.class == Class::Fatal && !self.unplaced.is_empty() {
             let members = &self.layout.members;
             let is_guess = |&&k: &&usize| {
-                self.lost(c)
-                    .any(|u| u.kind == UnitKind::Host && u.nodes.contains(&k) && u.name != members[k].host)
+                self.lost(c).any(|u| {
+                    u.kind == UnitKind::Host && u.nodes.contains(&k) && u.name != members[k].host
+                })
             };
             let guessed = self.unplaced.iter().filter(is_guess).map(|&k| members[k].addr.as_str());
             let guessed: Vec<&str> = guessed.collect();
@@ -278,9 +310,9 @@ impl<'a> Survey<'a> {
     }
 }
 
-/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The resulting failovers can make
-/// the loss of other units fatal. Returns the failed unit, the first unit whose loss is now fatal, and the number of such
-/// units.
+/// Finds the node, host, rack or zone whose temporary failure weakens the cluster the most. The
+/// resulting failovers can make the loss of other units fatal. Returns the failed unit, the first
+/// unit whose loss is now fatal, and the number of such units.
 pub(crate) fn relapse(l: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, usize)> {
     let (shards, units) = (Shards::of(l), l.units());
     let is_fatal = |s: &Shards, u: &Unit| s.toll(&u.nodes).class == Class::Fatal;
@@ -293,16 +325,20 @@ pub(crate) fn relapse(l: &Layout, watch: &impl Observer) -> Option<(Unit, Unit, 
         let mut next = (0..units.len()).filter(|&k| !before[k] && is_fatal(&s, &units[k]));
         next.next().map(|first| (first, 1 + next.count()))
     };
-    let found =
-        par_map(units.len(), after).into_iter().enumerate().filter_map(|(i, f)| f.map(|(k, n)| (i, k, n)));
+    let found = par_map(units.len(), after)
+        .into_iter()
+        .enumerate()
+        .filter_map(|(i, f)| f.map(|(k, n)| (i, k, n)));
     let (i, k, n) = found.max_by_key(|&(i, _, n)| (n, usize::MAX - i))?;
     Some((units[i].clone(), units[k].clone(), n))
 }
 
-/// Returns the [`Likeness`] of an outage. `lost` contains all nodes that are down, including those that were down before.
+/// Returns the [`Likeness`] of an outage. `lost` contains all nodes that are down, including those
+/// that were down before.
 fn likeness(shards: &Shards, lost: &BTreeSet<usize>) -> Likeness {
     let left = |m: usize| shards.replicas(m).iter().filter(|r| !lost.contains(r)).count();
-    let mut heirs: Vec<usize> = lost.iter().copied().filter(|&k| shards.votes(k)).map(left).collect();
+    let mut heirs: Vec<usize> =
+        lost.iter().copied().filter(|&k| shards.votes(k)).map(left).collect();
     heirs.sort();
     let toll = shards.toll(lost);
     (heirs, toll.votes.saturating_sub(toll.needed).min(MANY_VOTES))
@@ -355,7 +391,8 @@ mod tests {
         let hosts: Vec<String> = (0..60).map(|i| format!("h{i}")).collect();
         let l = ring(60, &hosts.iter().map(String::as_str).collect::<Vec<_>>());
         let s = Survey::new(&l, true, &Counter(AtomicU64::new(0), 1));
-        // 120 nodes on 60 hosts, each running one master and another master's replica. A pair is either two nodes or two hosts.
+        // 120 nodes on 60 hosts, each running one master and another master's replica. A pair is
+        // either two nodes or two hosts.
         assert_eq!((s.singles.len(), s.doubles.len()), (180, 120 * 119 / 2 + 60 * 59 / 2));
         // Only two kinds of losses need a simulation: one lost master, and two lost masters.
         assert_eq!(s.simulations(20), 2 * 20);
@@ -374,8 +411,9 @@ mod tests {
         assert_eq!(s.tried(known as u64), (all, all));
     }
 
-    /// Simulates the loss of single nodes, hosts, racks and zones, both on the complete cluster and on an extract of it. The
-    /// outcomes must agree with each other, with the class of the loss, and with the survey's own simulation.
+    /// Simulates the loss of single nodes, hosts, racks and zones, both on the complete cluster and
+    /// on an extract of it. The outcomes must agree with each other, with the class of the loss,
+    /// and with the survey's own simulation.
     #[test]
     fn extracts_have_the_same_outcome_as_the_whole_cluster() {
         let mut runner = TestRunner::deterministic();
@@ -385,18 +423,29 @@ mod tests {
             let mut s = Survey::new(&l, false, &Counter(AtomicU64::new(0), 1));
             s.simulate(1000, 1, &Counter(AtomicU64::new(0), u64::MAX)).unwrap();
             // Disable replica migration, because the survey's rules ignore it.
-            let formed = |l: &Layout| Base::while_wanted(l, 1000, seed, false, &|| true).unwrap().unwrap();
+            let formed =
+                |l: &Layout| Base::while_wanted(l, 1000, seed, false, &|| true).unwrap().unwrap();
             let whole = formed(&l);
-            let losses: Vec<BTreeSet<usize>> = s.singles.iter().map(|c| s.gone(c.first, c.second)).collect();
+            let losses: Vec<BTreeSet<usize>> =
+                s.singles.iter().map(|c| s.gone(c.first, c.second)).collect();
             for part in extracts(&l, &s.shards, &losses) {
                 let base = formed(&part.layout);
                 for (k, lost) in &part.losses {
                     let c = &s.singles[*k];
                     let survives = c.toll.class != Class::Fatal;
                     let ends = [whole.outage(&losses[*k]), base.outage(lost)];
-                    assert_eq!(ends.map(|ms| ms.is_some()), [survives; 2], "{:?} {:?}", s.verdict(c), l);
+                    assert_eq!(
+                        ends.map(|ms| ms.is_some()),
+                        [survives; 2],
+                        "{:?} {:?}",
+                        s.verdict(c),
+                        l
+                    );
                     let kind = s.outages(c).first().copied();
-                    assert_eq!(kind.is_some_and(|ms| ms != f64::MAX), c.toll.class == Class::Degraded);
+                    assert_eq!(
+                        kind.is_some_and(|ms| ms != f64::MAX),
+                        c.toll.class == Class::Degraded
+                    );
                 }
             }
         }

@@ -22,7 +22,8 @@ pub struct Base {
     timeout: Dur,
 }
 
-/// How long the cluster idles before nodes are killed, so that its pings are evenly distributed by then.
+/// How long the cluster idles before nodes are killed, so that its pings are evenly distributed by
+/// then.
 const WARM_UP: Dur = Dur::secs(3);
 /// Number of events to simulate between checks for cancellation.
 const EVENTS: u32 = 10_000;
@@ -91,7 +92,8 @@ impl Base {
         Ok(wanted().then(|| Base { world, timeout: Dur::ms(node_timeout_ms) }))
     }
 
-    /// Returns a copy whose random generators are reseeded with `number`. Zero leaves them unchanged.
+    /// Returns a copy whose random generators are reseeded with `number`. Zero leaves them
+    /// unchanged.
     fn future(&self, number: u64) -> Base {
         let mut base = self.clone();
         if number > 0 {
@@ -100,13 +102,14 @@ impl Base {
         base
     }
 
-    /// Kills the nodes in a copy of the cluster. Returns the time in ms until all slots are served again, or `None` if that
-    /// takes longer than an election plus one retry.
+    /// Kills the nodes in a copy of the cluster. Returns the time in ms until all slots are served
+    /// again, or `None` if that takes longer than an election plus one retry.
     pub fn outage(&self, lost: &BTreeSet<usize>) -> Option<f64> {
         self.clone().lose(lost, &|| true).filter(|ms| *ms != f64::MAX)
     }
 
-    /// Like [`Base::outage`], but without cloning the world. Returns `f64::MAX` if some slots never recover, or `None` if cancelled.
+    /// Like [`Base::outage`], but without cloning the world. Returns `f64::MAX` if some slots never
+    /// recover, or `None` if cancelled.
     pub(super) fn lose(self, lost: &BTreeSet<usize>, wanted: &dyn Fn() -> bool) -> Option<f64> {
         let mut w = self.world;
         let at = w.now();
@@ -127,20 +130,24 @@ impl Base {
             w.run_until(t);
         }
         let served = explain::failovers(&w.trace, &w.names, &w.plan);
-        let last = served.iter().filter_map(|f| f.times.slots_served).max().unwrap_or(SimTime::ZERO);
+        let last =
+            served.iter().filter_map(|f| f.times.slots_served).max().unwrap_or(SimTime::ZERO);
         Some(last.since(at).0 as f64 / 1000.0)
     }
 }
 
 /// Clusters of up to this many nodes are simulated in full. Larger ones are simulated on extracts.
 pub(super) const SMALL: usize = 100;
-/// Number of trials that share one formed cluster, since forming it takes much longer than simulating a loss.
+/// Number of trials that share one formed cluster, since forming it takes much longer than
+/// simulating a loss.
 const SERIES: u64 = 10;
-/// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair takes about 400 bytes.
+/// Cap on the total number of node pairs across concurrent simulations of large clusters. A pair
+/// takes about 400 bytes.
 const PAIRS: usize = 1_000_000;
 
-/// Simulates the loss of each set of nodes several times, and returns each set's sorted outage durations in ms. `f64::MAX`
-/// means that some slots never recovered. The lists are incomplete if `watch` cancels the job.
+/// Simulates the loss of each set of nodes several times, and returns each set's sorted outage
+/// durations in ms. `f64::MAX` means that some slots never recovered. The lists are incomplete if
+/// `watch` cancels the job.
 ///
 /// # Errors
 /// See [`Base::new`].
@@ -176,7 +183,8 @@ pub(super) fn outages(
                 let base = Base::while_wanted(&part.layout, node_timeout_ms, seed, false, &wanted)?;
                 let Some(base) = base else { break };
                 let futures = 0..(trials - first).min(SERIES);
-                let all: Vec<_> = futures.flat_map(|i| part.losses.iter().map(move |l| (i, l))).collect();
+                let all: Vec<_> =
+                    futures.flat_map(|i| part.losses.iter().map(move |l| (i, l))).collect();
                 let at_once = (PAIRS / part.layout.members.len().pow(2)).clamp(1, all.len());
                 par_while(at_once, all.len(), &|n| {
                     let (i, (k, lost)) = all[n];

@@ -1,10 +1,12 @@
-//! Reproduces the observable behaviour of Redis's node hash table: its iteration order and the bias of its random picks.
+//! Reproduces the observable behaviour of Redis's node hash table: its iteration order and the bias
+//! of its random picks.
 
 use super::node::RowIdx;
 use crate::base::{BitSet, rng::mix};
 use crate::redis::registry::NodeName;
 
-/// Orders the rows of a node table like Redis's hash table, whose hash function has a random key in each process.
+/// Orders the rows of a node table like Redis's hash table, whose hash function has a random key in
+/// each process.
 ///
 /// redis: dict.c dictGetRandomKey, dictExpand @7.0.15
 /// deviates: a resize completes immediately; Redis moves one bucket per operation.
@@ -30,7 +32,16 @@ impl Dict {
     fn hash(&self, name: NodeName) -> u32 {
         let b = name.0;
         let w = |i: usize| {
-            u64::from_le_bytes([b[i], b[i + 1], b[i + 2], b[i + 3], b[i + 4], b[i + 5], b[i + 6], b[i + 7]])
+            u64::from_le_bytes([
+                b[i],
+                b[i + 1],
+                b[i + 2],
+                b[i + 3],
+                b[i + 4],
+                b[i + 5],
+                b[i + 6],
+                b[i + 7],
+            ])
         };
         mix(self.key ^ mix(w(0) ^ mix(w(8) ^ mix(w(12))))) as u32
     }
@@ -41,7 +52,8 @@ impl Dict {
 
     pub fn add(&mut self, row: RowIdx, name: NodeName) {
         if self.order.len() > self.mask as usize {
-            // redis: _dictExpandIfNeeded grows to the next power of two above the number of entries.
+            // redis: _dictExpandIfNeeded grows to the next power of two above the number of
+            // entries.
             self.mask = (self.order.len() as u32 + 1).next_power_of_two() - 1;
             let mut order = std::mem::take(&mut self.order);
             order.sort_by_key(|&r| self.bucket(r));
@@ -104,23 +116,28 @@ impl Dict {
         if rows.len() < 32 {
             return rows.sort_unstable_by_key(|&r| self.positions[usize::from(r)]);
         }
-        // A bitmap of positions sorts in linear time. With hundreds of nodes down, every cron run may sort them.
+        // A bitmap of positions sorts in linear time. With hundreds of nodes down, every cron run
+        // may sort them.
         let mut positions = BitSet::default();
         positions.grow(self.order.len());
         for &r in &*rows {
             positions.set(self.positions[usize::from(r)], true);
         }
-        rows.iter_mut().zip(positions.to_vec()).for_each(|(r, at)| *r = self.order[usize::from(at)]);
+        rows.iter_mut()
+            .zip(positions.to_vec())
+            .for_each(|(r, at)| *r = self.order[usize::from(at)]);
     }
     /// Returns the index of a row in [`Dict::rows`].
     pub fn position(&self, row: RowIdx) -> usize {
         usize::from(self.positions[usize::from(row)])
     }
 
-    /// Maps a random number to a row, and returns whether the draw is accepted. If it is not, the caller has to draw again.
+    /// Maps a random number to a row, and returns whether the draw is accepted. If it is not, the
+    /// caller has to draw again.
     ///
-    /// Redis draws a non-empty bucket, then a node in it, so nodes that share a bucket are picked less often. Here the upper half of the
-    /// scaled number selects a row. If `n` nodes share its bucket, the lower half accepts only one draw in `n`.
+    /// Redis draws a non-empty bucket, then a node in it, so nodes that share a bucket are picked
+    /// less often. Here the upper half of the scaled number selects a row. If `n` nodes share its
+    /// bucket, the lower half accepts only one draw in `n`.
     ///
     /// redis: dict.c dictGetRandomKey @7.0.15
     #[inline]
@@ -131,8 +148,9 @@ impl Dict {
     }
 }
 
-/// Acceptance thresholds for [`Dict::pick`], indexed by the number of nodes `n` in a bucket. A random 32-bit number falls below
-/// the threshold with probability `1 / n` (never for a free row). Precomputed to avoid a division.
+/// Acceptance thresholds for [`Dict::pick`], indexed by the number of nodes `n` in a bucket. A
+/// random 32-bit number falls below the threshold with probability `1 / n` (never for a free row).
+/// Precomputed to avoid a division.
 const ACCEPTED_BELOW: [u64; 1 << u8::BITS] = {
     let (mut limits, mut sharing) = ([0; 1 << u8::BITS], 1);
     while sharing < limits.len() {
@@ -173,7 +191,9 @@ mod tests {
         dict.remove(4);
         let mut hits = [0u32; 8];
         let used = dict.order.chunk_by(|&a, &b| dict.bucket(a) == dict.bucket(b)).count() as u32;
-        (0..60_000).map(|_| dict.pick(rng.u32())).for_each(|(r, hit)| hits[usize::from(r)] += u32::from(hit));
+        (0..60_000)
+            .map(|_| dict.pick(rng.u32()))
+            .for_each(|(r, hit)| hits[usize::from(r)] += u32::from(hit));
         let all: u32 = hits.iter().sum();
         for (&got, &sharing) in hits.iter().zip(&dict.sharing) {
             let expected = (all / used).checked_div(sharing.into()).unwrap_or(0);

@@ -4,8 +4,8 @@ use super::node::RowIdx;
 
 /// All failure reports known to one node.
 ///
-/// They are grouped by reporter, because a packet contains one node's reports about many nodes. This saves time when hundreds
-/// of masters fail together.
+/// They are grouped by reporter, because a packet contains one node's reports about many nodes.
+/// This saves time when hundreds of masters fail together.
 #[derive(Clone, Debug, Default)]
 pub struct Reports {
     /// For each row, its index in `suspects` plus one, or 0 if there is no report about it.
@@ -30,8 +30,8 @@ struct Suspect {
 const NEVER: u32 = 0;
 
 impl Reports {
-    /// When `since` has to be rebased, it is set this many ms before the new report. This leaves room for earlier timestamps,
-    /// in case the clock is set back.
+    /// When `since` has to be rebased, it is set this many ms before the new report. This leaves
+    /// room for earlier timestamps, in case the clock is set back.
     const REACH_MS: u64 = 1 << 31;
 
     #[inline]
@@ -81,7 +81,8 @@ impl Reports {
 
     /// Drops the reports about the node that are older than `time`.
     pub fn drop_before(&mut self, about: RowIdx, time: u64) {
-        let Some(place) = self.place(about).filter(|&place| self.suspects[place].oldest < time) else {
+        let Some(place) = self.place(about).filter(|&place| self.suspects[place].oldest < time)
+        else {
             return;
         };
         let (since, mut oldest) = (self.since, u64::MAX);
@@ -115,7 +116,8 @@ impl Reports {
         self.subtract(place, lost);
     }
 
-    /// Decreases a suspect's report count by `reports`, and frees its index if the count reaches zero.
+    /// Decreases a suspect's report count by `reports`, and frees its index if the count reaches
+    /// zero.
     fn subtract(&mut self, place: usize, reports: u32) {
         let suspect = &mut self.suspects[place];
         suspect.reports -= reports;
@@ -154,8 +156,8 @@ impl Reports {
         place
     }
 
-    /// Converts a time in ms to a 32-bit offset from `since`. If it does not fit, rebases `since` and all stored offsets,
-    /// clamping them as needed.
+    /// Converts a time in ms to a 32-bit offset from `since`. If it does not fit, rebases `since`
+    /// and all stored offsets, clamping them as needed.
     fn within_reach(&mut self, at: u64) -> u32 {
         if at <= self.since || at - self.since > u64::from(u32::MAX) {
             let since = at.saturating_sub(Reports::REACH_MS);
@@ -169,7 +171,8 @@ impl Reports {
     }
 }
 
-/// Returns the length a reporter's list needs in order to hold index `place`, rounded up so that it rarely has to grow.
+/// Returns the length a reporter's list needs in order to hold index `place`, rounded up so that it
+/// rarely has to grow.
 fn padded_len(place: usize) -> usize {
     (place + 1).next_multiple_of(if place < 8 { 8 } else { 64 })
 }

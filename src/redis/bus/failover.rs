@@ -1,6 +1,8 @@
-//! Automatic and manual failovers: when a replica starts an election, how masters vote, and how the winner takes over.
+//! Automatic and manual failovers: when a replica starts an election, how masters vote, and how the
+//! winner takes over.
 //!
-//! The delay before an election is `Cluster::election_delay_ms` in the [rules](crate::redis::rules).
+//! The delay before an election is `Cluster::election_delay_ms` in the
+//! [rules](crate::redis::rules).
 
 use super::super::Cx;
 use super::super::rules::{Cluster, EmptyReplica, Refusals, ResetsElection};
@@ -8,13 +10,18 @@ use super::node::{ME, NO_ROW, RowIdx, flag};
 use super::packet::{Body, Packet, kind, mflag};
 use super::{Bus, Host, Order, ping::Pongs, todo};
 use crate::params::{Config, MANUAL_TIMEOUT};
-use crate::trace::{CantFailover, ConnId, DenyReason, EpochCause, Fact, FactId, FailoverKind, NodeId};
+use crate::trace::{
+    CantFailover, ConnId, DenyReason, EpochCause, Fact, FactId, FailoverKind, NodeId,
+};
 
-/// Writes are paused for this multiple of the manual failover timeout. redis: CLUSTER_MF_PAUSE_MULT @7.0.15
+/// Writes are paused for this multiple of the manual failover timeout. redis:
+/// CLUSTER_MF_PAUSE_MULT @7.0.15
 const MF_PAUSE_MULT: u64 = 2;
-/// Minimum time between two log lines with the same reason. redis: CLUSTER_CANT_FAILOVER_RELOG_PERIOD @7.0.15
+/// Minimum time between two log lines with the same reason. redis:
+/// CLUSTER_CANT_FAILOVER_RELOG_PERIOD @7.0.15
 const RELOG_PERIOD_S: u64 = 300;
-/// The reason a failover is stalled is logged only once the master has been FAIL for the node timeout plus this long.
+/// The reason a failover is stalled is logged only once the master has been FAIL for the node
+/// timeout plus this long.
 const NO_LOG_GRACE_MS: u64 = 5000;
 
 /// The state of this replica's own election. redis: clusterState failover_auth_* @7.0.15
@@ -71,7 +78,8 @@ pub enum FailoverOption {
     Takeover,
 }
 
-/// Returns whether data that is `seconds` old is too stale for a replica with this configuration to start an election.
+/// Returns whether data that is `seconds` old is too stale for a replica with this configuration to
+/// start an election.
 pub fn is_too_old(conf: &Config, seconds: u64) -> bool {
     let timeout = conf.cluster_node_timeout;
     let mut age = seconds * 1000;
@@ -87,8 +95,9 @@ impl Bus {
         (self.node_timeout * 2).max(2000)
     }
 
-    /// Returns whether this replica has a reason to replace its master: either a manual failover can start, or the master has
-    /// failed and `cluster-replica-no-failover` is off. In some versions, the master must also have slots.
+    /// Returns whether this replica has a reason to replace its master: either a manual failover
+    /// can start, or the master has failed and `cluster-replica-no-failover` is off. In some
+    /// versions, the master must also have slots.
     #[inline]
     fn has_reason_to_fail_over(&self, rules: &Cluster) -> bool {
         let manual = self.manual.end != 0 && self.manual.can_start;
@@ -101,8 +110,8 @@ impl Bus {
             && (self.row(master).numslots > 0 || rules.replaces_empty_master)
     }
 
-    /// Schedules an election, starts it, and takes over once it is won. Called on every cron run on a replica, and from
-    /// `before_sleep` after events such as a vote.
+    /// Schedules an election, starts it, and takes over once it is won. Called on every cron run on
+    /// a replica, and from `before_sleep` after events such as a vote.
     ///
     /// redis: clusterHandleSlaveFailover @7.0.15
     #[inline]
@@ -117,7 +126,10 @@ impl Bus {
 
     fn run_election(&mut self, cx: &mut Cx<'_>, host: &Host) {
         let manual = self.manual.end != 0 && self.manual.can_start;
-        if !manual && cx.rules.cluster.empty_replica == EmptyReplica::Never && self.offset(host) == 0 {
+        if !manual
+            && cx.rules.cluster.empty_replica == EmptyReplica::Never
+            && self.offset(host) == 0
+        {
             self.election.cant = None;
             return;
         }
@@ -154,7 +166,8 @@ impl Bus {
             self.current_epoch += 1;
             self.election.epoch = self.current_epoch;
             cx.cause = self.election.because;
-            let config_epoch = if cx.rules.texts.tells_old_epoch { self.shown_epoch(self.me()) } else { 0 };
+            let config_epoch =
+                if cx.rules.texts.tells_old_epoch { self.shown_epoch(self.me()) } else { 0 };
             self.election.because =
                 cx.emit(Fact::ElectionStarted { epoch: self.current_epoch, config_epoch });
             self.request_votes(cx, host);
@@ -182,7 +195,8 @@ impl Bus {
         let (rank, shard_rank) = (self.replica_rank(cx, host), self.shard_rank(cx));
         let rules = &cx.rules.cluster;
         let delay = rules.election_delay_ms(self.node_timeout);
-        let never_synced = if self.offset(host) == 0 { u64::from(rules.delay_never_synced) } else { 0 };
+        let never_synced =
+            if self.offset(host) == 0 { u64::from(rules.delay_never_synced) } else { 0 };
         self.election.time = now
             + delay.fixed
             + u64::from(self.rng_election.below(delay.random))
@@ -193,7 +207,8 @@ impl Bus {
         self.election.sent = false;
         (self.election.rank, self.election.shard_rank) = (rank, shard_rank);
         if self.manual.end != 0 {
-            // A manual failover has no delay. This also applies to an automatic election that is scheduled during one.
+            // A manual failover has no delay. This also applies to an automatic election that is
+            // scheduled during one.
             (self.election.rank, self.election.shard_rank) = (0, 0);
         }
         if self.manual.end != 0 || self.is_best(cx, host) {
@@ -208,7 +223,8 @@ impl Bus {
             offset: self.offset(host),
             shard_rank: self.election.shard_rank.into(),
         };
-        // Prefer the cause recorded for our own master, because `self.because` may refer to another master that failed later.
+        // Prefer the cause recorded for our own master, because `self.because` may refer to another
+        // master that failed later.
         let failed = match me_master {
             Some(m) if self.manual.end == 0 => self.row(m).rare().because,
             _ => FactId::NONE,
@@ -228,9 +244,11 @@ impl Bus {
         }
     }
 
-    /// Cancels this replica's election if another master's epoch is at least as high, because its claim would be rejected.
+    /// Cancels this replica's election if another master's epoch is at least as high, because its
+    /// claim would be rejected.
     pub(super) fn check_rival_epoch(&mut self, cx: &mut Cx<'_>, epoch: u64) {
-        let outdated = self.election.time != 0 && self.election.sent && epoch >= self.election.epoch;
+        let outdated =
+            self.election.time != 0 && self.election.sent && epoch >= self.election.epoch;
         if cx.rules.cluster.newer_epoch_resets_election && outdated {
             self.reset_election(cx);
             self.todo |= todo::HANDLE_FAILOVER;
@@ -250,7 +268,8 @@ impl Bus {
     /// redis: clusterLogCantFailover @7.0.15
     fn log_cant_failover(&mut self, cx: &mut Cx<'_>, why: CantFailover) {
         let now_s = cx.now.unix();
-        if self.election.cant == Some(why) && now_s.saturating_sub(self.election.logged_at_s) < RELOG_PERIOD_S
+        if self.election.cant == Some(why)
+            && now_s.saturating_sub(self.election.logged_at_s) < RELOG_PERIOD_S
         {
             return;
         }
@@ -271,7 +290,8 @@ impl Bus {
     /// Grants or denies a replica's vote request.
     ///
     /// redis: clusterSendFailoverAuthIfNeeded @7.0.15
-    /// deviates: with `vote.refusal-sent`, a refusal is also sent to candidates that ignore it; Valkey checks a flag first.
+    /// deviates: with `vote.refusal-sent`, a refusal is also sent to candidates that ignore it;
+    /// Valkey checks a flag first.
     pub(super) fn vote_if_allowed(&mut self, cx: &mut Cx<'_>, host: &Host, s: RowIdx, p: &Packet) {
         let rules = &cx.rules.cluster;
         if !self.me().may_vote()
@@ -316,7 +336,8 @@ impl Bus {
         }
     }
 
-    /// Returns the reason to deny the candidate in row `s` a vote, if any. The checks run in the same order as in Redis.
+    /// Returns the reason to deny the candidate in row `s` a vote, if any. The checks run in the
+    /// same order as in Redis.
     fn reason_to_deny(&self, cx: &Cx<'_>, s: RowIdx, p: &Packet) -> Option<DenyReason> {
         let (now, master) = (cx.now.ms(), self.row(s).slaveof);
         let guard = self.node_timeout * 2;
@@ -337,13 +358,19 @@ impl Bus {
             DenyReason::VotedRecently { wait_ms: guard - since_vote() }
         } else {
             let (slot, owner) = self.newer_owner(cx, p, NodeId::NONE)?;
-            DenyReason::SlotEpoch { slot, epoch: self.row(owner).config_epoch, requested: p.config_epoch }
+            DenyReason::SlotEpoch {
+                slot,
+                epoch: self.row(owner).config_epoch,
+                requested: p.config_epoch,
+            }
         })
     }
 
-    /// Returns whether the candidate of an automatic failover has no data, while a working replica of its master has some.
+    /// Returns whether the candidate of an automatic failover has no data, while a working replica
+    /// of its master has some.
     fn has_better_rival(&self, s: RowIdx, p: &Packet) -> bool {
-        let is_better = |r| self.row(r).repl_offset > 0 && !self.row(r).is(flag::FAIL | flag::NOFAILOVER);
+        let is_better =
+            |r| self.row(r).repl_offset > 0 && !self.row(r).is(flag::FAIL | flag::NOFAILOVER);
         let master = self.row(s).slaveof;
         p.offset == 0
             && p.mflags & mflag::FORCEACK == 0
@@ -351,12 +378,19 @@ impl Bus {
             && self.replicas_of(master).any(is_better)
     }
 
-    /// Counts a denied vote, and cancels the election if too few masters remain for a majority. As in Valkey, a master that
-    /// refused and then failed is subtracted twice (valkey #4626).
-    pub(super) fn receive_refusal(&mut self, cx: &mut Cx<'_>, s: RowIdx, epoch: u64, of_epoch: bool) {
+    /// Counts a denied vote, and cancels the election if too few masters remain for a majority. As
+    /// in Valkey, a master that refused and then failed is subtracted twice (valkey #4626).
+    pub(super) fn receive_refusal(
+        &mut self,
+        cx: &mut Cx<'_>,
+        s: RowIdx,
+        epoch: u64,
+        of_epoch: bool,
+    ) {
         let rule = cx.rules.cluster.refusals;
         let counts = rule == Refusals::All || rule == Refusals::OfEpoch && of_epoch;
-        let is_running = self.election.time != 0 && self.election.sent && epoch == self.election.epoch;
+        let is_running =
+            self.election.time != 0 && self.election.sent && epoch == self.election.epoch;
         if !counts || !is_running || !self.row(s).may_vote() || self.row(s).failed() {
             return;
         }
@@ -452,10 +486,17 @@ impl Bus {
         self.manual.can_start = true;
     }
 
-    /// On the master, pauses writes for a manual failover and sends the current offset to the replica.
+    /// On the master, pauses writes for a manual failover and sends the current offset to the
+    /// replica.
     ///
     /// redis: the MFSTART branch of clusterProcessPacket @7.0.15
-    pub(super) fn receive_mfstart(&mut self, cx: &mut Cx<'_>, host: &Host, conn: ConnId, s: RowIdx) {
+    pub(super) fn receive_mfstart(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        conn: ConnId,
+        s: RowIdx,
+    ) {
         if !self.me().is_master() || self.row(s).slaveof != ME {
             return;
         }

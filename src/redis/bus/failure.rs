@@ -1,5 +1,5 @@
-//! Failure detection: PFAIL (this node's own opinion), failure reports (other nodes' opinions), FAIL (agreed by a majority of
-//! the masters), and the cluster state.
+//! Failure detection: PFAIL (this node's own opinion), failure reports (other nodes' opinions),
+//! FAIL (agreed by a majority of the masters), and the cluster state.
 
 use super::super::Cx;
 use super::super::rules::{PfailCheck, ReportEnds};
@@ -8,19 +8,23 @@ use super::packet::{Body, kind};
 use super::{Bus, Host, todo};
 use crate::trace::{Fact, FactId, FailClearReason, Level, NodeId};
 
-/// A report older than this many node timeouts is dropped. redis: CLUSTER_FAIL_REPORT_VALIDITY_MULT @7.0.15
+/// A report older than this many node timeouts is dropped. redis:
+/// CLUSTER_FAIL_REPORT_VALIDITY_MULT @7.0.15
 const REPORT_VALIDITY_MULT: u64 = 2;
-/// If a failed master is reachable again and nobody took its slots, FAIL is cleared after this many node timeouts.
+/// If a failed master is reachable again and nobody took its slots, FAIL is cleared after this many
+/// node timeouts.
 /// redis: CLUSTER_FAIL_UNDO_TIME_MULT @7.0.15
 const FAIL_UNDO_TIME_MULT: u64 = 2;
-/// After a restart, a master's cluster state stays `fail` for at least this long. redis: CLUSTER_WRITABLE_DELAY @7.0.15
+/// After a restart, a master's cluster state stays `fail` for at least this long. redis:
+/// CLUSTER_WRITABLE_DELAY @7.0.15
 const WRITABLE_DELAY_MS: u64 = 2000;
-/// Bounds on how long a master waits after leaving a minority partition before it accepts queries again. redis:
-/// CLUSTER_MIN_REJOIN_DELAY, CLUSTER_MAX_REJOIN_DELAY @7.0.15
+/// Bounds on how long a master waits after leaving a minority partition before it accepts queries
+/// again. redis: CLUSTER_MIN_REJOIN_DELAY, CLUSTER_MAX_REJOIN_DELAY @7.0.15
 const REJOIN_DELAY_MS: std::ops::RangeInclusive<u64> = 500..=5000;
 
 impl Bus {
-    /// Marks an unresponsive node as PFAIL. Some versions escalate to FAIL at once if enough masters have reported it.
+    /// Marks an unresponsive node as PFAIL. Some versions escalate to FAIL at once if enough
+    /// masters have reported it.
     pub(super) fn mark_pfail(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
         assert!(!self.row(r).is(flag::PFAIL | flag::FAIL), "PFAIL is set once");
         self.set_flags(r, flag::PFAIL, 0);
@@ -39,8 +43,8 @@ impl Bus {
         }
     }
 
-    /// Clears PFAIL after a PONG on the outbound link. Clears FAIL if the node is a replica, or a master that has no slots or
-    /// was not replaced in time.
+    /// Clears PFAIL after a PONG on the outbound link. Clears FAIL if the node is a replica, or a
+    /// master that has no slots or was not replaced in time.
     ///
     /// redis: the PONG part of clusterProcessPacket, clearNodeFailureIfNeeded @7.0.15
     #[inline]
@@ -56,7 +60,9 @@ impl Bus {
                 FailClearReason::ReplicaReachable
             } else if row.numslots == 0 {
                 FailClearReason::MasterWithoutSlots
-            } else if now.saturating_sub(row.rare().fail_time) > self.node_timeout * FAIL_UNDO_TIME_MULT {
+            } else if now.saturating_sub(row.rare().fail_time)
+                > self.node_timeout * FAIL_UNDO_TIME_MULT
+            {
                 FailClearReason::NobodyServesItsSlots
             } else {
                 return;
@@ -67,7 +73,8 @@ impl Bus {
         }
     }
 
-    /// Adds or renews a failure report. Returns true if the reporter is new. redis: clusterNodeAddFailureReport @7.0.15
+    /// Adds or renews a failure report. Returns true if the reporter is new. redis:
+    /// clusterNodeAddFailureReport @7.0.15
     pub(super) fn add_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: RowIdx) -> bool {
         let mut now = cx.now.ms();
         if cx.rules.cluster.report_rounded {
@@ -79,7 +86,8 @@ impl Bus {
         self.nodes.add_report(r, by, now)
     }
 
-    /// Removes a failure report. Returns true if there was one. redis: clusterNodeDelFailureReport @7.0.15
+    /// Removes a failure report. Returns true if there was one. redis:
+    /// clusterNodeDelFailureReport @7.0.15
     pub(super) fn remove_failure_report(&mut self, cx: &mut Cx<'_>, r: RowIdx, by: RowIdx) -> bool {
         let had = self.nodes.reports.remove(r, by);
         if had {
@@ -105,8 +113,9 @@ impl Bus {
         }
     }
 
-    /// Marks a PFAIL node as FAIL if a majority of the masters report it. This node's own PFAIL counts as a report if it is a
-    /// master (since Valkey 7.2.6, only if it has slots). Replicas also mark nodes and broadcast FAIL.
+    /// Marks a PFAIL node as FAIL if a majority of the masters report it. This node's own PFAIL
+    /// counts as a report if it is a master (since Valkey 7.2.6, only if it has slots). Replicas
+    /// also mark nodes and broadcast FAIL.
     ///
     /// redis: markNodeAsFailingIfNeeded @7.0.15
     pub(super) fn mark_as_failing_if_needed(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
@@ -132,7 +141,13 @@ impl Bus {
     }
 
     /// Marks the node as FAIL and broadcasts it.
-    pub(super) fn declare_fail(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, because: FactId) {
+    pub(super) fn declare_fail(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        r: RowIdx,
+        because: FactId,
+    ) {
         self.mark_fail(cx, r, because);
         let packet = self.packet(cx, host, kind::FAIL, Body::Fail(self.row(r).id));
         self.broadcast(cx, &packet);
@@ -158,8 +173,8 @@ impl Bus {
         rare.fail_time = now;
         rare.because = because;
         drop(row);
-        // Keep the cause, because the resulting failover is only scheduled later, in the cron or at the end of this event
-        // loop iteration.
+        // Keep the cause, because the resulting failover is only scheduled later, in the cron or at
+        // the end of this event loop iteration.
         self.because = because;
         if self.me().slaveof == r {
             self.me_mut().master_failed = cx.rules.cluster.best_replica_does_not_wait;
@@ -169,8 +184,9 @@ impl Bus {
         }
     }
 
-    /// Returns whether this node is a master that started less than two seconds ago and whose cluster state is still `fail`.
-    /// The delay gives other nodes time to tell it that it has been replaced.
+    /// Returns whether this node is a master that started less than two seconds ago and whose
+    /// cluster state is still `fail`. The delay gives other nodes time to tell it that it has been
+    /// replaced.
     pub(super) fn has_just_started(&self, now: u64) -> bool {
         let may_serve = self.first_call_time + WRITABLE_DELAY_MS;
         self.me().is_master() && !self.state_ok && (self.first_call_time == 0 || now < may_serve)
@@ -191,7 +207,9 @@ impl Bus {
         }
         let voters = self.nodes.voters();
         let mut ok = true;
-        if self.conf.cluster_require_full_coverage && (self.owners.unowned() > 0 || voters.failed > 0) {
+        if self.conf.cluster_require_full_coverage
+            && (self.owners.unowned() > 0 || voters.failed > 0)
+        {
             ok = false;
         }
         self.size = voters.all;

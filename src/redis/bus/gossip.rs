@@ -1,6 +1,7 @@
 //! The gossip section of PING, PONG and MEET, which contains the sender's view of some other nodes.
 //!
-//! To add a field, declare it in [`Profile`], fill it in `table::profile_of` and read it in `Bus::process_news`.
+//! To add a field, declare it in [`Profile`], fill it in `table::profile_of` and read it in
+//! `Bus::process_news`.
 
 use super::super::registry::{Profile, ProfileId, Registry};
 use super::super::{Cx, rules::ReportEnds};
@@ -12,21 +13,24 @@ use crate::trace::{Fact, Level, NodeId};
 
 /// Redis gives up on a section after this many draws per entry that it wants.
 const TRIES_PER_ENTRY: usize = 3;
-/// In 256ths, how likely these draws are to hit a bucket, for each percent of the nodes wanted. There are about 0.6 buckets per node.
+/// In 256ths, how likely these draws are to hit a bucket, for each percent of the nodes wanted.
+/// There are about 0.6 buckets per node.
 const ODDS_PER_PERCENT: u32 = 13;
-/// Nodes are drawn in rounds of at most this many. A round ends with a whole random number, so this affects the results.
+/// Nodes are drawn in rounds of at most this many. A round ends with a whole random number, so this
+/// affects the results.
 const ROUND: usize = 16;
 /// A gossiped PONG time more than this far in the future is ignored.
 const FUTURE_TOLERANCE_MS: u64 = 500;
-/// In a cluster with more masters than this, only the first failure report about a node is traced at `Level::Headline`.
+/// In a cluster with more masters than this, only the first failure report about a node is traced
+/// at `Level::Headline`.
 const MAX_HEADLINE_REPORTERS: u32 = 100;
 
 /// One entry of a packet's gossip section. redis: cluster.h clusterMsgDataGossip @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Gossip {
     pub about: ProfileId,
-    /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is none, or if the node is
-    /// failing, because receivers ignore the time in that case.
+    /// Time of the node's latest PONG that the sender knows of, in Unix seconds. Zero if there is
+    /// none, or if the node is failing, because receivers ignore the time in that case.
     pub pong_received: u32,
 }
 
@@ -48,7 +52,8 @@ impl NodeTable {
         (self.len() * self.percent as usize / 100).max(3).min(self.len().saturating_sub(2))
     }
 
-    /// Fills `section` with different nodes, each drawn at random. Returns the number of entries, which have no times yet.
+    /// Fills `section` with different nodes, each drawn at random. Returns the number of entries,
+    /// which have no times yet.
     #[inline(never)] // its loop needs all the registers
     fn draw(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
         const WORDS: usize = LARGE_CLUSTER.div_ceil(64);
@@ -64,7 +69,9 @@ impl NodeTable {
             while left > 0 {
                 let random = rng.u64();
                 for half in 0..2 {
-                    let (r, true) = self.dict.pick((random >> (32 * half)) as u32) else { continue };
+                    let (r, true) = self.dict.pick((random >> (32 * half)) as u32) else {
+                        continue;
+                    };
                     let (word, bit) = bit(r);
                     if ineligible[word] & bit != 0 {
                         fresh -= usize::from(r != ME && !self.is(r, flag::PFAIL));
@@ -84,15 +91,27 @@ impl NodeTable {
     }
 
     /// Like [`NodeTable::draw`], but takes consecutive nodes from a random position on.
-    fn take_consecutive(&self, rng: &mut Counter, skipped: Option<RowIdx>, section: &mut [Gossip]) -> usize {
+    fn take_consecutive(
+        &self,
+        rng: &mut Counter,
+        skipped: Option<RowIdx>,
+        section: &mut [Gossip],
+    ) -> usize {
         let (before, after) = self.order().split_at(scale(rng.u32(), self.len()));
-        let rows = after.iter().chain(before).filter(|&&r| Some(r) != skipped && !self.ineligible.has(r));
+        let rows =
+            after.iter().chain(before).filter(|&&r| Some(r) != skipped && !self.ineligible.has(r));
         section.iter_mut().zip(rows).map(|(g, &r)| g.about = self.profiles[usize::from(r)]).count()
     }
 
     /// Fills a section in a large cluster.
     #[inline(never)]
-    fn sample(&mut self, names: &Registry, rng: &mut Counter, skipped: Option<RowIdx>, s: &mut Section) {
+    fn sample(
+        &mut self,
+        names: &Registry,
+        rng: &mut Counter,
+        skipped: Option<RowIdx>,
+        s: &mut Section,
+    ) {
         if !std::mem::replace(&mut self.has_odds, true) {
             (0..self.profiles.len()).for_each(|r| self.update_odds(r as RowIdx));
         }
@@ -106,14 +125,19 @@ impl NodeTable {
         skipped.into_iter().for_each(|r| self.update_odds(r));
     }
 
-    /// Gives a node its [odds](super::sampler). All blocks together then yield about as many nodes as all of Redis's draws.
+    /// Gives a node its [odds](super::sampler). All blocks together then yield about as many nodes
+    /// as all of Redis's draws.
     #[inline]
     pub(super) fn update_odds(&mut self, r: RowIdx) {
         let profile = self.profiles[usize::from(r)];
         if self.has_odds && profile != ProfileId::NONE {
-            // A section of more than half the nodes takes nearly all that it finds, whatever their buckets.
-            let sharing =
-                if self.is_consecutive || self.percent > 50 { 1 } else { self.dict.sharing(r).max(1) };
+            // A section of more than half the nodes takes nearly all that it finds, whatever their
+            // buckets.
+            let sharing = if self.is_consecutive || self.percent > 50 {
+                1
+            } else {
+                self.dict.sharing(r).max(1)
+            };
             let odds = (self.percent * ODDS_PER_PERCENT).min(255) as u8 / sharing;
             self.sampler.set(profile, if self.ineligible.has(r) { 0 } else { odds });
         }
@@ -129,13 +153,19 @@ impl NodeTable {
 }
 
 impl Bus {
-    /// Replaces the content of `section` with the entries for one packet. By default, they cover a tenth of the nodes (at least
-    /// three), followed by the PFAIL nodes.
+    /// Replaces the content of `section` with the entries for one packet. By default, they cover a
+    /// tenth of the nodes (at least three), followed by the PFAIL nodes.
     ///
     /// redis: the gossip part of clusterSendPing, clusterSetGossipEntry @7.0.15
-    /// deviates: in a large cluster, all versions pick entries from random blocks of 32 nodes; their number is right on average.
+    /// deviates: in a large cluster, all versions pick entries from random blocks of 32 nodes;
+    /// their number is right on average.
     #[inline(always)] // on the hot path, with a single caller
-    pub(super) fn fill_gossip(&mut self, cx: &mut Cx<'_>, receiver: Option<RowIdx>, section: &mut Section) {
+    pub(super) fn fill_gossip(
+        &mut self,
+        cx: &mut Cx<'_>,
+        receiver: Option<RowIdx>,
+        section: &mut Section,
+    ) {
         let (rules, nodes, rng) = (&cx.rules.cluster, &mut self.nodes, &mut self.rng_gossip);
         if !nodes.changed.is_empty() {
             nodes.intern_profiles(cx.names);
@@ -150,28 +180,32 @@ impl Bus {
             if entries.len() != wanted {
                 entries.resize(wanted, Gossip::default());
             }
-            let pick = if nodes.is_consecutive { NodeTable::take_consecutive } else { NodeTable::draw };
+            let pick =
+                if nodes.is_consecutive { NodeTable::take_consecutive } else { NodeTable::draw };
             let filled = pick(nodes, rng, skipped, entries);
             entries.truncate(filled);
             for g in entries {
-                g.pong_received =
-                    nodes.recent.get(g.about).unwrap_or_else(|| nodes.unlisted_time(cx.names, g.about));
+                g.pong_received = nodes
+                    .recent
+                    .get(g.about)
+                    .unwrap_or_else(|| nodes.unlisted_time(cx.names, g.about));
             }
             section.len = filled as u32;
         }
         if self.stats_pfail_nodes > 0 {
             let before = section.entries.len();
             section.entries.reserve_exact(nodes.pfail().len());
-            let suspects = nodes.pfail().iter().filter(|&&r| !nodes.is(r, flag::HANDSHAKE | flag::NOADDR));
-            let entries =
-                suspects.map(|&r| Gossip { about: nodes.profiles[usize::from(r)], pong_received: 0 });
+            let suspects =
+                nodes.pfail().iter().filter(|&&r| !nodes.is(r, flag::HANDSHAKE | flag::NOADDR));
+            let entries = suspects
+                .map(|&r| Gossip { about: nodes.profiles[usize::from(r)], pong_received: 0 });
             section.entries.extend(entries.take(self.stats_pfail_nodes as usize));
             section.len += (section.entries.len() - before) as u32;
         }
     }
 
-    /// Processes the gossip section of a received packet. `sender` is `None` for a MEET from an unknown node, whose gossip is not allowed
-    /// to add nodes.
+    /// Processes the gossip section of a received packet. `sender` is `None` for a MEET from an
+    /// unknown node, whose gossip is not allowed to add nodes.
     ///
     /// redis: clusterProcessGossipSection @7.0.15
     #[inline(always)] // on the hot path of `receive`
@@ -194,7 +228,14 @@ impl Bus {
     }
 
     #[inline(never)]
-    fn process_blocks(&mut self, cx: &mut Cx<'_>, host: &Host, by: Option<RowIdx>, latest: u32, s: &Section) {
+    fn process_blocks(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        by: Option<RowIdx>,
+        latest: u32,
+        s: &Section,
+    ) {
         let mut news = Vec::new();
         s.blocks.iter().for_each(|block| self.nodes.recent.hear(block, s.base, latest, &mut news));
         if !news.is_empty() {
@@ -202,8 +243,8 @@ impl Bus {
         }
     }
 
-    /// Processes the rest of a gossip section, from the first entry that does more than advance a healthy node's PONG time.
-    /// Times after `latest` are ignored.
+    /// Processes the rest of a gossip section, from the first entry that does more than advance a
+    /// healthy node's PONG time. Times after `latest` are ignored.
     #[inline(never)]
     fn process_news(
         &mut self,
@@ -217,7 +258,8 @@ impl Bus {
         let has_say = |row: &Row| row.is_master() && (row.numslots > 0 || !rules.only_voters_count);
         let may_report = sender.is_some_and(|s| has_say(self.row(s)));
         // The sender, if it may at least take its reports back.
-        let reporter = sender.filter(|_| may_report || rules.report_ends != ReportEnds::WhenTakenBack);
+        let reporter =
+            sender.filter(|_| may_report || rules.report_ends != ReportEnds::WhenTakenBack);
         let by = sender.map_or(NodeId::NONE, |s| self.row(s).id);
         // Gossip does not update the PONG times of nodes with one of these flags.
         let excluded = if rules.pong_time_if_healthy { flag::UNHEALTHY } else { 0 };
@@ -247,7 +289,8 @@ impl Bus {
                 }
                 continue;
             }
-            // If the sender merely sees another role or address, a healthy node's time advances as usual.
+            // If the sender merely sees another role or address, a healthy node's time advances as
+            // usual.
             let as_known = [Gossip { about: self.nodes.profiles[usize::from(r)], ..*entry }];
             if self.nodes.recent.advance(&as_known, latest).is_empty() {
                 continue;
@@ -260,7 +303,11 @@ impl Bus {
                 is_reported = self.failure_reports(cx, r) > 0;
             }
             let is_pinged = || self.nodes.heartbeats[usize::from(r)].ping_sent != 0;
-            if !is_reported && !is_pinged() && !self.nodes.is(r, excluded) && entry.pong_received <= latest {
+            if !is_reported
+                && !is_pinged()
+                && !self.nodes.is(r, excluded)
+                && entry.pong_received <= latest
+            {
                 let heartbeat = self.nodes.heartbeat(r).with_gossip(Some(entry.pong_received));
                 self.nodes.set_heartbeat(r, 0, heartbeat.pong_received);
             }
@@ -289,7 +336,8 @@ mod tests {
         for i in 1..NODES {
             let name = NodeName::random(&mut rng);
             let r = bus.add_row(rig.names.node(name), name, flag::MASTER, 0);
-            // Nodes without slots or a link may not be mentioned. These fill the first block and a part of the second.
+            // Nodes without slots or a link may not be mentioned. These fill the first block and a
+            // part of the second.
             bus.row_mut(r).numslots = u16::from(i >= 50);
             bus.nodes.set_heartbeat(r, 0, 1_000_000);
         }
@@ -302,7 +350,10 @@ mod tests {
             assert_eq!(section.len as usize, entries.len());
             // Everything is news to an empty list.
             let mut empty = crate::redis::bus::recent::RecentPongs::default();
-            section.blocks.iter().for_each(|b| empty.hear(b, section.base, u32::MAX, &mut section.entries));
+            section
+                .blocks
+                .iter()
+                .for_each(|b| empty.hear(b, section.base, u32::MAX, &mut section.entries));
             section.entries.iter().for_each(|g| sampled[g.about.0 as usize] += 1);
             let filled = nodes.draw(&mut rng, Some(60), &mut entries);
             entries[..filled].iter().for_each(|g| drawn[g.about.0 as usize] += 1);

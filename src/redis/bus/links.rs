@@ -1,7 +1,8 @@
 //! Connections between nodes, CLUSTER MEET and FORGET, and addresses.
 //!
-//! Each pair of nodes has two links, one opened by each side. A node sends on its outbound link, with two exceptions: a PONG in
-//! reply to PING or MEET, and a PING in reply to MFSTART, use the link on which the request arrived.
+//! Each pair of nodes has two links, one opened by each side. A node sends on its outbound link,
+//! with two exceptions: a PONG in reply to PING or MEET, and a PING in reply to MFSTART, use the
+//! link on which the request arrived.
 
 use std::net::Ipv4Addr;
 
@@ -43,7 +44,8 @@ impl LinkTag {
             LinkTag::Stranger => LinkTag::STRANGER,
         }
     }
-    /// Decodes the tag of a connection. Returns `None` if the connection does not belong to the cluster bus.
+    /// Decodes the tag of a connection. Returns `None` if the connection does not belong to the
+    /// cluster bus.
     pub fn unpack(tag: u32) -> Option<LinkTag> {
         match tag & 0xE000_0000 {
             LinkTag::OUT => Some(LinkTag::Out(tag as u16)),
@@ -73,7 +75,8 @@ impl Bus {
     pub fn link_connected(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx) {
         let pinged = self.nodes.heartbeat(r).ping_sent;
         self.row_mut(r).link_up = true;
-        let (meet, id, endpoint) = (self.row(r).is(flag::MEET), self.row(r).id, self.row(r).endpoint);
+        let (meet, id, endpoint) =
+            (self.row(r).is(flag::MEET), self.row(r).id, self.row(r).endpoint);
         // A reconnection never resets the failure timer of a ping that is still unanswered.
         self.send_ping(cx, host, r, if meet { kind::MEET } else { kind::PING });
         if pinged != 0 {
@@ -98,8 +101,13 @@ impl Bus {
             return;
         }
         self.set_link(r, ConnId::NONE);
-        let (node, Endpoint { ip, cport, .. }) = (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
-        cx.note(Level::Debug, || Fact::LinkRefused { node, ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED), cport });
+        let (node, Endpoint { ip, cport, .. }) =
+            (self.row(r).id, cx.names.endpoint_of(self.row(r).endpoint));
+        cx.note(Level::Debug, || Fact::LinkRefused {
+            node,
+            ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
+            cport,
+        });
     }
 
     /// Handles a link that the other side closed.
@@ -114,7 +122,8 @@ impl Bus {
         cx.note(Level::Debug, || Fact::LinkLost { node });
     }
 
-    /// Closes the outbound link to the node. The cron will open a new one. redis: freeClusterLink @7.0.15
+    /// Closes the outbound link to the node. The cron will open a new one. redis:
+    /// freeClusterLink @7.0.15
     pub(super) fn free_link(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         let link = self.row(r).link;
         if link.is_some() {
@@ -129,7 +138,8 @@ impl Bus {
         (row.inbound, row.inbound_ctime) = (conn, cx.now.ms());
     }
 
-    /// Binds an inbound link to the node that opened it, and closes that node's previous inbound link, if any.
+    /// Binds an inbound link to the node that opened it, and closes that node's previous inbound
+    /// link, if any.
     ///
     /// redis: setClusterNodeToInboundClusterLink @7.0.15
     pub(super) fn bind_inbound(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId) {
@@ -150,7 +160,11 @@ impl Bus {
         if cx.rules.texts.counts_bytes {
             self.count_bytes(SENT, &packet);
         }
-        cx.note(Level::Packet, || Fact::PacketSent { to, kind: packet.kind, len: packet.wire_len() });
+        cx.note(Level::Packet, || Fact::PacketSent {
+            to,
+            kind: packet.kind,
+            len: packet.wire_len(),
+        });
         cx.send(conn, Message::Bus(packet));
     }
 
@@ -163,8 +177,8 @@ impl Bus {
         }
     }
 
-    /// Sends the same packet on every outbound link, except to nodes in handshake. The packet must not contain gossip, which
-    /// differs for each receiver.
+    /// Sends the same packet on every outbound link, except to nodes in handshake. The packet must
+    /// not contain gossip, which differs for each receiver.
     /// redis: clusterBroadcastMessage @7.0.15
     pub(super) fn broadcast(&mut self, cx: &mut Cx<'_>, packet: &Packet) {
         for i in 0..self.nodes.len() {
@@ -195,7 +209,8 @@ impl Bus {
         }
     }
 
-    /// Implements DEBUG CLUSTERLINK KILL: closes the outbound link to the node, the inbound link from it, or both.
+    /// Implements DEBUG CLUSTERLINK KILL: closes the outbound link to the node, the inbound link
+    /// from it, or both.
     ///
     /// redis: freeClusterLink @7.0.15
     pub fn cut_links(&mut self, cx: &mut Cx<'_>, r: RowIdx, (to, from): (bool, bool)) {
@@ -211,7 +226,8 @@ impl Bus {
 
     // ---- membership -----------------------------------------------------------------------------
 
-    /// Executes a valid CLUSTER MEET. Does nothing if a handshake with this address is already running.
+    /// Executes a valid CLUSTER MEET. Does nothing if a handshake with this address is already
+    /// running.
     ///
     /// redis: clusterStartHandshake @7.0.15
     pub fn start_handshake(&mut self, cx: &mut Cx<'_>, ip: Ipv4Addr, port: u16, cport: u16) {
@@ -225,7 +241,12 @@ impl Bus {
     }
 
     /// Adds a node under a random id, which the handshake replaces with its real one.
-    pub(super) fn add_handshake_node(&mut self, cx: &mut Cx<'_>, endpoint: EndpointId, flags: u16) -> RowIdx {
+    pub(super) fn add_handshake_node(
+        &mut self,
+        cx: &mut Cx<'_>,
+        endpoint: EndpointId,
+        flags: u16,
+    ) -> RowIdx {
         let name = NodeName::random(&mut self.rng_name);
         let id = cx.names.node(name);
         let r = self.add_row(id, name, flags, cx.now.ms());
@@ -233,7 +254,8 @@ impl Bus {
         r
     }
 
-    /// Removes a node from the table, along with its slots, failure reports and links. Its replicas are left without a master.
+    /// Removes a node from the table, along with its slots, failure reports and links. Its replicas
+    /// are left without a master.
     ///
     /// redis: clusterDelNode @7.0.15
     pub(super) fn delete_node(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
@@ -257,7 +279,8 @@ impl Bus {
         self.drop_row(r);
     }
 
-    /// Executes a valid CLUSTER FORGET. redis: clusterCommand FORGET, clusterBlacklistAddNode @7.0.15
+    /// Executes a valid CLUSTER FORGET. redis: clusterCommand FORGET,
+    /// clusterBlacklistAddNode @7.0.15
     pub fn forget(&mut self, cx: &mut Cx<'_>, r: RowIdx) {
         self.forget_until(cx, r, cx.now.ms() + BLACKLIST_TTL_MS);
     }
@@ -268,8 +291,14 @@ impl Bus {
         self.blacklist.iter().filter_map(move |&(node, expire)| Some((node, left(expire)?)))
     }
 
-    /// Applies a blacklist received from another node, forgetting every node on it except this node and its master.
-    pub(super) fn learn_forgotten(&mut self, cx: &mut Cx<'_>, host: &Host, forgotten: &[(NodeId, u64)]) {
+    /// Applies a blacklist received from another node, forgetting every node on it except this node
+    /// and its master.
+    pub(super) fn learn_forgotten(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        forgotten: &[(NodeId, u64)],
+    ) {
         for &(node, seconds) in forgotten {
             let known = self.find(node).filter(|&r| r != ME && self.me().slaveof != r);
             if let Some(r) = known {
@@ -301,15 +330,25 @@ impl Bus {
 
     /// Returns the sender's address as announced in the packet.
     pub(super) fn announced(&self, cx: &mut Cx<'_>, p: &Packet) -> EndpointId {
-        cx.names.endpoint(Endpoint { ip: Some(announced_ip(cx.names, p)), port: p.port, cport: p.cport })
+        cx.names.endpoint(Endpoint {
+            ip: Some(announced_ip(cx.names, p)),
+            port: p.port,
+            cport: p.cport,
+        })
     }
 
-    /// Updates a node's address from a packet, unless the packet arrived on the outbound link. Returns true if the address
-    /// changed.
+    /// Updates a node's address from a packet, unless the packet arrived on the outbound link.
+    /// Returns true if the address changed.
     ///
     /// redis: nodeUpdateAddressIfNeeded @7.0.15
     #[inline(always)] // for each ping
-    pub(super) fn update_address(&mut self, cx: &mut Cx<'_>, r: RowIdx, conn: ConnId, p: &Packet) -> bool {
+    pub(super) fn update_address(
+        &mut self,
+        cx: &mut Cx<'_>,
+        r: RowIdx,
+        conn: ConnId,
+        p: &Packet,
+    ) -> bool {
         let has_moved = self.row(r).link != conn && !self.has_known_address(cx.names, r, p);
         if has_moved {
             self.move_node(cx, r, p);
@@ -352,9 +391,11 @@ impl Bus {
     }
 }
 
-/// Returns the packet's `myip`, falling back to the connection's peer address. redis: nodeIp2String @7.0.15
+/// Returns the packet's `myip`, falling back to the connection's peer address. redis:
+/// nodeIp2String @7.0.15
 ///
-/// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the node id.
+/// deviates: Redis gets the peer address from the socket; the model looks up the host that owns the
+/// node id.
 #[inline]
 fn announced_ip(names: &Registry, p: &Packet) -> Ipv4Addr {
     let peer = || names.owner(p.sender).map_or(Ipv4Addr::LOCALHOST, |h| names.host_ip(h));

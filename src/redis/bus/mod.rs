@@ -1,21 +1,23 @@
-//! The cluster bus, which is `cluster.c` in Redis. [`Bus`] is the state of one node, which is `server.cluster` in Redis.
+//! The cluster bus, which is `cluster.c` in Redis. [`Bus`] is the state of one node, which is
+//! `server.cluster` in Redis.
 //!
 //! Read these modules first:
 //!
-//! | Module | Contents |
-//! | --- | --- |
-//! | [`node`], [`table`] | `clusterNode`, and the node table (its order is in `dict`, failure reports in `fail_reports`, PONG times of healthy nodes in `recent`) |
-//! | [`packet`], [`gossip`] | the header and the gossip section of a packet, and how they are filled and read (`sampler` picks the nodes in large clusters) |
-//! | [`ping`], [`receive`] | `clusterCron` and `clusterProcessPacket` |
-//! | [`failure`] | PFAIL, failure reports, FAIL, the cluster state |
-//! | [`failover`], `rank` | elections, votes, promotion, manual failover; which replica starts first |
+//! - [`node`], [`table`]: `clusterNode`, and the node table (its order is in `dict`, failure
+//!   reports in `fail_reports`, PONG times of healthy nodes in `recent`)
+//! - [`packet`], [`gossip`]: the header and the gossip section of a packet, and how they are filled
+//!   and read (`sampler` picks the nodes in large clusters)
+//! - [`ping`], [`receive`]: `clusterCron` and `clusterProcessPacket`
+//! - [`failure`]: PFAIL, failure reports, FAIL, the cluster state
+//! - [`failover`], `rank`: elections, votes, promotion, manual failover; which replica starts first
 //!
-//! The other modules are [`links`] (connections, MEET, FORGET), `roles` (masters, replicas, shards), [`slots`] (claims,
-//! epochs, replica migration), [`owners`] (the owner of each slot), `open_slots` (slots being moved) and [`nodes_conf`]
-//! (`saved_table` is the table as it was last saved). `prefetch` only makes large clusters faster.
+//! The other modules are [`links`] (connections, MEET, FORGET), `roles` (masters, replicas,
+//! shards), [`slots`] (claims, epochs, replica migration), [`owners`] (the owner of each slot),
+//! `open_slots` (slots being moved) and [`nodes_conf`] (`saved_table` is the table as it was last
+//! saved). `prefetch` only makes large clusters faster.
 //!
-//! The bus has no access to the keyspace or to replication. The server passes the necessary values in [`Host`], and carries
-//! out the [`Order`]s that the bus returns.
+//! The bus has no access to the keyspace or to replication. The server passes the necessary values
+//! in [`Host`], and carries out the [`Order`]s that the bus returns.
 
 mod dict;
 mod fail_reports;
@@ -57,24 +59,28 @@ use packet::kind;
 use ping::Pongs;
 use table::NodeTable;
 
-/// The number of nodes from which the simulation takes shortcuts that leave the times of failovers unchanged.
+/// The number of nodes from which the simulation takes shortcuts that leave the times of failovers
+/// unchanged.
 pub const LARGE_CLUSTER: usize = 200;
 
 /// Server state that callers pass to the bus.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Host {
-    /// The replication offset: `master_repl_offset` on a master, or the processed offset on a replica.
+    /// The replication offset: `master_repl_offset` on a master, or the processed offset on a
+    /// replica.
     pub repl_offset: i64,
     /// Whether `masterhost` is set.
     pub has_masterhost: bool,
     /// Whether the replication link to the master is up.
     pub repl_connected: bool,
-    /// When this replica's data was last up to date, in Unix seconds; 0 if it has not been in sync since boot.
+    /// When this replica's data was last up to date, in Unix seconds; 0 if it has not been in sync
+    /// since boot.
     pub repl_last_io: u64,
     /// Redis's cached clocks: `server.mstime` in ms, and `server.unixtime` in seconds.
     pub mstime: u64,
     pub unixtime: u64,
-    /// Whether any database has keys. If not, there is nothing to delete when this node loses a slot.
+    /// Whether any database has keys. If not, there is nothing to delete when this node loses a
+    /// slot.
     pub has_keys: bool,
 }
 
@@ -97,7 +103,8 @@ pub enum Order {
     FlushAll,
     /// Deliver a message that was published on another node.
     Publish { words: Command, shard: bool },
-    /// Unsubscribe clients from shard channels in slots that this shard has lost. redis: removeChannelsInSlot @7.0.15
+    /// Unsubscribe clients from shard channels in slots that this shard has lost. redis:
+    /// removeChannelsInSlot @7.0.15
     CloseChannels(Box<SlotSet>),
     /// Exit with this code.
     Exit { code: i32 },
@@ -114,7 +121,8 @@ pub mod todo {
     pub const BROADCAST: u8 = 32;
 }
 
-/// `server.cluster` and the static variables of cluster.c. Times are the host's `mstime()`, 0 if never.
+/// `server.cluster` and the static variables of cluster.c. Times are the host's `mstime()`, 0 if
+/// never.
 ///
 /// The fields that every heartbeat uses come first, so that they share cache lines.
 #[derive(Clone, Debug)]
@@ -123,7 +131,8 @@ pub struct Bus {
     pub current_epoch: u64,
     rng_gossip: Counter,
     iteration: u64,
-    /// Number of PFAIL nodes at the last run of clusterCron. At most this many of them are appended to a gossip section.
+    /// Number of PFAIL nodes at the last run of clusterCron. At most this many of them are appended
+    /// to a gossip section.
     pub stats_pfail_nodes: u32,
     pub todo: u8,
     pub state_ok: bool,
@@ -137,12 +146,14 @@ pub struct Bus {
     pub nodes: NodeTable,
     /// The server's redis.conf.
     pub conf: Arc<Config>,
-    /// The announced address and ports from redis.conf. If no address is configured, the node discovers its own.
+    /// The announced address and ports from redis.conf. If no address is configured, the node
+    /// discovers its own.
     announced: Endpoint,
     pub orders: Vec<Order>,
     pub stats_sent: [u64; kind::COUNT],
     pub stats_received: [u64; kind::COUNT],
-    /// Bytes sent and received, each as a pair of total and Pub/Sub bytes. Counted only in versions that report them.
+    /// Bytes sent and received, each as a pair of total and Pub/Sub bytes. Counted only in versions
+    /// that report them.
     pub bytes: [[u64; 2]; 2],
     rng_ping: Rng,
     pub election: Election,
@@ -165,7 +176,8 @@ pub struct Bus {
     first_call_time: u64,
     rng_election: Rng,
     rng_name: Rng,
-    /// The latest failure or failover trace event. Later events emitted by the cron cite it as their cause.
+    /// The latest failure or failover trace event. Later events emitted by the cron cite it as
+    /// their cause.
     because: FactId,
 }
 
@@ -250,14 +262,18 @@ impl Bus {
         nodes.percent = self.conf.set_number(GOSSIP_SHARE).unwrap_or(rules.gossip_percent);
         (nodes.is_consecutive, nodes.has_odds) = (rules.gossip_consecutive, false);
         self.derive_my_endpoint(cx);
-        let (set, clear) =
-            if self.conf.cluster_replica_no_failover { (flag::NOFAILOVER, 0) } else { (0, flag::NOFAILOVER) };
+        let (set, clear) = if self.conf.cluster_replica_no_failover {
+            (flag::NOFAILOVER, 0)
+        } else {
+            (0, flag::NOFAILOVER)
+        };
         let old = self.me().flags;
         self.set_flags(ME, set, clear);
         if self.me().flags != old {
             self.todo |= todo::SAVE_CONFIG;
         }
-        let hostname = Some(self.conf.cluster_announce_hostname.as_str()).filter(|name| !name.is_empty());
+        let hostname =
+            Some(self.conf.cluster_announce_hostname.as_str()).filter(|name| !name.is_empty());
         if self.me().rare().hostname.as_deref() != hostname {
             let hostname = hostname.map(Arc::from);
             self.me_mut().rare_mut().hostname = hostname;
@@ -278,7 +294,8 @@ impl Bus {
         if flags == 0 {
             return;
         }
-        // Versions with the rule `fail.starts-failover-at-once` update the cluster state before a failover, others after it.
+        // Versions with the rule `fail.starts-failover-at-once` update the cluster state before a
+        // failover, others after it.
         let state_first = cx.rules.cluster.fail_schedules_failover;
         if flags & todo::UPDATE_STATE != 0 && state_first {
             self.update_state(cx);

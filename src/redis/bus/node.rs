@@ -1,4 +1,5 @@
-//! One node's view of another, like `clusterNode` in Redis. Each view is a row of the observer's [table](super::table).
+//! One node's view of another, like `clusterNode` in Redis. Each view is a row of the observer's
+//! [table](super::table).
 
 use std::sync::Arc;
 
@@ -22,7 +23,8 @@ pub mod flag {
     pub const MEET: u16 = 128;
     pub const MIGRATE_TO: u16 = 256;
     pub const NOFAILOVER: u16 = 512;
-    /// Only used in packets. The sender has marked its master as FAIL. See [`Row::master_failed`](super::Row).
+    /// Only used in packets. The sender has marked its master as FAIL. See
+    /// [`Row::master_failed`](super::Row).
     pub const MASTER_FAILED: u16 = 1 << 13;
 
     /// The flags of nodes that are not known to work.
@@ -40,7 +42,8 @@ pub mod flag {
     };
 }
 
-/// A node's heartbeat timestamps, in ms on the observer's clock, or 0 for never. redis: cluster.h clusterNode @7.0.15
+/// A node's heartbeat timestamps, in ms on the observer's clock, or 0 for never. redis: cluster.h
+/// clusterNode @7.0.15
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Heartbeat {
     /// When the unanswered ping was sent, or 0 if there is none.
@@ -68,8 +71,9 @@ impl Heartbeat {
 
 /// An observer's view of one node. redis: cluster.h clusterNode @7.0.15
 ///
-/// Rarely needed fields are in [`Rare`], and the fields used by heartbeats come first. A cluster has a row for every pair of
-/// nodes, so a test in `tests/world/engine.rs` caps the size of this struct.
+/// Rarely needed fields are in [`Rare`], and the fields used by heartbeats come first. A cluster
+/// has a row for every pair of nodes, so a test in `tests/world/engine.rs` caps the size of this
+/// struct.
 #[derive(Clone, Debug, Default)]
 #[repr(C)]
 pub struct Row {
@@ -88,8 +92,8 @@ pub struct Row {
     pub numslots: u16,
     pub flags: u16,
     pub link_up: bool,
-    /// Whether the node has marked its own master as FAIL. Stays set until the process restarts, even if the node switches to
-    /// another master.
+    /// Whether the node has marked its own master as FAIL. Stays set until the process restarts,
+    /// even if the node switches to another master.
     ///
     /// valkey: cluster_legacy.h CLUSTER_NODE_MY_PRIMARY_FAIL @9.1.0
     pub master_failed: bool,
@@ -103,8 +107,8 @@ pub struct Row {
     pub inbound_ctime: u64,
 }
 
-/// Row fields that are rarely needed, for example only after a failure or a vote. Allocated on first write. Times are in ms, or 0 for
-/// never.
+/// Row fields that are rarely needed, for example only after a failure or a vote. Allocated on
+/// first write. Times are in ms, or 0 for never.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rare {
     pub fail_time: u64,

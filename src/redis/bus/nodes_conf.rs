@@ -1,6 +1,7 @@
 //! nodes.conf: the node table on disk, from which a restarted node loads its state.
 //!
-//! A saved file is held as a copy of the table, and is rendered in Redis's exact text format only when it is read.
+//! A saved file is held as a copy of the table, and is rendered in Redis's exact text format only
+//! when it is read.
 
 use std::fmt::Write as _;
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
@@ -39,8 +40,8 @@ pub struct NodeLine {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct NodesImage {
     pub nodes: Vec<NodeLine>,
-    /// Slots that are being migrated, with their targets: `[slot->-node]` on the `myself` line. `importing` contains the
-    /// slots being imported, with their sources: `[slot-<-node]`.
+    /// Slots that are being migrated, with their targets: `[slot->-node]` on the `myself` line.
+    /// `importing` contains the slots being imported, with their sources: `[slot-<-node]`.
     pub migrating: OpenList,
     pub importing: OpenList,
     pub current_epoch: u64,
@@ -54,7 +55,8 @@ pub struct NodesImage {
 pub enum NodesFile {
     /// Read from a real file.
     Image(Arc<NodesImage>),
-    /// The table that all nodes of a formed cluster begin with, and which of its lines is this node's.
+    /// The table that all nodes of a formed cluster begin with, and which of its lines is this
+    /// node's.
     Shared(Arc<NodesImage>, usize),
     /// Saved by a simulated node.
     Saved(Arc<SavedTable>),
@@ -90,7 +92,8 @@ impl NodesImage {
     pub fn text(&self, names: &Registry) -> String {
         let mut out = String::new();
         for line in &self.nodes {
-            let open = (line.flags & flag::MYSELF != 0).then_some((&self.migrating[..], &self.importing[..]));
+            let open = (line.flags & flag::MYSELF != 0)
+                .then_some((&self.migrating[..], &self.importing[..]));
             let shard = self.tells_shards.then(|| self.shard_of(line));
             out.push_str(&line.text(names, open, shard));
             out.push('\n');
@@ -104,8 +107,11 @@ impl NodesImage {
 
     /// Returns the id of the node's shard. See `Bus::shard`.
     fn shard_of(&self, line: &NodeLine) -> NodeId {
-        let master = self.nodes.iter().find(|other| line.master.is_some() && other.id == line.master);
-        let told = [line.shard, master.map_or(NodeId::NONE, |m| m.shard)].into_iter().find(|s| s.is_some());
+        let master =
+            self.nodes.iter().find(|other| line.master.is_some() && other.id == line.master);
+        let told = [line.shard, master.map_or(NodeId::NONE, |m| m.shard)]
+            .into_iter()
+            .find(|s| s.is_some());
         told.unwrap_or(if line.master.is_some() { line.master } else { line.id })
     }
 
@@ -116,13 +122,16 @@ impl NodesImage {
     ///
     /// redis: clusterLoadConfig @7.0.15
     pub fn read(file: &[u8], names: &mut Registry) -> Result<NodesImage, String> {
-        let lines =
-            |all: Vec<text::TextError>| all.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n");
+        let lines = |all: Vec<text::TextError>| {
+            all.iter().map(|e| e.to_string()).collect::<Vec<_>>().join("\n")
+        };
         let found = parse_nodes(file).map_err(lines)?;
         found.check_loadable()?;
         let mut node = |name: text::NodeName| match NodeName::from_hex(name.as_str()) {
             Some(name) => Ok(names.node(name)),
-            None => Err(format!("{name} is not a node id: it must consist of 40 hexadecimal digits")),
+            None => {
+                Err(format!("{name} is not a node id: it must consist of 40 hexadecimal digits"))
+            }
         };
         let (mut image, mut ids) = (NodesImage::default(), Vec::new());
         for line in &found.nodes {
@@ -135,7 +144,8 @@ impl NodesImage {
             }
         }
         for (line, (id, master)) in found.nodes.iter().zip(ids) {
-            let shard = line.aux.iter().find_map(|aux| NodeName::from_hex(aux.strip_prefix("shard-id=")?));
+            let shard =
+                line.aux.iter().find_map(|aux| NodeName::from_hex(aux.strip_prefix("shard-id=")?));
             image.tells_shards |= shard.is_some();
             let ip = (!line.ip.is_empty()).then(|| address::host(&line.ip));
             let mut slots = SlotSet::EMPTY;
@@ -145,8 +155,13 @@ impl NodesImage {
             image.nodes.push(NodeLine {
                 id,
                 endpoint: names.endpoint(Endpoint { ip, port: line.port, cport: line.cport }),
-                hostname: Some(line.hostname.as_str()).filter(|host| !host.is_empty()).map(Arc::from),
-                flags: flag::NAMES.iter().filter(|(_, name)| has(name)).fold(0, |all, (bit, _)| all | bit),
+                hostname: Some(line.hostname.as_str())
+                    .filter(|host| !host.is_empty())
+                    .map(Arc::from),
+                flags: flag::NAMES
+                    .iter()
+                    .filter(|(_, name)| has(name))
+                    .fold(0, |all, (bit, _)| all | bit),
                 master,
                 ping_sent: line.ping_sent.max(0) as u64,
                 pong_received: line.pong_received.max(0) as u64,
@@ -157,7 +172,8 @@ impl NodesImage {
             });
         }
         if let Some(vars) = found.vars {
-            (image.current_epoch, image.last_vote_epoch) = (vars.current_epoch, vars.last_vote_epoch);
+            (image.current_epoch, image.last_vote_epoch) =
+                (vars.current_epoch, vars.last_vote_epoch);
         }
         Ok(image)
     }
@@ -165,20 +181,29 @@ impl NodesImage {
 
 /// Formats node flags like CLUSTER NODES. redis: representClusterNodeFlags @7.0.15
 pub fn flags_text(flags: u16) -> String {
-    let names: Vec<&str> = flag::NAMES.iter().filter(|(bit, _)| flags & bit != 0).map(|&(_, n)| n).collect();
+    let names: Vec<&str> =
+        flag::NAMES.iter().filter(|(bit, _)| flags & bit != 0).map(|&(_, n)| n).collect();
     if names.is_empty() { "noflags".to_string() } else { names.join(",") }
 }
 
 type OpenSlots<'a> = (&'a [(u16, NodeId)], &'a [(u16, NodeId)]);
 
 impl NodeLine {
-    /// Formats this entry as a CLUSTER NODES line, without the newline. If `shard` is given, uses the nodes.conf format of
-    /// Redis 7.2 and later.
-    pub fn text(&self, names: &Registry, open: Option<OpenSlots<'_>>, shard: Option<NodeId>) -> String {
+    /// Formats this entry as a CLUSTER NODES line, without the newline. If `shard` is given, uses
+    /// the nodes.conf format of Redis 7.2 and later.
+    pub fn text(
+        &self,
+        names: &Registry,
+        open: Option<OpenSlots<'_>>,
+        shard: Option<NodeId>,
+    ) -> String {
         let e = names.endpoint_of(self.endpoint);
         let ip = e.ip.map_or(String::new(), address::shown);
-        let master =
-            if self.master.is_some() { names.node_name(self.master).to_string() } else { "-".to_string() };
+        let master = if self.master.is_some() {
+            names.node_name(self.master).to_string()
+        } else {
+            "-".to_string()
+        };
         let mut host = self.hostname.as_deref().map_or(String::new(), |h| format!(",{h}"));
         if let Some(shard) = shard {
             let comma = if host.is_empty() { "," } else { "" };
@@ -190,8 +215,10 @@ impl NodeLine {
         let (port, cport, epoch) = (e.port, e.cport, self.config_epoch);
         let mut out = String::with_capacity(192);
         // Writing to a string never fails.
-        let _ =
-            write!(out, "{id} {ip}:{port}@{cport}{host} {flags} {master} {sent} {received} {epoch} {link}");
+        let _ = write!(
+            out,
+            "{id} {ip}:{port}@{cport}{host} {flags} {master} {sent} {received} {epoch} {link}"
+        );
         if self.slots != ClaimId::EMPTY {
             let _ = write!(out, " {}", names.slots(self.slots));
         }
@@ -199,7 +226,9 @@ impl NodeLine {
             let mut items: Vec<(u16, String)> = migrating
                 .iter()
                 .map(|&(s, n)| (s, format!(" [{s}->-{}]", names.node_name(n))))
-                .chain(importing.iter().map(|&(s, n)| (s, format!(" [{s}-<-{}]", names.node_name(n)))))
+                .chain(
+                    importing.iter().map(|&(s, n)| (s, format!(" [{s}-<-{}]", names.node_name(n)))),
+                )
                 .collect();
             // A slot that is both migrating and importing is shown as migrating.
             items.sort_by_key(|(s, _)| *s);
@@ -213,7 +242,8 @@ impl NodeLine {
 impl Bus {
     /// The migrating slots and the importing slots, each in ascending order.
     pub fn open_slots(&self) -> (OpenList, OpenList) {
-        let list = |open: &BTreeMap<u16, NodeId>| open.iter().map(|(&slot, &node)| (slot, node)).collect();
+        let list =
+            |open: &BTreeMap<u16, NodeId>| open.iter().map(|(&slot, &node)| (slot, node)).collect();
         (list(&self.migrating_to), list(&self.importing_from))
     }
 
@@ -281,7 +311,8 @@ impl Bus {
             }
             if line.slots != ClaimId::EMPTY {
                 let slots: Arc<SlotSet> = cx.names.slots(line.slots).clone();
-                // Ignore the returned processing time, which is already part of the measured startup time.
+                // Ignore the returned processing time, which is already part of the measured
+                // startup time.
                 bus.claim_slots(cx, &slots, Some(line.slots), Some(r));
             }
         }
@@ -306,10 +337,11 @@ mod tests {
     /// The nodes.conf of a master that is migrating a slot to a node it has not yet reached.
     const FILE: &str = "\
         07c37dfeb235213a872192d90877d0cd55635b91 127.0.0.1:30004@31004,host-4 slave,fail? \
-        e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca 1426238317239 0 4 disconnected\n\
-        e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca ::1:30001@31001 myself,master - 0 0 1 connected 0-5460 5462 \
-        [77->-07c37dfeb235213a872192d90877d0cd55635b91]\n\
-        vars currentEpoch 6 lastVoteEpoch 4\n";
+                        e7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca 1426238317239 0 4 \
+                        disconnected\ne7d1eecce10fd6bb5eb35b9f99a514335d9ba9ca ::1:30001@31001 \
+                        myself,master - 0 0 1 connected 0-5460 5462 \
+                        [77->-07c37dfeb235213a872192d90877d0cd55635b91]\nvars currentEpoch 6 \
+                        lastVoteEpoch 4\n";
 
     #[test]
     fn writes_back_what_it_read() {
@@ -317,10 +349,14 @@ mod tests {
         let image = NodesImage::read(FILE.as_bytes(), &mut names).unwrap();
         assert_eq!(image.text(&names), FILE);
         assert_eq!((image.nodes[0].master, image.migrating[0].0), (image.nodes[1].id, 77));
-        let later =
-            FILE.replace(",host-4", ",host-4,tls-port=0,shard-id=e7d1eece301ef2944a147a6600accae26d284635");
-        let later =
-            later.replace("@31001", "@31001,,tls-port=0,shard-id=e7d1eece301ef2944a147a6600accae26d284635");
+        let later = FILE.replace(
+            ",host-4",
+            ",host-4,tls-port=0,shard-id=e7d1eece301ef2944a147a6600accae26d284635",
+        );
+        let later = later.replace(
+            "@31001",
+            "@31001,,tls-port=0,shard-id=e7d1eece301ef2944a147a6600accae26d284635",
+        );
         let image = NodesImage::read(later.as_bytes(), &mut names).unwrap();
         assert_eq!(image.text(&names), later);
         let nobody = NodesImage::read(FILE.replace("myself,", "").as_bytes(), &mut names);

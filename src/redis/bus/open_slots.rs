@@ -1,7 +1,8 @@
-//! Slot migrations that survive a failover of the source or the target, because the promoted replica continues them.
+//! Slot migrations that survive a failover of the source or the target, because the promoted
+//! replica continues them.
 //!
-//! This requires the rule `setslot.replicated`. Without it, only the two masters know about a migration, so it ends if either
-//! fails.
+//! This requires the rule `setslot.replicated`. Without it, only the two masters know about a
+//! migration, so it ends if either fails.
 
 use super::super::Cx;
 use super::node::{ME, RowIdx, flag};
@@ -52,11 +53,12 @@ impl Bus {
     fn succeeds(&self, claim: &Claim<'_>, old: NodeId) -> bool {
         let Some(old) = self.find(old).filter(|&old| old != claim.sender) else { return false };
         let row = self.row(old);
-        (row.config_epoch < claim.epoch || row.is(flag::SLAVE)) && self.same_shard(old, claim.sender)
+        (row.config_epoch < claim.epoch || row.is(flag::SLAVE))
+            && self.same_shard(old, claim.sender)
     }
 
-    /// Takes over an importing slot that the source no longer claims. This happens if the command that finalises the migration
-    /// was lost.
+    /// Takes over an importing slot that the source no longer claims. This happens if the command
+    /// that finalises the migration was lost.
     fn take_unclaimed(&mut self, cx: &mut Cx<'_>, slot: u16, from: NodeId) {
         let me = self.me().id;
         if self.owners.get(slot) != Some(me) {

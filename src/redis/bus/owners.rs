@@ -8,7 +8,8 @@ use crate::trace::NodeId;
 /// The owner of each slot.
 #[derive(Clone, Debug)]
 pub struct SlotOwners {
-    /// The first slot and the owner of each run of consecutive slots. Adjacent runs have different owners.
+    /// The first slot and the owner of each run of consecutive slots. Adjacent runs have different
+    /// owners.
     runs: Vec<(u16, NodeId)>,
     unowned: u16,
 }
@@ -43,9 +44,12 @@ impl SlotOwners {
         let runs = &self.runs[self.index(*range.start())..=self.index(*range.end())];
         let ends = runs.iter().skip(1).map(|&(next, _)| next - 1).chain([*range.end()]);
         let owner = |id: NodeId| Some(id).filter(|n| n.is_some());
-        runs.iter().zip(ends).map(move |(&(first, id), end)| (first.max(*range.start())..=end, owner(id)))
+        runs.iter()
+            .zip(ends)
+            .map(move |(&(first, id), end)| (first.max(*range.start())..=end, owner(id)))
     }
-    /// Assigns the slots to a node, or unassigns them. Calls `changed` with each affected range and its previous owner.
+    /// Assigns the slots to a node, or unassigns them. Calls `changed` with each affected range and
+    /// its previous owner.
     pub(super) fn assign(
         &mut self,
         slots: &SlotSet,
@@ -56,11 +60,13 @@ impl SlotOwners {
             let (mut gained, mut left) = (0, 0);
             for (run, old) in self.runs_of(range.clone()).filter(|&(_, old)| old != to) {
                 let count = run.end() - run.start() + 1;
-                (gained, left) = if old.is_none() { (gained + count, left) } else { (gained, left + count) };
+                (gained, left) =
+                    if old.is_none() { (gained + count, left) } else { (gained, left + count) };
                 changed(run, old);
             }
             if gained + left > 0 {
-                self.unowned = if to.is_none() { self.unowned + left } else { self.unowned - gained };
+                self.unowned =
+                    if to.is_none() { self.unowned + left } else { self.unowned - gained };
                 self.set(range, to.unwrap_or(NodeId::NONE));
             }
         }
@@ -76,7 +82,8 @@ impl SlotOwners {
             until += 1;
         }
         let begins = from == 0 || self.runs[from - 1].1 != to;
-        let new = begins.then_some((first, to)).into_iter().chain(rest.filter(|&(_, owner)| owner != to));
+        let new =
+            begins.then_some((first, to)).into_iter().chain(rest.filter(|&(_, owner)| owner != to));
         self.runs.splice(from..until, new);
     }
     pub fn same_as(&self, other: &SlotOwners) -> bool {
@@ -107,7 +114,10 @@ mod tests {
                 *owner = to;
             }
             assert!((0..SLOTS).all(|slot| owners.get(slot) == table[usize::from(slot)]));
-            assert_eq!(usize::from(owners.unowned()), table.iter().flatten().count().abs_diff(table.len()));
+            assert_eq!(
+                usize::from(owners.unowned()),
+                table.iter().flatten().count().abs_diff(table.len())
+            );
             let merged = table.chunk_by(|a, b| a == b).map(|run| (run.len(), run[0]));
             let runs = owners.runs().map(|(run, owner)| (run.len(), owner));
             assert!(runs.eq(merged), "{:?}", owners.runs);

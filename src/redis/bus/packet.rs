@@ -1,6 +1,7 @@
 //! Cluster bus packets. They all begin with the same header, which describes the sender.
 //!
-//! To add a header field, declare it in [`Packet`], fill it in `Bus::fill_header` and read it in `Bus::process_header`.
+//! To add a header field, declare it in [`Packet`], fill it in `Bus::fill_header` and read it in
+//! `Bus::process_header`.
 //!
 //! redis: cluster.h clusterMsg @7.0.15; sizes in bytes as measured on the wire.
 
@@ -40,7 +41,8 @@ pub mod kind {
         kind <= MEET
     }
 
-    /// Returns the names of the packet types in CLUSTER INFO, for example in `cluster_stats_messages_ping_sent`.
+    /// Returns the names of the packet types in CLUSTER INFO, for example in
+    /// `cluster_stats_messages_ping_sent`.
     pub fn names() -> impl Iterator<Item = &'static str> {
         (0..COUNT as u16).map(crate::trace::text::packet_kind)
     }
@@ -66,7 +68,8 @@ pub enum Body {
     },
     /// The PUBLISH or SPUBLISH that a client sent.
     Publish(Command),
-    /// A denied vote, with the epoch of the request and whether a newer epoch could change the answer.
+    /// A denied vote, with the epoch of the request and whether a newer epoch could change the
+    /// answer.
     Refusal {
         epoch: u64,
         of_epoch: bool,
@@ -75,7 +78,8 @@ pub enum Body {
     Empty,
 }
 
-/// A cluster bus packet. The fields up to `myip` form the header, and `hostname` to `forgotten` are ping extensions.
+/// A cluster bus packet. The fields up to `myip` form the header, and `hostname` to `forgotten` are
+/// ping extensions.
 #[derive(Clone, Debug, Default)]
 pub struct Packet {
     pub kind: u16,
@@ -96,7 +100,8 @@ pub struct Packet {
     pub hostname: Option<Arc<str>>,
     /// Length in bytes of the ping extensions other than `hostname` and `forgotten`.
     pub extensions: u32,
-    /// The sender's shard, identified by its first master; `NodeId::NONE` if the sender's version has no shard ids.
+    /// The sender's shard, identified by its first master; `NodeId::NONE` if the sender's version
+    /// has no shard ids.
     pub shard: NodeId,
     /// The sender's CLUSTER FORGET blacklist, with the seconds remaining for each node.
     pub forgotten: Vec<(NodeId, u64)>,
@@ -117,7 +122,10 @@ impl Packet {
         HEADER_LEN
             + match &self.body {
                 Body::Gossip(section) => {
-                    let name = self.hostname.as_ref().map_or(0, |h| 8 + 8 * (h.len() as u32 + 1).div_ceil(8));
+                    let name = self
+                        .hostname
+                        .as_ref()
+                        .map_or(0, |h| 8 + 8 * (h.len() as u32 + 1).div_ceil(8));
                     let forgotten = FORGOTTEN_LEN * self.forgotten.len() as u32;
                     GOSSIP_LEN * section.len + name + self.extensions + forgotten
                 }
@@ -138,7 +146,8 @@ impl Bus {
         packet
     }
 
-    /// Overwrites everything in a packet but its body. Packets are reused, so no field may be left as it is.
+    /// Overwrites everything in a packet but its body. Packets are reused, so no field may be left
+    /// as it is.
     ///
     /// redis: clusterBuildMessageHdr @7.0.15
     #[inline(always)] // on the hot path of `send_ping_on`
@@ -146,7 +155,8 @@ impl Bus {
         let (rules, me) = (&cx.rules.cluster, self.me());
         let my_master = self.row(self.my_master_or_me());
         let is_heartbeat = kind::is_heartbeat(kind);
-        (p.kind, p.sender, p.current_epoch, p.offset) = (kind, me.id, self.current_epoch, self.offset(host));
+        (p.kind, p.sender, p.current_epoch, p.offset) =
+            (kind, me.id, self.current_epoch, self.offset(host));
         p.flags = me.flags | if me.master_failed { flag::MASTER_FAILED } else { 0 };
         (p.myip, p.port, p.cport) = (self.announced.ip, self.announced.port, self.announced.cport);
         p.slaveof = if me.slaveof == NO_ROW { NodeId::NONE } else { self.row(me.slaveof).id };
@@ -176,8 +186,8 @@ impl Bus {
             return;
         }
         row.repl_offset = p.offset;
-        // A replica announces the epoch of its master. With `Demotion::Old`, a demoted master still owns its slots, so its row
-        // must keep its own epoch.
+        // A replica announces the epoch of its master. With `Demotion::Old`, a demoted master still
+        // owns its slots, so its row must keep its own epoch.
         let is_own = !p.slaveof.is_some() || cx.rules.cluster.demotion != Demotion::Old;
         if p.config_epoch > row.config_epoch && is_own {
             row.config_epoch = p.config_epoch;

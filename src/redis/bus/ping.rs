@@ -6,7 +6,8 @@ use super::packet::{Body, Packet, kind};
 use super::{Bus, Host, Order, gossip::Section, todo};
 use crate::trace::{ConnId, Fact, Level, NodeId};
 
-/// Maximum number of connection attempts to a node within half the node timeout, if the version limits them.
+/// Maximum number of connection attempts to a node within half the node timeout, if the version
+/// limits them.
 const TRIES_PER_TIMEOUT: u64 = 10;
 
 /// Up to this number of nodes, checking all of them is cheaper than waking the server.
@@ -25,8 +26,9 @@ impl Bus {
     ///
     /// redis: clusterCron @7.0.15
     ///
-    /// Redis loops over all nodes twice per run. For speed, the first loop here skips nodes that have a link and are not in a
-    /// handshake, and the second skips nodes whose last PONG or unanswered PING is less than half the node timeout old.
+    /// Redis loops over all nodes twice per run. For speed, the first loop here skips nodes that
+    /// have a link and are not in a handshake, and the second skips nodes whose last PONG or
+    /// unanswered PING is less than half the node timeout old.
     /// deviates: in a large cluster, only a loop that limits connection attempts is in table order.
     #[inline]
     pub fn cron(&mut self, cx: &mut Cx<'_>, host: &Host) {
@@ -34,7 +36,8 @@ impl Bus {
         let now = cx.now.ms();
         self.stats_pfail_nodes = self.nodes.pfail().len() as u32;
         let half = self.node_timeout / 2;
-        // During a manual failover, check all nodes, because the master pings the replica in every cron run.
+        // During a manual failover, check all nodes, because the master pings the replica in every
+        // cron run.
         let silent_since = if self.manual.end == 0 { now.saturating_sub(half) } else { u64::MAX };
         if self.nodes.has_unlinked() {
             self.reconnect(cx, host, now);
@@ -43,13 +46,15 @@ impl Bus {
         if self.iteration.is_multiple_of(10) {
             self.ping_random_node(cx, host);
         }
-        // In a small cluster, random pings leave no node silent. An outdated bound would wake the server for nothing.
-        if self.nodes.len() <= SMALL_CLUSTER && self.nodes.earliest_sign() < silent_since.saturating_add(1000)
+        // In a small cluster, random pings leave no node silent. An outdated bound would wake the
+        // server for nothing.
+        if self.nodes.len() <= SMALL_CLUSTER
+            && self.nodes.earliest_sign() < silent_since.saturating_add(1000)
         {
             self.nodes.renew_earliest_sign();
         }
-        let update_state =
-            self.nodes.earliest_sign() < silent_since && self.check_silent(cx, host, silent_since, now);
+        let update_state = self.nodes.earliest_sign() < silent_since
+            && self.check_silent(cx, host, silent_since, now);
         let me = self.me();
         let replica = me.is(flag::SLAVE);
         if replica && !host.has_masterhost && me.slaveof != NO_ROW {
@@ -74,13 +79,15 @@ impl Bus {
         9 - self.iteration % 10
     }
 
-    /// Returns the earliest time, in ms, at which any node could have been silent for half the node timeout. Until then, the
-    /// cron only pings random nodes. Returns 0 if any cron run could have other work to do.
+    /// Returns the earliest time, in ms, at which any node could have been silent for half the node
+    /// timeout. Until then, the cron only pings random nodes. Returns 0 if any cron run could have
+    /// other work to do.
     #[inline]
     pub fn next_duty(&mut self, has_masterhost: bool) -> u64 {
         let me = self.me();
         let follows = has_masterhost && me.slaveof != NO_ROW && !self.row(me.slaveof).failed();
-        let is_content = me.is_master() || follows && self.election.cant.is_none() && !self.may_migrate();
+        let is_content =
+            me.is_master() || follows && self.election.cant.is_none() && !self.may_migrate();
         let is_calm = self.todo == 0
             && !self.nodes.has_unlinked()
             && self.state_ok
@@ -94,7 +101,8 @@ impl Bus {
         }
     }
 
-    /// Advances the iteration counter past cron runs that were skipped because they had nothing to do.
+    /// Advances the iteration counter past cron runs that were skipped because they had nothing to
+    /// do.
     pub fn rest(&mut self, runs: u32) {
         self.iteration += u64::from(runs);
     }
@@ -120,8 +128,13 @@ impl Bus {
                 }
                 continue;
             }
-            let waits = now.saturating_sub(row.link_ctime) < self.node_timeout / 2 / TRIES_PER_TIMEOUT;
-            if cx.rules.cluster.reconnect_limited && waits && attempts == 0 && !row.inbound.is_some() {
+            let waits =
+                now.saturating_sub(row.link_ctime) < self.node_timeout / 2 / TRIES_PER_TIMEOUT;
+            if cx.rules.cluster.reconnect_limited
+                && waits
+                && attempts == 0
+                && !row.inbound.is_some()
+            {
                 continue;
             }
             attempts -= 1;
@@ -129,15 +142,16 @@ impl Bus {
         }
     }
 
-    /// Returns how many connections one cron run may open before it starts skipping recently tried nodes. The caller decrements
-    /// this budget. As in Valkey, nodes are skipped only while it is exactly 0, not once it goes negative. In a small cluster
-    /// it starts at 0.
+    /// Returns how many connections one cron run may open before it starts skipping recently tried
+    /// nodes. The caller decrements this budget. As in Valkey, nodes are skipped only while it is
+    /// exactly 0, not once it goes negative. In a small cluster it starts at 0.
     fn connection_attempts(&self) -> i64 {
         let nodes = self.nodes.len() as u64 * 100 / (self.node_timeout / 2).max(1);
         (nodes * TRIES_PER_TIMEOUT) as i64
     }
 
-    /// Sends MEET to a known node that has not connected back within the handshake timeout, since it may not know this node.
+    /// Sends MEET to a known node that has not connected back within the handshake timeout, since
+    /// it may not know this node.
     fn meet_again(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, now: u64) {
         let row = self.row(r);
         let since = row.inbound_ctime.max(row.ctime).max(row.rare().meet_sent);
@@ -170,7 +184,8 @@ impl Bus {
         let (mut oldest, mut r) = (u64::MAX, NO_ROW);
         for pick in picks {
             let Heartbeat { ping_sent, pong_received } = self.nodes.heartbeat(pick);
-            let may_ping = |row: &Row| row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE);
+            let may_ping =
+                |row: &Row| row.link.is_some() && !row.is(flag::MYSELF | flag::HANDSHAKE);
             if pong_received < oldest && ping_sent == 0 && may_ping(self.row(pick)) {
                 (oldest, r) = (pong_received, pick);
             }
@@ -182,15 +197,16 @@ impl Bus {
         }
     }
 
-    /// Checks the nodes that have been silent since before `since`. Returns true if it marked any of them PFAIL.
+    /// Checks the nodes that have been silent since before `since`. Returns true if it marked any
+    /// of them PFAIL.
     #[inline(never)]
     fn check_silent(&mut self, cx: &mut Cx<'_>, host: &Host, since: u64, now: u64) -> bool {
         let silent = self.nodes.silent(cx.names, since);
         silent.into_iter().fold(false, |marked, r| marked | self.check_node(cx, host, r, now))
     }
 
-    /// Checks a node in the second loop of the cron: closes a dead link, sends a ping that is due, or marks the node PFAIL.
-    /// Returns true if it marked the node.
+    /// Checks a node in the second loop of the cron: closes a dead link, sends a ping that is due,
+    /// or marks the node PFAIL. Returns true if it marked the node.
     fn check_node(&mut self, cx: &mut Cx<'_>, host: &Host, r: RowIdx, now: u64) -> bool {
         let nt = self.node_timeout;
         let half = nt / 2;
@@ -214,7 +230,8 @@ impl Bus {
         }
         let row = self.row(r);
         let linked = row.link.is_some();
-        let asks_for_more = self.manual.end != 0 && self.manual.replica == r && self.me().is_master();
+        let asks_for_more =
+            self.manual.end != 0 && self.manual.replica == r && self.me().is_master();
         if linked && (!pinged && since(pong_received) > half || asks_for_more) {
             self.send_ping(cx, host, r, kind::PING);
             return false;
@@ -226,8 +243,8 @@ impl Bus {
         false
     }
 
-    /// Returns when a node will be marked PFAIL if it stays silent, in Unix milliseconds. `None` if it has no unanswered
-    /// ping or is already marked.
+    /// Returns when a node will be marked PFAIL if it stays silent, in Unix milliseconds. `None` if
+    /// it has no unanswered ping or is already marked.
     pub fn pfail_time(&self, r: RowIdx) -> Option<u64> {
         let row = self.row(r);
         let ping_sent = self.nodes.heartbeat(r).ping_sent;
@@ -242,7 +259,8 @@ impl Bus {
         self.send_ping_on(cx, host, link, Some(r), kind);
     }
 
-    /// Sends PING, MEET or PONG on the given link. A PING starts the failure timer for the node at the other end.
+    /// Sends PING, MEET or PONG on the given link. A PING starts the failure timer for the node at
+    /// the other end.
     ///
     /// redis: clusterSendPing @7.0.15
     pub(super) fn send_ping_on(

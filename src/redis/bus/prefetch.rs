@@ -1,4 +1,5 @@
-//! Asks the processor to load the parts of a node's tables that an event needs. Nothing here changes a result.
+//! Asks the processor to load the parts of a node's tables that an event needs. Nothing here
+//! changes a result.
 
 use super::node::{ME, RowIdx};
 use super::packet::{Packet, kind};
@@ -6,8 +7,8 @@ use super::{Bus, links::LinkTag};
 use crate::base::{prefetch, prefetch_all, prefetch_index};
 
 impl Bus {
-    /// Prefetches for a packet on the link with this tag. Without a packet, the link has just connected or, if the tag is
-    /// not a link's, the cron runs.
+    /// Prefetches for a packet on the link with this tag. Without a packet, the link has just
+    /// connected or, if the tag is not a link's, the cron runs.
     #[inline]
     pub(crate) fn prefetch_tables(&self, tag: u32, packet: Option<&Packet>) {
         self.nodes.prefetch_row(ME);
@@ -35,24 +36,36 @@ impl Bus {
         });
     }
 
-    /// Prefetches what can be found once [`Bus::prefetch_tables`] has taken effect: the times that the packet gossips about,
-    /// its sender's failure reports, and the rows of the masters of both ends.
+    /// Prefetches what can be found once [`Bus::prefetch_tables`] has taken effect: the times that
+    /// the packet gossips about, its sender's failure reports, and the rows of the masters of both
+    /// ends.
     #[inline]
     pub(crate) fn prefetch_rest(&self, tag: u32, packet: &Packet) {
         let Some(section) = packet.gossip() else { return };
-        section.blocks.iter().for_each(|b| prefetch_index(self.nodes.recent.blocks(), b.index as usize));
+        section
+            .blocks
+            .iter()
+            .for_each(|b| prefetch_index(self.nodes.recent.blocks(), b.index as usize));
         self.prefetch_master(ME);
         let Some(LinkTag::In(r) | LinkTag::Out(r)) = LinkTag::unpack(tag) else {
             return self.find(packet.sender).into_iter().for_each(|r| self.nodes.prefetch_row(r));
         };
         self.prefetch_master(r);
         if !section.entries.is_empty() {
-            self.nodes.reports.reporters.get(usize::from(r)).into_iter().for_each(|all| prefetch_all(all));
+            self.nodes
+                .reports
+                .reporters
+                .get(usize::from(r))
+                .into_iter()
+                .for_each(|all| prefetch_all(all));
         }
     }
 
     #[inline]
     fn prefetch_master(&self, r: RowIdx) {
-        self.rows().get(usize::from(r)).into_iter().for_each(|row| self.nodes.prefetch_row(row.slaveof));
+        self.rows()
+            .get(usize::from(r))
+            .into_iter()
+            .for_each(|row| self.nodes.prefetch_row(row.slaveof));
     }
 }

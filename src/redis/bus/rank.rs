@@ -1,4 +1,5 @@
-//! The ranks that delay an election: among the replicas of one master, and among the shards of several failed masters.
+//! The ranks that delay an election: among the replicas of one master, and among the shards of
+//! several failed masters.
 
 use super::super::{Cx, rules::RankTie};
 use super::node::{ME, NO_ROW, RowIdx, flag};
@@ -6,8 +7,9 @@ use super::{Bus, Host};
 use crate::trace::Fact;
 
 impl Bus {
-    /// Returns how many sibling replicas are eligible for failover and have a higher replication offset than this one. In some
-    /// versions, a replica with the same offset and a smaller node id also counts.
+    /// Returns how many sibling replicas are eligible for failover and have a higher replication
+    /// offset than this one. In some versions, a replica with the same offset and a smaller node id
+    /// also counts.
     ///
     /// redis: clusterGetSlaveRank @7.0.15
     pub(super) fn replica_rank(&self, cx: &Cx<'_>, host: &Host) -> u32 {
@@ -25,7 +27,8 @@ impl Bus {
         self.replicas_of(me.slaveof).filter(better).count() as u32
     }
 
-    /// Returns the number of other shards with a failed master whose elections start before this shard's.
+    /// Returns the number of other shards with a failed master whose elections start before this
+    /// shard's.
     pub(super) fn shard_rank(&self, cx: &Cx<'_>) -> u32 {
         if !cx.rules.cluster.ranks_failed_masters {
             return 0;
@@ -44,8 +47,9 @@ impl Bus {
         (0..self.rows().len() as RowIdx).filter(goes_first).count() as u32
     }
 
-    /// Returns whether this replica can start its election immediately. Its replica rank and shard rank must both be 0, and all
-    /// of its master's replicas must have seen the master fail, because only then are their offsets final.
+    /// Returns whether this replica can start its election immediately. Its replica rank and shard
+    /// rank must both be 0, and all of its master's replicas must have seen the master fail,
+    /// because only then are their offsets final.
     pub(super) fn is_best(&self, cx: &Cx<'_>, host: &Host) -> bool {
         let mut replicas = self.replicas_of(self.me().slaveof);
         cx.rules.cluster.best_replica_does_not_wait

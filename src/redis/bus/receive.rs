@@ -10,7 +10,14 @@ use crate::trace::{ConnId, Fact, Level};
 impl Bus {
     /// redis: clusterProcessPacket @7.0.15; the numbers are the steps of that function.
     #[inline]
-    pub fn receive(&mut self, cx: &mut Cx<'_>, host: &Host, conn: ConnId, tag: LinkTag, p: &Packet) {
+    pub fn receive(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        conn: ConnId,
+        tag: LinkTag,
+        p: &Packet,
+    ) {
         let now = cx.now.ms();
         let is_heartbeat = kind::is_heartbeat(p.kind);
         // 1. Packets are counted even if they are ignored below.
@@ -22,7 +29,8 @@ impl Bus {
             return;
         }
 
-        // 2. The sender is the node bound to the link or, if the link is unbound, the node named in the header.
+        // 2. The sender is the node bound to the link or, if the link is unbound, the node named in
+        //    the header.
         let bound = match tag {
             LinkTag::Out(r) | LinkTag::In(r) if !self.row(r).in_handshake() => Some(r),
             _ => None,
@@ -31,7 +39,11 @@ impl Bus {
         if let (Some(r), LinkTag::Stranger) = (sender, tag) {
             self.bind_inbound(cx, r, conn);
         }
-        cx.note(Level::Packet, || Fact::PacketReceived { from: p.sender, kind: p.kind, len: p.wire_len() });
+        cx.note(Level::Packet, || Fact::PacketReceived {
+            from: p.sender,
+            kind: p.kind,
+            len: p.wire_len(),
+        });
 
         // 3. Process the header, whatever the packet type.
         if let Some(r) = sender {
@@ -50,8 +62,8 @@ impl Bus {
             if let Some(r) = sender.filter(|_| p.kind == kind::MEET) {
                 self.reconnect_after_meet(cx, r, now);
             }
-            // Sending a PONG does not start a ping timeout. `sender` is only needed for the trace, and to exclude the sender
-            // from the gossip section.
+            // Sending a PONG does not start a ping timeout. `sender` is only needed for the trace,
+            // and to exclude the sender from the gossip section.
             self.send_ping_on(cx, host, conn, sender, kind::PONG);
         }
 
@@ -90,7 +102,8 @@ impl Bus {
         }
     }
 
-    /// Steps 9a to 9j of `clusterProcessPacket`. Updates the sender and other nodes from a PING, PONG or MEET.
+    /// Steps 9a to 9j of `clusterProcessPacket`. Updates the sender and other nodes from a PING,
+    /// PONG or MEET.
     #[inline(always)] // on the hot path, with a single caller
     fn process_heartbeat(
         &mut self,
@@ -105,7 +118,8 @@ impl Bus {
         if let Some(s) = sender.filter(|&s| self.row(s).is(flag::MEET)) {
             self.set_flags(s, 0, flag::MEET);
         }
-        // a. On an outbound link, the packet may complete a handshake, or come from a different node than expected.
+        // a. On an outbound link, the packet may complete a handshake, or come from a different
+        // node than expected.
         if let LinkTag::Out(link_row) = tag {
             if self.row(link_row).in_handshake() {
                 if let Some(s) = sender {
@@ -143,7 +157,10 @@ impl Bus {
             // b. Copy the sender's NOFAILOVER flag.
             self.set_flags(s, p.flags & flag::NOFAILOVER, flag::NOFAILOVER & !p.flags);
             // c. Update the sender's address.
-            if p.kind == kind::PING && !self.row(s).in_handshake() && self.update_address(cx, s, conn, p) {
+            if p.kind == kind::PING
+                && !self.row(s).in_handshake()
+                && self.update_address(cx, s, conn, p)
+            {
                 self.todo |= todo::SAVE_CONFIG | todo::UPDATE_STATE;
             }
         }
@@ -160,7 +177,8 @@ impl Bus {
         } else if !self.update_replica(cx, s, p) {
             return;
         }
-        // f. Check whether the slots claimed for the sender or its master differ from the local table.
+        // f. Check whether the slots claimed for the sender or its master differ from the local
+        // table.
         let claimant = if self.row(s).is_master() { s } else { self.row(s).slaveof };
         let dirty = claimant != NO_ROW && self.row(claimant).slots != p.slots;
         // g. Apply a master's slot claim.
@@ -174,7 +192,10 @@ impl Bus {
             self.correct_claim(cx, host, s, p);
         }
         // i. Resolve a config epoch collision between two masters.
-        if self.me().is_master() && self.row(s).is_master() && p.config_epoch == self.me().config_epoch {
+        if self.me().is_master()
+            && self.row(s).is_master()
+            && p.config_epoch == self.me().config_epoch
+        {
             self.resolve_collision(cx, s);
         }
         // j. Process the gossip section and the extensions.
@@ -186,8 +207,8 @@ impl Bus {
             cx.note(Level::Debug, || Fact::HostnameUpdated { node, hostname });
         }
         if tag == LinkTag::Stranger || !p.slaveof.is_some() {
-            // A replica's shard id is only accepted from the first packet on its link. After that it is derived from its
-            // master.
+            // A replica's shard id is only accepted from the first packet on its link. After that
+            // it is derived from its master.
             self.learn_shard(s, p.shard);
         }
         if !p.forgotten.is_empty() && cx.rules.cluster.forget_gossiped {
@@ -195,8 +216,8 @@ impl Bus {
         }
     }
 
-    /// Closes the outbound link to a known node that has sent MEET again, to force a reconnect. The node did not recognise the
-    /// old link.
+    /// Closes the outbound link to a known node that has sent MEET again, to force a reconnect. The
+    /// node did not recognise the old link.
     fn reconnect_after_meet(&mut self, cx: &mut Cx<'_>, r: RowIdx, now: u64) {
         let row = self.row(r);
         let is_late = now.saturating_sub(row.ctime) > self.handshake_timeout();

@@ -1,32 +1,39 @@
 //! The time of each healthy node's last PONG, in one byte per node.
 //!
-//! In a large cluster nearly all gossip is about healthy nodes, and does nothing but advance these times. It picks nodes at
-//! random, so its speed depends on how much of the table fits in the processor's caches.
+//! In a large cluster nearly all gossip is about healthy nodes, and does nothing but advance these
+//! times. It picks nodes at random, so its speed depends on how much of the table fits in the
+//! processor's caches.
 
 use std::hint::cold_path;
 
 use super::gossip::Gossip;
 use crate::redis::registry::ProfileId;
 
-/// Times in Unix seconds, within a window of two minutes. The [table](super::table) decides which nodes are listed.
+/// Times in Unix seconds, within a window of two minutes. The [table](super::table) decides which
+/// nodes are listed.
 ///
-/// A node is listed under its profile. So gossip that disagrees with the table, such as a failure report, finds nothing here.
+/// A node is listed under its profile. So gossip that disagrees with the table, such as a failure
+/// report, finds nothing here.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecentPongs {
-    /// For each profile: [`UNLISTED`], [`NEVER`] or the seconds since `base`. The last two may have [`FROZEN`] added.
+    /// For each profile: [`UNLISTED`], [`NEVER`] or the seconds since `base`. The last two may have
+    /// [`FROZEN`] added.
     codes: Vec<u8>,
     pub base: u32,
-    /// A lower bound on the codes of the listed nodes that [`RecentPongs::take_early`] has not found yet.
+    /// A lower bound on the codes of the listed nodes that [`RecentPongs::take_early`] has not
+    /// found yet.
     least: u8,
 }
 
-/// The number of consecutive profiles in a block. The compiler processes them together, with vector instructions.
+/// The number of consecutive profiles in a block. The compiler processes them together, with vector
+/// instructions.
 pub(super) const LANES: usize = 32;
 
 /// One byte for each node of a block.
 pub(super) type Lanes = [u8; LANES];
 
-/// Returns a byte with all bits set if `is_true`. Unlike conditions, such masks reliably become vector instructions.
+/// Returns a byte with all bits set if `is_true`. Unlike conditions, such masks reliably become
+/// vector instructions.
 #[inline(always)]
 pub(super) fn mask(is_true: bool) -> u8 {
     u8::from(is_true).wrapping_neg()
@@ -36,7 +43,8 @@ pub(super) fn mask(is_true: bool) -> u8 {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Block {
     pub index: u32,
-    /// The sender's codes without [`FROZEN`], and [`UNLISTED`] for the nodes that are not mentioned.
+    /// The sender's codes without [`FROZEN`], and [`UNLISTED`] for the nodes that are not
+    /// mentioned.
     codes: Lanes,
 }
 
@@ -50,7 +58,8 @@ const LAST: u8 = FROZEN - 1;
 const FROZEN: u8 = 128;
 
 impl RecentPongs {
-    /// Returns an empty list with `second` in the later half of its window. Nodes with the same time get the same window.
+    /// Returns an empty list with `second` in the later half of its window. Nodes with the same
+    /// time get the same window.
     pub fn around(second: u32) -> RecentPongs {
         RecentPongs { base: (second / 64).saturating_sub(1) * 64, ..RecentPongs::default() }
     }
@@ -70,8 +79,8 @@ impl RecentPongs {
         self.codes.as_chunks().0
     }
 
-    /// Lists a node, and returns true unless its time is outside the window. If `is_frozen`, gossip leaves the time unchanged,
-    /// and [`RecentPongs::take_early`] ignores the node.
+    /// Lists a node, and returns true unless its time is outside the window. If `is_frozen`, gossip
+    /// leaves the time unchanged, and [`RecentPongs::take_early`] ignores the node.
     #[inline(always)] // as part of `NodeTable::set_heartbeat`
     pub fn insert(&mut self, node: ProfileId, second: u32, is_frozen: bool) -> bool {
         let code = match u8::try_from(second.wrapping_sub(self.base)) {
@@ -92,9 +101,9 @@ impl RecentPongs {
         self.codes.get_mut(node.0 as usize).into_iter().for_each(|code| *code = UNLISTED);
     }
 
-    /// Advances the times of listed nodes from gossip, up to the first entry that needs more than that: its profile is not
-    /// listed or has no time yet, or its time is outside the window or after `latest`. Returns the rest of the section,
-    /// beginning with that entry.
+    /// Advances the times of listed nodes from gossip, up to the first entry that needs more than
+    /// that: its profile is not listed or has no time yet, or its time is outside the window or
+    /// after `latest`. Returns the rest of the section, beginning with that entry.
     #[inline]
     pub fn advance<'a>(&mut self, mut section: &'a [Gossip], latest: u32) -> &'a [Gossip] {
         let (base, last, codes) = (self.base, self.last_code(latest), &mut self.codes[..]);
@@ -121,7 +130,8 @@ impl RecentPongs {
         latest.min(self.end()).saturating_sub(self.base)
     }
 
-    /// Returns gossip about the picked nodes of a block. Those that are not listed are passed to `unlisted` instead.
+    /// Returns gossip about the picked nodes of a block. Those that are not listed are passed to
+    /// `unlisted` instead.
     #[inline]
     pub fn tell(&self, index: usize, picked: Lanes, mut unlisted: impl FnMut(ProfileId)) -> Block {
         let own = self.blocks().get(index).unwrap_or(&[UNLISTED; LANES]);
@@ -134,7 +144,8 @@ impl RecentPongs {
         Block { index: index as u32, codes }
     }
 
-    /// Like [`RecentPongs::advance`], for a block from a window that begins at `base`. Adds the entries that need more to `news`.
+    /// Like [`RecentPongs::advance`], for a block from a window that begins at `base`. Adds the
+    /// entries that need more to `news`.
     #[inline]
     pub fn hear(&mut self, block: &Block, base: u32, latest: u32, news: &mut Vec<Gossip>) {
         let last = if base == self.base { self.last_code(latest) as u8 } else { NEVER };
@@ -151,16 +162,20 @@ impl RecentPongs {
         });
     }
 
-    /// Returns the nodes whose times may be before `second`, and a lower bound on the times of the others.
-    /// A node may be found only once after it was inserted.
+    /// Returns the nodes whose times may be before `second`, and a lower bound on the times of the
+    /// others. A node may be found only once after it was inserted.
     pub fn take_early(&mut self, second: u64) -> (Vec<ProfileId>, Option<u32>) {
         // The highest code that is early enough.
-        let early = second.saturating_sub(u64::from(self.base) + 1).clamp(NEVER.into(), LAST.into()) as u8;
+        let early =
+            second.saturating_sub(u64::from(self.base) + 1).clamp(NEVER.into(), LAST.into()) as u8;
         let mut found = Vec::new();
         if self.least <= early {
-            // Wrapping turns lower codes into the highest ones, so that the compiler can use vector instructions.
-            let least =
-                self.codes.iter().fold(u8::MAX, |least, code| least.min(code.wrapping_sub(early + 1)));
+            // Wrapping turns lower codes into the highest ones, so that the compiler can use vector
+            // instructions.
+            let least = self
+                .codes
+                .iter()
+                .fold(u8::MAX, |least, code| least.min(code.wrapping_sub(early + 1)));
             self.least = least.saturating_add(early + 1);
             for (index, codes) in self.blocks().iter().enumerate() {
                 let mut is_early = [0; LANES];
@@ -207,7 +222,8 @@ mod tests {
 
     const NOW: u32 = 1_700_000_050;
 
-    /// Returns a list in which each node of one block is unlisted, was never heard of, or was heard of around `second`.
+    /// Returns a list in which each node of one block is unlisted, was never heard of, or was heard
+    /// of around `second`.
     fn random_list(rng: &mut Rng, second: u32) -> RecentPongs {
         let mut list = RecentPongs::around(second);
         for node in (0..LANES as u32).map(ProfileId) {
@@ -225,17 +241,26 @@ mod tests {
         let mut rng = Rng::named(1, "blocks");
         // The sender's clock agrees, is a little ahead, or is so far off that its window differs.
         for senders_time in [NOW, NOW + 3, NOW - 70, NOW + 70].repeat(100) {
-            let (sender, mut by_block) = (random_list(&mut rng, senders_time), random_list(&mut rng, NOW));
+            let (sender, mut by_block) =
+                (random_list(&mut rng, senders_time), random_list(&mut rng, NOW));
             let mut by_entry = by_block.clone();
             let picked: Lanes = std::array::from_fn(|_| mask(rng.below(2) == 0));
             let (mut unlisted, mut news) = (Vec::new(), Vec::new());
-            by_block.hear(&sender.tell(0, picked, |node| unlisted.push(node)), sender.base, NOW, &mut news);
+            by_block.hear(
+                &sender.tell(0, picked, |node| unlisted.push(node)),
+                sender.base,
+                NOW,
+                &mut news,
+            );
             for (about, picked) in (0..).map(ProfileId).zip(picked) {
                 let told = sender.get(about).filter(|_| picked != 0);
                 assert_eq!(unlisted.contains(&about), picked != 0 && told.is_none());
                 let entry = told.map(|pong_received| Gossip { about, pong_received });
                 let rest = news.iter().find(|g| g.about == about);
-                assert!(rest.is_none() || rest == entry.as_ref(), "news is passed on as it was told");
+                assert!(
+                    rest.is_none() || rest == entry.as_ref(),
+                    "news is passed on as it was told"
+                );
                 let left = by_block.advance(rest.copied().as_slice(), NOW).len();
                 assert_eq!(left, by_entry.advance(entry.as_slice(), NOW).len());
                 assert_eq!(by_block.get(about), by_entry.get(about));

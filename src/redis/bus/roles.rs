@@ -1,6 +1,8 @@
 //! Which nodes are masters, which master each replica follows, and which nodes form a shard.
 
-use super::super::rules::{Demotion, MovedOffset, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica};
+use super::super::rules::{
+    Demotion, MovedOffset, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica,
+};
 use super::super::{ABORTED, Cx, registry::NodeName};
 use super::node::{ME, NO_ROW, RowIdx, flag};
 use super::{Bus, Host, Order, packet::Packet, todo};
@@ -9,8 +11,8 @@ use crate::trace::{Fact, Level, NodeId};
 impl Bus {
     // ---- shards ---------------------------------------------------------------------------------
 
-    /// Returns the id of a node's shard (a master and its replicas). This is the shard id that the node announces or, in
-    /// versions without shard ids, the master's node id.
+    /// Returns the id of a node's shard (a master and its replicas). This is the shard id that the
+    /// node announces or, in versions without shard ids, the master's node id.
     pub(in crate::redis) fn shard(&self, r: RowIdx) -> NodeId {
         let master = self.row(r).slaveof;
         let first = if master == NO_ROW { r } else { master };
@@ -94,14 +96,14 @@ impl Bus {
         self.set_flags(master, flag::MIGRATE_TO, 0);
     }
 
-    /// Executes a valid CLUSTER REPLICATE. Returns false if the process crashes: Redis asserts that a replica has no slots,
-    /// even though CLUSTER ADDSLOTS can give it some.
+    /// Executes a valid CLUSTER REPLICATE. Returns false if the process crashes: Redis asserts that
+    /// a replica has no slots, even though CLUSTER ADDSLOTS can give it some.
     pub fn set_my_master(&mut self, cx: &mut Cx<'_>, r: RowIdx) -> bool {
         self.follow(cx, r, RoleBroadcast::Command)
     }
 
-    /// Makes this node a replica of the node in row `r`. `reason` determines whether the new role is broadcast. Returns false
-    /// if the process crashes.
+    /// Makes this node a replica of the node in row `r`. `reason` determines whether the new role
+    /// is broadcast. Returns false if the process crashes.
     ///
     /// redis: clusterSetMaster @7.0.15
     pub(super) fn follow(&mut self, cx: &mut Cx<'_>, r: RowIdx, reason: RoleBroadcast) -> bool {
@@ -112,9 +114,11 @@ impl Bus {
         }
         let rules = &cx.rules.cluster;
         // The old master's successor continues its slot migrations.
-        let keeps_open =
-            rules.setslot_replicated && reason == RoleBroadcast::NewMaster && self.same_shard(ME, r);
-        self.has_foreign_data |= rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, r);
+        let keeps_open = rules.setslot_replicated
+            && reason == RoleBroadcast::NewMaster
+            && self.same_shard(ME, r);
+        self.has_foreign_data |=
+            rules.moved_replica_offset == MovedOffset::Zero && !self.same_shard(ME, r);
         if self.me().is_master() {
             self.set_flags(ME, flag::SLAVE, flag::MASTER | flag::MIGRATE_TO);
         } else {
@@ -138,7 +142,8 @@ impl Bus {
         true
     }
 
-    /// Implements CLUSTER REPLICATE NO ONE: makes this node a master with no slots or data, in a new shard of its own.
+    /// Implements CLUSTER REPLICATE NO ONE: makes this node a master with no slots or data, in a
+    /// new shard of its own.
     pub fn follow_nobody(&mut self, cx: &mut Cx<'_>) {
         if self.me().is_master() {
             return;
@@ -163,7 +168,8 @@ impl Bus {
         self.set_shard(ME, new);
     }
 
-    /// If this node's master has itself become a replica, switches to that replica's master. Returns true if it switched.
+    /// If this node's master has itself become a replica, switches to that replica's master.
+    /// Returns true if it switched.
     pub(super) fn fix_sub_replica(&mut self, cx: &mut Cx<'_>) -> bool {
         let master = self.me().slaveof;
         if master == NO_ROW || [NO_ROW, ME].contains(&self.row(master).slaveof) {
@@ -179,7 +185,8 @@ impl Bus {
 
     // ---- the roles of other nodes ---------------------------------------------------------------
 
-    /// Processes a packet from a sender that claims to be a replica. Returns false if the packet is stale and must be ignored.
+    /// Processes a packet from a sender that claims to be a replica. Returns false if the packet is
+    /// stale and must be ignored.
     #[inline]
     pub(super) fn update_replica(&mut self, cx: &mut Cx<'_>, s: RowIdx, p: &Packet) -> bool {
         // The master rarely changes, so checking the current one first usually saves a lookup.
@@ -215,8 +222,8 @@ impl Bus {
         true
     }
 
-    /// Whether to ignore a packet in which the master `old` says that it now replicates `new`, because the packet's epoch is too
-    /// old.
+    /// Whether to ignore a packet in which the master `old` says that it now replicates `new`,
+    /// because the packet's epoch is too old.
     fn is_stale_demotion(&self, cx: &Cx<'_>, old: RowIdx, new: RowIdx, epoch: u64) -> bool {
         let newer = self.shown_epoch(self.row(new)) > epoch;
         match cx.rules.cluster.stale_demotion {
@@ -230,8 +237,8 @@ impl Bus {
         }
     }
 
-    /// Accepts `new`, from the same shard, as the successor of the master `old`, unless `epoch` is lower than `old`'s config
-    /// epoch.
+    /// Accepts `new`, from the same shard, as the successor of the master `old`, unless `epoch` is
+    /// lower than `old`'s config epoch.
     fn accept_successor(&mut self, cx: &mut Cx<'_>, old: RowIdx, new: RowIdx, epoch: u64) {
         if self.row(old).config_epoch > epoch {
             return;

@@ -1,8 +1,10 @@
-//! Picks the nodes for the gossip sections of a [large cluster](super::LARGE_CLUSTER), a block at a time.
+//! Picks the nodes for the gossip sections of a [large cluster](super::LARGE_CLUSTER), a block at a
+//! time.
 //!
-//! Redis draws a bucket and then a node in it, for each entry. With hundreds of entries, these draws take longer than everything
-//! else. Here a section covers a random third of the blocks of [`recent`](super::recent), and mentions each node in them with
-//! its own odds. So a node is mentioned as often as in Redis, but more often together with the others of its block. These also
+//! Redis draws a bucket and then a node in it, for each entry. With hundreds of entries, these
+//! draws take longer than everything else. Here a section covers a random third of the blocks of
+//! [`recent`](super::recent), and mentions each node in them with its own odds. So a node is
+//! mentioned as often as in Redis, but more often together with the others of its block. These also
 //! fall silent together more often, which leads to 1 or 2% more pings.
 
 use super::recent::{LANES, Lanes, mask};
@@ -13,7 +15,8 @@ use crate::redis::registry::ProfileId;
 pub(super) struct Sampler {
     /// For each profile, the odds that a section which covers it mentions it, in 256ths.
     pub odds: Vec<Lanes>,
-    /// The number of blocks at the beginning without any odds. All nodes get new profiles while a cluster is created.
+    /// The number of blocks at the beginning without any odds. All nodes get new profiles while a
+    /// cluster is created.
     unused: usize,
     /// The sum of all odds.
     total: usize,
@@ -47,7 +50,8 @@ impl Sampler {
             return;
         }
         // Rounding at random keeps the average right.
-        let count = (all as u64 * wanted as u64 * 256 + scale(random as u32, total) as u64) / total as u64;
+        let count =
+            (all as u64 * wanted as u64 * 256 + scale(random as u32, total) as u64) / total as u64;
         let (mut block, step) =
             (scale((random >> 32) as u32, all), PRIMES[random as usize % PRIMES.len()] % all);
         for _ in 0..all.min(count as usize) {
@@ -56,16 +60,23 @@ impl Sampler {
         }
     }
 
-    /// Calls `mention` with the index of each block of a section, and with the nodes in it that the section mentions.
-    /// Returns how many it mentions on average, which is less than `wanted` if too few nodes are eligible.
+    /// Calls `mention` with the index of each block of a section, and with the nodes in it that the
+    /// section mentions. Returns how many it mentions on average, which is less than `wanted` if
+    /// too few nodes are eligible.
     #[inline]
-    pub fn pick(&self, rng: &mut Counter, wanted: usize, mut mention: impl FnMut(usize, Lanes)) -> u32 {
+    pub fn pick(
+        &self,
+        rng: &mut Counter,
+        wanted: usize,
+        mut mention: impl FnMut(usize, Lanes),
+    ) -> u32 {
         let (random, mut noise) = (rng.u64(), rng.u64());
         self.each_block(random, wanted, |block| {
             noise = noise.wrapping_mul(PRIMES[0] as u64);
             let (first, odds, mut picked) = ((noise >> 56) as u8, self.odds[block], [0; LANES]);
             for lane in 0..LANES {
-                picked[lane] = mask(first.wrapping_add(STRIDE.wrapping_mul(lane as u8)) < odds[lane]);
+                picked[lane] =
+                    mask(first.wrapping_add(STRIDE.wrapping_mul(lane as u8)) < odds[lane]);
             }
             mention(block, picked);
         });

@@ -1,7 +1,8 @@
 //! The node table as it was last saved to nodes.conf.
 //!
-//! A node that joins a thousand-node cluster saves its table once for every node it learns about. To keep this cheap, a save
-//! only overwrites the rows that have changed, and the table is rendered as text only when the file is read.
+//! A node that joins a thousand-node cluster saves its table once for every node it learns about.
+//! To keep this cheap, a save only overwrites the rows that have changed, and the table is rendered
+//! as text only when the file is read.
 
 use std::sync::Arc;
 
@@ -109,15 +110,16 @@ impl Bus {
         }
     }
 
-    /// Returns the node's line in CLUSTER NODES and nodes.conf. redis: clusterGenNodeDescription @7.0.15
+    /// Returns the node's line in CLUSTER NODES and nodes.conf. redis:
+    /// clusterGenNodeDescription @7.0.15
     pub fn line(&self, r: RowIdx) -> NodeLine {
         let row = self.saved_row(r);
         let master = (row.slaveof != NO_ROW).then(|| self.saved_row(row.slaveof));
         row.line(master.as_ref(), &self.nodes.recent)
     }
 
-    /// Brings the saved table up to date and returns it. It is copied first if anybody else still holds it. `tells_shards` says
-    /// whether the file will contain shard ids.
+    /// Brings the saved table up to date and returns it. It is copied first if anybody else still
+    /// holds it. `tells_shards` says whether the file will contain shard ids.
     pub(super) fn save_table(&mut self, tells_shards: bool) -> Arc<SavedTable> {
         let mut shared = self.saved.take().unwrap_or_default();
         let table = Arc::make_mut(&mut shared);

@@ -1,4 +1,5 @@
-//! Slot claims, config epochs, UPDATE packets and epoch collisions, plus replica migration and CLUSTER RESET.
+//! Slot claims, config epochs, UPDATE packets and epoch collisions, plus replica migration and
+//! CLUSTER RESET.
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
@@ -11,7 +12,8 @@ use crate::base::Dur;
 use crate::slot::SlotSet;
 use crate::trace::{EpochCause, Fact, Level, NodeId};
 
-/// How long a master must be orphaned before a replica migrates to it. redis: CLUSTER_SLAVE_MIGRATION_DELAY @7.0.15
+/// How long a master must be orphaned before a replica migrates to it. redis:
+/// CLUSTER_SLAVE_MIGRATION_DELAY @7.0.15
 const MIGRATION_DELAY_MS: u64 = 5000;
 
 /// The counts that decide whether a replica migrates.
@@ -38,7 +40,8 @@ impl Bus {
         }
     }
 
-    /// Assigns the slots and returns the processing time. `claim` is the id of `slots`, if the caller knows it.
+    /// Assigns the slots and returns the processing time. `claim` is the id of `slots`, if the
+    /// caller knows it.
     pub(super) fn claim_slots(
         &mut self,
         cx: &mut Cx<'_>,
@@ -98,21 +101,29 @@ impl Bus {
         row.numslots = cx.names.claim_len(claim);
     }
 
-    /// Executes a valid CLUSTER SETSLOT NODE. After an import, this node bumps its config epoch so that others accept its
-    /// claim. If it gives away its last slot, it may become a replica of the new owner, depending on the version and on
-    /// `cluster-allow-replica-migration`.
+    /// Executes a valid CLUSTER SETSLOT NODE. After an import, this node bumps its config epoch so
+    /// that others accept its claim. If it gives away its last slot, it may become a replica of the
+    /// new owner, depending on the version and on `cluster-allow-replica-migration`.
     ///
     /// redis: clusterCommand SETSLOT NODE @7.0.15
-    pub fn assign_slot(&mut self, cx: &mut Cx<'_>, host: &Host, slot: u16, to: RowIdx, has_keys: bool) {
-        // In versions that replicate this command, replicas also execute it and update their master's slots.
+    pub fn assign_slot(
+        &mut self,
+        cx: &mut Cx<'_>,
+        host: &Host,
+        slot: u16,
+        to: RowIdx,
+        has_keys: bool,
+    ) {
+        // In versions that replicate this command, replicas also execute it and update their
+        // master's slots.
         let shard = self.my_master_or_me();
         let was_mine = self.owners.get(slot) == Some(self.row(shard).id);
         if !has_keys {
             self.migrating_to.remove(&slot);
         }
         self.assign_slots(cx, &SlotSet::from_range(slot..=slot), Some(to));
-        let follows =
-            self.conf.cluster_allow_replica_migration && cx.rules.cluster.last_slot != LastSlot::Gossip;
+        let follows = self.conf.cluster_allow_replica_migration
+            && cx.rules.cluster.last_slot != LastSlot::Gossip;
         if was_mine && to != shard && self.row(shard).numslots == 0 && follows {
             let master = self.row(to).id;
             cx.emit(Fact::Reconfigured { master });
@@ -147,8 +158,9 @@ impl Bus {
         }
     }
 
-    /// Applies a master's claim to unassigned slots, and to slots whose owners have an older config epoch. If this node or its
-    /// master loses its last slot as a result, this node becomes a replica of the new owner.
+    /// Applies a master's claim to unassigned slots, and to slots whose owners have an older config
+    /// epoch. If this node or its master loses its last slot as a result, this node becomes a
+    /// replica of the new owner.
     ///
     /// redis: clusterUpdateSlotsConfigWith @7.0.15
     pub(super) fn update_slots_with(
@@ -186,9 +198,11 @@ impl Bus {
             taken.insert_range(run);
         };
         let follows = cx.rules.cluster.setslot_replicated;
-        let alike = (follows || self.importing_from.is_empty()) && self.owner_not_claiming.is_none();
+        let alike =
+            (follows || self.importing_from.is_empty()) && self.owner_not_claiming.is_none();
         for (run, owner) in new.ranges().into_iter().flat_map(|range| self.owners.runs_of(range)) {
-            let owner_epoch = owner.and_then(|o| self.find(o)).map_or(0, |r| self.row(r).config_epoch);
+            let owner_epoch =
+                owner.and_then(|o| self.find(o)).map_or(0, |r| self.row(r).config_epoch);
             let weaker = owner.is_none() || owner_epoch < epoch;
             if alike {
                 if weaker {
@@ -203,7 +217,8 @@ impl Bus {
             }
         }
         self.clear_not_claiming(&taken);
-        // Slots that the sender no longer claims stay assigned to it until another node claims them.
+        // Slots that the sender no longer claims stay assigned to it until another node claims
+        // them.
         let unclaimed = bound.without(&claimed);
         if !unclaimed.is_empty() && cx.rules.cluster.unclaimed_slot == UnclaimedSlot::FirstToClaim {
             let set = self.owner_not_claiming.get_or_insert_with(|| Box::new(SlotSet::EMPTY));
@@ -235,8 +250,15 @@ impl Bus {
         }
     }
 
-    /// Returns whether the sender has been elected master of this node's shard even though the shard has no slots.
-    fn is_new_empty_master(&self, cx: &Cx<'_>, sender: RowIdx, epoch: u64, sender_slots: u16) -> bool {
+    /// Returns whether the sender has been elected master of this node's shard even though the
+    /// shard has no slots.
+    fn is_new_empty_master(
+        &self,
+        cx: &Cx<'_>,
+        sender: RowIdx,
+        epoch: u64,
+        sender_slots: u16,
+    ) -> bool {
         let me = self.me();
         cx.rules.cluster.replaces_empty_master
             && sender_slots == 0
@@ -246,9 +268,14 @@ impl Bus {
             && self.same_shard(sender, ME)
     }
 
-    /// Returns the lowest slot in the packet whose owner has a higher config epoch than the packet, and that owner. Ignores
-    /// slots that `except` owns.
-    pub(super) fn newer_owner(&self, cx: &Cx<'_>, p: &Packet, except: NodeId) -> Option<(u16, RowIdx)> {
+    /// Returns the lowest slot in the packet whose owner has a higher config epoch than the packet,
+    /// and that owner. Ignores slots that `except` owns.
+    pub(super) fn newer_owner(
+        &self,
+        cx: &Cx<'_>,
+        p: &Packet,
+        except: NodeId,
+    ) -> Option<(u16, RowIdx)> {
         let ranges = cx.names.slots(p.slots).ranges();
         let mut runs = ranges.into_iter().flat_map(|range| self.owners.runs_of(range));
         runs.find_map(|(mut run, owner)| {
@@ -259,7 +286,8 @@ impl Bus {
         })
     }
 
-    /// If the packet claims a slot whose owner has a higher config epoch, sends the sender an UPDATE about that owner.
+    /// If the packet claims a slot whose owner has a higher config epoch, sends the sender an
+    /// UPDATE about that owner.
     pub(super) fn correct_claim(&mut self, cx: &mut Cx<'_>, host: &Host, s: RowIdx, p: &Packet) {
         if let Some((_, owner)) = self.newer_owner(cx, p, self.row(s).id) {
             self.send_update(cx, host, s, owner);
@@ -287,9 +315,16 @@ impl Bus {
         self.post(cx, link, sender, packet);
     }
 
-    /// Applies an UPDATE, unless the table already has the same or a newer config epoch for the node.
+    /// Applies an UPDATE, unless the table already has the same or a newer config epoch for the
+    /// node.
     /// redis: the UPDATE branch of clusterProcessPacket @7.0.15
-    pub(super) fn receive_update(&mut self, cx: &mut Cx<'_>, node: NodeId, epoch: u64, slots: ClaimId) {
+    pub(super) fn receive_update(
+        &mut self,
+        cx: &mut Cx<'_>,
+        node: NodeId,
+        epoch: u64,
+        slots: ClaimId,
+    ) {
         let Some(r) = self.find(node) else { return };
         if self.row(r).config_epoch >= epoch {
             return;
@@ -305,7 +340,8 @@ impl Bus {
 
     // ---- epochs ---------------------------------------------------------------------------------
 
-    /// Resolves a config epoch collision with another master. The one with the smaller node id takes a new epoch.
+    /// Resolves a config epoch collision with another master. The one with the smaller node id
+    /// takes a new epoch.
     ///
     /// redis: clusterHandleConfigEpochCollision @7.0.15
     pub(super) fn resolve_collision(&mut self, cx: &mut Cx<'_>, s: RowIdx) {
@@ -322,7 +358,8 @@ impl Bus {
         cx.emit(Fact::EpochSet { epoch, cause: EpochCause::Collision { with } });
     }
 
-    /// Bumps this node's config epoch above all others, without an election. Returns false if it is already the highest.
+    /// Bumps this node's config epoch above all others, without an election. Returns false if it is
+    /// already the highest.
     ///
     /// redis: clusterBumpConfigEpochWithoutConsensus @7.0.15
     pub fn bump_epoch(&mut self, cx: &mut Cx<'_>) -> bool {
@@ -344,7 +381,8 @@ impl Bus {
         true
     }
 
-    /// Schedules a broadcast of an epoch that was bumped without an election, in versions that broadcast such epochs.
+    /// Schedules a broadcast of an epoch that was bumped without an election, in versions that
+    /// broadcast such epochs.
     fn broadcast_epoch(&mut self, cx: &Cx<'_>) {
         if cx.rules.cluster.broadcasts_epoch {
             self.todo |= todo::BROADCAST;
@@ -412,21 +450,26 @@ impl Bus {
         }
     }
 
-    /// Returns whether replica migration is allowed, some master is orphaned, and this node's master has at least two working
-    /// replicas and no fewer than any other master.
+    /// Returns whether replica migration is allowed, some master is orphaned, and this node's
+    /// master has at least two working replicas and no fewer than any other master.
     #[inline]
     pub(super) fn may_migrate(&mut self) -> bool {
         let master = self.me().slaveof;
-        if master == NO_ROW || self.count_replicas(master) < 2 || !self.conf.cluster_allow_replica_migration {
+        if master == NO_ROW
+            || self.count_replicas(master) < 2
+            || !self.conf.cluster_allow_replica_migration
+        {
             return false;
         }
-        let migration_counts = self.nodes.migration_counts.unwrap_or_else(|| self.count_for_migration());
+        let migration_counts =
+            self.nodes.migration_counts.unwrap_or_else(|| self.count_for_migration());
         migration_counts.orphaned > 0
             && migration_counts.max_replicas >= 2
             && migration_counts.mine == migration_counts.max_replicas
     }
 
-    /// Counts orphaned masters and working replicas, for replica migration. The result is cached until a role changes.
+    /// Counts orphaned masters and working replicas, for replica migration. The result is cached
+    /// until a role changes.
     #[cold]
     fn count_for_migration(&mut self) -> MigrationCounts {
         let my_master = self.me().slaveof;
@@ -456,8 +499,10 @@ impl Bus {
         if !self.state_ok || my_master == NO_ROW {
             return;
         }
-        let working =
-            self.replicas_of(my_master).filter(|&r| !self.row(r).is(flag::FAIL | flag::PFAIL)).count() as u32;
+        let working = self
+            .replicas_of(my_master)
+            .filter(|&r| !self.row(r).is(flag::FAIL | flag::PFAIL))
+            .count() as u32;
         if working <= self.conf.cluster_migration_barrier {
             return;
         }
@@ -484,7 +529,9 @@ impl Bus {
             if ok == max_replicas {
                 // As in Redis, a failed replica with the smallest id prevents the migration.
                 for s in self.replicas_of(r) {
-                    if cx.names.node_name(self.row(s).id) < cx.names.node_name(self.row(candidate).id) {
+                    if cx.names.node_name(self.row(s).id)
+                        < cx.names.node_name(self.row(candidate).id)
+                    {
                         candidate = s;
                     }
                 }

@@ -1,27 +1,35 @@
-//! Script tests of the bus: one node is real, and the scripts in `steps/` contain the packets of the others.
+//! Script tests of the bus: one node is real, and the scripts in `steps/` contain the packets of
+//! the others.
 //!
-//! | input | meaning |
-//! | --- | --- |
-//! | `cluster n4>n1 n1:0-99 ...` | creates a cluster: n4 replicates n1, which has the slots 0-99; the first node is tested |
-//! | `cron`, `run 6s` | runs the cron once, or every 100 ms while the others answer its pings |
-//! | `wait 2s` | lets time pass without running the cron |
-//! | `silent n3`, `speaks n3` | n3 stops answering, or answers again |
-//! | `n2: pong epoch=7 n3=fail?` | n2 sends a PONG with a new epoch, which it keeps, and gossip about n3 |
-//! | `n2: ping current=9 offset=5 of=n1 slots=0-9 forgot=n4` | other fields of the header, which n2 keeps too |
-//! | `n2: auth-nack for=5 voted` | n2 denies its vote for epoch 5; with `voted`, because it has voted in that epoch |
-//! | `n2 accepts`, `n2 refuses`, `n2 hangs up` | the link to n2 is connected, refused or closed |
-//! | `n1 drops its link`, `n1 is replaced by n9` | n1 closes its link to the node; n9 answers at the address of n1 |
-//! | `offset 100`, `synced` | sets the node's replication offset; marks the node as in sync with its master |
-//! | `FAILOVER FORCE`, `MEET 10.0.0.9`, `FORGET n3`, `REPLICATE n2`, `SETSLOT 5 n2` | commands to the node |
-//! | `MIGRATING 5 n2`, `IMPORTING 5 n2`, `open` | opens a slot; lists the open slots |
-//! | `config cluster-node-timeout 9000` | changes a directive of the node's redis.conf |
-//! | `ids fall` | before `cluster`: gives the first node the greatest id instead of the smallest |
-//! | `started` | after `cluster`: treats the node as just started |
-//! | `table`, `reports n3` | prints the node table; prints the number of failure reports about n3 |
-//! | `lengths`, `gossip` | from now on, prints the length of packets, or the nodes in their gossip section |
+//! - `cluster n4>n1 n1:0-99 ...`: creates a cluster: n4 replicates n1, which has the slots 0-99;
+//!   the first node is tested
+//! - `cron`, `run 6s`: runs the cron once, or every 100 ms while the others answer its pings
+//! - `wait 2s`: lets time pass without running the cron
+//! - `silent n3`, `speaks n3`: n3 stops answering, or answers again
+//! - `n2: pong epoch=7 n3=fail?`: n2 sends a PONG with a new epoch, which it keeps, and gossip
+//!   about n3
+//! - `n2: ping current=9 offset=5 of=n1 slots=0-9 forgot=n4`: other fields of the header, which n2
+//!   keeps too
+//! - `n2: auth-nack for=5 voted`: n2 denies its vote for epoch 5; with `voted`, because it has
+//!   voted in that epoch
+//! - `n2 accepts`, `n2 refuses`, `n2 hangs up`: the link to n2 is connected, refused or closed
+//! - `n1 drops its link`, `n1 is replaced by n9`: n1 closes its link to the node; n9 answers at the
+//!   address of n1
+//! - `offset 100`, `synced`: sets the node's replication offset; marks the node as in sync with its
+//!   master
+//! - `FAILOVER FORCE`, `MEET 10.0.0.9`, `FORGET n3`, `REPLICATE n2`, `SETSLOT 5 n2`: commands to
+//!   the node
+//! - `MIGRATING 5 n2`, `IMPORTING 5 n2`, `open`: opens a slot; lists the open slots
+//! - `config cluster-node-timeout 9000`: changes a directive of the node's redis.conf
+//! - `ids fall`: before `cluster`: gives the first node the greatest id instead of the smallest
+//! - `started`: after `cluster`: treats the node as just started
+//! - `table`, `reports n3`: prints the node table; prints the number of failure reports about n3
+//! - `lengths`, `gossip`: from now on, prints the length of packets, or the nodes in their gossip
+//!   section
 //!
-//! The scripts in `steps/rules` test differences between versions. `rules KEY=VALUE ...` starts again with these rules. A
-//! test also checks that the output changes if the first rule keeps its Redis 7.0 value.
+//! The scripts in `steps/rules` test differences between versions. `rules KEY=VALUE ...` starts
+//! again with these rules. A test also checks that the output changes if the first rule keeps its
+//! Redis 7.0 value.
 
 use std::net::Ipv4Addr;
 
@@ -57,7 +65,8 @@ struct Peer {
     /// Whether this peer considers its master FAIL.
     master_failed: bool,
     forgotten: Option<NodeId>,
-    /// The link that this peer opened to the tested node. Set when the peer first sends something on it.
+    /// The link that this peer opened to the tested node. Set when the peer first sends something
+    /// on it.
     inbound: ConnId,
 }
 
@@ -112,7 +121,8 @@ impl Steps {
     fn peer(&self, name: &str) -> usize {
         self.peers.iter().position(|p| p.name == name).unwrap_or_else(|| panic!("who is {name}?"))
     }
-    /// Returns the row of a peer. During the handshake, finds it by the peer's address, because its id is not known yet.
+    /// Returns the row of a peer. During the handshake, finds it by the peer's address, because its
+    /// id is not known yet.
     fn row(&self, peer: usize) -> RowIdx {
         let bus = self.bus.as_ref().expect("a script begins with a cluster");
         let is_met = |r: &RowIdx| {
@@ -123,9 +133,12 @@ impl Steps {
         bus.find(self.peers[peer].id).or_else(met).expect("it is known")
     }
 
-    /// Runs one turn of the event loop. Passes an input to the bus, applies the bus's orders to the server, and calls
-    /// `before_sleep`. Returns the new trace events and the orders as text.
-    fn turn(&mut self, input: impl FnOnce(&mut Bus, &mut crate::redis::Cx<'_>, &Host)) -> Vec<String> {
+    /// Runs one turn of the event loop. Passes an input to the bus, applies the bus's orders to the
+    /// server, and calls `before_sleep`. Returns the new trace events and the orders as text.
+    fn turn(
+        &mut self,
+        input: impl FnOnce(&mut Bus, &mut crate::redis::Cx<'_>, &Host),
+    ) -> Vec<String> {
         let bus = self.bus.as_mut().expect("a script begins with a cluster");
         let mut cx = self.rig.cx();
         (self.host.mstime, self.host.unixtime) = (cx.now.ms(), cx.now.unix());
@@ -159,12 +172,15 @@ impl Steps {
         lines
     }
 
-    /// Describes the node's packets, connections and file writes. Peers with the same description are listed together.
+    /// Describes the node's packets, connections and file writes. Peers with the same description
+    /// are listed together.
     fn effects(&mut self) -> Vec<(String, Vec<usize>)> {
         let mut lines: Vec<(String, Vec<usize>)> = Vec::new();
         for effect in std::mem::take(&mut self.rig.out) {
             let (what, whom) = match effect {
-                Effect::Send(conn, Message::Bus(packet), _) => (self.format(&packet), self.at(conn)),
+                Effect::Send(conn, Message::Bus(packet), _) => {
+                    (self.format(&packet), self.at(conn))
+                }
                 Effect::Connect(conn, addr, _) => {
                     let known = (0..self.peers.len()).find(|&i| address(i) == addr.ip);
                     self.links.extend(known.map(|peer| (conn, peer)));
@@ -172,9 +188,11 @@ impl Steps {
                     (if known.is_none() { stranger } else { "connects".to_string() }, known)
                 }
                 Effect::Close(conn) => ("closes a link".to_string(), self.at(conn)),
-                Effect::Persist(DiskWrite::NodesConf { sync, .. }) => {
-                    (if sync { "saves nodes.conf, and waits" } else { "saves nodes.conf" }.to_string(), None)
-                }
+                Effect::Persist(DiskWrite::NodesConf { sync, .. }) => (
+                    if sync { "saves nodes.conf, and waits" } else { "saves nodes.conf" }
+                        .to_string(),
+                    None,
+                ),
                 Effect::Tag(conn, tag) => {
                     self.inbound_tags.retain(|(c, _)| *c != conn);
                     self.inbound_tags.push((conn, tag));
@@ -190,9 +208,11 @@ impl Steps {
         lines
     }
 
-    /// Creates a cluster from nodes such as `n1:0-99`, a master with slots, and `n4>n1`, a replica of n1.
+    /// Creates a cluster from nodes such as `n1:0-99`, a master with slots, and `n4>n1`, a replica
+    /// of n1.
     fn cluster(&mut self, nodes: &[&str]) -> Vec<String> {
-        let names: Vec<&str> = nodes.iter().map(|n| n.split([':', '>']).next().expect("a name")).collect();
+        let names: Vec<&str> =
+            nodes.iter().map(|n| n.split([':', '>']).next().expect("a name")).collect();
         self.rig = Rig::new(&names);
         self.rig.rules = self.rules.clone();
         let mut image = NodesImage { current_epoch: 1, ..NodesImage::default() };
@@ -249,8 +269,8 @@ impl Steps {
         vec![format!("the cluster state is {}", if ok { "ok" } else { "fail" })]
     }
 
-    /// Runs the cron for the given time. Peers answer unless they are silent. Returns all events except heartbeats and new
-    /// connections, each with its time.
+    /// Runs the cron for the given time. Peers answer unless they are silent. Returns all events
+    /// except heartbeats and new connections, each with its time.
     fn run(&mut self, time: Dur) -> Vec<String> {
         let (from, mut lines) = (self.rig.now, Vec::new());
         while self.rig.now < from + time {
@@ -262,12 +282,13 @@ impl Steps {
                     break;
                 }
                 for (what, whom) in effects {
-                    let everyday =
-                        ["ping", "pong", "connects"].contains(&what.split(' ').next().unwrap_or(""));
+                    let everyday = ["ping", "pong", "connects"]
+                        .contains(&what.split(' ').next().unwrap_or(""));
                     if !everyday {
                         seen.push(self.line(&what, &whom));
                     }
-                    for i in whom.into_iter().filter(|&i| !self.peers[i].silent).collect::<Vec<_>>() {
+                    for i in whom.into_iter().filter(|&i| !self.peers[i].silent).collect::<Vec<_>>()
+                    {
                         seen.extend(match what.split(' ').next() {
                             Some("ping" | "meet") => self.packet(i, "pong", &[]),
                             Some("connects") => self.accepts(i),
@@ -276,7 +297,8 @@ impl Steps {
                     }
                 }
             }
-            let everyday = |line: &String| line.starts_with("pings ") || line.starts_with("link to ");
+            let everyday =
+                |line: &String| line.starts_with("pings ") || line.starts_with("link to ");
             seen.retain(|line| !everyday(line));
             let after = self.rig.since(from);
             lines.extend(seen.into_iter().map(|line| format!("{after} {line}")));
@@ -312,7 +334,8 @@ impl Steps {
         }
     }
 
-    /// Delivers a packet from a peer. Header fields such as `epoch=7` persist for that peer's later packets.
+    /// Delivers a packet from a peer. Header fields such as `epoch=7` persist for that peer's later
+    /// packets.
     fn packet(&mut self, from: usize, what: &str, words: &[&str]) -> Vec<String> {
         let number = kind::names().position(|name| name == what).expect("a kind of packet") as u16;
         let (mut about, mut body_epoch, mut body_slots) = (None, 0, SlotSet::EMPTY);
@@ -345,9 +368,11 @@ impl Steps {
                 }
                 node => {
                     let (other, now) = (self.peer(node), self.rig.cx().now.unix() as u32);
-                    let failing = flag::NAMES.iter().find(|(_, name)| *name == value).map_or(0, |f| f.0);
+                    let failing =
+                        flag::NAMES.iter().find(|(_, name)| *name == value).map_or(0, |f| f.0);
                     let endpoint = Endpoint { ip: Some(address(other)), port: PORT, cport: CPORT };
-                    let (node, endpoint) = (self.peers[other].id, self.rig.names.endpoint(endpoint));
+                    let (node, endpoint) =
+                        (self.peers[other].id, self.rig.names.endpoint(endpoint));
                     gossip.push(Gossip {
                         about: self.rig.names.profile(Profile {
                             node,
@@ -366,9 +391,11 @@ impl Steps {
                 Body::Update { node, config_epoch: body_epoch, slots }
             }
             (kind::AUTH_NACK, _) => Body::Refusal { epoch: body_epoch, of_epoch },
-            (kind::PING | kind::PONG | kind::MEET, _) => {
-                Body::Gossip(Section { len: gossip.len() as u32, entries: gossip, ..Section::default() })
-            }
+            (kind::PING | kind::PONG | kind::MEET, _) => Body::Gossip(Section {
+                len: gossip.len() as u32,
+                entries: gossip,
+                ..Section::default()
+            }),
             _ => Body::Empty,
         };
         let p = self.packet_of(from, number, mflags, body);
@@ -381,7 +408,8 @@ impl Steps {
             self.peers[from].inbound = ConnId(1000 + from as u32);
         }
         let conn = self.peers[from].inbound;
-        let tag = self.inbound_tags.iter().find(|(c, _)| *c == conn).map_or(LinkTag::STRANGER, |t| t.1);
+        let tag =
+            self.inbound_tags.iter().find(|(c, _)| *c == conn).map_or(LinkTag::STRANGER, |t| t.1);
         let tag = LinkTag::unpack(tag).expect("a tag of the bus");
         self.turn(|bus, cx, host| bus.receive(cx, host, conn, tag, &p))
     }
@@ -392,13 +420,19 @@ impl Steps {
             let row = bus.row(bus.find(peer.id)?);
             let slots = self.rig.names.slots(row.slots);
             let slots = if slots.is_empty() { String::new() } else { format!(" {slots}") };
-            Some(format!("{} {} epoch {}{slots}", peer.name, flags_text(row.flags), bus.shown_epoch(row)))
+            Some(format!(
+                "{} {} epoch {}{slots}",
+                peer.name,
+                flags_text(row.flags),
+                bus.shown_epoch(row)
+            ))
         };
         self.peers.iter().filter_map(line).collect()
     }
 
     fn open_slots(&self) -> Vec<String> {
-        let (migrating, importing) = self.bus.as_ref().expect("a script begins with a cluster").open_slots();
+        let (migrating, importing) =
+            self.bus.as_ref().expect("a script begins with a cluster").open_slots();
         let line = |way: &str, (slot, node)| format!("{slot} {way} {}", self.rig.names.nick(node));
         let lines = migrating.iter().map(|&open| line("migrates to", open));
         let lines = lines.chain(importing.iter().map(|&open| line("is imported from", open)));
@@ -421,8 +455,11 @@ impl Steps {
             ["MIGRATING" | "IMPORTING", slot, who] => {
                 let node = self.peers[self.peer(who)].id;
                 let bus = self.bus.as_mut().expect("a script begins with a cluster");
-                let open =
-                    if words[0] == "MIGRATING" { &mut bus.migrating_to } else { &mut bus.importing_from };
+                let open = if words[0] == "MIGRATING" {
+                    &mut bus.migrating_to
+                } else {
+                    &mut bus.importing_from
+                };
                 open.insert(slot.parse().expect("a slot"), node);
                 return Vec::new();
             }
@@ -512,7 +549,12 @@ impl Steps {
             [who, "is", "replaced", "by", other] => {
                 let row = self.row(self.peer(who));
                 let link = self.bus.as_ref().map_or(ConnId::NONE, |b| b.row(row).link);
-                let p = self.packet_of(self.peer(other), kind::PONG, 0, Body::Gossip(Section::default()));
+                let p = self.packet_of(
+                    self.peer(other),
+                    kind::PONG,
+                    0,
+                    Body::Gossip(Section::default()),
+                );
                 self.turn(|bus, cx, host| bus.receive(cx, host, link, LinkTag::Out(row), &p))
             }
             [who, "accepts"] => self.accepts(self.peer(who)),
@@ -557,7 +599,9 @@ impl Steps {
             Body::Refusal { epoch, of_epoch } => {
                 text += &format!(" for={epoch}{}", if *of_epoch { " voted" } else { "" })
             }
-            _ if packet.kind == kind::AUTH_REQUEST => text += &format!(" current={}", packet.current_epoch),
+            _ if packet.kind == kind::AUTH_REQUEST => {
+                text += &format!(" current={}", packet.current_epoch)
+            }
             _ => {}
         }
         for (bit, word) in [(mflag::PAUSED, " paused"), (mflag::FORCEACK, " force")] {
@@ -565,7 +609,8 @@ impl Steps {
         }
         if self.shows_gossip {
             packet.gossip().into_iter().flat_map(|section| &section.entries).for_each(|g| {
-                text += &format!(" {}", self.rig.names.nick(self.rig.names.profile_of(g.about).node))
+                text +=
+                    &format!(" {}", self.rig.names.nick(self.rig.names.profile_of(g.about).node))
             });
         }
         if self.shows_lengths {
@@ -587,7 +632,8 @@ impl Steps {
     }
 }
 
-/// Runs a script whose sections each begin with a list of rules, and checks that each section's first rule affects the output.
+/// Runs a script whose sections each begin with a list of rules, and checks that each section's
+/// first rule affects the output.
 fn play_rules(of: &str) {
     let script = format!("bus/steps/rules/{of}.txt");
     let mut steps = Steps::new();
@@ -599,7 +645,10 @@ fn play_rules(of: &str) {
         let others = rules.fold("rules".to_string(), |all, rule| all + " " + rule);
         let outcome = |head: &str| -> Vec<String> {
             let mut steps = Steps::new();
-            std::iter::once(head).chain(inputs.iter().map(|i| &**i)).flat_map(|i| steps.step(i)).collect()
+            std::iter::once(head)
+                .chain(inputs.iter().map(|i| &**i))
+                .flat_map(|i| steps.step(i))
+                .collect()
         };
         let with = outcome(&format!("{others} {first}"));
         assert!(with != outcome(&others), "{first} changes nothing of this:\n{}", with.join("\n"));

@@ -1,7 +1,8 @@
-//! The node table as one node sees it, with a [`Row`] for each known node. Rows can be looked up by node id and iterated in the order
-//! of Redis's hash table.
+//! The node table as one node sees it, with a [`Row`] for each known node. Rows can be looked up by
+//! node id and iterated in the order of Redis's hash table.
 //!
-//! Rows are modified through [`RowMut`], which keeps derived data such as replica counts up to date.
+//! Rows are modified through [`RowMut`], which keeps derived data such as replica counts up to
+//! date.
 
 use super::node::{Heartbeat, ME, NO_ROW, Row, RowIdx, flag};
 use super::{Bus, LARGE_CLUSTER, dict::Dict, fail_reports::Reports, slots::MigrationCounts};
@@ -15,24 +16,28 @@ use crate::trace::{ConnId, NodeId};
 pub struct NodeTable {
     /// Row 0 is the node itself.
     rows: Vec<Row>,
-    /// A copy of each row's flags, so that gossip about failing nodes does not have to load whole rows.
+    /// A copy of each row's flags, so that gossip about failing nodes does not have to load whole
+    /// rows.
     flags: Vec<u16>,
     /// The profile of each row, or `NONE` if the row is free, in a handshake or in `changed`.
     pub(super) profiles: Vec<ProfileId>,
     /// The rows whose profiles have changed since they were interned.
     pub(super) changed: BitSet,
     pub(super) sampler: Sampler,
-    /// Whether `sampler` is up to date. It is only filled when needed, and again after nodes were added or removed.
+    /// Whether `sampler` is up to date. It is only filled when needed, and again after nodes were
+    /// added or removed.
     pub(super) has_odds: bool,
-    /// The share of the nodes that a gossip section covers, and whether it takes consecutive nodes instead of drawing buckets.
+    /// The share of the nodes that a gossip section covers, and whether it takes consecutive nodes
+    /// instead of drawing buckets.
     pub(super) percent: u32,
     pub(super) is_consecutive: bool,
-    /// The heartbeat of each row. If the node is in `recent`, gossip may have advanced its last PONG there.
+    /// The heartbeat of each row. If the node is in `recent`, gossip may have advanced its last
+    /// PONG there.
     pub(super) heartbeats: Vec<Heartbeat>,
     /// The nodes that are healthy, have no failure reports, and were heard of recently or never.
     pub(super) recent: RecentPongs,
-    /// The other nodes whose times have to be checked one by one. They have an unanswered ping, are not in `recent`, or
-    /// their time there is too early to rule out that they are silent.
+    /// The other nodes whose times have to be checked one by one. They have an unanswered ping, are
+    /// not in `recent`, or their time there is too early to rule out that they are silent.
     irregular: BitSet,
     /// A lower bound on every other node's [`Heartbeat::last_sign`], in ms.
     earliest_sign: u64,
@@ -50,10 +55,11 @@ pub struct NodeTable {
     /// The rows that have changed since the table was last saved, and whether their order has.
     pub(super) unsaved: BitSet,
     pub(super) is_order_unsaved: bool,
-    /// Nodes that cannot be picked at random for a gossip section: this node, PFAIL nodes, nodes in a handshake or without an
-    /// address, and nodes with neither slots nor an outbound link.
+    /// Nodes that cannot be picked at random for a gossip section: this node, PFAIL nodes, nodes in
+    /// a handshake or without an address, and nodes with neither slots nor an outbound link.
     pub(super) ineligible: BitSet,
-    /// Nodes that are in a handshake or lack an outbound link. With `wants_inbound`, also nodes that lack an inbound link.
+    /// Nodes that are in a handshake or lack an outbound link. With `wants_inbound`, also nodes
+    /// that lack an inbound link.
     unlinked: BitSet,
     wants_inbound: bool,
     /// Counts of replicas for replica migration, cached until a role changes.
@@ -70,8 +76,8 @@ pub struct Voters {
 }
 
 impl NodeTable {
-    /// Creates an empty table. `key` seeds the hash function. If `wants_inbound` is set, the table also tracks missing inbound
-    /// links for the cron.
+    /// Creates an empty table. `key` seeds the hash function. If `wants_inbound` is set, the table
+    /// also tracks missing inbound links for the cron.
     pub fn new(key: u64, wants_inbound: bool) -> NodeTable {
         NodeTable { dict: Dict::new(key), wants_inbound, ..NodeTable::default() }
     }
@@ -94,8 +100,9 @@ impl NodeTable {
     pub fn row(&self, r: RowIdx) -> &Row {
         &self.rows[usize::from(r)]
     }
-    /// Like [`Bus::row_mut`], but faster because it does not update derived data. Use it only for fields that nothing is
-    /// derived from, and call `mark_unsaved` after changing a field that is stored in nodes.conf.
+    /// Like [`Bus::row_mut`], but faster because it does not update derived data. Use it only for
+    /// fields that nothing is derived from, and call `mark_unsaved` after changing a field that is
+    /// stored in nodes.conf.
     pub(super) fn plain_row_mut(&mut self, r: RowIdx) -> &mut Row {
         &mut self.rows[usize::from(r)]
     }
@@ -132,7 +139,8 @@ impl NodeTable {
         let (row, profile) = (self.row(r), self.profiles[usize::from(r)]);
         let is_other = row.id.is_some() && r != ME;
         let is_pinged = heartbeat.ping_sent != 0;
-        let is_healthy = !row.is(flag::UNHEALTHY) && self.reports_of(r) == 0 && profile != ProfileId::NONE;
+        let is_healthy =
+            !row.is(flag::UNHEALTHY) && self.reports_of(r) == 0 && profile != ProfileId::NONE;
         let is_listed = is_healthy && self.recent.insert(profile, heartbeat.second(), is_pinged);
         if !is_listed {
             self.recent.remove(profile);
@@ -143,7 +151,10 @@ impl NodeTable {
     fn move_window(&mut self, second: u32) {
         let old = std::mem::replace(&mut self.recent, RecentPongs::around(second));
         for r in 0..self.rows.len() {
-            self.store_heartbeat(r as RowIdx, self.heartbeats[r].with_gossip(old.get(self.profiles[r])));
+            self.store_heartbeat(
+                r as RowIdx,
+                self.heartbeats[r].with_gossip(old.get(self.profiles[r])),
+            );
         }
     }
     fn set_profile(&mut self, r: RowIdx, profile: ProfileId) {
@@ -168,7 +179,8 @@ impl NodeTable {
         self.has_odds = false;
         self.is_order_unsaved = true;
     }
-    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table order if the cluster is small.
+    /// Returns the nodes whose unanswered ping or last PONG is older than `since` (ms), in table
+    /// order if the cluster is small.
     pub(super) fn silent(&mut self, names: &Registry, since: u64) -> Vec<RowIdx> {
         let (early, others) = self.recent.take_early(since.div_ceil(1000));
         if !early.is_empty() {
@@ -196,7 +208,8 @@ impl NodeTable {
         }
         rows
     }
-    /// Asks the processor to load a row, or row 0 if there is no such row. In a large cluster, rows are never in its cache.
+    /// Asks the processor to load a row, or row 0 if there is no such row. In a large cluster, rows
+    /// are never in its cache.
     #[inline]
     pub(super) fn prefetch_row(&self, r: RowIdx) {
         let row = self.rows.get(usize::from(r)).unwrap_or(&self.rows[0]);
@@ -216,13 +229,14 @@ impl NodeTable {
             prefetch_all(set.words());
         }
     }
-    /// Returns whether any node is in a handshake or lacks an outbound link. With `wants_inbound`, missing inbound links also
-    /// count.
+    /// Returns whether any node is in a handshake or lacks an outbound link. With `wants_inbound`,
+    /// missing inbound links also count.
     pub(super) fn has_unlinked(&self) -> bool {
         !self.unlinked.is_empty()
     }
-    /// Returns the nodes that lack a link or are in a handshake. They are in table order if `is_order_needed` or the cluster is
-    /// small. Otherwise they are in the order of their rows, which load faster that way.
+    /// Returns the nodes that lack a link or are in a handshake. They are in table order if
+    /// `is_order_needed` or the cluster is small. Otherwise they are in the order of their rows,
+    /// which load faster that way.
     pub(super) fn unlinked(&self, is_order_needed: bool) -> Vec<RowIdx> {
         let mut rows = self.unlinked.to_vec();
         if is_order_needed || !self.is_large() {
@@ -250,8 +264,9 @@ impl NodeTable {
         let is_odd = row.is(flag::MYSELF | flag::PFAIL | flag::HANDSHAKE | flag::NOADDR);
         let is_ineligible = is_odd || !row.link.is_some() && row.numslots == 0;
         let is_linked = row.link.is_some() && (!self.wants_inbound || row.inbound.is_some());
-        let is_unlinked =
-            row.id.is_some() && !row.is(flag::MYSELF | flag::NOADDR) && (row.in_handshake() || !is_linked);
+        let is_unlinked = row.id.is_some()
+            && !row.is(flag::MYSELF | flag::NOADDR)
+            && (row.in_handshake() || !is_linked);
         self.unlinked.set(r, is_unlinked);
         if self.ineligible.set(r, is_ineligible) {
             self.update_odds(r);
@@ -295,7 +310,8 @@ impl NodeTable {
     pub(super) fn drop_reports_without_vote(&mut self) {
         if std::mem::take(&mut self.voter_lost) {
             let rows = (0..).zip(&self.rows);
-            rows.filter(|(_, row)| !row.may_vote()).for_each(|(by, _)| self.reports.forget_reporter(by));
+            rows.filter(|(_, row)| !row.may_vote())
+                .for_each(|(by, _)| self.reports.forget_reporter(by));
         }
     }
 
@@ -317,7 +333,8 @@ impl NodeTable {
         let NodeTable { pfail, dict, .. } = self;
         match pfail.iter().position(|&known| known == r) {
             Some(i) => drop(pfail.remove(i)),
-            None => pfail.insert(pfail.partition_point(|&known| dict.position(known) < dict.position(r)), r),
+            None => pfail
+                .insert(pfail.partition_point(|&known| dict.position(known) < dict.position(r)), r),
         }
     }
 
@@ -353,7 +370,8 @@ impl NodeTable {
     }
 }
 
-/// Returns what gossip says about a row. MYSELF is left out, so that a node recognises its own profile.
+/// Returns what gossip says about a row. MYSELF is left out, so that a node recognises its own
+/// profile.
 fn profile_of(row: &Row) -> Profile {
     Profile { node: row.id, endpoint: row.endpoint, flags: row.flags & !flag::MYSELF }
 }
@@ -387,7 +405,8 @@ impl Role {
     }
 }
 
-/// A mutable reference to a row. When it is dropped, the table updates the counts and indexes that depend on the row.
+/// A mutable reference to a row. When it is dropped, the table updates the counts and indexes that
+/// depend on the row.
 pub struct RowMut<'a> {
     table: &'a mut NodeTable,
     r: RowIdx,
@@ -454,7 +473,8 @@ impl Bus {
         &self.nodes.rows
     }
 
-    /// Returns the time in ms at which the node was last known to be alive, from its own PONG or from gossip, or 0 if never.
+    /// Returns the time in ms at which the node was last known to be alive, from its own PONG or
+    /// from gossip, or 0 if never.
     pub fn pong_received(&self, r: RowIdx) -> u64 {
         self.nodes.heartbeat(r).pong_received
     }
@@ -475,7 +495,8 @@ impl Bus {
     /// Heap memory of the table in bytes, not counting `Rare` fields.
     pub fn table_bytes(&self) -> usize {
         let NodeTable { rows, by_id, dict, .. } = &self.nodes;
-        // Each row also has its flags, its number of replicas, its profile, its odds and its recent PONG.
+        // Each row also has its flags, its number of replicas, its profile, its odds and its recent
+        // PONG.
         let per_row = size_of::<Row>() + size_of::<Heartbeat>() + 2 + 2 + 4 + 1 + 1;
         rows.capacity() * per_row + by_id.capacity() * 2 + dict.bytes()
     }
@@ -485,9 +506,14 @@ impl Bus {
         self.nodes.order().iter().map(|&r| self.row(r))
     }
 
-    /// Returns the row of this node's master, or its own row if it is a master or its master is unknown.
+    /// Returns the row of this node's master, or its own row if it is a master or its master is
+    /// unknown.
     pub fn my_master_or_me(&self) -> RowIdx {
-        if self.me().is(flag::SLAVE) && self.me().slaveof != NO_ROW { self.me().slaveof } else { ME }
+        if self.me().is(flag::SLAVE) && self.me().slaveof != NO_ROW {
+            self.me().slaveof
+        } else {
+            ME
+        }
     }
 
     /// Returns the id of a node's master, or `NONE` if it has no master or its master is unknown.
@@ -595,7 +621,11 @@ mod tests {
         assert_eq!(silent(&[(1, 10_100), (2, 10_200), (3, 10_300), (4, 12_000)], 10_250), [1, 2]);
         assert_eq!(silent(&[(1, 13_000)], 10_400), [2, 3]);
         assert_eq!(silent(&[(4, 10_350)], 10_400), [2, 3, 4], "the clock was set back");
-        assert_eq!(silent(&[(2, 900_000)], 10_400), [3, 4], "the other times no longer fit in a byte");
+        assert_eq!(
+            silent(&[(2, 900_000)], 10_400),
+            [3, 4],
+            "the other times no longer fit in a byte"
+        );
         assert_eq!(silent(&[], u64::MAX), [1, 2, 3, 4]);
     }
 }

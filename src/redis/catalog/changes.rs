@@ -2,8 +2,8 @@
 
 use crate::base::Release;
 
-/// Each row lists a release, the commands it changed, and what it added (`+`) or removed (`-`). Taken from the replies of Redis
-/// 7.2.11 and 8.6, and of Valkey 9.0 and 9.1.
+/// Each row lists a release, the commands it changed, and what it added (`+`) or removed (`-`).
+/// Taken from the replies of Redis 7.2.11 and 8.6, and of Valkey 9.0 and 9.1.
 const CHANGES: [(&str, &str, &str); 18] = [
     ("Redis 7.2", "blmove blpop brpop brpoplpush bzpopmax bzpopmin wait", "-noscript"),
     ("Redis 7.2", "cluster|shards cluster|slots", "+loading"),
@@ -25,19 +25,34 @@ const CHANGES: [(&str, &str, &str); 18] = [
     ("Valkey 9.0", "client|reply", "+no_multi"),
     ("Valkey 9.0", "memory|malloc-stats memory|purge", "+loading"),
     ("Valkey 9.0", "script|exists script|flush", "+stale"),
-    ("Valkey 9.1", "client|caching client|getname client|getredir client|id client|no-evict", "+allow_busy"),
-    ("Valkey 9.1", "client|no-touch client|reply client|setinfo client|setname select", "+allow_busy"),
+    (
+        "Valkey 9.1",
+        "client|caching client|getname client|getredir client|id client|no-evict",
+        "+allow_busy",
+    ),
+    (
+        "Valkey 9.1",
+        "client|no-touch client|reply client|setinfo client|setname select",
+        "+allow_busy",
+    ),
 ];
 
-/// Applies all changes up to `release` to `words`, which holds a command's flags, tips or categories. `is_kind` selects the
-/// changes that apply to this kind of list.
-pub(super) fn apply(name: &str, release: Release, words: &mut Vec<String>, is_kind: fn(&str) -> bool) {
+/// Applies all changes up to `release` to `words`, which holds a command's flags, tips or
+/// categories. `is_kind` selects the changes that apply to this kind of list.
+pub(super) fn apply(
+    name: &str,
+    release: Release,
+    words: &mut Vec<String>,
+    is_kind: fn(&str) -> bool,
+) {
     let of_command = |row: &&(&str, &str, &str)| row.1.split(' ').any(|known| known == name);
     for (since, _, changes) in CHANGES.iter().filter(of_command) {
         if !release.has(since) {
             continue;
         }
-        for (sign, word) in changes.split(' ').map(|change| change.split_at(1)).filter(|c| is_kind(c.1)) {
+        for (sign, word) in
+            changes.split(' ').map(|change| change.split_at(1)).filter(|c| is_kind(c.1))
+        {
             words.retain(|known| known != word);
             if sign == "+" {
                 words.push(word.into());

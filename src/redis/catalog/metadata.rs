@@ -1,22 +1,27 @@
-//! The part of a command's description that only COMMAND shows, and the versions that have the command.
+//! The part of a command's description that only COMMAND shows, and the versions that have the
+//! command.
 //!
-//! It is a line of text: group, first version, then any of these marks, and after ` | ` the arguments.
+//! It is a line of text: group, first version, then any of these marks, and after ` | ` the
+//! arguments.
 //!
-//! | mark | meaning |
-//! | --- | --- |
-//! | `O(N)` | time complexity |
-//! | `@list`, `-@list` | an ACL category to add to, or remove from, the ones implied by group and flags |
-//! | `~output`, `~output_order` | the tip `nondeterministic_output`, `nondeterministic_output_order` |
-//! | `>all_nodes`, `<agg_sum` | the tips `request_policy`, `response_policy` |
-//! | `!6.2.0:SET_GET`, `!syscmd` | deprecated since this version and replaced by this command; a system command |
-//! | `^7.2.0:-3` | the arity since this version |
+//! - `O(N)`: time complexity
+//! - `@list`, `-@list`: an ACL category to add to, or remove from, the ones implied by group and
+//!   flags
+//! - `~output`, `~output_order`: the tip `nondeterministic_output`, `nondeterministic_output_order`
+//! - `>all_nodes`, `<agg_sum`: the tips `request_policy`, `response_policy`
+//! - `!6.2.0:SET_GET`, `!syscmd`: deprecated since this version and replaced by this command; a
+//!   system command
+//! - `^7.2.0:-3`: the arity since this version
 //!
-//! If Redis and Valkey added the command in different versions, both are given, separated by a comma: `8.2.0,valkey-8.0.0`.
+//! If Redis and Valkey added the command in different versions, both are given, separated by a
+//! comma: `8.2.0,valkey-8.0.0`.
 //!
-//! In the arguments, capitals are tokens, and `name=TOKEN` is a token whose argument has a different name. `#` marks an
-//! integer, `~` a double, `@` a Unix time and `%` a key, with the index of its key specification if that is not the next one.
-//! `name(a|b)` is a choice and `name{a b}` a block. If the name is missing, it is formed from the names of the parts. `[a]` is
-//! optional, `a...` can be repeated, `a...+` can be repeated with its token, and `a^7.0.0` exists since that version.
+//! In the arguments, capitals are tokens, and `name=TOKEN` is a token whose argument has a
+//! different name. `#` marks an integer, `~` a double, `@` a Unix time and `%` a key, with the
+//! index of its key specification if that is not the next one. `name(a|b)` is a choice and
+//! `name{a b}` a block. If the name is missing, it is formed from the names of the parts. `[a]` is
+//! optional, `a...` can be repeated, `a...+` can be repeated with its token, and `a^7.0.0` exists
+//! since that version.
 
 use crate::base::Release;
 

@@ -7,7 +7,8 @@ pub fn arguments(syntax: &'static str) -> Vec<Value> {
     Syntax { rest: syntax, key: 0 }.arguments().1
 }
 
-/// Parser for the notation that `metadata` describes. `rest` is the text that has not been parsed yet.
+/// Parser for the notation that `metadata` describes. `rest` is the text that has not been parsed
+/// yet.
 struct Syntax {
     rest: &'static str,
     /// The index of the next key specification.
@@ -31,7 +32,8 @@ impl Syntax {
         self.take(|c| !" |[](){}^.+#~@%!=".contains(c))
     }
 
-    /// Parses arguments up to their group's closing bracket or the end of the text. Also returns their names joined together.
+    /// Parses arguments up to their group's closing bracket or the end of the text. Also returns
+    /// their names joined together.
     fn arguments(&mut self) -> (String, Vec<Value>) {
         let (mut names, mut all) = (Vec::new(), Vec::new());
         while !self.rest.is_empty() && !self.eat(")") && !self.eat("}") {
@@ -45,7 +47,8 @@ impl Syntax {
 
     /// redis: addReplyCommandArgList @7.0.15
     fn argument(&mut self) -> (String, Value) {
-        let is_token = |word: &str| !word.is_empty() && !word.contains(|c: char| c.is_ascii_lowercase());
+        let is_token =
+            |word: &str| !word.is_empty() && !word.contains(|c: char| c.is_ascii_lowercase());
         let optional = self.eat("[");
         let mut name = self.word();
         let (mut token, mut parts, mut key) = (None, None, None);
@@ -104,8 +107,10 @@ impl Syntax {
             Some((names, _)) if name.is_empty() => names.clone(),
             _ => name.to_ascii_lowercase(),
         };
-        let mut fields =
-            vec![(Value::bulk("name"), Value::bulk(&name)), (Value::bulk("type"), Value::bulk(kind))];
+        let mut fields = vec![
+            (Value::bulk("name"), Value::bulk(&name)),
+            (Value::bulk("type"), Value::bulk(kind)),
+        ];
         let mut tell =
             |name: &str, value: Option<Value>| fields.extend(value.map(|v| (Value::bulk(name), v)));
         tell("key_spec_index", key.map(Value::Int));

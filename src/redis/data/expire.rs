@@ -4,7 +4,8 @@ use crate::base::Bytes;
 use crate::redis::server::{Server, command::Caller};
 use crate::redis::{Cx, data::keyspace::Object};
 
-/// The number of keys that the active expire cycle samples at a time. redis: ACTIVE_EXPIRE_CYCLE_KEYS_PER_LOOP @7.0.15
+/// The number of keys that the active expire cycle samples at a time. redis:
+/// ACTIVE_EXPIRE_CYCLE_KEYS_PER_LOOP @7.0.15
 const KEYS_PER_LOOP: usize = 20;
 /// The cycle continues while more than this percentage of a sample has expired.
 /// redis: ACTIVE_EXPIRE_CYCLE_ACCEPTABLE_STALE @7.0.15
@@ -16,10 +17,16 @@ impl Server {
         !self.loading && self.db.expire_at(key).is_some_and(|at| now_ms > at)
     }
 
-    /// Returns whether a key has expired from this caller's point of view. If so, a master deletes it, as does a writable
-    /// replica before a write. No key is deleted while writes are paused. Commands from the replication stream still see
-    /// expired keys. redis: expireIfNeeded @7.0.15
-    pub(super) fn expire_if_needed(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8], write: bool) -> bool {
+    /// Returns whether a key has expired from this caller's point of view. If so, a master deletes
+    /// it, as does a writable replica before a write. No key is deleted while writes are paused.
+    /// Commands from the replication stream still see expired keys. redis: expireIfNeeded @7.0.15
+    pub(super) fn expire_if_needed(
+        &mut self,
+        cx: &Cx<'_>,
+        caller: Caller,
+        key: &[u8],
+        write: bool,
+    ) -> bool {
         if self.db.expires_len() == 0 || !self.has_expired(key, cx.now.ms()) {
             return false;
         }
@@ -44,11 +51,17 @@ impl Server {
     }
 
     /// Looks up a key for reading, and counts a keyspace hit or miss. redis: lookupKeyRead @7.0.15
-    pub(crate) fn lookup_read(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
+    pub(crate) fn lookup_read(
+        &mut self,
+        cx: &Cx<'_>,
+        caller: Caller,
+        key: &[u8],
+    ) -> Option<&Object> {
         self.read_key(cx, caller, key, true)
     }
 
-    /// Like [`lookup_read`](Self::lookup_read), but resets the key's idle time only if `uses` is true.
+    /// Like [`lookup_read`](Self::lookup_read), but resets the key's idle time only if `uses` is
+    /// true.
     pub(crate) fn read_key(
         &mut self,
         cx: &Cx<'_>,
@@ -58,13 +71,17 @@ impl Server {
     ) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, false);
         let found = if uses { self.db.touch(key) } else { self.db.get(key) }.filter(|_| !expired);
-        let count =
-            if found.is_some() { &mut self.stats.keyspace_hits } else { &mut self.stats.keyspace_misses };
+        let count = if found.is_some() {
+            &mut self.stats.keyspace_hits
+        } else {
+            &mut self.stats.keyspace_misses
+        };
         *count += 1;
         found
     }
 
-    /// Like [`lookup_read`](Self::lookup_read), but neither counts a hit or miss nor resets the key's idle time.
+    /// Like [`lookup_read`](Self::lookup_read), but neither counts a hit or miss nor resets the
+    /// key's idle time.
     ///
     /// redis: lookupKeyReadWithFlags LOOKUP_NOSTATS @7.0.15
     pub(crate) fn peek(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
@@ -73,12 +90,18 @@ impl Server {
     }
 
     /// Looks up a key for writing. redis: lookupKeyWrite @7.0.15
-    pub(crate) fn lookup_write(&mut self, cx: &Cx<'_>, caller: Caller, key: &[u8]) -> Option<&Object> {
+    pub(crate) fn lookup_write(
+        &mut self,
+        cx: &Cx<'_>,
+        caller: Caller,
+        key: &[u8],
+    ) -> Option<&Object> {
         let expired = self.expire_if_needed(cx, caller, key, true);
         self.db.touch(key).filter(|_| !expired)
     }
 
-    /// Returns when the active expire cycle is next due: 0 (every cron run) if any key has a TTL, otherwise `u64::MAX` (never).
+    /// Returns when the active expire cycle is next due: 0 (every cron run) if any key has a TTL,
+    /// otherwise `u64::MAX` (never).
     pub(crate) fn expire_due(&self) -> u64 {
         if self.db.any(|db| db.expires_len() > 0) { 0 } else { u64::MAX }
     }
@@ -86,14 +109,17 @@ impl Server {
     /// Deletes some expired keys in each database.
     ///
     /// redis: activeExpireCycle, activeExpireCycleTryExpire @7.0.15
-    /// deviates: has no CPU time limit, and so no fast cycle; checks keys in the order of a fixed hash.
+    /// deviates: has no CPU time limit, and so no fast cycle; checks keys in the order of a fixed
+    /// hash.
     pub(crate) fn active_expire_cycle(&mut self, cx: &Cx<'_>) {
         let now = cx.now.ms();
-        if self.expire_due() > now || !self.is_master() || self.is_paused(now) || self.keeps_expired {
+        if self.expire_due() > now || !self.is_master() || self.is_paused(now) || self.keeps_expired
+        {
             return;
         }
         self.expire_in_selected_database(now);
-        let others = self.db.others().filter(|(_, db)| db.expires_len() > 0).map(|(number, _)| number);
+        let others =
+            self.db.others().filter(|(_, db)| db.expires_len() > 0).map(|(number, _)| number);
         for number in others.collect::<Vec<_>>() {
             self.db.select(number);
             self.expire_in_selected_database(now);

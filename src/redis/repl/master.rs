@@ -1,10 +1,12 @@
-//! The master's side of replication: PSYNC, full synchronisation, the stream, acknowledgements and timeouts.
+//! The master's side of replication: PSYNC, full synchronisation, the stream, acknowledgements and
+//! timeouts.
 
 use std::sync::Arc;
 
 use super::stream::Backlog;
 use super::{
-    BulkPart, Channel, LinkState, Repl, ReplicaLink, ReplicaState, part_len, random_replid, replid_text,
+    BulkPart, Channel, LinkState, Repl, ReplicaLink, ReplicaState, part_len, random_replid,
+    replid_text,
 };
 use crate::base::Bytes;
 use crate::params::Config;
@@ -25,7 +27,8 @@ pub enum Psync {
 }
 
 impl Repl {
-    /// PSYNC or SYNC: makes the client a replica. `requested` is the replication id and offset of PSYNC, or `None` for SYNC.
+    /// PSYNC or SYNC: makes the client a replica. `requested` is the replication id and offset of
+    /// PSYNC, or `None` for SYNC.
     ///
     /// redis: syncCommand, masterTryPartialResynchronization @7.0.15
     pub fn sync(
@@ -61,7 +64,8 @@ impl Repl {
             self.sync_full += u64::from(!matches!(link.channel, Channel::Main { .. }));
             return self.start_full_sync(cx, conf, child, link);
         }
-        let missed = self.backlog.as_ref().and_then(|b| b.since(from, self.offset)).expect("tested above");
+        let missed =
+            self.backlog.as_ref().and_then(|b| b.since(from, self.offset)).expect("tested above");
         self.sync_partial_ok += 1;
         cx.emit(Fact::ReplicaPartial { addr, bytes: self.offset + 1 - from, offset: from });
         let mut link = link;
@@ -78,7 +82,8 @@ impl Repl {
         Psync::Accepted
     }
 
-    /// Returns the log message explaining why a partial resynchronisation is impossible, or `None` if it is possible.
+    /// Returns the log message explaining why a partial resynchronisation is impossible, or `None`
+    /// if it is possible.
     fn why_not_partial(&self, id: &[u8], from: i64, addr: &str) -> Option<String> {
         let (mine, second) = (replid_text(&self.replid), replid_text(&self.replid2));
         let asked = String::from_utf8_lossy(id);
@@ -88,20 +93,21 @@ impl Repl {
                 format!("Full resync requested by replica {addr}")
             } else if is(&second) {
                 format!(
-                    "Partial resynchronization not accepted: Requested offset for second ID was {from}, but I \
-                     can reply up to {}",
+                    "Partial resynchronization not accepted: Requested offset for second ID was \
+                     {from}, but I can reply up to {}",
                     self.second_offset
                 )
             } else {
                 format!(
-                    "Partial resynchronization not accepted: Replication ID mismatch (Replica asked for \
-                     '{asked}', my replication IDs are '{mine}' and '{second}')"
+                    "Partial resynchronization not accepted: Replication ID mismatch (Replica \
+                     asked for '{asked}', my replication IDs are '{mine}' and '{second}')"
                 )
             });
         }
         if self.backlog.as_ref().and_then(|b| b.since(from, self.offset)).is_none() {
             return Some(format!(
-                "Unable to partial resync with replica {addr} for lack of backlog (Replica request was: {from})."
+                "Unable to partial resync with replica {addr} for lack of backlog (Replica \
+                 request was: {from})."
             ));
         }
         None
@@ -144,11 +150,13 @@ impl Repl {
         Psync::Accepted
     }
 
-    /// Lets the newest replica share a dump that is already being written for another replica, if possible.
+    /// Lets the newest replica share a dump that is already being written for another replica, if
+    /// possible.
     fn join(&mut self, cx: &mut Cx<'_>) {
         let (me, others) = self.replicas.split_last_mut().expect("just pushed");
-        let able =
-            |r: &&ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && (me.eof_capable || !r.eof_capable);
+        let able = |r: &&ReplicaLink| {
+            r.state == ReplicaState::WaitBgsaveEnd && (me.eof_capable || !r.eof_capable)
+        };
         let Some(from) = others.iter().find(able).map(|r| r.next_offset) else {
             cx.emit(Fact::ReplicaCannotJoin);
             return;
@@ -173,16 +181,21 @@ impl Repl {
             || conf.repl_diskless_sync && waiting.all(|r| r.eof_capable)
     }
 
-    /// Returns the replicas listed in INFO. An RDB channel is included only if its main connection has closed.
+    /// Returns the replicas listed in INFO. An RDB channel is included only if its main connection
+    /// has closed.
     pub fn listed(&self) -> impl Iterator<Item = &ReplicaLink> {
         let is_open = |main: ConnId| self.replicas.iter().any(|r| r.conn == main);
-        self.replicas.iter().filter(move |r| !matches!(r.channel, Channel::Rdb { main } if is_open(main)))
+        self.replicas
+            .iter()
+            .filter(move |r| !matches!(r.channel, Channel::Rdb { main } if is_open(main)))
     }
 
-    /// Attaches all waiting replicas to the dump that is about to start, and sends them its replication offset.
+    /// Attaches all waiting replicas to the dump that is about to start, and sends them its
+    /// replication offset.
     ///
     /// redis: replicationSetupSlaveForFullResync @7.0.15
-    /// deviates: replicas with and without an RDB channel share a dump; Redis 8 forks once for each kind.
+    /// deviates: replicas with and without an RDB channel share a dump; Redis 8 forks once for each
+    /// kind.
     pub fn begin_full_sync(&mut self, cx: &mut Cx<'_>) {
         let text = full_text(&self.replid, self.offset);
         let next = self.offset + 1;
@@ -193,13 +206,16 @@ impl Repl {
             announce(cx, r, &text);
             channels.push(r.channel);
         }
-        for r in self.replicas.iter_mut().filter(|r| channels.contains(&Channel::Rdb { main: r.conn })) {
+        for r in
+            self.replicas.iter_mut().filter(|r| channels.contains(&Channel::Rdb { main: r.conn }))
+        {
             (r.state, r.next_offset) = (ReplicaState::SendBulkAndStream, next);
         }
         self.selected_db = None;
     }
 
-    /// Disconnects the replicas in `state` after a failed dump. redis: startBgsaveForReplication @7.0.15
+    /// Disconnects the replicas in `state` after a failed dump. redis:
+    /// startBgsaveForReplication @7.0.15
     pub fn sync_failed(&mut self, cx: &mut Cx<'_>, state: ReplicaState) {
         let (gone, kept): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.replicas).into_iter().partition(|r| r.state == state);
@@ -234,10 +250,12 @@ impl Repl {
     /// redis: updateSlavesWaitingBgsave @7.0.15
     pub fn relayed(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
-        let is_done = |r: &mut ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && r.is_rdb_channel();
+        let is_done =
+            |r: &mut ReplicaLink| r.state == ReplicaState::WaitBgsaveEnd && r.is_rdb_channel();
         self.replicas.extract_if(.., is_done).for_each(|r| cx.close(r.conn));
         for r in self.replicas.iter_mut().filter(|r| r.state == ReplicaState::WaitBgsaveEnd) {
-            // Nothing may be sent after the EOF marker until the replica has acknowledged the transfer.
+            // Nothing may be sent after the EOF marker until the replica has acknowledged the
+            // transfer.
             r.state = ReplicaState::Online { streaming: false };
             r.ack_time = now;
             cx.emit(Fact::ReplicaSynced { addr: r.name().into() });
@@ -282,7 +300,8 @@ impl Repl {
             }
             let len = part_len(total).min(total - r.sent);
             let last = r.sent + len == total;
-            let part = BulkPart { len: len as u32, total: Some(total), file: last.then(|| file.clone()) };
+            let part =
+                BulkPart { len: len as u32, total: Some(total), file: last.then(|| file.clone()) };
             r.sent += len + u64::from(total == 0);
             longest = longest.max(len);
             conns.push(r.conn);
@@ -297,8 +316,8 @@ impl Repl {
         }
     }
 
-    /// In some versions, sends a PING if a cluster master's replication stream is still empty. Otherwise the replica would stay
-    /// at offset 0 and be treated as having no data.
+    /// In some versions, sends a PING if a cluster master's replication stream is still empty.
+    /// Otherwise the replica would stay at offset 0 and be treated as having no data.
     ///
     /// redis: replicaStartCommandStream @7.0.15
     fn start_stream(&mut self, cx: &Cx<'_>) {
@@ -314,7 +333,8 @@ impl Repl {
     /// Returns whether it is time to send the replicas a PING.
     ///
     /// redis: replicationCron @7.0.15
-    /// deviates: in versions that send PING only while the stream is idle, it can be up to a second late.
+    /// deviates: in versions that send PING only while the stream is idle, it can be up to a second
+    /// late.
     fn is_ping_due(&mut self, cx: &Cx<'_>, conf: &Config, now: u64) -> bool {
         let period = u64::from(conf.repl_ping_replica_period.max(1));
         if !cx.rules.replication.ping_only_when_idle {
@@ -338,7 +358,11 @@ impl Repl {
         stalled: bool,
     ) -> bool {
         let now = cx.now.unix();
-        if !self.is_replica() && !self.replicas.is_empty() && !paused && self.is_ping_due(cx, conf, now) {
+        if !self.is_replica()
+            && !self.replicas.is_empty()
+            && !paused
+            && self.is_ping_due(cx, conf, now)
+        {
             self.feed_without_db(ping());
             self.last_growth = (self.offset, now);
         }
@@ -378,8 +402,9 @@ impl Repl {
         child.is_none() && self.has_waited_enough(conf, now)
     }
 
-    /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives, and the earliest time (in Unix
-    /// seconds) at which a replica could be considered lagging or timed out.
+    /// Returns how many upcoming runs of [`Repl::master_cron`] will be idle unless data arrives,
+    /// and the earliest time (in Unix seconds) at which a replica could be considered lagging or
+    /// timed out.
     #[inline]
     pub fn idle_runs(&self, rules: &Rules, conf: &Config) -> (u64, u64) {
         let is_steady = |r: &ReplicaLink| r.state == ReplicaState::Online { streaming: true };
@@ -397,15 +422,17 @@ impl Repl {
     pub fn has_waited_enough(&self, conf: &Config, now: u64) -> bool {
         let waiting = self.replicas.iter().filter(|r| r.state == ReplicaState::WaitBgsaveStart);
         let count = waiting.clone().count();
-        let Some(idle) = waiting.map(|r| now.saturating_sub(r.last_interaction)).max() else { return false };
+        let Some(idle) = waiting.map(|r| now.saturating_sub(r.last_interaction)).max() else {
+            return false;
+        };
         let many = conf.repl_diskless_sync_max_replicas as usize;
         !conf.repl_diskless_sync
             || (many > 0 && count >= many)
             || idle >= u64::from(conf.repl_diskless_sync_delay)
     }
 
-    /// Handles REPLCONF ACK, which confirms that the replica on `conn` has all data up to `offset`. redis: replconfCommand
-    /// @7.0.15
+    /// Handles REPLCONF ACK, which confirms that the replica on `conn` has all data up to `offset`.
+    /// redis: replconfCommand @7.0.15
     pub fn ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, offset: i64) {
         let Some(r) = self.replicas.iter_mut().find(|r| r.conn == conn) else { return };
         r.ack_offset = r.ack_offset.max(offset);
@@ -419,20 +446,24 @@ impl Repl {
         }
     }
 
-    /// Records when a replica sent a newline, which shows that it is still loading. redis: processInlineBuffer @7.0.15
+    /// Records when a replica sent a newline, which shows that it is still loading. redis:
+    /// processInlineBuffer @7.0.15
     pub fn note_newline(&mut self, conn: ConnId, now: u64) {
         if let Some(r) = self.replicas.iter_mut().find(|r| r.conn == conn) {
             r.ack_time = now;
         }
     }
 
-    /// Sends each replica the part of the stream that it does not have yet. redis: handleClientsWithPendingWrites @7.0.15
+    /// Sends each replica the part of the stream that it does not have yet. redis:
+    /// handleClientsWithPendingWrites @7.0.15
     #[inline]
     pub fn flush(&mut self, mut send: impl FnMut(ConnId, Message)) {
         let offset = self.offset;
         for r in &mut self.replicas {
-            let streams =
-                matches!(r.state, ReplicaState::Online { streaming: true } | ReplicaState::SendBulkAndStream);
+            let streams = matches!(
+                r.state,
+                ReplicaState::Online { streaming: true } | ReplicaState::SendBulkAndStream
+            );
             if streams && r.next_offset <= offset {
                 let missed = self.backlog.as_ref().and_then(|b| b.since(r.next_offset, offset));
                 if let Some(missed) = missed {
@@ -446,10 +477,12 @@ impl Repl {
     /// Disconnects replicas whose output buffers exceed their limit.
     ///
     /// redis: closeClientOnOutputBufferLimitReached, checkClientOutputBufferLimits @7.0.15
-    /// deviates: counts only the stream buffered during a full synchronisation, not unread data in the replica's socket.
+    /// deviates: counts only the stream buffered during a full synchronisation, not unread data in
+    /// the replica's socket.
     pub fn drop_overfull(&mut self, cx: &mut Cx<'_>, conf: &Config) {
         let limit = conf.client_output_buffer_limit.replica;
-        let hard = if limit.hard_bytes > 0 { limit.hard_bytes.max(conf.repl_backlog_size) } else { 0 };
+        let hard =
+            if limit.hard_bytes > 0 { limit.hard_bytes.max(conf.repl_backlog_size) } else { 0 };
         let (now, offset) = (cx.now.unix(), self.offset);
         let mut gone = Vec::new();
         for r in self.replicas.iter_mut().filter(|r| r.is_fed()) {
@@ -502,9 +535,11 @@ impl Repl {
         }
     }
 
-    /// The number of online replicas with a lag of at most `max_lag` seconds. redis: refreshGoodSlavesCount @7.0.15
+    /// The number of online replicas with a lag of at most `max_lag` seconds. redis:
+    /// refreshGoodSlavesCount @7.0.15
     pub fn good_replicas(&self, now: u64, max_lag: u64) -> usize {
-        let good = |r: &&ReplicaLink| r.state.is_online() && now.saturating_sub(r.ack_time) <= max_lag;
+        let good =
+            |r: &&ReplicaLink| r.state.is_online() && now.saturating_sub(r.ack_time) <= max_lag;
         self.replicas.iter().filter(good).count()
     }
 }
@@ -513,7 +548,8 @@ fn ping() -> Command {
     [Bytes::from(b"PING")].into()
 }
 
-/// Announces the offset of a full synchronisation, unless the replica used SYNC. redis: replicationSetupSlaveForFullResync @7.0.15
+/// Announces the offset of a full synchronisation, unless the replica used SYNC. redis:
+/// replicationSetupSlaveForFullResync @7.0.15
 fn announce(cx: &mut Cx<'_>, r: &ReplicaLink, text: &str) {
     if !r.pre_psync {
         cx.write_now(r.conn, Message::Reply(Value::status(text.to_string())));
@@ -530,7 +566,8 @@ mod tests {
     use crate::base::Dur;
     use crate::redis::rig::{Rig, address};
 
-    /// Creates a master with `rule` set to `value`, and one replica that has not yet acknowledged its transfer.
+    /// Creates a master with `rule` set to `value`, and one replica that has not yet acknowledged
+    /// its transfer.
     fn master(rule: &str, value: &str) -> (Rig, Repl) {
         let mut rig = Rig::new(&["n1", "n2"]);
         rig.rules.set(rule, value).expect("a rule and its value");
@@ -558,7 +595,8 @@ mod tests {
         (rig, repl)
     }
 
-    /// Counts the PINGs that a master sends in 40 seconds, with one write in each of the first 20 seconds.
+    /// Counts the PINGs that a master sends in 40 seconds, with one write in each of the first 20
+    /// seconds.
     #[test]
     fn sends_pings_periodically_or_only_when_idle() {
         for (value, pings) in [("no", 4), ("yes", 2)] {

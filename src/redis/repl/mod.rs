@@ -1,7 +1,8 @@
 //! Replication, modelled on Redis's `replication.c`. [`Repl`] holds one server's replication state.
 //!
-//! [`master`] is the master's side (PSYNC, full synchronisation, acknowledgements) and [`replica`] the replica's (handshake,
-//! transfer, stream). [`stream`] is the replication stream with its backlog.
+//! [`master`] is the master's side (PSYNC, full synchronisation, acknowledgements) and [`replica`]
+//! the replica's (handshake, transfer, stream). [`stream`] is the replication stream with its
+//! backlog.
 //!
 //! As in Redis, timeouts are measured in whole seconds on the cached clock.
 
@@ -34,16 +35,18 @@ pub struct ReplicaLink {
     /// The next offset to send to this replica.
     pub next_offset: i64,
     pub eof_capable: bool,
-    /// Whether this replica sent SYNC instead of PSYNC. Such old replicas expect no FULLRESYNC and send no acknowledgements.
+    /// Whether this replica sent SYNC instead of PSYNC. Such old replicas expect no FULLRESYNC and
+    /// send no acknowledgements.
     pub pre_psync: bool,
     /// Bytes of a dump file sent so far.
     pub sent: u64,
-    /// When this replica's output buffer exceeded the soft limit, in unix seconds. `None` while it is below the limit.
+    /// When this replica's output buffer exceeded the soft limit, in unix seconds. `None` while it
+    /// is below the limit.
     pub soft_since: Option<u64>,
     /// The dump file that is being sent.
     pub file: Option<Arc<Rdb>>,
-    /// The cluster node id that this replica announced, if any. A master that is shutting down needs it to name this replica as
-    /// its successor.
+    /// The cluster node id that this replica announced, if any. A master that is shutting down
+    /// needs it to name this replica as its successor.
     pub node: Option<NodeId>,
     /// Whether this replica accepts CLUSTER SETSLOT in the replication stream.
     pub supports_setslot: bool,
@@ -56,13 +59,15 @@ pub enum Channel {
     /// The snapshot, and then the stream.
     #[default]
     Single,
-    /// Only the stream. The replica refers to this connection by client id when it opens the RDB channel.
+    /// Only the stream. The replica refers to this connection by client id when it opens the RDB
+    /// channel.
     Main { id: u64 },
     /// Only the snapshot. `main` is the same replica's main connection.
     Rdb { main: ConnId },
 }
 
-/// The state of a FAILOVER command in progress. redis: server.h failover_state, target_replica_host @7.0.15
+/// The state of a FAILOVER command in progress. redis: server.h failover_state,
+/// target_replica_host @7.0.15
 #[derive(Clone, Debug)]
 pub struct Failover {
     /// The replica to promote, or `None` for the first one to catch up.
@@ -80,13 +85,15 @@ pub struct Failover {
 pub struct BulkPart {
     /// Length in bytes.
     pub len: u32,
-    /// Total length of all parts in bytes, or `None` for a diskless transfer, which ends with a delimiter.
+    /// Total length of all parts in bytes, or `None` for a diskless transfer, which ends with a
+    /// delimiter.
     pub total: Option<u64>,
     /// The complete RDB file. Only the last part contains it.
     pub file: Option<Arc<Rdb>>,
 }
 
-/// Returns the chunk size for sending a dump of `bytes` bytes. Larger dumps use larger chunks, to limit the chunk count.
+/// Returns the chunk size for sending a dump of `bytes` bytes. Larger dumps use larger chunks, to
+/// limit the chunk count.
 ///
 /// redis: sendBulkToSlave, rdbPipeReadHandler @7.0.15
 /// deviates: Redis sends 16 KiB at a time.
@@ -102,7 +109,8 @@ impl ReplicaLink {
     fn is_rdb_channel(&self) -> bool {
         matches!(self.channel, Channel::Rdb { .. })
     }
-    /// Whether the backlog must keep all data that this replica has not received yet. redis: canFeedReplicaReplBuffer @7.0.15
+    /// Whether the backlog must keep all data that this replica has not received yet. redis:
+    /// canFeedReplicaReplBuffer @7.0.15
     fn is_fed(&self) -> bool {
         !matches!(self.state, ReplicaState::WaitBgsaveStart | ReplicaState::WaitRdbChannel)
             && !self.is_rdb_channel()
@@ -125,9 +133,11 @@ pub enum ReplicaState {
     SendBulk,
     /// A main connection that is waiting for the snapshot on its RDB channel to start.
     WaitRdbChannel,
-    /// A main connection whose RDB channel snapshot has started. Lasts until the replica's first acknowledgement.
+    /// A main connection whose RDB channel snapshot has started. Lasts until the replica's first
+    /// acknowledgement.
     SendBulkAndStream,
-    /// After a diskless transfer, `streaming` stays false until the replica sends its first acknowledgement.
+    /// After a diskless transfer, `streaming` stays false until the replica sends its first
+    /// acknowledgement.
     Online {
         streaming: bool,
     },
@@ -140,9 +150,9 @@ impl ReplicaState {
     /// The name of this state in INFO.
     pub fn text(self) -> &'static str {
         match self {
-            ReplicaState::WaitBgsaveStart | ReplicaState::WaitBgsaveEnd | ReplicaState::WaitRdbChannel => {
-                "wait_bgsave"
-            }
+            ReplicaState::WaitBgsaveStart
+            | ReplicaState::WaitBgsaveEnd
+            | ReplicaState::WaitRdbChannel => "wait_bgsave",
             ReplicaState::SendBulkAndStream => "send_bulk_and_stream",
             ReplicaState::SendBulk => "send_bulk",
             ReplicaState::Online { .. } => "online",
@@ -187,15 +197,18 @@ pub struct Repl {
     /// Like `last_io`, but during a handshake or transfer.
     pub transfer_last_io: u64,
     pub down_since: u64,
-    /// The latest REPLCONF ACK command and its offset, cached for reuse while the offset is unchanged.
+    /// The latest REPLCONF ACK command and its offset, cached for reuse while the offset is
+    /// unchanged.
     ack: Option<(i64, Command)>,
     pub cached: Option<History>,
     /// The replication id and offset of the dataset that is being transferred.
     pub expected: Option<History>,
     pub transfer: Transfer,
-    /// While an RDB channel is open, the main connection (`ConnId::NONE` if lost) and its client id on the master.
+    /// While an RDB channel is open, the main connection (`ConnId::NONE` if lost) and its client id
+    /// on the master.
     main: Option<(ConnId, u64)>,
-    /// A snapshot that a background thread has written to disk and that the server has not started loading yet.
+    /// A snapshot that a background thread has written to disk and that the server has not started
+    /// loading yet.
     download: Option<Arc<Databases>>,
     /// The part of the stream that arrived before the snapshot was loaded.
     early: Vec<(i64, Command)>,
@@ -210,8 +223,8 @@ pub struct Repl {
     pub sync_partial_err: u64,
     pub failover: Option<Failover>,
     pub in_cluster: bool,
-    /// The cluster node id that this replica sends to its master, so that the master can hand over to it before a shutdown.
-    /// `None` if that is not supported.
+    /// The cluster node id that this replica sends to its master, so that the master can hand over
+    /// to it before a shutdown. `None` if that is not supported.
     pub node_id: Option<NodeId>,
     /// The latest offset seen by the cron, and when the cron first saw it, in Unix seconds.
     last_growth: (i64, u64),
@@ -221,7 +234,8 @@ pub struct Repl {
     pub replid2: ReplId,
     pub second_offset: i64,
     pub backlog: Option<Backlog>,
-    /// The database selected in the outgoing replication stream. `None` forces a SELECT before the next command.
+    /// The database selected in the outgoing replication stream. `None` forces a SELECT before the
+    /// next command.
     pub selected_db: Option<u32>,
     /// The database selected in the incoming stream from the master.
     pub master_db: u32,
@@ -232,12 +246,13 @@ pub struct Repl {
     pub last_error: Option<Arc<str>>,
 }
 
-/// The replica's state while it receives the dataset in a full synchronisation. redis: repl_transfer_* @7.0.15
+/// The replica's state while it receives the dataset in a full synchronisation. redis:
+/// repl_transfer_* @7.0.15
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Transfer {
     pub begun: bool,
-    /// Length of the RDB data in bytes. `None` before the first part arrives, `Some(0)` if the master does not announce the
-    /// length (diskless transfer).
+    /// Length of the RDB data in bytes. `None` before the first part arrives, `Some(0)` if the
+    /// master does not announce the length (diskless transfer).
     pub total: Option<u64>,
     pub read: u64,
     /// Whether the data is loaded directly from the socket (diskless load).
@@ -303,7 +318,8 @@ impl Repl {
         self.state == LinkState::Connected
     }
 
-    /// The offset that the cluster bus announces. redis: replicationGetSlaveOffset, master_repl_offset @7.0.15
+    /// The offset that the cluster bus announces. redis: replicationGetSlaveOffset,
+    /// master_repl_offset @7.0.15
     #[inline]
     pub fn announced_offset(&self) -> i64 {
         if !self.is_replica() {
@@ -315,12 +331,14 @@ impl Repl {
         }
     }
 
-    /// Returns when the data was last up to date, in Unix seconds. The failover logic derives the data age from it.
+    /// Returns when the data was last up to date, in Unix seconds. The failover logic derives the
+    /// data age from it.
     pub fn last_io_for_failover(&self) -> u64 {
         if self.state == LinkState::Connected { self.last_io } else { self.down_since }
     }
 
-    /// Appends a command to the replication stream, after a SELECT if needed. Does nothing if there is no backlog.
+    /// Appends a command to the replication stream, after a SELECT if needed. Does nothing if there
+    /// is no backlog.
     ///
     /// redis: replicationFeedSlaves @7.0.15
     pub fn feed(&mut self, db: u32, command: Command) {
@@ -331,7 +349,8 @@ impl Repl {
         self.feed_without_db(command);
     }
 
-    /// Appends a command that does not depend on the selected database. redis: replicationFeedSlaves with slaveseldb @7.0.15
+    /// Appends a command that does not depend on the selected database. redis:
+    /// replicationFeedSlaves with slaveseldb @7.0.15
     pub fn feed_without_db(&mut self, command: Command) {
         if self.backlog.is_some() {
             self.append(command);
@@ -356,7 +375,8 @@ impl Repl {
         }
     }
 
-    /// Appends a command to the backlog. The offset must already have been advanced past the command.
+    /// Appends a command to the backlog. The offset must already have been advanced past the
+    /// command.
     fn keep(&mut self, command: Command) {
         let (end, size) = (self.offset, self.backlog_size);
         let Some(b) = &mut self.backlog else { return };
@@ -367,7 +387,8 @@ impl Repl {
     }
 }
 
-/// Returns whether this server offers or accepts an RDB channel, a second connection that carries the snapshot.
+/// Returns whether this server offers or accepts an RDB channel, a second connection that carries
+/// the snapshot.
 pub fn has_rdb_channel(cx: &Cx<'_>, conf: &Config) -> bool {
     cx.rules.replication.rdb_channel && conf.value(RDB_CHANNEL).is_none_or(|value| value == "yes")
 }

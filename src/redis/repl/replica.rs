@@ -1,10 +1,12 @@
-//! The replica's side of replication: connecting to the master, the handshake, the transfer and the stream.
+//! The replica's side of replication: connecting to the master, the handshake, the transfer and the
+//! stream.
 
 use std::sync::Arc;
 
 use super::stream::{Backlog, Stretch};
 use super::{
-    BulkPart, History, LinkState, Repl, Transfer, has_rdb_channel, random_replid, replid_from, replid_text,
+    BulkPart, History, LinkState, Repl, Transfer, has_rdb_channel, random_replid, replid_from,
+    replid_text,
 };
 use crate::base::Bytes;
 use crate::params::{Config, DisklessLoad};
@@ -18,11 +20,13 @@ pub const MASTER_TAG: u32 = 0x1000_0000;
 /// The REPLCONF option with which a replica announces its cluster node id since Valkey 9.0.
 pub const NODE_ID: &[u8] = b"set-cluster-node-id";
 
-/// The REPLCONF option with which a replica announces its version. Replicas that do so accept CLUSTER SETSLOT in the stream.
-/// Valkey sends it in a separate command. The simulator sends it together with the capabilities.
+/// The REPLCONF option with which a replica announces its version. Replicas that do so accept
+/// CLUSTER SETSLOT in the stream. Valkey sends it in a separate command. The simulator sends it
+/// together with the capabilities.
 pub const VERSION: &[u8] = b"version";
 
-/// The capability of a replica that can receive the snapshot on a second connection, the RDB channel.
+/// The capability of a replica that can receive the snapshot on a second connection, the RDB
+/// channel.
 pub const RDB_CAPABLE: &[u8] = b"rdb-channel-repl";
 
 /// The REPLCONF option that an RDB channel uses to send its main connection's client id.
@@ -32,9 +36,11 @@ pub const MAIN_ID: &[u8] = b"main-ch-client-id";
 #[derive(Debug)]
 pub enum Apply {
     Nothing,
-    /// Run the commands that end after `Repl::reploff`, without replies, and call `Repl::applied` after each.
+    /// Run the commands that end after `Repl::reploff`, without replies, and call `Repl::applied`
+    /// after each.
     Commands(Stretch),
-    /// Start loading from the socket: drop the old data if necessary, and answer clients with LOADING.
+    /// Start loading from the socket: drop the old data if necessary, and answer clients with
+    /// LOADING.
     BeginParsing,
     /// Replace the dataset, then call `Repl::loaded`.
     Load {
@@ -61,7 +67,8 @@ impl Repl {
         self.masterhost = Some(addr);
         self.leave_master(cx);
         if was_master {
-            // The new master's history may extend this server's, so try a partial resynchronisation.
+            // The new master's history may extend this server's, so try a partial
+            // resynchronisation.
             self.cached = Some(History { replid: self.replid, offset: self.offset });
             cx.emit(Fact::CachedMasterMade);
         }
@@ -93,8 +100,8 @@ impl Repl {
         self.down_since = 0;
     }
 
-    /// Closes the connection to the master. If this replica was in sync, keeps its replication id and offset, so that it can
-    /// continue with a partial resynchronisation.
+    /// Closes the connection to the master. If this replica was in sync, keeps its replication id
+    /// and offset, so that it can continue with a partial resynchronisation.
     ///
     /// redis: freeClient of the master, cancelReplicationHandshake @7.0.15
     fn leave_master(&mut self, cx: &mut Cx<'_>) {
@@ -111,7 +118,8 @@ impl Repl {
         self.forget_transfer(cx);
     }
 
-    /// Discards the partial data of a full synchronisation. If an RDB channel was in use, also closes the main connection.
+    /// Discards the partial data of a full synchronisation. If an RDB channel was in use, also
+    /// closes the main connection.
     fn forget_transfer(&mut self, cx: &mut Cx<'_>) {
         if let Some((main, _)) = self.main.take().filter(|(main, _)| main.is_some()) {
             cx.close(main);
@@ -196,7 +204,8 @@ impl Repl {
         }
     }
 
-    /// Aborts a handshake or transfer. With `again`, reconnects immediately instead of within a second.
+    /// Aborts a handshake or transfer. With `again`, reconnects immediately instead of within a
+    /// second.
     ///
     /// redis: cancelReplicationHandshake, undoConnectWithMaster @7.0.15
     pub(super) fn abort_handshake(&mut self, cx: &mut Cx<'_>, again: bool) {
@@ -236,7 +245,8 @@ impl Repl {
     pub fn closed(&mut self, cx: &mut Cx<'_>, conn: ConnId) -> Apply {
         if let Some((main, _)) = self.main.as_mut().filter(|(main, _)| *main == conn) {
             *main = ConnId::NONE;
-            // The main connection is not read until the snapshot is announced, so its loss is noticed only then.
+            // The main connection is not read until the snapshot is announced, so its loss is
+            // noticed only then.
             if self.state != LinkState::Transfer {
                 return Apply::Nothing;
             }
@@ -245,7 +255,8 @@ impl Repl {
         match self.state {
             LinkState::Connected => self.lost(cx),
             LinkState::Transfer => {
-                let error = if parsing || !self.transfer.begun { "connection lost" } else { "Success" };
+                let error =
+                    if parsing || !self.transfer.begun { "connection lost" } else { "Success" };
                 cx.emit(Fact::SyncBroken { error });
                 self.abort_handshake(cx, true);
             }
@@ -278,7 +289,13 @@ impl Repl {
     /// Processes a message from the master. `empty` is true if the local dataset is empty.
     ///
     /// redis: syncWithMaster, slaveTryPartialResynchronization, readSyncBulkPayload @7.0.15
-    pub fn receive(&mut self, cx: &mut Cx<'_>, conf: &Config, message: Message, empty: bool) -> Apply {
+    pub fn receive(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conf: &Config,
+        message: Message,
+        empty: bool,
+    ) -> Apply {
         let now = cx.now.unix();
         self.transfer_last_io = now;
         match message {
@@ -295,8 +312,15 @@ impl Repl {
     /// Processes a part of the data that the master sends in a full synchronisation.
     ///
     /// redis: readSyncBulkPayload, useDisklessLoad @7.0.15
-    /// deviates: Valkey loads a complete snapshot even if the master disconnects before the replica checks for it.
-    fn receive_part(&mut self, cx: &mut Cx<'_>, conf: &Config, part: &BulkPart, empty: bool) -> Apply {
+    /// deviates: Valkey loads a complete snapshot even if the master disconnects before the replica
+    /// checks for it.
+    fn receive_part(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conf: &Config,
+        part: &BulkPart,
+        empty: bool,
+    ) -> Apply {
         let first = !self.transfer.begun;
         if first {
             let to_parser = match conf.repl_diskless_load {
@@ -336,7 +360,8 @@ impl Repl {
         }
     }
 
-    /// Disconnects sub-replicas and discards the replication history, because the dataset is about to be replaced.
+    /// Disconnects sub-replicas and discards the replication history, because the dataset is about
+    /// to be replaced.
     fn discard_history(&mut self, cx: &mut Cx<'_>) {
         if self.cached.take().is_some() {
             cx.emit(Fact::CachedMasterDropped);
@@ -367,8 +392,12 @@ impl Repl {
                 cx.emit(Fact::MasterAuthError { error });
                 self.abort_handshake(cx, false);
             }
-            LinkState::ReceiveAuth => self.state = LinkState::Replconf(self.replconf_count(cx, conf)),
-            LinkState::Replconf(_) if v.is_error() && self.main.is_some() => self.abort_handshake(cx, true),
+            LinkState::ReceiveAuth => {
+                self.state = LinkState::Replconf(self.replconf_count(cx, conf))
+            }
+            LinkState::Replconf(_) if v.is_error() && self.main.is_some() => {
+                self.abort_handshake(cx, true)
+            }
             LinkState::Replconf(n) if n > 1 => self.state = LinkState::Replconf(n - 1),
             LinkState::Replconf(_) => self.send_psync(cx),
             LinkState::ReceivePsync => self.receive_psync_reply(cx, v, &text),
@@ -378,7 +407,8 @@ impl Repl {
 
     /// Sends AUTH and REPLCONF on the main connection or the RDB channel.
     fn introduce(&mut self, cx: &mut Cx<'_>, conf: &Config) {
-        let port = if conf.replica_announce_port != 0 { conf.replica_announce_port } else { conf.port };
+        let port =
+            if conf.replica_announce_port != 0 { conf.replica_announce_port } else { conf.port };
         let port = port.to_string();
         let ip = conf.replica_announce_ip.as_bytes();
         let auth = master_auth(conf);
@@ -422,7 +452,8 @@ impl Repl {
         2 + u8::from(self.announces_ip(cx, conf)) + u8::from(self.node_id.is_some())
     }
 
-    /// Records an error reply from the master as the reason this replica is out of sync, and returns it.
+    /// Records an error reply from the master as the reason this replica is out of sync, and
+    /// returns it.
     fn keep_error(&mut self, error: String) -> Arc<str> {
         let error: Arc<str> = error.into();
         self.last_error = Some(error.clone());
@@ -451,7 +482,8 @@ impl Repl {
     }
 
     /// redis: slaveTryPartialResynchronization @7.0.15
-    /// deviates: without a password Redis falls back to SYNC and retries immediately, hundreds of times a second.
+    /// deviates: without a password Redis falls back to SYNC and retries immediately, hundreds of
+    /// times a second.
     fn receive_psync_reply(&mut self, cx: &mut Cx<'_>, v: &Value, text: &str) {
         let mut words = text.split(' ');
         match (v.is_error(), words.next()) {
@@ -471,16 +503,20 @@ impl Repl {
                 }
             }
             (false, Some("RDBCHANNELSYNC")) => {
-                let (Some(addr), Some(id)) = (self.masterhost, words.next().and_then(|w| w.parse().ok()))
+                let (Some(addr), Some(id)) =
+                    (self.masterhost, words.next().and_then(|w| w.parse().ok()))
                 else {
                     return self.abort_handshake(cx, false);
                 };
-                self.main = Some((std::mem::replace(&mut self.conn, cx.connect(addr, MASTER_TAG)), id));
+                self.main =
+                    Some((std::mem::replace(&mut self.conn, cx.connect(addr, MASTER_TAG)), id));
                 self.state = LinkState::Connecting;
             }
             (false, Some("CONTINUE")) => {
                 let new = words.next().and_then(|w| replid_from(w.as_bytes()));
-                let Some(cached) = self.cached.take() else { return self.abort_handshake(cx, false) };
+                let Some(cached) = self.cached.take() else {
+                    return self.abort_handshake(cx, false);
+                };
                 let changed = new.filter(|n| *n != cached.replid);
                 cx.emit(Fact::PartialResync { new_replid: changed });
                 if let Some(new) = changed {
@@ -506,12 +542,13 @@ impl Repl {
         }
     }
 
-    /// Buffers the replication stream until the snapshot is loaded, then passes it to the server to execute.
+    /// Buffers the replication stream until the snapshot is loaded, then passes it to the server to
+    /// execute.
     ///
     /// redis: readSyncBulkPayload @7.0.15
-    /// deviates: with an RDB channel, the buffer is unbounded, so `replica-full-sync-buffer-limit` has no effect. It is
-    /// replayed in one go after loading, or dropped if the master disconnects during loading. The channel's log lines are
-    /// missing.
+    /// deviates: with an RDB channel, the buffer is unbounded, so `replica-full-sync-buffer-limit`
+    /// has no effect. It is replayed in one go after loading, or dropped if the master disconnects
+    /// during loading. The channel's log lines are missing.
     fn receive_stream(&mut self, commands: Stretch, now: u64) -> Apply {
         if self.state != LinkState::Connected {
             self.early.extend(commands);
@@ -526,8 +563,9 @@ impl Repl {
         (self.transfer_last_io, self.last_io) = (unix, unix);
     }
 
-    /// Advances the offset past a command from the master's stream, and forwards the command to sub-replicas. Must be called
-    /// after the command has run, so that the reply to GETACK does not cover the GETACK itself.
+    /// Advances the offset past a command from the master's stream, and forwards the command to
+    /// sub-replicas. Must be called after the command has run, so that the reply to GETACK does not
+    /// cover the GETACK itself.
     ///
     /// redis: networking.c commandProcessed @7.0.15
     pub fn applied(&mut self, end: i64, command: Command) {
@@ -556,7 +594,8 @@ impl Repl {
         }
     }
 
-    /// Returns the commands that arrived before the snapshot was loaded. They have not been run yet.
+    /// Returns the commands that arrived before the snapshot was loaded. They have not been run
+    /// yet.
     pub fn take_downloaded_stream(&mut self) -> Apply {
         Apply::Commands(std::mem::take(&mut self.early).into())
     }

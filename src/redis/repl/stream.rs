@@ -15,8 +15,8 @@ const BLOCK: u64 = 16 << 10;
 /// redis: replBufBlock @7.0.15
 const HEADER: u64 = 40;
 
-/// The size that jemalloc allocates for a request of `bytes`. It has four size classes per power of two.
-/// jemalloc: sz_size2index
+/// The size that jemalloc allocates for a request of `bytes`. It has four size classes per power of
+/// two. jemalloc: sz_size2index
 pub fn usable(bytes: u64) -> u64 {
     match bytes {
         0..=8 => 8,
@@ -25,8 +25,9 @@ pub fn usable(bytes: u64) -> u64 {
     }
 }
 
-/// The replication backlog: the recent part of the stream, kept in blocks for partial resynchronisations. The oldest block is
-/// freed once the backlog is too long and all replicas have received that block.
+/// The replication backlog: the recent part of the stream, kept in blocks for partial
+/// resynchronisations. The oldest block is freed once the backlog is too long and all replicas have
+/// received that block.
 ///
 /// redis: feedReplicationBuffer, incrementalTrimReplicationBacklog @7.0.15
 /// deviates: a command is stored in one piece; Redis stores long arguments in separate blocks.
@@ -47,7 +48,8 @@ impl Backlog {
         Backlog { first: offset + 1, items: VecDeque::new(), blocks: VecDeque::new(), room: 0 }
     }
 
-    /// Returns the length of the backlog in bytes. `offset` is the offset of the stream's last byte.
+    /// Returns the length of the backlog in bytes. `offset` is the offset of the stream's last
+    /// byte.
     pub fn histlen(&self, offset: i64) -> i64 {
         offset - self.first + 1
     }
@@ -57,7 +59,8 @@ impl Backlog {
         self.blocks.iter().sum()
     }
 
-    /// Appends a command that ends at offset `end`. Old commands are freed only by [`Backlog::trim`].
+    /// Appends a command that ends at offset `end`. Old commands are freed only by
+    /// [`Backlog::trim`].
     pub fn push(&mut self, end: i64, command: Command, size: u64) {
         let len = command.wire_len();
         self.items.push_back((end, command));
@@ -85,8 +88,8 @@ impl Backlog {
         self.blocks.len() > 1 && self.histlen(offset) > (self.blocks[0] + size) as i64
     }
 
-    /// Frees the oldest blocks as long as more than `size` bytes remain. Never frees data from offset `wanted` onwards, because
-    /// a replica still needs it.
+    /// Frees the oldest blocks as long as more than `size` bytes remain. Never frees data from
+    /// offset `wanted` onwards, because a replica still needs it.
     pub fn trim(&mut self, offset: i64, size: u64, wanted: i64) {
         while self.is_overfull(offset, size) && self.first + self.blocks[0] as i64 <= wanted {
             self.first += self.blocks.pop_front().unwrap_or_default() as i64;
@@ -96,7 +99,8 @@ impl Backlog {
         }
     }
 
-    /// Returns the stream starting at offset `from`, or `None` if that offset has been trimmed or not yet written.
+    /// Returns the stream starting at offset `from`, or `None` if that offset has been trimmed or
+    /// not yet written.
     pub fn since(&self, from: i64, offset: i64) -> Option<Stretch> {
         if from < self.first || from > offset + 1 {
             return None;

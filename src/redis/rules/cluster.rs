@@ -1,21 +1,24 @@
 //! Version-dependent rules for the cluster bus: failure detection, elections, slots and membership.
 //!
-//! To change a version's behaviour, edit the rule's row in the table below. If the rule's type has no suitable variant, add
-//! one.
+//! To change a version's behaviour, edit the rule's row in the table below. If the rule's type has
+//! no suitable variant, add one.
 
 use super::Choice;
 
 choices! {
-    /// Which nodes check for a quorum as soon as they mark a node PFAIL, instead of waiting for the next gossip about it.
+    /// Which nodes check for a quorum as soon as they mark a node PFAIL, instead of waiting for the
+    /// next gossip about it.
     PfailCheck {
         Nobody = "nobody",
-        /// Only a master that is the sole owner of slots, since no other node can report the failure.
+        /// Only a master that is the sole owner of slots, since no other node can report the
+        /// failure.
         SoleMaster = "sole-master",
         /// Any master, provided that only one master has slots. Otherwise no node.
         IfSoleVoter = "if-sole-voter",
         Masters = "masters",
     }
-    /// The events that remove a failure report before it expires. The reporter is the node that sent the report.
+    /// The events that remove a failure report before it expires. The reporter is the node that
+    /// sent the report.
     ReportEnds {
         /// The reporter withdraws the report, and is still a master.
         WhenTakenBack = "no",
@@ -26,16 +29,18 @@ choices! {
     }
     /// The delay before a replica asks for votes: see [`Cluster::election_delay_ms`].
     ElectionDelay {
-        /// The sum of `election.delay-fixed`, a random time below `election.delay-random`, and `election.delay-per-rank` for
-        /// each replica that ranks higher.
+        /// The sum of `election.delay-fixed`, a random time below `election.delay-random`, and
+        /// `election.delay-per-rank` for each replica that ranks higher.
         Fixed = "fixed",
-        /// Like `Fixed`, but if the node timeout is below 15 s, all three parts are scaled down in proportion.
+        /// Like `Fixed`, but if the node timeout is below 15 s, all three parts are scaled down in
+        /// proportion.
         Scaled = "scaled",
     }
     /// How replicas with equal offsets are ranked.
     RankTie {
         Shared = "shared",
-        /// The replica with the smaller node id comes first. If a replica's rank improves, its delay is shortened.
+        /// The replica with the smaller node id comes first. If a replica's rank improves, its
+        /// delay is shortened.
         NodeId = "node-id",
     }
     /// When a replica resets its last election, so that it can start the next one without waiting.
@@ -50,18 +55,21 @@ choices! {
         /// A master that denies its vote sends nothing.
         Silent = "no",
         All = "yes",
-        /// Only denials that a new epoch could overcome: the master has already voted, or knows a newer epoch.
+        /// Only denials that a new epoch could overcome: the master has already voted, or knows a
+        /// newer epoch.
         OfEpoch = "of-epoch",
     }
     /// When a replica without any data can replace a failed master.
     EmptyReplica {
         Always = "always",
-        /// Masters refuse to vote for an empty replica if they know of a healthy sibling replica that has data.
+        /// Masters refuse to vote for an empty replica if they know of a healthy sibling replica
+        /// that has data.
         IfAlone = "if-alone",
         /// The replica does not start an election.
         Never = "never",
     }
-    /// The role changes after which a node broadcasts a PONG. Each value includes the ones above it.
+    /// The role changes after which a node broadcasts a PONG. Each value includes the ones above
+    /// it.
     RoleBroadcast {
         Never = "never",
         /// After CLUSTER REPLICATE.
@@ -81,8 +89,8 @@ choices! {
         Nothing = "none",
         /// Packets whose epoch is older than the new master's.
         OlderThanNew = "older-than-new-master",
-        /// Packets whose epoch is older than the new master's, or older than the old master's last known epoch if the old
-        /// master had slots.
+        /// Packets whose epoch is older than the new master's, or older than the old master's last
+        /// known epoch if the old master had slots.
         OlderThanEither = "older-than-either",
     }
     /// When a sub-replica (a replica of a replica) switches to the actual master.
@@ -92,7 +100,8 @@ choices! {
         /// As soon as the replica learns that its master has become a replica.
         MasterChanges = "master-changes",
     }
-    /// The replication offset that a replica reports after moving to another shard, until it has that shard's data.
+    /// The replication offset that a replica reports after moving to another shard, until it has
+    /// that shard's data.
     MovedOffset {
         Kept = "kept",
         Zero = "zero",
@@ -107,16 +116,19 @@ choices! {
     LastSlot {
         /// When the master receives the new owner's claim.
         Gossip = "gossip",
-        /// Immediately if `cluster-allow-replica-migration` is enabled. Otherwise the same as `Gossip`.
+        /// Immediately if `cluster-allow-replica-migration` is enabled. Otherwise the same as
+        /// `Gossip`.
         AtOnce = "at-once",
-        /// Immediately if `cluster-allow-replica-migration` is enabled. Otherwise the node stays a master.
+        /// Immediately if `cluster-allow-replica-migration` is enabled. Otherwise the node stays a
+        /// master.
         IfAllowed = "if-allowed",
     }
     /// How often a node sends MEET.
     MeetRetry {
         Once = "once",
         UntilPong = "until-pong",
-        /// Resends MEET until a PONG arrives, and again if a known node has not connected back within the handshake timeout.
+        /// Resends MEET until a PONG arrives, and again if a known node has not connected back
+        /// within the handshake timeout.
         Again = "until-connected",
     }
 }
@@ -334,7 +346,8 @@ pub struct DelayMs {
     pub random: u32,
     /// Multiplied by the replica's rank. The replica with the newest data has rank 0.
     pub per_rank: u64,
-    /// Added for each other failed master whose replicas hold their election first. See `election.failed-master-rank`.
+    /// Added for each other failed master whose replicas hold their election first. See
+    /// `election.failed-master-rank`.
     pub per_master: u64,
 }
 

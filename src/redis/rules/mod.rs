@@ -1,5 +1,6 @@
-//! The differences between versions of Redis and Valkey. Each rule is one row in the table of `cluster`, `replication` or
-//! `sentinel`, with its value in each version and its source. `texts` has the differences in replies.
+//! The differences between versions of Redis and Valkey. Each rule is one row in the table of
+//! `cluster`, `replication` or `sentinel`, with its value in each version and its source. `texts`
+//! has the differences in replies.
 //!
 //! The simulated programs never ask for a version. They ask for a rule where they apply it:
 //! `cx.rules.cluster.vote_once_per_two_timeouts`.
@@ -16,7 +17,8 @@
 use crate::base::Release;
 use crate::params::nearest;
 
-/// A release of Redis or Valkey, from Redis 6.2.0 on. Its rules follow the source code of that release.
+/// A release of Redis or Valkey, from Redis 6.2.0 on. Its rules follow the source code of that
+/// release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version(pub(super) Release);
 
@@ -93,15 +95,19 @@ impl Version {
         if part > 0 && digits > 0 { Some(Version(Release { valkey, number })) } else { None }
     }
 
-    /// Looks up a version by name. A series such as `redis-7.4` resolves to its latest known release.
+    /// Looks up a version by name. A series such as `redis-7.4` resolves to its latest known
+    /// release.
     ///
     /// # Errors
-    /// If `name` is not a release from Redis 6.2 onwards. The message suggests a similar name or lists the known series.
+    /// If `name` is not a release from Redis 6.2 onwards. The message suggests a similar name or
+    /// lists the known series.
     pub fn read(name: &str) -> Result<Version, String> {
         let name = name.to_ascii_lowercase();
         if let Some(named) = Version::parse(&name) {
             let known = Version::latest().find(|known| known.name() == name);
-            return known.or(named.0.version()).ok_or_else(|| format!("the oldest is `{}`", Version::ALL[0]));
+            return known
+                .or(named.0.version())
+                .ok_or_else(|| format!("the oldest is `{}`", Version::ALL[0]));
         }
         let names: Vec<String> = Version::ALL.iter().map(|v| v.name()).collect();
         Err(match nearest(&name, names.iter().map(String::as_str)) {
@@ -110,33 +116,41 @@ impl Version {
         })
     }
 
-    /// Returns the name used in scenarios: `redis-7.2` for the latest known release of a series, otherwise `redis-7.2.3`.
+    /// Returns the name used in scenarios: `redis-7.2` for the latest known release of a series,
+    /// otherwise `redis-7.2.3`.
     pub fn name(self) -> String {
         if self == Version::VALKEY_UNSTABLE {
             return "valkey-unstable".into();
         }
         let Release { number: [major, minor, patch], .. } = self.0;
         let series = format!("{}-{major}.{minor}", self.0.server());
-        if Version::latest().any(|known| known == self) { series } else { format!("{series}.{patch}") }
+        if Version::latest().any(|known| known == self) {
+            series
+        } else {
+            format!("{series}.{patch}")
+        }
     }
 
     pub fn release(self) -> Release {
         self.0
     }
 
-    /// If this release is newer than the simulator knows, returns a note saying which older release's rules are used instead.
+    /// If this release is newer than the simulator knows, returns a note saying which older
+    /// release's rules are used instead.
     pub fn substitute_note(self) -> Option<String> {
-        let older =
-            Version::latest().filter(|known| known.0.valkey == self.0.valkey && *known <= self).last()?;
+        let older = Version::latest()
+            .filter(|known| known.0.valkey == self.0.valkey && *known <= self)
+            .last()?;
         let has_newer_patch =
             Version::latest().any(|known| known.0.series() == self.0.series() && self < known);
         (older != self && !has_newer_patch)
             .then(|| format!("the rules of {self} are not known yet: it follows those of {older}"))
     }
 
-    /// Returns a rule's value in this version, given the releases that changed it. A change in a patch release applies only to
-    /// its own series, so each backport needs its own entry in `changes`. If no Valkey entry applies, Valkey inherits the value
-    /// from Redis 7.2.4, from which it was forked.
+    /// Returns a rule's value in this version, given the releases that changed it. A change in a
+    /// patch release applies only to its own series, so each backport needs its own entry in
+    /// `changes`. If no Valkey entry applies, Valkey inherits the value from Redis 7.2.4, from
+    /// which it was forked.
     fn pick<T: Copy>(self, in_6_2: T, changes: &[(Version, T)]) -> T {
         let until = |release: Release| {
             let applies = |since: Release| {
@@ -238,9 +252,9 @@ impl Rule {
     }
 }
 
-/// Declares a table of rules:
-/// `Name = field of Rules; field: Type = value in 6.2.0, { "release": new value, ... }, "key", "description", "source"; ...`.
-/// List each release that changed the rule. A backported fix needs one entry per series.
+/// Declares a table of rules: `Name = field of Rules; field: Type = value in 6.2.0, { "release":
+/// new value, ... }, "key", "description", "source"; ...`. List each release that changed the rule.
+/// A backported fix needs one entry per series.
 macro_rules! rules {
     ($(#[$about:meta])* $name:ident = $part:ident; $($field:ident: $type:ty = $old:expr, { $($since:literal: $new:expr),* }, $key:literal, $doc:literal, $source:literal;)*) => {
         $(#[$about])*
@@ -280,8 +294,9 @@ mod sentinel;
 mod texts;
 
 pub use cluster::{
-    Cluster, DelayMs, Demotion, ElectionDelay, EmptyReplica, LastSlot, MeetRetry, MovedOffset, PfailCheck,
-    RankTie, Refusals, ReportEnds, ResetsElection, RoleBroadcast, StaleDemotion, SubReplica, UnclaimedSlot,
+    Cluster, DelayMs, Demotion, ElectionDelay, EmptyReplica, LastSlot, MeetRetry, MovedOffset,
+    PfailCheck, RankTie, Refusals, ReportEnds, ResetsElection, RoleBroadcast, StaleDemotion,
+    SubReplica, UnclaimedSlot,
 };
 pub use replication::Replication;
 pub use sentinel::Sentinel;
@@ -369,31 +384,39 @@ pub fn rule(key: &str) -> Option<&'static Rule> {
 pub fn reference_markdown() -> String {
     let versions: Vec<String> = Version::ALL.iter().map(|v| format!("`{v}`")).collect();
     let mut out = format!(
-        "# Rules of versions\n\nVersions of Redis and Valkey differ in how they detect failures, elect replicas and fail over. \
-         `version` in `[cluster]`, `[replication]`, `[sentinel]` or `[[node]]` of a scenario can be any release since Redis 6.2, such as \
-         `redis-7.2.5`. The name of a series means its latest known release: {}. The default is `{}`. A release that is too new to be \
-         known gets the rules of the one before it, with a note. `valkey-unstable` is Valkey 9.1 with those changes of its development \
-         branch that are listed here. They are taken from pull requests, and have not been compared with a server. \
-         `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope lab`:\n\n\
-         ```sh\nslotscope lab chapter-cluster --sweep version=redis-7.0,valkey-9.1\n\
-         slotscope lab chapter-cluster --sweep election.delay=fixed,scaled\n```\n\n\
-         Each release inherits the rules of its predecessor, except for the changes listed here. Valkey is a fork of Redis 7.2.4. The last \
-         column names pull requests and functions.\n\n\
-         | rule | description | values | value since | source |\n| --- | --- | --- | --- | --- |\n",
+        "# Rules of versions\n\nVersions of Redis and Valkey differ in how they detect failures, \
+         elect replicas and fail over. `version` in `[cluster]`, `[replication]`, `[sentinel]` or \
+         `[[node]]` of a scenario can be any release since Redis 6.2, such as `redis-7.2.5`. The \
+         name of a series means its latest known release: {}. The default is `{}`. A release that \
+         is too new to be known gets the rules of the one before it, with a note. \
+         `valkey-unstable` is Valkey 9.1 with those changes of its development branch that are \
+         listed here. They are taken from pull requests, and have not been compared with a \
+         server. `rules` changes single rules, and so do `--set` and `--sweep` of `slotscope \
+         lab`:\n\n```sh\nslotscope lab chapter-cluster --sweep \
+         version=redis-7.0,valkey-9.1\nslotscope lab chapter-cluster --sweep \
+         election.delay=fixed,scaled\n```\n\nEach release inherits the rules of its predecessor, \
+         except for the changes listed here. Valkey is a fork of Redis 7.2.4. The last column \
+         names pull requests and functions.\n\n| rule | description | values | value since | \
+         source |\n| --- | --- | --- | --- | --- |\n",
         versions.join(", "),
         Version::default(),
     );
     for rule in all() {
-        let value = |release: &str| format!("{release}: `{}`", Rules::of(since(release)).value(rule));
+        let value =
+            |release: &str| format!("{release}: `{}`", Rules::of(since(release)).value(rule));
         let since: Vec<String> =
             ["redis-6.2"].iter().chain(rule.changes).map(|release| value(release)).collect();
         let (takes, since) = (rule.takes(), since.join(", "));
-        out.push_str(&format!("| `{}` | {} | {takes} | {since} | {} |\n", rule.key, rule.doc, rule.source));
+        out.push_str(&format!(
+            "| `{}` | {} | {takes} | {since} | {} |\n",
+            rule.key, rule.doc, rule.source
+        ));
     }
     out.push_str(
-        "\n## Other differences\n\nA server also has the log messages, the commands (`COMMAND LIST`) and the \
-         [directives](directives.md) of its version. Commands that the simulator does not support return an error that says so. \
-         These details differ, too:\n\n| detail | changes in |\n| --- | --- |\n",
+        "\n## Other differences\n\nA server also has the log messages, the commands (`COMMAND \
+         LIST`) and the [directives](directives.md) of its version. Commands that the simulator \
+         does not support return an error that says so. These details differ, too:\n\n| detail | \
+         changes in |\n| --- | --- |\n",
     );
     for (doc, versions) in Texts::TABLE {
         let versions: Vec<String> = versions.iter().map(|v| format!("`{v}`")).collect();
@@ -410,21 +433,35 @@ mod tests {
 
     #[test]
     fn releases_have_the_fixes_of_their_series() {
-        let rules =
-            |name: &str| Rules::of(Version::read(name).unwrap_or_else(|e| panic!("{name}: {e}"))).cluster;
-        let unpauses = ["redis-6.2.7", "redis-6.2.8", "redis-7.0.0", "valkey-9.1"].map(|v| rules(v).unpauses);
+        let rules = |name: &str| {
+            Rules::of(Version::read(name).unwrap_or_else(|e| panic!("{name}: {e}"))).cluster
+        };
+        let unpauses =
+            ["redis-6.2.7", "redis-6.2.8", "redis-7.0.0", "valkey-9.1"].map(|v| rules(v).unpauses);
         assert_eq!(unpauses, [false, true, true, true]);
-        let demotion =
-            ["redis-7.2.7", "redis-7.2", "redis-7.4.0", "valkey-7.2", "valkey-8.0.0", "valkey-9.0.0"];
+        let demotion = [
+            "redis-7.2.7",
+            "redis-7.2",
+            "redis-7.4.0",
+            "valkey-7.2",
+            "valkey-8.0.0",
+            "valkey-9.0.0",
+        ];
         let [nobody, old, new] = [Demotion::Nobody, Demotion::Old, Demotion::New];
         assert_eq!(demotion.map(|v| rules(v).demotion), [nobody, new, new, nobody, old, new]);
-        let checks =
-            ["redis-7.2.4", "redis-7.2.5", "redis-8.4", "valkey-7.2.5", "valkey-7.2.6", "valkey-8.1.3"];
+        let checks = [
+            "redis-7.2.4",
+            "redis-7.2.5",
+            "redis-8.4",
+            "valkey-7.2.5",
+            "valkey-7.2.6",
+            "valkey-8.1.3",
+        ];
         use PfailCheck::{IfSoleVoter, Masters, Nobody, SoleMaster};
         let wanted = [Nobody, IfSoleVoter, IfSoleVoter, Nobody, SoleMaster, Masters];
         assert_eq!(checks.map(|v| rules(v).pfail_checks_quorum), wanted);
-        let resets =
-            ["valkey-8.0.4", "valkey-8.0.5", "valkey-8.1.0"].map(|v| rules(v).newer_epoch_resets_election);
+        let resets = ["valkey-8.0.4", "valkey-8.0.5", "valkey-8.1.0"]
+            .map(|v| rules(v).newer_epoch_resets_election);
         assert_eq!(resets, [false, true, true]);
         assert_eq!(
             ["valkey-9.1", "valkey-unstable"].map(|v| rules(v).refusals),
@@ -465,9 +502,11 @@ mod tests {
     #[test]
     fn unknown_releases_follow_the_one_before() {
         let note = |name: &str| Version::read(name).expect("a release").substitute_note();
-        for (name, older) in
-            [("redis-8.6.1", "redis-8.4"), ("redis-7.4.9", "redis-7.4"), ("valkey-10.0", "valkey-9.1")]
-        {
+        for (name, older) in [
+            ("redis-8.6.1", "redis-8.4"),
+            ("redis-7.4.9", "redis-7.4"),
+            ("valkey-10.0", "valkey-9.1"),
+        ] {
             let note = note(name).expect("a note");
             assert!(note.ends_with(&format!("it follows those of {older}")), "{note}");
         }
@@ -476,16 +515,23 @@ mod tests {
 
     /// Rules that no unit test covers, each with the reason.
     const UNSEEN: &[(&str, &str)] = &[
-        ("names.again", "it depends on the network's host names, which `tests/explain/names.rs` lets vanish"),
+        (
+            "names.again",
+            "it depends on the network's host names, which `tests/explain/names.rs` lets vanish",
+        ),
         (
             "packet.written-apart",
-            "its effect depends on delayed acknowledgements, which the recordings of CLUSTER FAILOVER show",
+            "its effect depends on delayed acknowledgements, which the recordings of CLUSTER \
+             FAILOVER show",
         ),
     ];
 
-    /// Recursively appends the contents of all `.rs` and `.txt` files in `folder`, skipping this module's directory.
+    /// Recursively appends the contents of all `.rs` and `.txt` files in `folder`, skipping this
+    /// module's directory.
     fn texts(folder: &Path, all: &mut String) {
-        for entry in std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path()) {
+        for entry in
+            std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("a file").path())
+        {
             if entry.is_dir() && !entry.ends_with("src/redis/rules") {
                 texts(&entry, all);
             } else if entry.extension().is_some_and(|ext| ext == "rs" || ext == "txt") {
@@ -494,11 +540,14 @@ mod tests {
         }
     }
 
-    /// Checks that every rule not in `UNSEEN` is mentioned in a test. Outside this folder, rule keys appear only in tests.
+    /// Checks that every rule not in `UNSEEN` is mentioned in a test. Outside this folder, rule
+    /// keys appear only in tests.
     #[test]
     fn every_rule_has_a_test() {
         let (mut tests, root) = (String::new(), Path::new(env!("CARGO_MANIFEST_DIR")));
-        ["src/redis", "src/scenario"].iter().for_each(|folder| texts(&root.join(folder), &mut tests));
+        ["src/redis", "src/scenario"]
+            .iter()
+            .for_each(|folder| texts(&root.join(folder), &mut tests));
         let is_tested = |key: &str| tests.contains(key);
         let is_excused = |key: &str| UNSEEN.iter().any(|(unseen, _)| *unseen == key);
         let left: Vec<&str> =

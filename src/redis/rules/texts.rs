@@ -1,6 +1,8 @@
-//! Version-dependent replies, INFO fields and other details. Scenarios cannot override them individually.
+//! Version-dependent replies, INFO fields and other details. Scenarios cannot override them
+//! individually.
 
-/// Declares version-dependent details: `field: Type = value in 6.2.0, { "release": new value, ... }, "description"; ...`
+/// Declares version-dependent details: `field: Type = value in 6.2.0, { "release": new value, ...
+/// }, "description"; ...`
 macro_rules! texts {
     ($($field:ident: $type:ty = $old:expr, { $($since:literal: $new:expr),* }, $doc:literal;)*) => {
         /// Version-dependent details that scenarios cannot set individually.

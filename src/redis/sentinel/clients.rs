@@ -25,14 +25,16 @@ impl Sentinel {
     pub(super) fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: Addr, trusted: bool) {
         let (id, now) = (self.next_client, cx.now.unix());
         let authenticated = self.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
-        let client = Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
+        let client =
+            Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
         self.next_client += 1;
         self.connections += 1;
         cx.tag(conn, 0);
         self.clients.insert(conn, client);
     }
 
-    /// Closes client connections. If the caller's is among them, sends the reply before closing it and returns `None`.
+    /// Closes client connections. If the caller's is among them, sends the reply before closing it
+    /// and returns `None`.
     pub(super) fn close_clients(
         &mut self,
         cx: &mut Cx<'_>,

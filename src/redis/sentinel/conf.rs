@@ -1,4 +1,5 @@
-//! The configuration file, which a sentinel reads at startup and rewrites whenever its state changes.
+//! The configuration file, which a sentinel reads at startup and rewrites whenever its state
+//! changes.
 
 use std::sync::Arc;
 
@@ -7,12 +8,15 @@ use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::DiskWrite;
 
 impl Sentinel {
-    /// Loads the masters with their known replicas and sentinels. The parser has already rejected invalid lines.
+    /// Loads the masters with their known replicas and sentinels. The parser has already rejected
+    /// invalid lines.
     ///
     /// redis: loadSentinelConfigFromQueue @7.0.15
     pub(super) fn load(&mut self, cx: &mut Cx<'_>, given: &SentinelConf) {
         for m in &given.masters {
-            let Ok(g) = self.add_master(cx, &m.name, &m.host, i64::from(m.port), m.quorum) else { continue };
+            let Ok(g) = self.add_master(cx, &m.name, &m.host, i64::from(m.port), m.quorum) else {
+                continue;
+            };
             let me = self.groups[g].me;
             self.instances[me].down_after = m.down_after_ms;
             let group = &mut self.groups[g];
@@ -38,7 +42,8 @@ impl Sentinel {
         }
     }
 
-    /// Writes the configuration file before any message of this turn is sent. Returns false if the file cannot be written.
+    /// Writes the configuration file before any message of this turn is sent. Returns false if the
+    /// file cannot be written.
     ///
     /// redis: sentinelFlushConfig, config.c rewriteConfigOverwriteFile @7.0.15
     pub(super) fn flush(&mut self, cx: &mut Cx<'_>) -> bool {
@@ -53,7 +58,8 @@ impl Sentinel {
         !cx.refused.conf
     }
 
-    /// Builds the content of the configuration file from the current state. redis: rewriteConfigSentinelOption @7.0.15
+    /// Builds the content of the configuration file from the current state. redis:
+    /// rewriteConfigSentinelOption @7.0.15
     pub fn saved(&self) -> SentinelConf {
         SentinelConf {
             myid: Some(self.myid.to_string()),
@@ -81,7 +87,8 @@ impl Sentinel {
         conf.leader_epoch = group.leader_epoch;
         conf.renamed.clone_from(&group.renamed);
         for &r in &group.replicas {
-            // The promoted replica was saved as the master, so list the old master as a replica instead.
+            // The promoted replica was saved as the master, so list the old master as a replica
+            // instead.
             let addr = self.announced(if r == current { group.me } else { r });
             conf.replicas.push((address::shown(addr.ip), addr.port));
         }

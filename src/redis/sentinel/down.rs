@@ -1,15 +1,15 @@
-//! Failure detection: SDOWN is the opinion of this sentinel, ODOWN the opinion of a quorum. While a master is SDOWN, the
-//! other sentinels are asked about it.
+//! Failure detection: SDOWN is the opinion of this sentinel, ODOWN the opinion of a quorum. While a
+//! master is SDOWN, the other sentinels are asked about it.
 
 use super::{
-    Cx, Detail, GroupId, InstanceId, Kind, Ms, Pending, Role, Sentinel, SentinelNote, State, Value, address,
-    flag, place, state::Instance,
+    Cx, Detail, GroupId, InstanceId, Kind, Ms, Pending, Role, Sentinel, SentinelNote, State, Value,
+    address, flag, place, state::Instance,
 };
 use crate::trace::thought::{DownWhy, Opinion, SentinelThought};
 
 impl Sentinel {
-    /// Returns how long the oldest pending PING has gone unanswered. With no PING pending, returns the time since the last
-    /// valid reply if the link is disconnected, and 0 otherwise.
+    /// Returns how long the oldest pending PING has gone unanswered. With no PING pending, returns
+    /// the time since the last valid reply if the link is disconnected, and 0 otherwise.
     pub fn silent_for(&self, x: InstanceId, now: Ms) -> Ms {
         let link = self.link(x);
         match link.act_ping {
@@ -57,12 +57,23 @@ impl Sentinel {
         if down {
             let (why, for_ms, limit_ms) = match () {
                 () if elapsed > down_after => (DownWhy::Silent, elapsed, down_after),
-                () if demoted() => {
-                    (DownWhy::SaysReplica, now - instance.role_since, down_after + self.periods.info * 2)
-                }
-                () => (DownWhy::Rebooted, now - instance.reboot_since, self.group_of(x).reboot_down_after),
+                () if demoted() => (
+                    DownWhy::SaysReplica,
+                    now - instance.role_since,
+                    down_after + self.periods.info * 2,
+                ),
+                () => (
+                    DownWhy::Rebooted,
+                    now - instance.reboot_since,
+                    self.group_of(x).reboot_down_after,
+                ),
             };
-            self.think(cx, || SentinelThought::Down { about: self.subject(x), for_ms, limit_ms, why });
+            self.think(cx, || SentinelThought::Down {
+                about: self.subject(x),
+                for_ms,
+                limit_ms,
+                why,
+            });
             let cause = self.instances[x].because;
             let fact = self.event_because(cx, Kind::Sdown, Some(x), Detail::None, cause);
             let instance = &mut self.instances[x];
@@ -77,8 +88,8 @@ impl Sentinel {
         }
     }
 
-    /// Sets or clears ODOWN, depending on whether a quorum considers the master down. Uses the other sentinels' latest replies,
-    /// even if they are a few seconds old.
+    /// Sets or clears ODOWN, depending on whether a quorum considers the master down. Uses the
+    /// other sentinels' latest replies, even if they are a few seconds old.
     ///
     /// redis: sentinelCheckObjectivelyDown @7.0.15
     pub(super) fn check_objectively_down(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
@@ -94,8 +105,10 @@ impl Sentinel {
             return;
         }
         if down {
-            let cause =
-                agreeing.map(|s| s.peer.down_reply).rfind(|reply| reply.is_some()).unwrap_or(master.because);
+            let cause = agreeing
+                .map(|s| s.peer.down_reply)
+                .rfind(|reply| reply.is_some())
+                .unwrap_or(master.because);
             self.note_opinions(cx, g, now);
             let detail = Detail::Agree { count, quorum };
             let fact = self.event_because(cx, Kind::Odown, Some(me), detail, cause);
@@ -109,7 +122,8 @@ impl Sentinel {
         }
     }
 
-    /// Traces which other sentinels consider the master down, how old each opinion is, and which master address it refers to.
+    /// Traces which other sentinels consider the master down, how old each opinion is, and which
+    /// master address it refers to.
     fn note_opinions(&self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         self.think(cx, || {
             let group = &self.groups[g];
@@ -124,8 +138,9 @@ impl Sentinel {
         });
     }
 
-    /// If this sentinel considers the master down, asks the others whether they agree and, during a failover, for their
-    /// votes. Unless `forced`, skips sentinels that replied less than an `ask` period ago.
+    /// If this sentinel considers the master down, asks the others whether they agree and, during a
+    /// failover, for their votes. Unless `forced`, skips sentinels that replied less than an `ask`
+    /// period ago.
     ///
     /// redis: sentinelAskMasterStateToOtherSentinels @7.0.15
     pub(super) fn ask_others(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms, forced: bool) {
@@ -163,8 +178,15 @@ impl Sentinel {
     /// Processes another sentinel's reply: whether it considers the master down, and its vote.
     ///
     /// redis: sentinelReceiveIsMasterDownReply @7.0.15
-    pub(super) fn master_down_reply(&mut self, cx: &mut Cx<'_>, s: InstanceId, value: &Value, now: Ms) {
-        let Some([Value::Int(down), Value::Bulk(leader), Value::Int(epoch)]) = value.as_array() else {
+    pub(super) fn master_down_reply(
+        &mut self,
+        cx: &mut Cx<'_>,
+        s: InstanceId,
+        value: &Value,
+        now: Ms,
+    ) {
+        let Some([Value::Int(down), Value::Bulk(leader), Value::Int(epoch)]) = value.as_array()
+        else {
             return;
         };
         let (down, epoch) = (*down == 1, *epoch as u64);
@@ -191,7 +213,8 @@ impl Sentinel {
         peer.leader_epoch = epoch;
     }
 
-    /// Answers another sentinel's query about whether a master is down. Also votes if the request names a candidate.
+    /// Answers another sentinel's query about whether a master is down. Also votes if the request
+    /// names a candidate.
     ///
     /// redis: sentinelCommand (is-master-down-by-addr) @7.0.15
     pub(super) fn is_master_down(
@@ -203,7 +226,11 @@ impl Sentinel {
         candidate: &str,
     ) -> Value {
         let addr = self.resolve(cx, ip, port, true).ok();
-        let found = self.order.iter().copied().find(|&g| addr.is_some_and(|addr| self.master(g).is_at(addr)));
+        let found = self
+            .order
+            .iter()
+            .copied()
+            .find(|&g| addr.is_some_and(|addr| self.master(g).is_at(addr)));
         let down = !self.tilt && found.is_some_and(|g| self.master(g).is(flag::S_DOWN));
         let (mut leader, mut leader_epoch) = (None, 0);
         if let Some(g) = found.filter(|_| candidate != "*") {

@@ -5,8 +5,8 @@ use crate::redis::pubsub::Table;
 use crate::trace::sentinel::{SentinelEvent, Subject};
 use crate::trace::{Fact, FactId, Level, LogLevel, thought::SentinelThought};
 
-/// The time to process an event and write its log line. In real logs, 22 of 730 pairs of back-to-back lines were a millisecond
-/// apart, which gives 22/730 ms per event.
+/// The time to process an event and write its log line. In real logs, 22 of 730 pairs of
+/// back-to-back lines were a millisecond apart, which gives 22/730 ms per event.
 const EVENT_TIME: Dur = Dur::us(30);
 
 impl Sentinel {
@@ -24,7 +24,8 @@ impl Sentinel {
         }
     }
 
-    /// Logs and publishes an event, which becomes the cause of further events in this turn. redis: sentinelEvent @7.0.15
+    /// Logs and publishes an event, which becomes the cause of further events in this turn. redis:
+    /// sentinelEvent @7.0.15
     pub(super) fn event(
         &mut self,
         cx: &mut Cx<'_>,
@@ -47,7 +48,9 @@ impl Sentinel {
         let event = SentinelEvent { event, about: about.map(|x| self.subject(x)), detail };
         if event.event.is_published() && !self.pubsub.is_empty() {
             let (channel, message) = (event.event.name().into(), event.payload().into());
-            self.pubsub.publish(Table::Channels, &channel, &message, |conn, message| cx.send(conn, message));
+            self.pubsub.publish(Table::Channels, &channel, &message, |conn, message| {
+                cx.send(conn, message)
+            });
         }
         let script = about.and_then(|x| self.group_of(x).notification_script.clone());
         let call = script
@@ -65,18 +68,33 @@ impl Sentinel {
     /// Records a script invocation.
     ///
     /// redis: sentinelScheduleScriptExecution, sentinelCallClientReconfScript @7.0.15
-    /// deviates: scripts are only recorded in the trace; there is no queue, no retry and no time limit.
+    /// deviates: scripts are only recorded in the trace; there is no queue, no retry and no time
+    /// limit.
     pub(super) fn script(&mut self, cx: &mut Cx<'_>, call: String) {
-        let event =
-            SentinelEvent { event: Kind::ScriptStarted, about: None, detail: Detail::Words(call.into()) };
+        let event = SentinelEvent {
+            event: Kind::ScriptStarted,
+            about: None,
+            detail: Detail::Words(call.into()),
+        };
         cx.emit_because(Fact::Sentinel(Box::new(event)), cx.cause);
     }
 
-    /// Runs `client-reconfig-script` when the master has changed. redis: sentinelCallClientReconfScript @7.0.15
-    pub(super) fn reconfig_script(&mut self, cx: &mut Cx<'_>, g: GroupId, role: &str, from: Addr, to: Addr) {
+    /// Runs `client-reconfig-script` when the master has changed. redis:
+    /// sentinelCallClientReconfScript @7.0.15
+    pub(super) fn reconfig_script(
+        &mut self,
+        cx: &mut Cx<'_>,
+        g: GroupId,
+        role: &str,
+        from: Addr,
+        to: Addr,
+    ) {
         let group = &self.groups[g];
         let Some(path) = &group.client_reconfig_script else { return };
-        self.script(cx, format!("{path} {} {role} start {} {}", group.name, place(from), place(to)));
+        self.script(
+            cx,
+            format!("{path} {} {role} start {} {}", group.name, place(from), place(to)),
+        );
     }
 
     /// Records the reason for a decision, if the trace level includes it.

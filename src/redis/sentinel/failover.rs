@@ -1,17 +1,25 @@
 //! The failover state machine, which advances one step per timer tick.
 
 use super::{
-    Addr, Cx, Detail, GroupId, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel, SentinelNote, State,
-    address, flag, place,
+    Addr, Cx, Detail, GroupId, InstanceId, Kind, MAX_DESYNC, Ms, Pending, Sentinel, SentinelNote,
+    State, address, flag, place,
 };
 use crate::trace::thought::SentinelThought;
 
-/// The smallest `TIMEOUT`, in ms, to pass to FAILOVER in a coordinated failover. With less time left, the failover is aborted.
+/// The smallest `TIMEOUT`, in ms, to pass to FAILOVER in a coordinated failover. With less time
+/// left, the failover is aborted.
 const MIN_COORDINATED: Ms = 1000;
 
 impl Sentinel {
     /// Emits a failover event, with the previous failover event as its cause.
-    fn step_event(&mut self, cx: &mut Cx<'_>, g: GroupId, kind: Kind, about: InstanceId, detail: Detail) {
+    fn step_event(
+        &mut self,
+        cx: &mut Cx<'_>,
+        g: GroupId,
+        kind: Kind,
+        about: InstanceId,
+        detail: Detail,
+    ) {
         let cause = self.groups[g].because.or(cx.cause);
         self.groups[g].because = self.event_because(cx, kind, Some(about), detail, cause);
     }
@@ -43,7 +51,12 @@ impl Sentinel {
     }
 
     /// redis: sentinelStartFailoverIfNeeded @7.0.15
-    pub(super) fn start_failover_if_needed(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) -> bool {
+    pub(super) fn start_failover_if_needed(
+        &mut self,
+        cx: &mut Cx<'_>,
+        g: GroupId,
+        now: Ms,
+    ) -> bool {
         let master = self.master(g);
         if !master.is(flag::O_DOWN) || master.is(flag::FAILOVER_IN_PROGRESS) {
             return false;
@@ -139,7 +152,8 @@ impl Sentinel {
         self.go_to(g, State::WaitPromotion, now);
     }
 
-    /// Sends FAILOVER to the master, which waits for the selected replica to catch up and then hands over to it.
+    /// Sends FAILOVER to the master, which waits for the selected replica to catch up and then
+    /// hands over to it.
     fn start_coordinated(&mut self, cx: &mut Cx<'_>, g: GroupId, r: InstanceId, now: Ms) {
         let group = &self.groups[g];
         let (me, left) = (group.me, group.failover_timeout - (now - group.state_change));
@@ -161,7 +175,8 @@ impl Sentinel {
         self.go_to(g, State::WaitPromotion, now);
     }
 
-    /// Ends the write pause of a coordinated failover. Disconnects the clients first, so that they look up the master again.
+    /// Ends the write pause of a coordinated failover. Disconnects the clients first, so that they
+    /// look up the master again.
     pub(super) fn end_pause(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
         self.send(cx, x, Pending::Discard, &["MULTI"]);
         self.disconnect_clients(cx, x);
@@ -183,11 +198,13 @@ impl Sentinel {
         }
     }
 
-    /// Reconfigures the other replicas, `parallel-syncs` at a time. redis: sentinelFailoverReconfNextSlave @7.0.15
+    /// Reconfigures the other replicas, `parallel-syncs` at a time. redis:
+    /// sentinelFailoverReconfNextSlave @7.0.15
     fn reconf_next(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let busy = flag::RECONF_SENT | flag::RECONF_INPROG;
         let replicas = self.groups[g].replicas.clone();
-        let mut in_progress = replicas.iter().filter(|&&r| self.instances[r].is(busy)).count() as i64;
+        let mut in_progress =
+            replicas.iter().filter(|&&r| self.instances[r].is(busy)).count() as i64;
         for r in replicas {
             if in_progress >= self.groups[g].parallel_syncs {
                 break;
@@ -217,12 +234,14 @@ impl Sentinel {
         self.detect_end(cx, g, now);
     }
 
-    /// Ends the failover when all reachable replicas follow the new master, or after a timeout. The failover does not end while the new
-    /// master is down. redis: sentinelFailoverDetectEnd @7.0.15
+    /// Ends the failover when all reachable replicas follow the new master, or after a timeout. The
+    /// failover does not end while the new master is down. redis: sentinelFailoverDetectEnd @7.0.15
     fn detect_end(&mut self, cx: &mut Cx<'_>, g: GroupId, now: Ms) {
         let group = &self.groups[g];
         let (me, elapsed, limit) = (group.me, now - group.state_change, group.failover_timeout);
-        let Some(promoted) = group.promoted.filter(|&p| !self.instances[p].is(flag::S_DOWN)) else { return };
+        let Some(promoted) = group.promoted.filter(|&p| !self.instances[p].is(flag::S_DOWN)) else {
+            return;
+        };
         let settled = flag::PROMOTED | flag::RECONF_DONE | flag::S_DOWN;
         let late = elapsed > limit;
         if late {
@@ -247,7 +266,8 @@ impl Sentinel {
         }
     }
 
-    /// Makes the promoted replica the master of the group. redis: sentinelFailoverSwitchToPromotedSlave @7.0.15
+    /// Makes the promoted replica the master of the group. redis:
+    /// sentinelFailoverSwitchToPromotedSlave @7.0.15
     pub(super) fn switch_to_promoted(&mut self, cx: &mut Cx<'_>, g: GroupId) {
         let group = &self.groups[g];
         let me = group.me;
@@ -258,27 +278,32 @@ impl Sentinel {
         self.change_address(cx, g, addr, host);
     }
 
-    /// Aborts the failover. `failover_start` is kept, because it delays the next attempt. redis: sentinelAbortFailover @7.0.15
+    /// Aborts the failover. `failover_start` is kept, because it delays the next attempt. redis:
+    /// sentinelAbortFailover @7.0.15
     fn abort(&mut self, cx: &mut Cx<'_>, g: GroupId, why: Kind, now: Ms) {
         let me = self.groups[g].me;
         self.step_event(cx, g, why, me, Detail::None);
         let group = &mut self.groups[g];
-        assert!(group.state <= State::WaitPromotion, "a failover cannot be aborted after the promotion");
+        assert!(
+            group.state <= State::WaitPromotion,
+            "a failover cannot be aborted after the promotion"
+        );
         group.state = State::None;
         group.state_change = now;
         if let Some(p) = group.promoted.take() {
             self.instances[p].flags &= !flag::PROMOTED;
         }
-        self.instances[me].flags &= !(flag::FAILOVER_IN_PROGRESS | flag::FORCE_FAILOVER | flag::COORDINATED);
+        self.instances[me].flags &=
+            !(flag::FAILOVER_IN_PROGRESS | flag::FORCE_FAILOVER | flag::COORDINATED);
     }
 
-    /// Makes a server a replica of `to`, or a master if `to` is `None`, and disconnects its clients so that they ask for the
-    /// master again.
+    /// Makes a server a replica of `to`, or a master if `to` is `None`, and disconnects its clients
+    /// so that they ask for the master again.
     ///
     /// redis: sentinelSendSlaveOf @7.0.15
     pub(super) fn send_slaveof(&mut self, cx: &mut Cx<'_>, x: InstanceId, to: Option<Addr>) {
-        let (host, port) =
-            to.map_or(("NO".into(), "ONE".into()), |to| (address::shown(to.ip), to.port.to_string()));
+        let (host, port) = to
+            .map_or(("NO".into(), "ONE".into()), |to| (address::shown(to.ip), to.port.to_string()));
         self.send(cx, x, Pending::Discard, &["MULTI"]);
         if self.instances[x].failover_since.is_some() {
             // SLAVEOF is rejected during a FAILOVER.

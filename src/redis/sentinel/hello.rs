@@ -1,5 +1,5 @@
-//! Hello messages, through which sentinels discover each other and learn new configurations. A sentinel publishes them on all
-//! masters and replicas, and sends them to all other sentinels.
+//! Hello messages, through which sentinels discover each other and learn new configurations. A
+//! sentinel publishes them on all masters and replicas, and sends them to all other sentinels.
 
 use std::sync::Arc;
 
@@ -7,7 +7,8 @@ use memchr::memchr_iter;
 
 use super::state::Hello;
 use super::{
-    Addr, Cx, Detail, GroupId, HELLO_CHANNEL, InstanceId, Kind, Ms, Pending, Sentinel, address, place,
+    Addr, Cx, Detail, GroupId, HELLO_CHANNEL, InstanceId, Kind, Ms, Pending, Sentinel, address,
+    place,
 };
 use crate::base::Bytes;
 use crate::params::sentinel::{atoi, strtoull};
@@ -35,22 +36,26 @@ impl Sentinel {
         self.send_words(cx, x, Pending::Publish(x), words);
     }
 
-    /// Builds the PUBLISH command with this sentinel's hello message. It is the same for all instances of a group.
+    /// Builds the PUBLISH command with this sentinel's hello message. It is the same for all
+    /// instances of a group.
     fn hello(&self, x: InstanceId, master: Addr) -> Command {
         let group = self.group_of(x);
         // In Redis, this is the local address of the connection.
         let ip = self.settings.announce_ip.clone().unwrap_or_else(|| address::shown(self.ip));
-        let port =
-            Some(self.settings.announce_port).filter(|&port| port != 0).unwrap_or(self.conf.port.into());
+        let port = Some(self.settings.announce_port)
+            .filter(|&port| port != 0)
+            .unwrap_or(self.conf.port.into());
         let me = format!("{ip},{port},{},{}", self.myid, self.current_epoch);
         let at = format!("{},{}", address::shown(master.ip), master.port);
         let payload = format!("{me},{},{at},{}", group.name, group.config_epoch);
         request(&[self.mapped(x, "PUBLISH"), HELLO_CHANNEL, &payload])
     }
 
-    /// Processes a message from the hello channel of a master or replica. redis: sentinelReceiveHelloMessages @7.0.15
+    /// Processes a message from the hello channel of a master or replica. redis:
+    /// sentinelReceiveHelloMessages @7.0.15
     pub(super) fn receive_hello(&mut self, cx: &mut Cx<'_>, text: &Bytes) {
-        // Ignore this sentinel's own messages. On input this short, `memmem::Finder` would be slower.
+        // Ignore this sentinel's own messages. On input this short, `memmem::Finder` would be
+        // slower.
         let me = self.myid.as_bytes();
         if !memchr_iter(me[0], text).any(|at| text[at..].starts_with(me)) {
             self.process_hello(cx, text);
@@ -63,13 +68,15 @@ impl Sentinel {
     pub(super) fn process_hello(&mut self, cx: &mut Cx<'_>, hello: &Bytes) {
         let now = cx.now.ms() as Ms;
         if let Some(sender) = self.repeated_hello(hello) {
-            // Processing an identical message again would change nothing, because epochs never decrease.
+            // Processing an identical message again would change nothing, because epochs never
+            // decrease.
             self.instances[sender].peer.last_hello = now;
             return;
         }
         let text = &*String::from_utf8_lossy(hello);
         let fields: Vec<&str> = text.splitn(9, ',').collect();
-        let [ip, port, id, current_epoch, name, master_ip, master_port, config_epoch] = fields[..] else {
+        let [ip, port, id, current_epoch, name, master_ip, master_port, config_epoch] = fields[..]
+        else {
             return;
         };
         let Some(g) = self.group(name) else { return };
@@ -102,7 +109,8 @@ impl Sentinel {
                 self.group(std::str::from_utf8(&text[start..end]).ok()?)?
             }
         };
-        let sent_it = |&&s: &&InstanceId| self.instances[s].peer.last_hello_text.as_ref() == Some(text);
+        let sent_it =
+            |&&s: &&InstanceId| self.instances[s].peer.last_hello_text.as_ref() == Some(text);
         self.groups[g].sentinels.iter().find(sent_it).copied()
     }
 
@@ -126,7 +134,8 @@ impl Sentinel {
                 // The older entry with the same address is outdated.
                 self.event(cx, Kind::InvalidAddress, Some(other), Detail::None);
                 if !cx.rules.sentinel.invalid_forgotten {
-                    // The older entry's address is invalidated, but the entry still counts as a voter.
+                    // The older entry's address is invalidated, but the entry still counts as a
+                    // voter.
                     let peer = &mut self.instances[other];
                     (peer.addr.port, peer.peer.last_hello_text) = (0, None);
                     self.update_address_everywhere(cx, other);
@@ -151,7 +160,14 @@ impl Sentinel {
     }
 
     /// Adopts a newer configuration from the sender of a hello message.
-    fn adopt_configuration(&mut self, cx: &mut Cx<'_>, g: GroupId, sender: InstanceId, ip: &str, port: i64) {
+    fn adopt_configuration(
+        &mut self,
+        cx: &mut Cx<'_>,
+        g: GroupId,
+        sender: InstanceId,
+        ip: &str,
+        port: i64,
+    ) {
         let me = self.groups[g].me;
         let old = self.announced(me);
         let Ok(new) = self.resolve(cx, ip, port, false) else { return };

@@ -67,7 +67,9 @@ impl Sentinel {
                         (slave.master_port, slave.conf_change) = (port, now);
                     }
                 }
-                "master_link_status" if is_slave => slave.link_up = value.eq_ignore_ascii_case("up"),
+                "master_link_status" if is_slave => {
+                    slave.link_up = value.eq_ignore_ascii_case("up")
+                }
                 "slave_priority" if is_slave => slave.priority = atoi(value),
                 "slave_repl_offset" if is_slave => slave.repl_offset = strtoull(value),
                 "replica_announced" if is_slave => slave.announced = atoi(value),
@@ -83,7 +85,8 @@ impl Sentinel {
         }
         if self.instances[x].runid.replace(Arc::from(id)).is_some() {
             self.event(cx, Kind::Reboot, Some(x), Detail::None);
-            let watched = cx.rules.sentinel.reboot_down_after && self.group_of(x).reboot_down_after != 0;
+            let watched =
+                cx.rules.sentinel.reboot_down_after && self.group_of(x).reboot_down_after != 0;
             let instance = &mut self.instances[x];
             if instance.is_master() && watched {
                 instance.flags |= flag::MASTER_REBOOT;
@@ -92,7 +95,8 @@ impl Sentinel {
         }
     }
 
-    /// Adds a replica that a master's INFO lists (`slave0:ip=...,port=...`), unless it is already known.
+    /// Adds a replica that a master's INFO lists (`slave0:ip=...,port=...`), unless it is already
+    /// known.
     fn saw_replica_line(&mut self, cx: &mut Cx<'_>, x: InstanceId, name: &str, value: &str) {
         let numbered =
             name.strip_prefix("slave").is_some_and(|n| n.starts_with(|c: char| c.is_ascii_digit()));
@@ -116,13 +120,14 @@ impl Sentinel {
             && now - master.info_refresh < self.periods.info * 2
     }
 
-    /// Handles a replica that reports itself as a master. Either this sentinel promoted it, or it must be reconfigured.
+    /// Handles a replica that reports itself as a master. Either this sentinel promoted it, or it
+    /// must be reconfigured.
     ///
     /// redis: sentinelRefreshInstanceInfo @7.0.15
     fn replica_says_master(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
         let promoted = self.instances[x].is(flag::PROMOTED);
-        let waiting =
-            self.groups[g].state == State::WaitPromotion && self.master(g).is(flag::FAILOVER_IN_PROGRESS);
+        let waiting = self.groups[g].state == State::WaitPromotion
+            && self.master(g).is(flag::FAILOVER_IN_PROGRESS);
         if promoted && waiting {
             return self.become_promoted(cx, g, x, now);
         }
@@ -138,7 +143,8 @@ impl Sentinel {
         }
     }
 
-    /// Advances the failover to the reconfiguration step once the selected replica reports itself as a master.
+    /// Advances the failover to the reconfiguration step once the selected replica reports itself
+    /// as a master.
     fn become_promoted(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
         let group = &mut self.groups[g];
         group.config_epoch = group.failover_epoch;
@@ -146,7 +152,8 @@ impl Sentinel {
         group.state_change = now;
         let (me, cause) = (group.me, group.because);
         self.flush(cx);
-        self.groups[g].because = self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);
+        self.groups[g].because =
+            self.event_because(cx, Kind::Promoted, Some(x), Detail::None, cause);
         if self.crash_after_promotion {
             return self.crash(cx);
         }
@@ -159,8 +166,8 @@ impl Sentinel {
         self.force_hello(g);
     }
 
-    /// Sends SLAVEOF to a replica that follows the wrong master or is stuck in a FAILOVER, once this has lasted longer than
-    /// `failover-timeout`.
+    /// Sends SLAVEOF to a replica that follows the wrong master or is stuck in a FAILOVER, once
+    /// this has lasted longer than `failover-timeout`.
     fn replica_says_slave(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, now: Ms) {
         let since = match self.instances[x].failover_since {
             None if self.follows(cx, x, self.groups[g].me) => return,
@@ -174,20 +181,27 @@ impl Sentinel {
         }
     }
 
-    /// Returns whether the replica reports the address of `master` as its master. redis: sentinelAddrEqualsHostname @7.0.15
+    /// Returns whether the replica reports the address of `master` as its master. redis:
+    /// sentinelAddrEqualsHostname @7.0.15
     fn follows(&self, cx: &mut Cx<'_>, x: InstanceId, master: InstanceId) -> bool {
         let slave = &self.instances[x].slave;
-        let at = slave.master_host.as_deref().and_then(|h| self.resolve(cx, h, slave.master_port, true).ok());
+        let at = slave
+            .master_host
+            .as_deref()
+            .and_then(|h| self.resolve(cx, h, slave.master_port, true).ok());
         at.is_some_and(|at| self.instances[master].is_at(at))
     }
 
-    /// Updates the progress of a replica that was told to follow the new master. redis: sentinelRefreshInstanceInfo @7.0.15
+    /// Updates the progress of a replica that was told to follow the new master. redis:
+    /// sentinelRefreshInstanceInfo @7.0.15
     fn reconf_progress(&mut self, cx: &mut Cx<'_>, g: GroupId, x: InstanceId, role: Role) {
         if role != Role::Slave || !self.instances[x].is(flag::RECONF_SENT | flag::RECONF_INPROG) {
             return;
         }
         let promoted = self.groups[g].promoted;
-        if self.instances[x].is(flag::RECONF_SENT) && promoted.is_some_and(|p| self.follows(cx, x, p)) {
+        if self.instances[x].is(flag::RECONF_SENT)
+            && promoted.is_some_and(|p| self.follows(cx, x, p))
+        {
             let flags = &mut self.instances[x].flags;
             *flags = *flags & !flag::RECONF_SENT | flag::RECONF_INPROG;
             self.event(cx, Kind::ReconfInprog, Some(x), Detail::None);
@@ -206,14 +220,17 @@ fn is_failing_over(text: &str) -> bool {
     state.is_some_and(|state| !state.starts_with("no-failover"))
 }
 
-/// Returns the INFO lines that a sentinel uses: the run id, and the replication section up to `master_failover_state`.
+/// Returns the INFO lines that a sentinel uses: the run id, and the replication section up to
+/// `master_failover_state`.
 fn relevant_lines(text: &str) -> impl Iterator<Item = &str> {
     static RUN_ID: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("run_id:"));
     static REPLICATION: LazyLock<Finder<'_>> = LazyLock::new(|| Finder::new("# Replication"));
     let from = |what: &Finder<'_>| what.find(text.as_bytes()).map(|at| &text[at..]);
     let run_id = from(&RUN_ID).into_iter().flat_map(|rest| lines(rest).take(1));
-    let section =
-        |rest| lines(rest).take_while(|line| !line.is_empty() && !line.starts_with("master_failover_state"));
+    let section = |rest| {
+        lines(rest)
+            .take_while(|line| !line.is_empty() && !line.starts_with("master_failover_state"))
+    };
     run_id.chain(from(&REPLICATION).into_iter().flat_map(section))
 }
 
@@ -245,7 +262,8 @@ mod tests {
 
     #[test]
     fn finds_the_relevant_lines() {
-        let text = "# Server\r\nhz:10\r\nrun_id:ab\r\n\r\n# Replication\r\nrole:master\r\nslave0:ip=1\r\n\r\nx:1\r\n";
+        let text = "# Server\r\nhz:10\r\nrun_id:ab\r\n\r\n# \
+                    Replication\r\nrole:master\r\nslave0:ip=1\r\n\r\nx:1\r\n";
         let found: Vec<&str> = relevant_lines(text).collect();
         assert_eq!(found, ["run_id:ab", "# Replication", "role:master", "slave0:ip=1"]);
         assert_eq!(relevant_lines("").count(), 0);

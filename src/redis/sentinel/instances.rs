@@ -3,7 +3,9 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::state::{Group, Instance, Link, PeerInfo, SlaveInfo};
-use super::{Addr, Cx, Detail, GroupId, InstanceId, Kind, Ms, Role, Sentinel, State, Watched, address};
+use super::{
+    Addr, Cx, Detail, GroupId, InstanceId, Kind, Ms, Role, Sentinel, State, Watched, address,
+};
 use crate::params::sentinel::{
     BAD_PORT, DUPLICATE_MASTER, DUPLICATE_REPLICA, DUPLICATE_SENTINEL, UNRESOLVED,
 };
@@ -13,14 +15,15 @@ use crate::trace::FactId;
 const SLAVE_PRIORITY: i64 = 100;
 
 impl Sentinel {
-    /// Resolves a host and port. With `keep`, a name that fails to resolve because its host is down yields a placeholder address
-    /// instead of an error.
+    /// Resolves a host and port. With `keep`, a name that fails to resolve because its host is down
+    /// yields a placeholder address instead of an error.
     ///
     /// # Errors
     /// Redis's error message.
     ///
     /// redis: createSentinelAddr @7.0.15
-    /// deviates: an unknown host name is always an error; in some places Redis keeps it and resolves it later.
+    /// deviates: an unknown host name is always an error; in some places Redis keeps it and
+    /// resolves it later.
     pub(super) fn resolve(
         &self,
         cx: &mut Cx<'_>,
@@ -66,8 +69,12 @@ impl Sentinel {
             _ => self.master(group).down_after,
         };
         let link = self.links.insert(Link::new(now));
-        let slave =
-            SlaveInfo { conf_change: now, priority: SLAVE_PRIORITY, announced: 1, ..Default::default() };
+        let slave = SlaveInfo {
+            conf_change: now,
+            priority: SLAVE_PRIORITY,
+            announced: 1,
+            ..Default::default()
+        };
         let peer = PeerInfo {
             last_hello: now,
             last_down_reply: now,
@@ -143,9 +150,18 @@ impl Sentinel {
         if self.replica_at(g, addr).is_some() {
             return Err(DUPLICATE_REPLICA);
         }
-        let shown =
-            if self.settings.announce_hostnames { Addr { ip: address::host(host), ..addr } } else { addr };
-        let x = self.instance(Watched::Slave, g, shown.bracketed().into(), (addr, host), cx.now.ms() as Ms);
+        let shown = if self.settings.announce_hostnames {
+            Addr { ip: address::host(host), ..addr }
+        } else {
+            addr
+        };
+        let x = self.instance(
+            Watched::Slave,
+            g,
+            shown.bracketed().into(),
+            (addr, host),
+            cx.now.ms() as Ms,
+        );
         self.groups[g].replicas.push(x);
         Ok(x)
     }
@@ -173,11 +189,18 @@ impl Sentinel {
         self.groups[g].replicas.iter().copied().find(|&r| self.instances[r].addr == addr)
     }
 
-    /// Finds a sentinel of a group by its id, its address or both. redis: getSentinelRedisInstanceByAddrAndRunID @7.0.15
-    pub(super) fn peer(&self, g: GroupId, id: Option<&str>, addr: Option<Addr>) -> Option<InstanceId> {
+    /// Finds a sentinel of a group by its id, its address or both. redis:
+    /// getSentinelRedisInstanceByAddrAndRunID @7.0.15
+    pub(super) fn peer(
+        &self,
+        g: GroupId,
+        id: Option<&str>,
+        addr: Option<Addr>,
+    ) -> Option<InstanceId> {
         self.groups[g].sentinels.iter().copied().find(|&s| {
             let s = &self.instances[s];
-            id.is_none_or(|id| s.runid.as_deref() == Some(id)) && addr.is_none_or(|addr| s.addr == addr)
+            id.is_none_or(|id| s.runid.as_deref() == Some(id))
+                && addr.is_none_or(|addr| s.addr == addr)
         })
     }
 
@@ -212,7 +235,8 @@ impl Sentinel {
         }
     }
 
-    /// Returns the current master's address. During a failover, this changes as soon as the promotion is confirmed.
+    /// Returns the current master's address. During a failover, this changes as soon as the
+    /// promotion is confirmed.
     ///
     /// redis: sentinelGetCurrentMasterAddress @7.0.15
     pub fn current_address(&self, g: GroupId) -> Addr {
@@ -224,12 +248,18 @@ impl Sentinel {
         use super::state::flag::FAILOVER_IN_PROGRESS;
         let group = &self.groups[g];
         match group.promoted {
-            Some(r) if self.master(g).is(FAILOVER_IN_PROGRESS) && group.state >= State::ReconfSlaves => r,
+            Some(r)
+                if self.master(g).is(FAILOVER_IN_PROGRESS)
+                    && group.state >= State::ReconfSlaves =>
+            {
+                r
+            }
             _ => group.me,
         }
     }
 
-    /// Removes the replicas and resets the state of the master. SENTINEL RESET also removes the other sentinels.
+    /// Removes the replicas and resets the state of the master. SENTINEL RESET also removes the
+    /// other sentinels.
     ///
     /// redis: sentinelResetMaster @7.0.15
     pub(super) fn reset(&mut self, cx: &mut Cx<'_>, g: GroupId, by_command: bool) {
@@ -300,8 +330,8 @@ impl Sentinel {
         }
     }
 
-    /// Returns whether the instance has not been marked down in the last `time` ms. redis: sentinelRedisInstanceNoDownFor
-    /// @7.0.15
+    /// Returns whether the instance has not been marked down in the last `time` ms. redis:
+    /// sentinelRedisInstanceNoDownFor @7.0.15
     pub(super) fn no_down_for(&self, x: InstanceId, time: Ms, now: Ms) -> bool {
         let x = &self.instances[x];
         let latest = x.s_down_since.max(x.o_down_since);

@@ -1,7 +1,10 @@
-//! Connections to monitored instances: one for commands and, for masters and replicas, one for Pub/Sub.
+//! Connections to monitored instances: one for commands and, for masters and replicas, one for
+//! Pub/Sub.
 
 use super::state::LinkId;
-use super::{ConnId, Cx, HELLO_CHANNEL, InstanceId, Message, Ms, Pending, Sentinel, Value, Watched, address};
+use super::{
+    ConnId, Cx, HELLO_CHANNEL, InstanceId, Message, Ms, Pending, Sentinel, Value, Watched, address,
+};
 use crate::redis::request::{Command, request};
 
 /// The tag bit that marks connections opened by this process.
@@ -11,7 +14,8 @@ fn pack(link: LinkId, pubsub: bool) -> u32 {
     OURS | link.0 << 1 | u32::from(pubsub)
 }
 
-/// Returns the link that a connection with this tag belongs to, and whether it is the link's Pub/Sub connection.
+/// Returns the link that a connection with this tag belongs to, and whether it is the link's
+/// Pub/Sub connection.
 pub(super) fn unpack(tag: u32) -> Option<(LinkId, bool)> {
     (tag & OURS != 0).then_some((LinkId((tag & !OURS) >> 1), tag & 1 == 1))
 }
@@ -20,16 +24,21 @@ impl Sentinel {
     /// Opens missing connections to an instance, at most once per ping period.
     ///
     /// redis: sentinelReconnectInstance @7.0.15
-    /// deviates: a connection attempt never fails immediately, even if there is no route to the address.
+    /// deviates: a connection attempt never fails immediately, even if there is no route to the
+    /// address.
     pub(super) fn reconnect(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         let instance = &mut self.instances[x];
         let (id, kind) = (instance.link, instance.kind);
         let link = &mut self.links[id];
-        if !link.disconnected || instance.addr.port == 0 || now - link.last_reconn < self.periods.ping {
+        if !link.disconnected
+            || instance.addr.port == 0
+            || now - link.last_reconn < self.periods.ping
+        {
             return;
         }
         link.last_reconn = now;
-        let (is_closed, host, port) = (link.cc.is_none(), instance.host, i64::from(instance.addr.port));
+        let (is_closed, host, port) =
+            (link.cc.is_none(), instance.host, i64::from(instance.addr.port));
         if is_closed && self.settings.resolve_hostnames && cx.rules.sentinel.names_again {
             // The host name may now resolve to a different address.
             if let Ok(found) = self.resolve(cx, &address::shown(host), port, false) {
@@ -55,7 +64,10 @@ impl Sentinel {
             self.authenticate(cx, x, true);
             self.set_name(cx, x, true);
             if let Some(pc) = self.links[id].pc {
-                cx.send(pc, Message::Request(self.mapped_request(x, &["SUBSCRIBE", HELLO_CHANNEL])));
+                cx.send(
+                    pc,
+                    Message::Request(self.mapped_request(x, &["SUBSCRIBE", HELLO_CHANNEL])),
+                );
             }
         }
         let link = &mut self.links[id];
@@ -64,12 +76,16 @@ impl Sentinel {
         }
     }
 
-    /// Returns the name to use for `command` on this instance, after applying the group's `rename-command` settings.
+    /// Returns the name to use for `command` on this instance, after applying the group's
+    /// `rename-command` settings.
     ///
     /// redis: sentinelInstanceMapCommand @7.0.15
     pub(super) fn mapped<'a>(&'a self, x: InstanceId, command: &'a str) -> &'a str {
         let renamed = &self.group_of(x).renamed;
-        renamed.iter().find(|(old, _)| old.eq_ignore_ascii_case(command)).map_or(command, |(_, new)| new)
+        renamed
+            .iter()
+            .find(|(old, _)| old.eq_ignore_ascii_case(command))
+            .map_or(command, |(_, new)| new)
     }
 
     fn mapped_request(&self, x: InstanceId, words: &[&str]) -> Command {
@@ -81,7 +97,13 @@ impl Sentinel {
         self.send_words(cx, x, asked, self.mapped_request(x, words));
     }
 
-    pub(super) fn send_words(&mut self, cx: &mut Cx<'_>, x: InstanceId, asked: Pending, words: Command) {
+    pub(super) fn send_words(
+        &mut self,
+        cx: &mut Cx<'_>,
+        x: InstanceId,
+        asked: Pending,
+        words: Command,
+    ) {
         let link = self.link_mut(x);
         let Some(cc) = link.cc else { return };
         link.replies.push_back(asked);
@@ -109,8 +131,13 @@ impl Sentinel {
             _ => (group.auth_user.clone(), group.auth_pass.clone()),
         };
         let Some(pass) = pass else { return };
-        let words: Vec<&str> = [Some("AUTH"), user.as_deref(), Some(&pass)].into_iter().flatten().collect();
-        if pubsub { self.send_on_pubsub(cx, x, &words) } else { self.send(cx, x, Pending::Discard, &words) }
+        let words: Vec<&str> =
+            [Some("AUTH"), user.as_deref(), Some(&pass)].into_iter().flatten().collect();
+        if pubsub {
+            self.send_on_pubsub(cx, x, &words)
+        } else {
+            self.send(cx, x, Pending::Discard, &words)
+        }
     }
 
     /// redis: sentinelSetClientName @7.0.15
@@ -118,7 +145,11 @@ impl Sentinel {
         let id: String = self.myid.chars().take(8).collect();
         let name = format!("sentinel-{id}-{}", if pubsub { "pubsub" } else { "cmd" });
         let words = ["CLIENT", "SETNAME", &name];
-        if pubsub { self.send_on_pubsub(cx, x, &words) } else { self.send(cx, x, Pending::Discard, &words) }
+        if pubsub {
+            self.send_on_pubsub(cx, x, &words)
+        } else {
+            self.send(cx, x, Pending::Discard, &words)
+        }
     }
 
     /// Processes a message or a reply on a Pub/Sub connection.
@@ -145,7 +176,13 @@ impl Sentinel {
     }
 
     /// Processes a reply on a command connection.
-    pub(super) fn receive_reply(&mut self, cx: &mut Cx<'_>, link: LinkId, conn: ConnId, value: &Value) {
+    pub(super) fn receive_reply(
+        &mut self,
+        cx: &mut Cx<'_>,
+        link: LinkId,
+        conn: ConnId,
+        value: &Value,
+    ) {
         let now = cx.now.ms() as Ms;
         let Some(l) = self.links.get_mut(link).filter(|l| l.cc == Some(conn)) else { return };
         let Some(asked) = l.replies.pop_front() else { return };
@@ -161,7 +198,8 @@ impl Sentinel {
         }
     }
 
-    /// Handles a connection that failed to open or was closed. redis: instanceLinkConnectionError @7.0.15
+    /// Handles a connection that failed to open or was closed. redis:
+    /// instanceLinkConnectionError @7.0.15
     pub(super) fn link_lost(&mut self, cx: &mut Cx<'_>, link: LinkId, conn: ConnId) {
         let Some(l) = self.links.get_mut(link) else { return };
         if l.cc == Some(conn) {
@@ -174,7 +212,8 @@ impl Sentinel {
         }
         l.disconnected = true;
         if cx.cause.is_some() {
-            // If the instance is later marked down, the trace cites this lost connection as the cause.
+            // If the instance is later marked down, the trace cites this lost connection as the
+            // cause.
             for &g in &self.order {
                 let group = &self.groups[g];
                 for &x in [group.me].iter().chain(&group.replicas).chain(&group.sentinels) {
@@ -211,8 +250,8 @@ impl Sentinel {
         self.close_pubsub(cx, link);
     }
 
-    /// Releases a link, and closes its connections if no other group uses it. Otherwise, outstanding replies for `x` are
-    /// ignored.
+    /// Releases a link, and closes its connections if no other group uses it. Otherwise,
+    /// outstanding replies for `x` are ignored.
     ///
     /// redis: releaseInstanceLink @7.0.15
     pub(super) fn release_link(&mut self, cx: &mut Cx<'_>, link: LinkId, x: Option<InstanceId>) {
@@ -228,12 +267,17 @@ impl Sentinel {
         }
     }
 
-    /// Reuses another group's link to the same sentinel, if there is one. redis: sentinelTryConnectionSharing @7.0.15
+    /// Reuses another group's link to the same sentinel, if there is one. redis:
+    /// sentinelTryConnectionSharing @7.0.15
     pub(super) fn share_link(&mut self, cx: &mut Cx<'_>, x: InstanceId) {
         let group = self.instances[x].group;
-        let Some(id) = self.instances[x].runid.clone().filter(|_| self.link(x).users <= 1) else { return };
+        let Some(id) = self.instances[x].runid.clone().filter(|_| self.link(x).users <= 1) else {
+            return;
+        };
         let others = self.order.iter().filter(|&&g| g != group);
-        let Some(found) = others.filter_map(|&g| self.peer(g, Some(&id), None)).next() else { return };
+        let Some(found) = others.filter_map(|&g| self.peer(g, Some(&id), None)).next() else {
+            return;
+        };
         let shared = self.instances[found].link;
         self.release_link(cx, self.instances[x].link, None);
         self.links[shared].users += 1;
@@ -262,7 +306,8 @@ impl Sentinel {
         }
     }
 
-    /// Closes the connections to a master and its replicas, to force reauthentication. redis: dropInstanceConnections @7.0.15
+    /// Closes the connections to a master and its replicas, to force reauthentication. redis:
+    /// dropInstanceConnections @7.0.15
     pub(super) fn drop_connections(&mut self, cx: &mut Cx<'_>, g: super::state::GroupId) {
         for x in [self.groups[g].me].into_iter().chain(self.groups[g].replicas.clone()) {
             self.close_link(cx, self.instances[x].link);

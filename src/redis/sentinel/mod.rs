@@ -1,14 +1,13 @@
 //! Redis Sentinel: `sentinel.c`. Start with [`Sentinel::handle`] and `Sentinel::timer`.
 //!
-//! | file | |
-//! | --- | --- |
-//! | [`state`], `instances` | monitored masters, replicas and sentinels; adding, removing and resetting them |
-//! | `links`, `periodic` | connections; PING, INFO and PUBLISH at their intervals |
-//! | `info`, `hello` | processing INFO replies and hello messages |
-//! | `down`, `vote` | SDOWN, ODOWN and the votes for a leader |
-//! | `failover`, `select` | the failover state machine, and the choice of a replica |
-//! | `conf`, `events` | the configuration file; the log, Pub/Sub messages and scripts |
-//! | [`commands`], `clients` | the commands of clients, and their connections |
+//! - [`state`], `instances`: monitored masters, replicas and sentinels; adding, removing and
+//!   resetting them
+//! - `links`, `periodic`: connections; PING, INFO and PUBLISH at their intervals
+//! - `info`, `hello`: processing INFO replies and hello messages
+//! - `down`, `vote`: SDOWN, ODOWN and the votes for a leader
+//! - `failover`, `select`: the failover state machine, and the choice of a replica
+//! - `conf`, `events`: the configuration file; the log, Pub/Sub messages and scripts
+//! - [`commands`], `clients`: the commands of clients, and their connections
 
 mod clients;
 pub mod commands;
@@ -45,7 +44,8 @@ use crate::trace::{ConnId, Fact};
 
 /// The channel on which sentinels find each other.
 pub const HELLO_CHANNEL: &str = "__sentinel__:hello";
-/// Minimum timer frequency in Hz. After each tick, the frequency is set to a random value from `HZ` to `2 * HZ - 1`.
+/// Minimum timer frequency in Hz. After each tick, the frequency is set to a random value from `HZ`
+/// to `2 * HZ - 1`.
 ///
 /// redis: server.h CONFIG_DEFAULT_HZ @7.0.15
 const HZ: u32 = 10;
@@ -54,8 +54,8 @@ const FIRST_TIMER: Dur = Dur::ms(1);
 /// redis: SENTINEL_MAX_DESYNC @7.0.15
 const MAX_DESYNC: u32 = 1000;
 
-/// Declares the intervals and timeouts that SENTINEL DEBUG can change, in the order of its output. Syntax: `field = default in
-/// ms, "name"; ...`
+/// Declares the intervals and timeouts that SENTINEL DEBUG can change, in the order of its output.
+/// Syntax: `field = default in ms, "name"; ...`
 macro_rules! periods {
     ($($field:ident = $ms:literal, $name:literal;)*) => {
         #[derive(Clone, Debug)]
@@ -136,7 +136,13 @@ impl Sentinel {
     /// Starts a sentinel from the configuration on its disk, or from `given` if there is none.
     ///
     /// redis: main, initSentinel, sentinelIsRunning @7.0.15
-    pub fn boot(cx: &mut Cx<'_>, conf: Arc<Config>, given: &SentinelConf, disk: &Disk, pid: u32) -> Sentinel {
+    pub fn boot(
+        cx: &mut Cx<'_>,
+        conf: Arc<Config>,
+        given: &SentinelConf,
+        disk: &Disk,
+        pid: u32,
+    ) -> Sentinel {
         cx.names.set_release(cx.host, pid, cx.release());
         let given = disk.sentinel_conf.as_deref().unwrap_or(given);
         let mut ids = cx.stream("run id");
@@ -184,7 +190,8 @@ impl Sentinel {
                 s.flush(cx);
             }
         }
-        // Register the sentinel's id, so that logs and the UI can show the host's name in its place.
+        // Register the sentinel's id, so that logs and the UI can show the host's name in its
+        // place.
         if let Some(name) = super::registry::NodeName::from_hex(&s.myid) {
             let node = cx.names.node(name);
             cx.names.set_owner(node, cx.host);
@@ -214,7 +221,9 @@ impl Sentinel {
             Input::Timer(_) | Input::Boot(_) | Input::Connected { .. } => {}
             Input::Accepted { conn, peer, trusted, .. } => self.accepted(cx, conn, peer, trusted),
             Input::Message { conn, tag, message } => match (links::unpack(tag), message) {
-                (Some((link, false)), Message::Reply(value)) => self.receive_reply(cx, link, conn, &value),
+                (Some((link, false)), Message::Reply(value)) => {
+                    self.receive_reply(cx, link, conn, &value)
+                }
                 (Some((link, true)), Message::Reply(value)) => {
                     self.receive_on_pubsub(cx, link, conn, Err(&value));
                 }
@@ -255,8 +264,8 @@ impl Sentinel {
     fn timer(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.ms() as Ms;
         self.check_tilt(cx, now);
-        // Older versions switch at most one group to its new master per timer tick. If several are ready, the last one is
-        // switched and the others wait for the next tick.
+        // Older versions switch at most one group to its new master per timer tick. If several are
+        // ready, the last one is switched and the others wait for the next tick.
         let mut switch = None;
         for i in 0..self.order.len() {
             let g = self.order[i];
@@ -285,7 +294,8 @@ impl Sentinel {
         cx.arm(Timer::Cron, Dur::ms(u64::from(1000 / self.hz)));
     }
 
-    /// Enters TILT mode if the time since the last tick is negative or too long, because timings are then unreliable.
+    /// Enters TILT mode if the time since the last tick is negative or too long, because timings
+    /// are then unreliable.
     ///
     /// redis: sentinelCheckTiltCondition @7.0.15
     fn check_tilt(&mut self, cx: &mut Cx<'_>, now: Ms) {

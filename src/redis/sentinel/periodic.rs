@@ -6,7 +6,8 @@ use super::{Command, Cx, InstanceId, Ms, Pending, Sentinel, State, Value, Watche
 ///
 /// redis: SENTINEL_MAX_PENDING_COMMANDS @7.0.15
 const MAX_PENDING: i64 = 100;
-/// The INFO interval for a replica whose link to the master is down, or whose master is ODOWN or being failed over.
+/// The INFO interval for a replica whose link to the master is down, or whose master is ODOWN or
+/// being failed over.
 /// redis: sentinelSendPeriodicCommands @7.0.15
 const FAST_INFO: Ms = 1000;
 
@@ -20,7 +21,8 @@ impl Sentinel {
         }
         let (kind, last_pub) = (instance.kind, instance.last_pub);
         let ping_period = instance.down_after.min(self.periods.ping);
-        let wants_ping = now - link.last_pong > ping_period && now - link.last_ping > ping_period / 2;
+        let wants_ping =
+            now - link.last_pong > ping_period && now - link.last_ping > ping_period / 2;
         let wants_info = kind != Watched::Sentinel && {
             let urgent = kind == Watched::Slave
                 && (instance.slave.master_link_down != 0
@@ -39,21 +41,24 @@ impl Sentinel {
         }
     }
 
-    /// Returns the prebuilt request for a command without arguments, or builds a new one if the command has been renamed.
+    /// Returns the prebuilt request for a command without arguments, or builds a new one if the
+    /// command has been renamed.
     fn renamed_or(&self, x: InstanceId, name: &str, prepared: &Command) -> Command {
         let mapped = self.mapped(x, name);
         if mapped == name { prepared.clone() } else { request(&[mapped]) }
     }
 
-    /// Returns whether a FAILOVER is running or about to start on the instance. It would block PUBLISH, and with it all later
-    /// commands on the connection.
+    /// Returns whether a FAILOVER is running or about to start on the instance. It would block
+    /// PUBLISH, and with it all later commands on the connection.
     fn is_failing_over(&self, x: InstanceId) -> bool {
         let instance = &self.instances[x];
-        let takes_part = instance.is(flag::COORDINATED) && self.group_of(x).state <= State::WaitPromotion;
+        let takes_part =
+            instance.is(flag::COORDINATED) && self.group_of(x).state <= State::WaitPromotion;
         takes_part || instance.failover_since.is_some()
     }
 
-    /// Sends PING, and sets `act_ping` unless an earlier PING is still pending. redis: sentinelSendPing @7.0.15
+    /// Sends PING, and sets `act_ping` unless an earlier PING is still pending. redis:
+    /// sentinelSendPing @7.0.15
     pub(super) fn send_ping(&mut self, cx: &mut Cx<'_>, x: InstanceId, now: Ms) {
         self.send_words(cx, x, Pending::Ping(x), self.renamed_or(x, "PING", &self.ping));
         let link = self.link_mut(x);
@@ -63,7 +68,8 @@ impl Sentinel {
         }
     }
 
-    /// Processes the reply to PING. LOADING and MASTERDOWN errors also show that the instance is alive.
+    /// Processes the reply to PING. LOADING and MASTERDOWN errors also show that the instance is
+    /// alive.
     ///
     /// redis: sentinelPingReplyCallback @7.0.15
     pub(super) fn ping_reply(&mut self, cx: &mut Cx<'_>, x: InstanceId, value: &Value, now: Ms) {

@@ -6,7 +6,8 @@ use super::{Cx, GroupId, InstanceId, Ms, Sentinel, flag, place, state::Instance}
 use crate::trace::thought::{Eligible, SentinelThought, Unfit};
 
 impl Sentinel {
-    /// Returns why a replica is ineligible for promotion, or `None` if it is eligible. redis: sentinelSelectSlave @7.0.15
+    /// Returns why a replica is ineligible for promotion, or `None` if it is eligible. redis:
+    /// sentinelSelectSlave @7.0.15
     pub fn unfit(&self, g: GroupId, r: InstanceId, now: Ms) -> Option<Unfit> {
         let master = self.master(g);
         let mut max_link_down = master.down_after * 10;
@@ -28,10 +29,12 @@ impl Sentinel {
         reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
     }
 
-    /// Returns the best replica: lowest priority number, then greatest offset, then smallest run id. Even a replica that has
-    /// never completed a synchronisation can win. redis: sentinelSelectSlave @7.0.15
+    /// Returns the best replica: lowest priority number, then greatest offset, then smallest run
+    /// id. Even a replica that has never completed a synchronisation can win. redis:
+    /// sentinelSelectSlave @7.0.15
     pub(super) fn select_slave(&self, g: GroupId, now: Ms) -> Option<InstanceId> {
-        let fit = self.groups[g].replicas.iter().copied().filter(|&r| self.unfit(g, r, now).is_none());
+        let fit =
+            self.groups[g].replicas.iter().copied().filter(|&r| self.unfit(g, r, now).is_none());
         fit.min_by_key(|&r| rank(&self.instances[r]))
     }
 

@@ -1,9 +1,9 @@
-//! The state of a sentinel: monitored masters ([`Group`]), all watched processes ([`Instance`]) and the connections to them
-//! ([`Link`]).
+//! The state of a sentinel: monitored masters ([`Group`]), all watched processes ([`Instance`]) and
+//! the connections to them ([`Link`]).
 //!
 //! redis: sentinel.c sentinelRedisInstance, instanceLink @7.0.15
-//! deviates: Redis iterates over hash tables, in an order that changes with each start; here masters, replicas and sentinels are
-//! in the order in which they were discovered.
+//! deviates: Redis iterates over hash tables, in an order that changes with each start; here
+//! masters, replicas and sentinels are in the order in which they were discovered.
 
 use super::{Addr, ConnId, Watched};
 use std::{collections::VecDeque, net::Ipv4Addr, sync::Arc};
@@ -44,7 +44,8 @@ pub mod flag {
     pub const FORCE_FAILOVER: u16 = 1 << 8;
     pub const SCRIPT_KILL_SENT: u16 = 1 << 9;
     pub const MASTER_REBOOT: u16 = 1 << 10;
-    /// The failover was requested with COORDINATED, so the master hands over using the FAILOVER command.
+    /// The failover was requested with COORDINATED, so the master hands over using the FAILOVER
+    /// command.
     pub const COORDINATED: u16 = 1 << 11;
 }
 
@@ -80,7 +81,8 @@ pub struct Instance {
     pub role: Role,
     pub role_since: Ms,
     pub reboot_since: Ms,
-    /// When INFO first showed this instance's current FAILOVER. Always `None` in versions that don't abort a stuck FAILOVER.
+    /// When INFO first showed this instance's current FAILOVER. Always `None` in versions that
+    /// don't abort a stuck FAILOVER.
     pub failover_since: Option<Ms>,
     /// Details of the replica. Only used if this instance is a replica.
     pub slave: SlaveInfo,
@@ -114,7 +116,8 @@ pub struct PeerInfo {
     pub leader_epoch: u64,
     /// The trace event for this peer's last reply to IS-MASTER-DOWN-BY-ADDR.
     pub down_reply: FactId,
-    /// The master address in the last query sent to this peer. `answered_about` is the address in the last query it answered.
+    /// The master address in the last query sent to this peer. `answered_about` is the address in
+    /// the last query it answered.
     pub asked_about: Option<Place>,
     pub answered_about: Option<Place>,
     /// The last hello message from this peer, kept so that identical messages can be skipped.
@@ -189,7 +192,8 @@ pub struct Hello {
     pub words: Command,
 }
 
-/// The state that a hello message depends on: current epoch, address of the master, config epoch, `Sentinel::hello_version`.
+/// The state that a hello message depends on: current epoch, address of the master, config epoch,
+/// `Sentinel::hello_version`.
 pub type HelloKey = (u64, Addr, u64, u32);
 
 /// How to process the reply to a command.
@@ -206,7 +210,9 @@ impl Pending {
     pub fn instance(self) -> Option<InstanceId> {
         match self {
             Pending::Discard => None,
-            Pending::Ping(i) | Pending::Info(i) | Pending::Publish(i) | Pending::MasterDown(i) => Some(i),
+            Pending::Ping(i) | Pending::Info(i) | Pending::Publish(i) | Pending::MasterDown(i) => {
+                Some(i)
+            }
         }
     }
 }
@@ -258,7 +264,8 @@ impl Instance {
     pub fn is_master(&self) -> bool {
         self.kind == Watched::Master
     }
-    /// Returns whether the instance has this address. `addr` may also be the placeholder address for a host name.
+    /// Returns whether the instance has this address. `addr` may also be the placeholder address
+    /// for a host name.
     ///
     /// redis: sentinelAddrOrHostnameEqual @7.0.15
     pub(super) fn is_at(&self, addr: Addr) -> bool {

@@ -1,21 +1,21 @@
-//! Script tests of Sentinel. They run the simulated sentinel s1, and the scripts in `steps/` control the other processes.
+//! Script tests of Sentinel. They run the simulated sentinel s1, and the scripts in `steps/`
+//! control the other processes.
 //!
-//! | input | meaning |
-//! | --- | --- |
-//! | `watch quorum 2 replicas 2 sentinels 2` | s1, s2 and s3 monitor the master m with the replicas r1 and r2 |
-//! | `run 6s` | lets 6 s pass, in which all processes answer unless they are silent |
-//! | `silent m`, `speaks m` | m stops answering, or answers again |
-//! | `s2 agrees`, `s2 disagrees` | whether s2 considers the master down |
-//! | `s2 votes s1` | s2 votes for s1 when it is asked |
-//! | `s2 asks in 7` | s2 asks s1 for its vote in epoch 7 |
-//! | `r1 obeys`, `r1 ignores` | whether r1 executes SLAVEOF |
-//! | `r2 lags 100`, `r2 priority 0`, `r2 hands over` | changes the INFO of r2 |
-//! | `m restarts`, `m loads` | m gets a new run id; m answers PING with LOADING |
-//! | `hello of s4 at s3` | a new sentinel s4 appears at the address of s3 |
-//! | `state` | prints the state of the failover, the epoch and the address of the master |
-//! | `voters` | prints the number of sentinels that can vote |
-//! | `s1> SENTINEL FAILOVER m` | a client sends s1 a command |
-//! | `rule failover.stuck yes` | sets a rule; must come before `watch` |
+//! - `watch quorum 2 replicas 2 sentinels 2`: s1, s2 and s3 monitor the master m with the replicas
+//!   r1 and r2
+//! - `run 6s`: lets 6 s pass, in which all processes answer unless they are silent
+//! - `silent m`, `speaks m`: m stops answering, or answers again
+//! - `s2 agrees`, `s2 disagrees`: whether s2 considers the master down
+//! - `s2 votes s1`: s2 votes for s1 when it is asked
+//! - `s2 asks in 7`: s2 asks s1 for its vote in epoch 7
+//! - `r1 obeys`, `r1 ignores`: whether r1 executes SLAVEOF
+//! - `r2 lags 100`, `r2 priority 0`, `r2 hands over`: changes the INFO of r2
+//! - `m restarts`, `m loads`: m gets a new run id; m answers PING with LOADING
+//! - `hello of s4 at s3`: a new sentinel s4 appears at the address of s3
+//! - `state`: prints the state of the failover, the epoch and the address of the master
+//! - `voters`: prints the number of sentinels that can vote
+//! - `s1> SENTINEL FAILOVER m`: a client sends s1 a command
+//! - `rule failover.stuck yes`: sets a rule; must come before `watch`
 
 use std::sync::Arc;
 
@@ -73,7 +73,10 @@ fn id(of: &str) -> String {
 
 impl Steps {
     fn at(&self, name: &str) -> usize {
-        self.processes.iter().position(|p| p.name == name).unwrap_or_else(|| panic!("who is {name}?"))
+        self.processes
+            .iter()
+            .position(|p| p.name == name)
+            .unwrap_or_else(|| panic!("who is {name}?"))
     }
 
     /// Returns the new log lines, with names instead of addresses and ids.
@@ -127,7 +130,8 @@ impl Steps {
                 false => group.sentinels.push((ip, SENTINEL_PORT, id(name))),
             }
         }
-        let conf = SentinelConf { myid: Some(id("s1")), masters: vec![group], ..SentinelConf::default() };
+        let conf =
+            SentinelConf { myid: Some(id("s1")), masters: vec![group], ..SentinelConf::default() };
         let mut general = Config::default();
         general.port = SENTINEL_PORT;
         self.sentinel =
@@ -161,18 +165,22 @@ impl Steps {
         }
     }
 
-    /// Applies one of the sentinel's effects. Connections succeed immediately. Requests to a silent process are queued until it
-    /// starts answering again.
+    /// Applies one of the sentinel's effects. Connections succeed immediately. Requests to a silent
+    /// process are queued until it starts answering again.
     fn carry_out(&mut self, effect: Effect) -> Option<String> {
         match effect {
             Effect::Arm(Timer::Cron, after) => self.timer = self.rig.now + after,
             Effect::Connect(conn, addr, tag) => {
-                let whom = (0..self.processes.len()).find(|&i| address(i) == addr.ip).expect("it is known");
+                let whom = (0..self.processes.len())
+                    .find(|&i| address(i) == addr.ip)
+                    .expect("it is known");
                 self.links.push((conn, tag, whom));
             }
             Effect::Close(conn) => self.links.retain(|(c, ..)| *c != conn),
             Effect::Send(CLIENT, Message::Reply(value), _) => {
-                return Some(self.named(format!("answers {}", value.to_string().replace('\n', ", "))));
+                return Some(
+                    self.named(format!("answers {}", value.to_string().replace('\n', ", "))),
+                );
             }
             Effect::Send(conn, Message::Request(words), _) => {
                 let &(_, tag, whom) = self.links.iter().find(|(c, ..)| *c == conn)?;
@@ -211,9 +219,11 @@ impl Steps {
         told
     }
 
-    /// Echoes the sentinel's own hello message back to it, as a server does for a subscriber of the channel.
+    /// Echoes the sentinel's own hello message back to it, as a server does for a subscriber of the
+    /// channel.
     fn echo(&mut self, whom: usize, words: &Command) {
-        let pubsub = |&&(_, tag, w): &&(ConnId, u32, usize)| w == whom && unpack(tag).is_some_and(|u| u.1);
+        let pubsub =
+            |&&(_, tag, w): &&(ConnId, u32, usize)| w == whom && unpack(tag).is_some_and(|u| u.1);
         if let Some(&(conn, tag, _)) = self.links.iter().find(pubsub) {
             let text = |i: usize| std::str::from_utf8(&words[i]).expect("text");
             let message = Message::Published(request(&["message", text(1), text(2)]));
@@ -221,9 +231,11 @@ impl Steps {
         }
     }
 
-    /// Returns a process's reply to a command. For FAILOVER and SLAVEOF, also returns a line of output.
+    /// Returns a process's reply to a command. For FAILOVER and SLAVEOF, also returns a line of
+    /// output.
     fn answer(&mut self, whom: usize, words: &Command) -> (Value, Option<String>) {
-        let words: Vec<String> = words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
+        let words: Vec<String> =
+            words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect();
         let name = self.processes[whom].name.clone();
         if words[0] == "FAILOVER" {
             self.hand_over(whom, &words);
@@ -231,7 +243,9 @@ impl Steps {
         }
         let process = &mut self.processes[whom];
         match words[0].as_str() {
-            "PING" if process.loads => (Value::error("LOADING Redis is loading the dataset in memory"), None),
+            "PING" if process.loads => {
+                (Value::error("LOADING Redis is loading the dataset in memory"), None)
+            }
             "PING" => (Value::status("PONG"), None),
             "INFO" => (Value::bulk(self.info(whom)), None),
             "PUBLISH" => (Value::Int(1), None),
@@ -261,8 +275,9 @@ impl Steps {
     fn hand_over(&mut self, whom: usize, words: &[String]) {
         self.processes[whom].hands_over = false;
         if let [_, _, host, port, ..] = words {
-            let to =
-                (0..self.processes.len()).find(|&i| address(i).to_string() == *host).expect("it is known");
+            let to = (0..self.processes.len())
+                .find(|&i| address(i).to_string() == *host)
+                .expect("it is known");
             self.processes[to].of = None;
             self.processes[whom].of = Some((host.clone(), port.clone()));
         }
@@ -271,14 +286,15 @@ impl Steps {
     fn info(&self, whom: usize) -> String {
         let process = &self.processes[whom];
         let life = (whom + 5 * process.restarts) % 10;
-        let mut text = format!("run_id:{}\r\n\r\n# Replication\r\n", id(&format!("{}{life}", process.name)));
+        let mut text =
+            format!("run_id:{}\r\n\r\n# Replication\r\n", id(&format!("{}{life}", process.name)));
         match &process.of {
             None => text += "role:master\r\n",
             Some((host, port)) => {
                 let (offset, priority) = (OFFSET - process.lags, process.priority);
                 text += &format!(
-                    "role:slave\r\nmaster_host:{host}\r\nmaster_port:{port}\r\nmaster_link_status:up\r\n\
-                     slave_repl_offset:{offset}\r\nslave_priority:{priority}\r\n"
+                    "role:slave\r\nmaster_host:{host}\r\nmaster_port:{port}\r\nmaster_link_status:\
+                     up\r\nslave_repl_offset:{offset}\r\nslave_priority:{priority}\r\n"
                 );
             }
         }
@@ -296,7 +312,8 @@ impl Steps {
                 return self.run(Dur::secs(seconds));
             }
             ["state"] => {
-                let sentinel = self.sentinel.as_ref().expect("a script begins with what is watched");
+                let sentinel =
+                    self.sentinel.as_ref().expect("a script begins with what is watched");
                 let group = &sentinel.groups[sentinel.order[0]];
                 let master = sentinel.current_address(sentinel.order[0]).to_string();
                 let line = format!(
@@ -308,31 +325,40 @@ impl Steps {
             }
             [who, "asks", "in", epoch] => {
                 let candidate = id(who);
-                let sentinel = self.sentinel.as_mut().expect("a script begins with what is watched");
+                let sentinel =
+                    self.sentinel.as_mut().expect("a script begins with what is watched");
                 let epoch = epoch.parse().expect("an epoch");
                 let ip = address(1).to_string();
                 let mut cx = self.rig.cx();
-                let reply = sentinel.is_master_down(&mut cx, &ip, DATA_PORT.into(), epoch, &candidate);
+                let reply =
+                    sentinel.is_master_down(&mut cx, &ip, DATA_PORT.into(), epoch, &candidate);
                 let mut lines = self.news();
-                lines.push(self.named(format!("answers {}", reply.to_string().replace('\n', ", "))));
+                lines
+                    .push(self.named(format!("answers {}", reply.to_string().replace('\n', ", "))));
                 return lines;
             }
             ["rule", key, value] => self.rules.set(key, value).expect("a rule and its value"),
             ["voters"] => {
-                let sentinel = self.sentinel.as_ref().expect("a script begins with what is watched");
+                let sentinel =
+                    self.sentinel.as_ref().expect("a script begins with what is watched");
                 return vec![sentinel.groups[sentinel.order[0]].voters().to_string()];
             }
             ["hello", "of", who, "at", place] => {
                 let (ip, master) = (address(self.at(place)), address(1));
                 let hello = format!("{ip},{SENTINEL_PORT},{},0,m,{master},{DATA_PORT},0", id(who));
-                let sentinel = self.sentinel.as_mut().expect("a script begins with what is watched");
+                let sentinel =
+                    self.sentinel.as_mut().expect("a script begins with what is watched");
                 sentinel.process_hello(&mut self.rig.cx(), &Bytes::from(hello));
                 return self.news();
             }
             ["s1>", ref words @ ..] => {
                 let peer = Addr { ip: address(0), port: 50_000 };
                 self.give(Input::Accepted { conn: CLIENT, bus: false, peer, trusted: true });
-                self.give(Input::Message { conn: CLIENT, tag: 0, message: Message::Request(request(words)) });
+                self.give(Input::Message {
+                    conn: CLIENT,
+                    tag: 0,
+                    message: Message::Request(request(words)),
+                });
                 return self.run(Dur::ZERO);
             }
             ["silent", who] => {
@@ -409,12 +435,18 @@ fn switches_masters_together_or_one_by_one() {
         steps.step("watch quorum 1 replicas 2 sentinels 0");
         let sentinel = steps.sentinel.as_mut().expect("it watches");
         let ip = address(2).to_string();
-        sentinel.add_master(&mut steps.rig.cx(), "other", &ip, DATA_PORT.into(), 1).expect("a master");
+        sentinel
+            .add_master(&mut steps.rig.cx(), "other", &ip, DATA_PORT.into(), 1)
+            .expect("a master");
         for g in sentinel.order.clone() {
             sentinel.groups[g].state = State::UpdateConfig;
         }
         sentinel.timer(&mut steps.rig.cx());
         let news = steps.news();
-        assert_eq!(news.iter().filter(|line| line.contains("+switch-master")).count(), switched, "{news:?}");
+        assert_eq!(
+            news.iter().filter(|line| line.contains("+switch-master")).count(),
+            switched,
+            "{news:?}"
+        );
     }
 }

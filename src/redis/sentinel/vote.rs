@@ -15,8 +15,9 @@ impl Sentinel {
         }
     }
 
-    /// Votes for the candidate, unless this sentinel has already voted in this epoch or knows a later one. Returns the latest
-    /// vote and its epoch. The vote is persisted before it is sent. redis: sentinelVoteLeader @7.0.15
+    /// Votes for the candidate, unless this sentinel has already voted in this epoch or knows a
+    /// later one. Returns the latest vote and its epoch. The vote is persisted before it is sent.
+    /// redis: sentinelVoteLeader @7.0.15
     pub(super) fn vote(
         &mut self,
         cx: &mut Cx<'_>,
@@ -51,15 +52,19 @@ impl Sentinel {
 
     /// Counts the votes, adds this sentinel's own vote, and returns the winner, if any.
     ///
-    /// The sentinel counts the votes of the current epoch but votes in the epoch of its own failover. The two epochs differ
-    /// if another sentinel started a failover in between. redis: sentinelGetLeader @7.0.15
+    /// The sentinel counts the votes of the current epoch but votes in the epoch of its own
+    /// failover. The two epochs differ if another sentinel started a failover in between. redis:
+    /// sentinelGetLeader @7.0.15
     pub(super) fn leader(&mut self, cx: &mut Cx<'_>, g: GroupId, epoch: u64) -> Option<Arc<str>> {
         let peers = self.groups[g].sentinels.iter().map(|&s| &self.instances[s].peer);
-        let votes: Vec<Arc<str>> =
-            peers.filter(|p| p.leader_epoch == self.current_epoch).filter_map(|p| p.leader.clone()).collect();
+        let votes: Vec<Arc<str>> = peers
+            .filter(|p| p.leader_epoch == self.current_epoch)
+            .filter_map(|p| p.leader.clone())
+            .collect();
         let count = |leader: &Arc<str>| votes.iter().filter(|vote| *vote == leader).count();
         // On a tie, the candidate that appears first in `votes` wins.
-        let mut winner = votes.iter().rev().map(|leader| (leader.clone(), count(leader))).max_by_key(|w| w.1);
+        let mut winner =
+            votes.iter().rev().map(|leader| (leader.clone(), count(leader))).max_by_key(|w| w.1);
         let mine = winner.as_ref().map_or_else(|| self.myid.clone(), |(leader, _)| leader.clone());
         let (vote, vote_epoch) = self.vote(cx, g, epoch, &mine);
         if let Some(vote) = vote.filter(|_| vote_epoch == epoch) {

@@ -104,16 +104,16 @@ impl Server {
     /// Resolves a host name or IP address. `None` if the name is unknown.
     ///
     /// redis: anetResolve @7.0.15
-    /// deviates: the name of a simulated host is resolved once, here. Any other host name gets a placeholder address, which is
-    /// resolved at each connection attempt.
+    /// deviates: the name of a simulated host is resolved once, here. Any other host name gets a
+    /// placeholder address, which is resolved at each connection attempt.
     pub(super) fn address(&self, cx: &Cx<'_>, host: &str, port: u16) -> Option<Addr> {
         let found = cx.names.resolve(host)?;
         let by_name = host != "localhost" && cx.names.find_host(host).is_none();
         Some(Addr { ip: if by_name { address::host(host) } else { found }, port })
     }
 
-    /// Claims unassigned slots that have keys on this node. Slots that have keys here but belong to other nodes are marked as
-    /// importing. redis: verifyClusterConfigWithData @7.0.15
+    /// Claims unassigned slots that have keys on this node. Slots that have keys here but belong to
+    /// other nodes are marked as importing. redis: verifyClusterConfigWithData @7.0.15
     pub(super) fn verify_cluster_config(&mut self, cx: &mut Cx<'_>) {
         let Some(bus) = &mut self.bus else { return };
         let me = bus.me().id;

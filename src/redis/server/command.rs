@@ -14,7 +14,8 @@ pub use table::COMMANDS;
 
 /// Flags of a command. redis: CMD_* @7.0.15
 pub mod prop {
-    /// Declares the command flags. Flags shown by COMMAND INFO also have a display name. redis: addReplyFlagsForCommand @7.0.15
+    /// Declares the command flags. Flags shown by COMMAND INFO also have a display name. redis:
+    /// addReplyFlagsForCommand @7.0.15
     macro_rules! props {
         ($($(#[$doc:meta])* $name:ident $(= $text:literal)?;)*) => {
             #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
@@ -49,14 +50,16 @@ pub mod prop {
         NO_ASYNC_LOADING = "no_async_loading";
         /// Refused between MULTI and EXEC.
         NO_MULTI = "no_multi";
-        /// Never set in the command table. COMMAND INFO derives this flag from the key specifications.
+        /// Never set in the command table. COMMAND INFO derives this flag from the key
+        /// specifications.
         MOVABLE_KEYS = "movablekeys";
         ALLOW_BUSY = "allow_busy";
         /// Refused unless `enable-debug-command` allows it.
         PROTECTED;
         /// Refused unless cluster support is enabled.
         CLUSTER;
-        /// May delete expired keys in any slot, so the deletions are not propagated as one transaction.
+        /// May delete expired keys in any slot, so the deletions are not propagated as one
+        /// transaction.
         ARBITRARY;
         /// May be replicated, like PUBLISH, although the command itself changes no data.
         MAY_REPLICATE;
@@ -69,7 +72,8 @@ pub mod prop {
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
     pub conn: ConnId,
-    /// Whether the command comes from the replication stream, in which case it skips all checks and gets no reply.
+    /// Whether the command comes from the replication stream, in which case it skips all checks and
+    /// gets no reply.
     pub master: bool,
 }
 
@@ -113,7 +117,19 @@ const fn cmd(
     metadata: &'static str,
 ) -> Spec {
     let (keys, subs): (&[KeySpec], &[Spec]) = (&[], &[]);
-    Spec { name, arity, props, only_key: 0, keys, find_keys: None, run, usage: "", summary, metadata, subs }
+    Spec {
+        name,
+        arity,
+        props,
+        only_key: 0,
+        keys,
+        find_keys: None,
+        run,
+        usage: "",
+        summary,
+        metadata,
+        subs,
+    }
 }
 
 /// Creates a subcommand table entry. `usage` and `summary` are shown by HELP.
@@ -132,7 +148,9 @@ pub(crate) const fn sub(
 impl Spec {
     pub(crate) const fn keys(self, keys: &'static [KeySpec]) -> Spec {
         let only_key = match keys {
-            [KeySpec { begin: Begin::Index(at), find: Find::Range { last: 0, .. }, .. }] => *at as u32,
+            [KeySpec { begin: Begin::Index(at), find: Find::Range { last: 0, .. }, .. }] => {
+                *at as u32
+            }
             _ => 0,
         };
         Spec { keys, only_key, ..self }
@@ -146,7 +164,8 @@ impl Spec {
     pub fn metadata(&self) -> Metadata {
         Metadata::parse(self.metadata)
     }
-    /// Returns the position of the command's key, or `None` if the command does not always have exactly one key.
+    /// Returns the position of the command's key, or `None` if the command does not always have
+    /// exactly one key.
     pub(super) fn only_key(&self) -> Option<usize> {
         (self.only_key > 0).then_some(self.only_key as usize)
     }
@@ -169,10 +188,13 @@ pub struct Found {
 }
 
 impl Found {
-    /// Returns the full name of the command, such as `get` or `cluster|nodes`. redis: redisCommand fullname @7.0.15
+    /// Returns the full name of the command, such as `get` or `cluster|nodes`. redis: redisCommand
+    /// fullname @7.0.15
     pub fn full_name(&self) -> String {
-        self.container
-            .map_or_else(|| self.spec.name.to_string(), |c| format!("{}|{}", c.name, self.spec.name))
+        self.container.map_or_else(
+            || self.spec.name.to_string(),
+            |c| format!("{}|{}", c.name, self.spec.name),
+        )
     }
     pub fn is_in(&self, version: Version) -> bool {
         match Version::ALL.iter().position(|known| *known == version) {
@@ -180,16 +202,19 @@ impl Found {
             None => version.release().has(self.spec.metadata().since),
         }
     }
-    /// Returns whether `words` (the argument count, including the name) satisfies the command's arity in this release.
+    /// Returns whether `words` (the argument count, including the name) satisfies the command's
+    /// arity in this release.
     pub(crate) fn takes(&self, words: usize, release: Release) -> bool {
         let other = || self.spec.metadata().arity(release);
         arity_ok(self.spec.arity, words) || other().is_some_and(|arity| arity_ok(arity, words))
     }
 }
 
-/// Returns the addresses of the command table entries that do not exist in a version. `version` is an index into `Version::ALL`.
+/// Returns the addresses of the command table entries that do not exist in a version. `version` is
+/// an index into `Version::ALL`.
 fn missing_in(version: usize) -> &'static [usize] {
-    static OF: [OnceLock<Vec<usize>>; Version::ALL.len()] = [const { OnceLock::new() }; Version::ALL.len()];
+    static OF: [OnceLock<Vec<usize>>; Version::ALL.len()] =
+        [const { OnceLock::new() }; Version::ALL.len()];
     OF[version].get_or_init(|| {
         let release = Version::ALL[version].release();
         let all = COMMANDS.iter().flat_map(|spec| std::iter::once(spec).chain(spec.subs));
@@ -211,7 +236,10 @@ pub fn lookup(name: &[u8]) -> Option<&'static Spec> {
     let mut at = place(head);
     while let Some((its_head, row)) = INDEX[at] {
         let spec = &COMMANDS[usize::from(row)];
-        if its_head == head && spec.name.len() == name.len() && (name.len() <= 8 || is_name_of(spec, name)) {
+        if its_head == head
+            && spec.name.len() == name.len()
+            && (name.len() <= 8 || is_name_of(spec, name))
+        {
             return Some(spec);
         }
         at = (at + 1) % INDEX.len();
@@ -224,8 +252,9 @@ fn is_name_of(spec: &Spec, name: &[u8]) -> bool {
     spec.name.as_bytes().eq_ignore_ascii_case(name)
 }
 
-/// A linear-probing hash table that maps the first eight letters of a command name to its row in [`COMMANDS`]. It stores indices,
-/// not references, because commands are compared by address and the compiler may duplicate data behind a constant.
+/// A linear-probing hash table that maps the first eight letters of a command name to its row in
+/// [`COMMANDS`]. It stores indices, not references, because commands are compared by address and
+/// the compiler may duplicate data behind a constant.
 static INDEX: [Option<(u64, u16)>; 512] = {
     let mut index = [None; 512];
     let mut next = 0;
@@ -290,7 +319,11 @@ mod tests {
         assert!(lookup(b"nope").is_none() && lookup(&[b'x'; 400]).is_none());
         for s in COMMANDS.iter().flat_map(|c| std::iter::once(c).chain(c.subs)) {
             assert_eq!(s.name, s.name.to_lowercase());
-            assert!(s.arity != 0 && !s.summary.is_empty() && !s.metadata().group.is_empty(), "{}", s.name);
+            assert!(
+                s.arity != 0 && !s.summary.is_empty() && !s.metadata().group.is_empty(),
+                "{}",
+                s.name
+            );
         }
     }
 

@@ -1,11 +1,13 @@
-//! Command dispatch: lookup, checks, redirection, queueing in transactions, execution and propagation.
+//! Command dispatch: lookup, checks, redirection, queueing in transactions, execution and
+//! propagation.
 
 use super::command::{Caller, Found, Reply, Spec, clip, find, lookup, prop};
 use super::commands::observe::shown_words;
 use super::commands::{absent::absent, error, refuse};
 use super::sessions::Transaction;
 use super::{
-    Bytes, Command, ConnId, Cx, Effect, Fact, LinkState, Message, Server, Value, key_slot, slot_migration,
+    Bytes, Command, ConnId, Cx, Effect, Fact, LinkState, Message, Server, Value, key_slot,
+    slot_migration,
 };
 use crate::base::Release;
 use crate::params::{LocalAction, LogLevel};
@@ -24,7 +26,8 @@ enum Outcome {
 }
 
 impl Server {
-    /// Returns the CPU time needed to process an input, in ns, excluding any that its handler adds with [`Cx::busy`].
+    /// Returns the CPU time needed to process an input, in ns, excluding any that its handler adds
+    /// with [`Cx::busy`].
     pub fn work_of(&self, machine: &Machine, input: &Input) -> u64 {
         let line = |level| if self.conf.loglevel <= level { machine.line_ns } else { 0 };
         match input {
@@ -33,7 +36,8 @@ impl Server {
             // At level `debug`, Redis logs two lines for a packet and one for each gossip entry.
             Input::Message { message: Message::Bus(p), .. } => {
                 machine.packet_ns
-                    + (2 + p.gossip().map_or(0, |section| u64::from(section.len))) * line(LogLevel::Debug)
+                    + (2 + p.gossip().map_or(0, |section| u64::from(section.len)))
+                        * line(LogLevel::Debug)
             }
             Input::Message { message: Message::Request(words), .. } => {
                 self.work_of_command(machine, words.first().and_then(|name| lookup(name)))
@@ -80,7 +84,8 @@ impl Server {
                 c.write_offset = offset;
             }
             // ASKING only applies to the next command or transaction.
-            if c.asking && c.multi.is_none() && !c.blocked && !name.eq_ignore_ascii_case(b"asking") {
+            if c.asking && c.multi.is_none() && !c.blocked && !name.eq_ignore_ascii_case(b"asking")
+            {
                 c.asking = false;
             }
         }
@@ -89,9 +94,10 @@ impl Server {
             Outcome::Ran(None) | Outcome::Postponed => {}
         }
         if cx.rules.texts.own_messages_follow && self.sessions.pubsub.listens(conn) {
-            // Move any messages that the client published to itself so that they follow the reply. The sort is stable, so other
-            // effects keep their order.
-            let is_own = |e: &Effect| matches!(e, Effect::Send(to, Message::Published(_), _) if *to == conn);
+            // Move any messages that the client published to itself so that they follow the reply.
+            // The sort is stable, so other effects keep their order.
+            let is_own =
+                |e: &Effect| matches!(e, Effect::Send(to, Message::Published(_), _) if *to == conn);
             cx.out[effects..].sort_by_key(is_own);
         }
         self.after_command(cx, conn, name);
@@ -103,7 +109,8 @@ impl Server {
         if let Some(c) = self.client(conn) {
             let from = c.peer.ip;
             cx.note(Level::Packet, || {
-                let words: Vec<String> = shown_words(args).iter().map(|w| quote_if_odd(w)).collect();
+                let words: Vec<String> =
+                    shown_words(args).iter().map(|w| quote_if_odd(w)).collect();
                 Fact::CommandRead { from, text: words.join(" ").into() }
             });
         }
@@ -132,11 +139,19 @@ impl Server {
     ///
     /// redis: processCommand @7.0.15
     /// deviates: there is no eviction.
-    fn process(&mut self, cx: &mut Cx<'_>, conn: ConnId, found: Option<Found>, args: &Command) -> Outcome {
+    fn process(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        found: Option<Found>,
+        args: &Command,
+    ) -> Outcome {
         let unix = cx.now.unix();
-        let (mut asking, mut readonly, mut in_multi, mut known, mut db) = (false, false, false, true, 0);
+        let (mut asking, mut readonly, mut in_multi, mut known, mut db) =
+            (false, false, false, true, 0);
         if let Some(c) = self.client_mut(conn) {
-            (asking, readonly, in_multi, known) = (c.asking, c.readonly, c.multi.is_some(), c.authenticated);
+            (asking, readonly, in_multi, known) =
+                (c.asking, c.readonly, c.multi.is_some(), c.authenticated);
             c.last_io = unix;
             c.last_command = found;
             db = c.db;
@@ -148,9 +163,9 @@ impl Server {
             Some(wrong_arity(cx, &found, args))
         } else if spec.is(prop::PROTECTED) && !self.allows_debug(conn) {
             Some(Value::error(
-                "ERR DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you \
-                 can run it from a local connection, otherwise you need to set this option in the \
-                 configuration file, and then restart the server.",
+                "ERR DEBUG command not allowed. If the enable-debug-command option is set to \
+                 \"local\", you can run it from a local connection, otherwise you need to set \
+                 this option in the configuration file, and then restart the server.",
             ))
         } else if !known && let Some(refusal) = self.turn_away(cx, conn, spec) {
             Some(refusal)
@@ -170,8 +185,10 @@ impl Server {
         }
         let transaction =
             if spec.is_exec() { self.client(conn).and_then(|c| c.multi.as_deref()) } else { None };
-        let own = if spec.is(prop::SCRIPT) { self.scripts.props_of(spec, args) } else { spec.props };
-        let is_told = self.loading && cx.rules.texts.answers_while_loading.contains(&&*found.full_name());
+        let own =
+            if spec.is(prop::SCRIPT) { self.scripts.props_of(spec, args) } else { spec.props };
+        let is_told =
+            self.loading && cx.rules.texts.answers_while_loading.contains(&&*found.full_name());
         let own = if is_told { own | prop::LOADING } else { own };
         let props = Props::own(own).with(transaction);
         if (!spec.keys.is_empty() || transaction.is_some()) && !self.serves(spec, args) {
@@ -208,7 +225,9 @@ impl Server {
             self.postpone(conn, args);
             return Outcome::Postponed;
         }
-        if in_multi && !matches!(spec.name, "exec" | "discard" | "multi" | "watch" | "quit" | "reset") {
+        if in_multi
+            && !matches!(spec.name, "exec" | "discard" | "multi" | "watch" | "quit" | "reset")
+        {
             self.queue(conn, found, args, own);
             return Outcome::Answer(Value::status("QUEUED"));
         }
@@ -222,7 +241,8 @@ impl Server {
         Outcome::Ran(reply)
     }
 
-    /// Returns an error, formatted by `text`, if the ACL does not allow the client's user to run the command.
+    /// Returns an error, formatted by `text`, if the ACL does not allow the client's user to run
+    /// the command.
     #[inline]
     pub(crate) fn denial(
         &self,
@@ -236,7 +256,8 @@ impl Server {
         if !users.limited || found.spec.is(prop::NO_AUTH) {
             return None;
         }
-        let (user, command) = (self.client(conn)?.user.as_deref().unwrap_or(DEFAULT), found.full_name());
+        let (user, command) =
+            (self.client(conn)?.user.as_deref().unwrap_or(DEFAULT), found.full_name());
         let denial = users.denial(user, &command, args, &found.spec.key_flags(args))?;
         Some(text(denial, user, &command, cx.release()))
     }
@@ -258,14 +279,21 @@ impl Server {
     fn has_to_wait(&self, now_ms: u64, conn: ConnId, props: Props) -> bool {
         let asked = now_ms < self.sessions.client_pause.until_ms;
         let held = if asked { prop::WRITE | prop::MAY_REPLICATE } else { prop::WRITE };
-        // Scripts that may write must wait too, or their writes during a failover would be lost with the old master.
+        // Scripts that may write must wait too, or their writes during a failover would be lost
+        // with the old master.
         let script = props.has(prop::SCRIPT) && props.has(prop::MAY_REPLICATE);
         let waits = (asked && self.sessions.client_pause.all) || props.has(held) || script;
         waits && !self.repl.replicas.iter().any(|r| r.conn == conn)
     }
 
-    /// Returns the error if the server, in its current state, must refuse a command with these flags.
-    pub(crate) fn refusal(&self, texts: &Texts, conn: ConnId, props: Props) -> Option<&'static str> {
+    /// Returns the error if the server, in its current state, must refuse a command with these
+    /// flags.
+    pub(crate) fn refusal(
+        &self,
+        texts: &Texts,
+        conn: ConnId,
+        props: Props,
+    ) -> Option<&'static str> {
         let (write, replica) = (props.has(prop::WRITE), self.repl.is_replica());
         let (min, lag) = (self.conf.min_replicas_to_write as usize, self.conf.min_replicas_max_lag);
         if write && !replica && lag > 0 && self.good_replicas < min {
@@ -275,28 +303,34 @@ impl Server {
             return Some("READONLY You can't write against a read only replica.");
         }
         if self.is_cut_off() && props.lacks(prop::STALE) {
-            return Some("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.");
+            return Some(
+                "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.",
+            );
         }
         if self.loading && props.lacks(prop::LOADING) {
             return Some(texts.loading_error);
         }
         let keyspace = props.has(prop::WRITE | prop::READONLY);
-        let is_replica =
-            || self.repl.replicas.iter().any(|r| r.conn == conn) || self.sessions.monitors.contains(&conn);
+        let is_replica = || {
+            self.repl.replicas.iter().any(|r| r.conn == conn)
+                || self.sessions.monitors.contains(&conn)
+        };
         if keyspace && is_replica() {
             return Some("ERR Replica can't interact with the keyspace");
         }
         None
     }
 
-    /// Returns whether this replica has lost its link to the master and is configured not to serve stale data.
+    /// Returns whether this replica has lost its link to the master and is configured not to serve
+    /// stale data.
     pub(crate) fn is_cut_off(&self) -> bool {
         let connected = self.repl.state == LinkState::Connected;
         self.repl.is_replica() && !connected && !self.conf.replica_serve_stale_data
     }
 
-    /// Rejects a command. Inside MULTI, this makes the later EXEC fail. If the command is EXEC itself, the transaction is
-    /// discarded. redis: rejectCommand, rejectCommandSds, execCommandAbort @7.0.15
+    /// Rejects a command. Inside MULTI, this makes the later EXEC fail. If the command is EXEC
+    /// itself, the transaction is discarded. redis: rejectCommand, rejectCommandSds,
+    /// execCommandAbort @7.0.15
     #[cold]
     fn reject(&mut self, conn: ConnId, spec: Option<&'static Spec>, error: Value) -> Outcome {
         if let Some(spec) = spec {
@@ -321,7 +355,8 @@ impl Server {
         args: &Command,
     ) -> Reply {
         let is_refused = !self.cluster_enabled && spec.is(prop::CLUSTER);
-        if is_refused && !(cx.rules.texts.readonly_anywhere && ["readonly", "readwrite"].contains(&spec.name))
+        if is_refused
+            && !(cx.rules.texts.readonly_anywhere && ["readonly", "readwrite"].contains(&spec.name))
         {
             self.stats.commands += 1;
             let calls = self.stats.calls(spec);
@@ -343,7 +378,8 @@ impl Server {
         calls.failed += u64::from(reply.as_ref().is_some_and(Value::is_error));
         // A replica relays its master's stream unchanged, so only its AOF needs these commands.
         let wanted = !caller.master || self.persist.aof.on;
-        // Commands inside a transaction or script are propagated individually, so EXEC and EVAL themselves are not.
+        // Commands inside a transaction or script are propagated individually, so EXEC and EVAL
+        // themselves are not.
         let alone = !spec.is_exec() && !spec.is(prop::SCRIPT);
         if wanted && (self.dirty > before || self.force_propagation) && alone {
             let command = self.rewritten.take().unwrap_or_else(|| args.clone());
@@ -352,13 +388,15 @@ impl Server {
         reply
     }
 
-    /// Schedules a command for propagation after the current command has finished. redis: alsoPropagate @7.0.15
+    /// Schedules a command for propagation after the current command has finished. redis:
+    /// alsoPropagate @7.0.15
     pub fn propagate(&mut self, command: Command) {
         self.also_propagate.push((self.db.number(), command));
     }
 
-    /// Sends the commands scheduled by [`Server::propagate`] to replicas and the AOF. With `as_one`, multiple commands are
-    /// wrapped in a transaction. redis: propagatePendingCommands, propagateNow @7.0.15
+    /// Sends the commands scheduled by [`Server::propagate`] to replicas and the AOF. With
+    /// `as_one`, multiple commands are wrapped in a transaction. redis: propagatePendingCommands,
+    /// propagateNow @7.0.15
     pub(crate) fn propagate_pending(&mut self, as_one: bool) {
         if self.also_propagate.len() > 1 {
             return self.propagate_several(as_one);
@@ -410,7 +448,12 @@ impl Server {
         } else if spec.name == "cluster"
             && args.get(1).is_some_and(|word| word.eq_ignore_ascii_case(b"syncslots"))
         {
-            slot_migration::commands::syncslots(self, cx, Caller { conn: ConnId::NONE, master: true }, args);
+            slot_migration::commands::syncslots(
+                self,
+                cx,
+                Caller { conn: ConnId::NONE, master: true },
+                args,
+            );
         } else if spec.name == "cluster" {
             self.hear_of_cluster(cx, args);
         }
@@ -418,15 +461,17 @@ impl Server {
 
     /// Returns whether the client is in RESP2 subscriber mode, which allows only a few commands.
     pub(super) fn is_resp2_subscriber(&self, conn: ConnId) -> bool {
-        self.sessions.pubsub.listens(conn) && self.client(conn).is_some_and(|c| c.protocol == Protocol::Resp2)
+        self.sessions.pubsub.listens(conn)
+            && self.client(conn).is_some_and(|c| c.protocol == Protocol::Resp2)
     }
 
-    /// Returns the error for a client that is not authenticated, or `None` if it may run the command. Disconnects the client
-    /// if protected mode rejects it.
+    /// Returns the error for a client that is not authenticated, or `None` if it may run the
+    /// command. Disconnects the client if protected mode rejects it.
     #[cold]
     fn turn_away(&mut self, cx: &mut Cx<'_>, conn: ConnId, spec: &Spec) -> Option<Value> {
         let from = self.client(conn)?.peer.ip;
-        let (refusal, ends) = self.sessions.access.rejection(&self.conf, self.ip, from, spec.name)?;
+        let (refusal, ends) =
+            self.sessions.access.rejection(&self.conf, self.ip, from, spec.name)?;
         if ends {
             cx.send(conn, Message::Reply(refusal.clone()));
             cx.close(conn);
@@ -457,7 +502,8 @@ fn first_slot(spec: &Spec, args: &Command) -> u16 {
     spec.keys_of(args).next().map_or(0, |k| key_slot(k))
 }
 
-/// The combined flags of a command and, for EXEC, its queued commands. `any` is their union and `all` their intersection.
+/// The combined flags of a command and, for EXEC, its queued commands. `any` is their union and
+/// `all` their intersection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Props {
     any: u32,
@@ -470,7 +516,8 @@ impl Props {
         Props { any: props, all: props }
     }
     fn with(self, transaction: Option<&Transaction>) -> Props {
-        transaction.map_or(self, |t| Props { any: self.any | t.any_props, all: self.all & t.all_props })
+        transaction
+            .map_or(self, |t| Props { any: self.any | t.any_props, all: self.all & t.all_props })
     }
     /// Returns whether any of the commands has any of the flags in `props`.
     pub(super) fn has(self, props: u32) -> bool {
@@ -490,7 +537,8 @@ fn unknown_command(cx: &Cx<'_>, args: &Command) -> Value {
         format!("{} has the command '{name}', this simulator does not", cx.release().title())
     } else if let Some((container, name)) = container {
         let shown = clip(name, 128);
-        let text = format!("unknown subcommand '{shown}'. Try {} HELP.", container.name.to_uppercase());
+        let text =
+            format!("unknown subcommand '{shown}'. Try {} HELP.", container.name.to_uppercase());
         if cx.rules.texts.one_error_for_words { old_subcommand_error(args) } else { text }
     } else {
         unknown(args)

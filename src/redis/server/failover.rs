@@ -27,8 +27,8 @@ impl Server {
         self.sessions.paused_until = u64::MAX;
     }
 
-    /// Starts the handover once a replica has caught up. After the timeout, aborts the failover or, with FORCE, hands over
-    /// anyway. redis: updateFailoverStatus @7.0.15
+    /// Starts the handover once a replica has caught up. After the timeout, aborts the failover or,
+    /// with FORCE, hands over anyway. redis: updateFailoverStatus @7.0.15
     pub(super) fn update_failover(&mut self, cx: &mut Cx<'_>) {
         let Some(f) = self.repl.failover.as_mut().filter(|f| !f.in_progress) else { return };
         let late = f.deadline_ms != 0 && f.deadline_ms <= self.mstime;
@@ -71,14 +71,16 @@ impl Server {
         self.unpause();
     }
 
-    /// Handles a message from the master. Its reply to PSYNC FAILOVER ends the failover. redis: syncWithMaster @7.0.15
+    /// Handles a message from the master. Its reply to PSYNC FAILOVER ends the failover. redis:
+    /// syncWithMaster @7.0.15
     pub(super) fn hear_master(&mut self, cx: &mut Cx<'_>, message: Message) {
         let empty = self.db.total().0 == 0;
         let asked = self.repl.state == LinkState::ReceivePsync && self.repl.failover.is_some();
         let apply = self.repl.receive(cx, &self.conf, message, empty);
         match self.repl.state {
             LinkState::ReceivePsync => {}
-            // `Connecting` means that the replica has accepted and this server is now opening an RDB channel.
+            // `Connecting` means that the replica has accepted and this server is now opening an
+            // RDB channel.
             LinkState::Connecting | LinkState::Transfer | LinkState::Connected if asked => {
                 self.end_failover()
             }

@@ -1,8 +1,10 @@
-//! MIGRATE's exchange with the target server. MIGRATE blocks the whole process, including the cron and the cluster bus.
-//! Connections are cached for ten seconds after their last use.
+//! MIGRATE's exchange with the target server. MIGRATE blocks the whole process, including the cron
+//! and the cluster bus. Connections are cached for ten seconds after their last use.
 
 use super::command::{Caller, Reply};
-use super::{Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value, address};
+use super::{
+    Addr, Bytes, Command, ConnId, Cx, Dur, Effect, Fact, Message, Server, Timer, Value, address,
+};
 use crate::redis::{Input, data::keyspace::rdb::dump};
 use std::collections::BTreeMap;
 
@@ -85,7 +87,8 @@ pub(crate) struct Migration {
 }
 
 impl Server {
-    /// Returns the connection to the target if a MIGRATE is in progress. All other input is held back until it finishes.
+    /// Returns the connection to the target if a MIGRATE is in progress. All other input is held
+    /// back until it finishes.
     pub fn waits_for(&self) -> Option<ConnId> {
         self.migration.as_ref().map(|m| m.conn)
     }
@@ -108,7 +111,8 @@ impl Server {
         self.open_migration(cx)
     }
 
-    /// Uses a cached connection or opens a new one. Fails if the host name does not resolve or the port is invalid.
+    /// Uses a cached connection or opens a new one. Fails if the host name does not resolve or the
+    /// port is invalid.
     ///
     /// redis: migrateGetSocket @7.0.15
     /// deviates: a full cache evicts the connection whose name sorts first, not a random one.
@@ -166,8 +170,12 @@ impl Server {
             let payload = dump(object);
             bytes += payload.len() as u64;
             let verb: &[u8] = if self.cluster_enabled { b"RESTORE-ASKING" } else { b"RESTORE" };
-            let mut words =
-                vec![Bytes::from(verb), key.clone(), Bytes::from(ttl.to_string()), Bytes::from(payload)];
+            let mut words = vec![
+                Bytes::from(verb),
+                key.clone(),
+                Bytes::from(ttl.to_string()),
+                Bytes::from(payload),
+            ];
             words.extend(m.request.replace.then(|| Bytes::from(b"REPLACE")));
             send(cx, words.into());
             m.sent.push(key.clone());
@@ -200,7 +208,9 @@ impl Server {
             }
             Input::Timer(_) => self.migration_broke(cx, true),
             Input::Closed { .. } => self.migration_broke(cx, false),
-            Input::Message { message: Message::Reply(value), .. } => self.target_replied(cx, &value),
+            Input::Message { message: Message::Reply(value), .. } => {
+                self.target_replied(cx, &value)
+            }
             _ => {}
         }
         self.db.select(0);
@@ -254,24 +264,34 @@ impl Server {
         }
     }
 
-    /// Handles a refused connection. Redis notices the failure only when it writes, and then retries once.
+    /// Handles a refused connection. Redis notices the failure only when it writes, and then
+    /// retries once.
     ///
     /// redis: connSocketBlockingConnect, migrateCommand @7.0.15
     fn target_refused(&mut self, cx: &mut Cx<'_>) {
-        self.retry_migration(cx, true, Value::error("IOERR error or timeout writing to target instance"));
+        self.retry_migration(
+            cx,
+            true,
+            Value::error("IOERR error or timeout writing to target instance"),
+        );
     }
 
-    /// Reconnects if `retry` is set and this was the first attempt. Otherwise fails the MIGRATE with `error`.
+    /// Reconnects if `retry` is set and this was the first attempt. Otherwise fails the MIGRATE
+    /// with `error`.
     fn retry_migration(&mut self, cx: &mut Cx<'_>, retry: bool, error: Value) {
         let Some(m) = self.migration.as_mut() else { return };
-        let answer =
-            if retry && std::mem::take(&mut m.may_retry) { self.open_migration(cx) } else { Some(error) };
+        let answer = if retry && std::mem::take(&mut m.may_retry) {
+            self.open_migration(cx)
+        } else {
+            Some(error)
+        };
         if let Some(answer) = answer {
             self.end_migration(cx, answer);
         }
     }
 
-    /// Handles a lost connection or a timeout. Reconnects once if the connection was lost before the first reply to RESTORE.
+    /// Handles a lost connection or a timeout. Reconnects once if the connection was lost before
+    /// the first reply to RESTORE.
     ///
     /// redis: migrateCommand, migrateCloseSocket @7.0.15
     /// deviates: writing never fails, so a closed connection is only noticed when reading.
@@ -308,10 +328,14 @@ impl Server {
         }
     }
 
-    /// Closes cached connections that have been idle for too long. redis: migrateCloseTimedoutSockets @7.0.15
+    /// Closes cached connections that have been idle for too long. redis:
+    /// migrateCloseTimedoutSockets @7.0.15
     pub(super) fn close_unused_targets(&mut self, cx: &mut Cx<'_>) {
         let is_unused = |s: &Socket| self.unixtime.saturating_sub(s.last_use) > CACHE_TTL_S;
-        self.migrate_sockets.0.extract_if(.., |_, s| is_unused(s)).for_each(|(_, s)| cx.close(s.conn));
+        self.migrate_sockets
+            .0
+            .extract_if(.., |_, s| is_unused(s))
+            .for_each(|(_, s)| cx.close(s.conn));
     }
 }
 

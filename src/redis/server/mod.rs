@@ -1,7 +1,9 @@
-//! A redis-server process: event loop, command dispatch, redirection, persistence and client sessions.
+//! A redis-server process: event loop, command dispatch, redirection, persistence and client
+//! sessions.
 //!
-//! [`Server::handle`] takes one input, and [`Server::before_sleep`] ends a turn of the event loop. The cluster bus and
-//! replication are in `redis::bus` and `redis::repl`, the dataset and its commands in `redis::data`.
+//! [`Server::handle`] takes one input, and [`Server::before_sleep`] ends a turn of the event loop.
+//! The cluster bus and replication are in `redis::bus` and `redis::repl`, the dataset and its
+//! commands in `redis::data`.
 
 mod boot;
 pub mod command;
@@ -54,7 +56,8 @@ const LAZY_DELETION: &str = "lazyfree-lazy-server-del";
 
 /// A running redis-server process.
 ///
-/// The fields that an idle cron tick or a heartbeat touches come first, so that they share cache lines.
+/// The fields that an idle cron tick or a heartbeat touches come first, so that they share cache
+/// lines.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Server {
@@ -66,7 +69,8 @@ pub struct Server {
     pub loading: bool,
     /// Whether to send REPLCONF GETACK to replicas at the end of the turn.
     ask_for_acks: bool,
-    /// The result of [`Server::own_duty`]. `None` once anything but the cluster bus may have changed.
+    /// The result of [`Server::own_duty`]. `None` once anything but the cluster bus may have
+    /// changed.
     duty: Option<Duty>,
     pub(crate) migration: Option<Box<Migration>>,
     pub conf: Arc<Config>,
@@ -89,7 +93,8 @@ pub struct Server {
     pub(crate) force_propagation: bool,
     /// Whether a transaction or script is running, in which commands must not block.
     pub(crate) in_exec: bool,
-    /// Whether DEBUG SET-ACTIVE-EXPIRE has turned off active expiry, so that expired keys are only deleted on access.
+    /// Whether DEBUG SET-ACTIVE-EXPIRE has turned off active expiry, so that expired keys are only
+    /// deleted on access.
     pub(crate) keeps_expired: bool,
     /// The active expire cycle's cursor in each database.
     pub(crate) expire_cursors: BTreeMap<u32, u64>,
@@ -98,9 +103,11 @@ pub struct Server {
     migrate_sockets: Sockets,
     shutdown: Option<Shutdown>,
     pub stats: Stats,
-    /// The number of keys in the most recently loaded dataset, whether from disk or from the master.
+    /// The number of keys in the most recently loaded dataset, whether from disk or from the
+    /// master.
     pub keys_loaded: u64,
-    /// Whether the last write was accepted. `None` after a start or role change, until the first write is accepted.
+    /// Whether the last write was accepted. `None` after a start or role change, until the first
+    /// write is accepted.
     accepts: Option<bool>,
     pub cluster_enabled: bool,
     pub good_replicas: usize,
@@ -108,8 +115,8 @@ pub struct Server {
     pub(crate) scripts: Scripts,
 }
 
-/// When the server's cron next has work to do apart from the cluster bus: in the run with this number, or at this time in ms,
-/// whichever comes first.
+/// When the server's cron next has work to do apart from the cluster bus: in the run with this
+/// number, or at this time in ms, whichever comes first.
 #[derive(Clone, Copy, Debug)]
 struct Duty {
     run: u64,
@@ -117,7 +124,8 @@ struct Duty {
 }
 
 impl Server {
-    /// Returns whether this node is a master. In a cluster, a node can count as a replica before replication has started.
+    /// Returns whether this node is a master. In a cluster, a node can count as a replica before
+    /// replication has started.
     ///
     /// redis: iAmMaster @7.0.15
     pub(crate) fn is_master(&self) -> bool {
@@ -148,8 +156,8 @@ impl Server {
         }
     }
 
-    /// Calls `f` with the cluster bus, then performs any actions that the bus requested, such as following a new master.
-    /// Returns `None` if there is no cluster bus.
+    /// Calls `f` with the cluster bus, then performs any actions that the bus requested, such as
+    /// following a new master. Returns `None` if there is no cluster bus.
     #[inline(always)] // lets the compiler skip the parts of `Host` that are not needed
     pub fn with_bus<T>(
         &mut self,
@@ -196,7 +204,8 @@ impl Server {
             Order::DeleteKeys { slot } => {
                 if !self.delete_exported_slot(slot) && self.db.holds_slot(slot) {
                     let keys = if cx.rules.cluster.lost_keys_replicated {
-                        let lazily = self.conf.value(LAZY_DELETION).is_some_and(|value| value == "yes");
+                        let lazily =
+                            self.conf.value(LAZY_DELETION).is_some_and(|value| value == "yes");
                         self.delete_slot_keys(slot, lazily)
                     } else {
                         self.db.clear_slot(slot) as u32
@@ -210,7 +219,9 @@ impl Server {
             }
             Order::Publish { words, shard } => {
                 let table = if shard { Table::Shards } else { Table::Channels };
-                self.sessions.pubsub.publish(table, &words[1], &words[2], |conn, said| cx.send(conn, said));
+                self.sessions
+                    .pubsub
+                    .publish(table, &words[1], &words[2], |conn, said| cx.send(conn, said));
             }
             Order::CloseChannels(slots) => {
                 self.sessions.pubsub.close_shards(cx, |channel| slots.contains(key_slot(channel)));
@@ -234,7 +245,8 @@ impl Server {
             || now_ms < self.slot_migrations.paused_until
     }
 
-    /// Describes the pause that ends last: its reason, the commands it delays (`all` or `write`), and the ms remaining.
+    /// Describes the pause that ends last: its reason, the commands it delays (`all` or `write`),
+    /// and the ms remaining.
     fn pause_left(&self, now_ms: u64) -> Option<(&'static str, &'static str, u64)> {
         let asked = (
             self.sessions.client_pause.until_ms,
@@ -258,9 +270,13 @@ impl Server {
             self.announce_taken_slots();
         }
         match input {
-            Input::Message { conn, tag, message: Message::Bus(packet) } => self.packet(cx, conn, tag, packet),
+            Input::Message { conn, tag, message: Message::Bus(packet) } => {
+                self.packet(cx, conn, tag, packet)
+            }
             Input::Timer(Timer::Cron) => self.cron(cx),
-            Input::ConnectFailed { conn, tag, .. } if let Some(LinkTag::Out(r)) = LinkTag::unpack(tag) => {
+            Input::ConnectFailed { conn, tag, .. }
+                if let Some(LinkTag::Out(r)) = LinkTag::unpack(tag) =>
+            {
                 self.bus.iter_mut().for_each(|b| b.link_failed(cx, r, conn));
             }
             input => self.handle_other(cx, input),
@@ -464,7 +480,8 @@ impl Server {
         if self.cron_runs(1) {
             self.close_unused_targets(cx);
         }
-        // Redis checks at least five clients in each cron run. With more clients, it takes about a second to check them all.
+        // Redis checks at least five clients in each cron run. With more clients, it takes about a
+        // second to check them all.
         if !self.sessions.key_waits.is_empty()
             && self.cron_runs(if self.sessions.clients.len() > 5 { 1 } else { 10 })
         {
@@ -472,7 +489,8 @@ impl Server {
         }
     }
 
-    /// Returns how many cron runs can be skipped if no input arrives, and the time at which skipping must stop.
+    /// Returns how many cron runs can be skipped if no input arrives, and the time at which
+    /// skipping must stop.
     #[inline(always)] // on the hot path, with a single caller
     pub fn next_duty(&mut self, rules: &Rules) -> (u32, NodeTime) {
         let Duty { run, mut at } = self.duty.unwrap_or_else(|| self.own_duty(rules));
@@ -489,10 +507,11 @@ impl Server {
 
     /// Returns the next duty apart from the cluster bus.
     ///
-    /// Each task reports when it is next due, in ms. `u64::MAX` means only after new input, and 0 means on every run.
+    /// Each task reports when it is next due, in ms. `u64::MAX` means only after new input, and 0
+    /// means on every run.
     fn own_duty(&self, rules: &Rules) -> Duty {
-        // Check persistence first. On a server that receives writes it is nearly always due, so the other checks can be
-        // skipped.
+        // Check persistence first. On a server that receives writes it is nearly always due, so the
+        // other checks can be skipped.
         let persist_due = self.persist_due();
         if persist_due == 0 || self.conf.hz != 10 || self.is_engaged() {
             return Duty { run: 0, at: 0 };
@@ -542,11 +561,14 @@ impl Server {
         match (self.conf.hz, per_second) {
             (10, 1) => self.cron_loops.is_multiple_of(10),
             (10, 10) => true,
-            (hz, _) => self.cron_loops.is_multiple_of((u64::from(hz.clamp(1, 500)) / per_second).max(1)),
+            (hz, _) => {
+                self.cron_loops.is_multiple_of((u64::from(hz.clamp(1, 500)) / per_second).max(1))
+            }
         }
     }
 
-    /// Ends a turn of the event loop, before the turn's messages are sent. redis: beforeSleep @7.0.15
+    /// Ends a turn of the event loop, before the turn's messages are sent. redis:
+    /// beforeSleep @7.0.15
     #[inline(always)] // usually three comparisons
     pub fn before_sleep(&mut self, cx: &mut Cx<'_>) {
         if !self.is_idle() || self.bus.as_ref().is_some_and(|b| b.todo != 0) {
@@ -558,15 +580,17 @@ impl Server {
         if self.slot_migrations.under_way {
             self.end_task_turn(cx);
         }
-        // If a bus packet is queued, its socket is writable, so the event loop wakes up again immediately and runs the bus's
-        // deferred work. Otherwise that work waits for the next event.
+        // If a bus packet is queued, its socket is writable, so the event loop wakes up again
+        // immediately and runs the bus's deferred work. Otherwise that work waits for the next
+        // event.
         let mut written = 0;
         while self.bus.as_ref().is_some_and(|b| b.todo != 0) {
             if written > 0 {
                 cx.out.push(Effect::NextTurn);
             }
             self.with_bus(cx, |b, cx, h| b.before_sleep(cx, h));
-            let queued = cx.out.iter().filter(|e| matches!(e, Effect::Send(_, Message::Bus(_), _))).count();
+            let queued =
+                cx.out.iter().filter(|e| matches!(e, Effect::Send(_, Message::Bus(_), _))).count();
             if queued == written {
                 break;
             }
@@ -599,15 +623,24 @@ impl Server {
 
     /// Handles a command from the replication stream.
     fn apply(&mut self, cx: &mut Cx<'_>, command: &Command) {
-        if command.len() >= 2 && command[0] == b"REPLCONF" && command[1].eq_ignore_ascii_case(GETACK) {
+        if command.len() >= 2
+            && command[0] == b"REPLCONF"
+            && command[1].eq_ignore_ascii_case(GETACK)
+        {
             self.repl.send_ack(cx);
             return;
         }
         self.apply_replicated(cx, command);
     }
 
-    /// Records in the trace when this node starts or stops accepting writes. Redirections are ignored.
-    pub(crate) fn note_write(&mut self, cx: &mut Cx<'_>, reply: &Value, slot: impl FnOnce() -> u16) {
+    /// Records in the trace when this node starts or stops accepting writes. Redirections are
+    /// ignored.
+    pub(crate) fn note_write(
+        &mut self,
+        cx: &mut Cx<'_>,
+        reply: &Value,
+        slot: impl FnOnce() -> u16,
+    ) {
         let ok = !reply.is_error();
         if self.accepts == Some(ok) {
             return;
@@ -621,7 +654,11 @@ impl Server {
         let text = reply.as_str().unwrap_or("");
         if self.accepts.is_some() && !text.starts_with("MOVED ") && !text.starts_with("ASK ") {
             self.accepts = Some(false);
-            cx.note(Level::Headline, || Fact::WriteRefused { by, slot: slot(), error: text.into() });
+            cx.note(Level::Headline, || Fact::WriteRefused {
+                by,
+                slot: slot(),
+                error: text.into(),
+            });
         }
     }
 

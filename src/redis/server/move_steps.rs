@@ -1,9 +1,10 @@
-//! Scripted tests of slot migrations between three servers. The output contains the replies to requests, along with the
-//! migrations' messages and trace events.
+//! Scripted tests of slot migrations between three servers. The output contains the replies to
+//! requests, along with the migrations' messages and trace events.
 //!
-//! `n1> GET k` sends a request to n1, `pass 1s` advances time, `cut` closes the migration connections, and `kill n1` stops a
-//! server. `rules redis-8.4` starts over with that version. `{n2}` in a request is replaced by the ID of n2. In the output, IDs
-//! become `n2` or `NAME`, and times become `TIME`.
+//! `n1> GET k` sends a request to n1, `pass 1s` advances time, `cut` closes the migration
+//! connections, and `kill n1` stops a server. `rules redis-8.4` starts over with that version.
+//! `{n2}` in a request is replaced by the ID of n2. In the output, IDs become `n2` or `NAME`, and
+//! times become `TIME`.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -36,7 +37,8 @@ struct Steps {
 const OPERATOR: usize = usize::MAX;
 
 impl Steps {
-    /// Creates a cluster in which n1 has the first half of the slots and n2 the second half. n3 is a replica of n2.
+    /// Creates a cluster in which n1 has the first half of the slots and n2 the second half. n3 is
+    /// a replica of n2.
     fn new(version: &str) -> Steps {
         let mut rig = Rig::new(&["n1", "n2", "n3"]);
         rig.rules = Rules::of(Version::read(version).expect("a version"));
@@ -51,11 +53,17 @@ impl Steps {
             conf.set(name, &[value], Source::File).expect("a directive");
         }
         let conf = Arc::new(conf);
-        let mut steps =
-            Steps { rig, servers: Vec::new(), conns: BTreeMap::new(), due: Vec::new(), said: Vec::new() };
+        let mut steps = Steps {
+            rig,
+            servers: Vec::new(),
+            conns: BTreeMap::new(),
+            due: Vec::new(),
+            said: Vec::new(),
+        };
         for host in 0..3 {
             steps.rig.host = host;
-            let server = Server::boot(&mut steps.rig.cx(), conf.clone(), &Disk::default(), host as u32 + 1);
+            let server =
+                Server::boot(&mut steps.rig.cx(), conf.clone(), &Disk::default(), host as u32 + 1);
             steps.servers.push(Some(server));
             steps.carry(host);
         }
@@ -92,7 +100,8 @@ impl Steps {
         } else if let Some(time) = input.strip_prefix("pass ") {
             self.pass(Dur::parse(time).expect("a time"));
         } else if input == "cut" {
-            let cut = |(_, (_, tags)): &(&ConnId, &([usize; 2], [u32; 2]))| tags.contains(&SLOTS_TAG);
+            let cut =
+                |(_, (_, tags)): &(&ConnId, &([usize; 2], [u32; 2]))| tags.contains(&SLOTS_TAG);
             let conns: Vec<ConnId> = self.conns.iter().filter(cut).map(|(conn, _)| *conn).collect();
             conns.into_iter().for_each(|conn| self.close(conn, None));
         } else if let Some(host) = input.strip_prefix("kill n") {
@@ -104,12 +113,16 @@ impl Steps {
         } else {
             let (host, words) = input.split_once("> ").expect("a node and a request");
             let host = host[1..].parse::<usize>().expect("a number") - 1;
-            let words: Command = split_args(words).expect("words").into_iter().map(Bytes::from).collect();
+            let words: Command =
+                split_args(words).expect("words").into_iter().map(Bytes::from).collect();
             let conn = self.rig.cx().conns.take();
             self.conns.insert(conn, ([OPERATOR, host], [0, CLIENT_TAG]));
             let peer = Addr { ip: address(9), port: 40_000 };
             self.turn(host, Input::Accepted { conn, bus: false, peer, trusted: true });
-            self.turn(host, Input::Message { conn, tag: CLIENT_TAG, message: Message::Request(words) });
+            self.turn(
+                host,
+                Input::Message { conn, tag: CLIENT_TAG, message: Message::Request(words) },
+            );
         }
         std::mem::take(&mut self.said)
     }
@@ -117,7 +130,8 @@ impl Steps {
     fn pass(&mut self, time: Dur) {
         let end = self.rig.now + time;
         loop {
-            let next = self.due.iter().enumerate().min_by_key(|(i, (at, ..))| (*at, *i)).map(|(i, _)| i);
+            let next =
+                self.due.iter().enumerate().min_by_key(|(i, (at, ..))| (*at, *i)).map(|(i, _)| i);
             let Some(i) = next.filter(|&i| self.due[i].0 <= end) else { break };
             let (at, host, input) = self.due.remove(i);
             self.rig.now = self.rig.now.max(at);
@@ -164,12 +178,20 @@ impl Steps {
                     let bus = addr.port > BUS;
                     if self.servers.get(to).is_none_or(Option::is_none) {
                         let error = "Connection refused";
-                        self.due.push((now + LATENCY, host, Input::ConnectFailed { conn, tag, error }));
+                        self.due.push((
+                            now + LATENCY,
+                            host,
+                            Input::ConnectFailed { conn, tag, error },
+                        ));
                         continue;
                     }
                     self.conns.insert(conn, ([host, to], [tag, 0]));
                     let peer = Addr { ip: address(host), port: 40_000 };
-                    self.due.push((now + LATENCY, to, Input::Accepted { conn, bus, peer, trusted: false }));
+                    self.due.push((
+                        now + LATENCY,
+                        to,
+                        Input::Accepted { conn, bus, peer, trusted: false },
+                    ));
                     self.due.push((now + LATENCY, host, Input::Connected { conn, tag }));
                 }
                 Effect::Close(conn) => self.close(conn, Some(host)),
@@ -179,7 +201,8 @@ impl Steps {
                     }
                 }
                 Effect::Arm(timer, after) | Effect::ArmWhenSent(timer, after, _) => {
-                    let same = |due: &Due| due.1 == host && matches!(due.2, Input::Timer(t) if t == timer);
+                    let same =
+                        |due: &Due| due.1 == host && matches!(due.2, Input::Timer(t) if t == timer);
                     self.due.retain(|due| !same(due));
                     self.due.push((now + after.max(Dur::us(1)), host, Input::Timer(timer)));
                 }
@@ -205,7 +228,9 @@ impl Steps {
             };
             let text = match &message {
                 Message::Request(command) => words(command),
-                Message::Stream(all) => all.iter().map(|(_, c)| words(c)).collect::<Vec<_>>().join("; "),
+                Message::Stream(all) => {
+                    all.iter().map(|(_, c)| words(c)).collect::<Vec<_>>().join("; ")
+                }
                 Message::Reply(value) => format!("+{}", value.as_str().unwrap_or_default()),
                 _ => "data".into(),
             };
@@ -270,7 +295,11 @@ fn pauses_writes_when_few_are_left_to_send() {
             said = steps.step("pass 1ms");
         }
         said.extend(steps.step("pass 1ms"));
-        assert_eq!(said.iter().any(|line| line.contains("pauses writes")), pauses, "{most}: {said:?}");
+        assert_eq!(
+            said.iter().any(|line| line.contains("pauses writes")),
+            pauses,
+            "{most}: {said:?}"
+        );
         said.extend(steps.step("pass 300ms"));
         assert!(said.iter().any(|line| line.contains("learns that")), "{most}: {said:?}");
     }

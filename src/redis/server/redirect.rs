@@ -11,9 +11,9 @@ use crate::trace::NodeId;
 const TRY_AGAIN: &str = "TRYAGAIN Multiple keys request during rehashing of slot";
 
 impl Server {
-    /// A fast-path check that the request needs no redirection. Returns true if cluster mode is off, or if the cluster state is
-    /// ok, no slots are migrating or importing, and the request has a single key that this node owns. Otherwise
-    /// [`Server::redirect`] decides.
+    /// A fast-path check that the request needs no redirection. Returns true if cluster mode is
+    /// off, or if the cluster state is ok, no slots are migrating or importing, and the request has
+    /// a single key that this node owns. Otherwise [`Server::redirect`] decides.
     pub(super) fn serves(&self, spec: &Spec, args: &[Bytes]) -> bool {
         let key = spec.only_key().and_then(|at| args.get(at));
         self.bus.is_none() || key.is_some_and(|key| self.serves_slot(key_slot(key)))
@@ -25,7 +25,8 @@ impl Server {
         calm && bus.owners.get(slot) == Some(bus.me().id)
     }
 
-    /// Returns the redirection or error if this node cannot serve `commands`, which is a single command or a whole transaction.
+    /// Returns the redirection or error if this node cannot serve `commands`, which is a single
+    /// command or a whole transaction.
     /// redis: getNodeByQuery, clusterRedirectClient @7.0.15
     #[cold]
     pub(crate) fn redirect<'a>(
@@ -56,7 +57,9 @@ impl Server {
         let found = keys.next()?;
         let first = found.0;
         let slot = key_slot(first);
-        let Some(owner) = bus.owners.get(slot) else { return error("CLUSTERDOWN Hash slot not served") };
+        let Some(owner) = bus.owners.get(slot) else {
+            return error("CLUSTERDOWN Hash slot not served");
+        };
         // For a client in READONLY mode, a replica treats its master's slots as its own.
         let answers = bus.me().is_master() || readonly;
         let mine = answers && owner == bus.row(bus.my_master_or_me()).id;
@@ -89,8 +92,8 @@ impl Server {
             if !served {
                 return error("CLUSTERDOWN The cluster is down");
             }
-            // Redis checks only EXEC's own flags here, not the queued commands' flags, so a transaction with writes gets
-            // through.
+            // Redis checks only EXEC's own flags here, not the queued commands' flags, so a
+            // transaction with writes gets through.
             if write && !spec.is_exec() {
                 return error("CLUSTERDOWN The cluster is down and only accepts read commands");
             }
@@ -99,20 +102,26 @@ impl Server {
             return None;
         }
         if let Some(&target) = migrating.filter(|_| missing) {
-            return if present { error(TRY_AGAIN) } else { Some(self.redirection(cx, "ASK", slot, target)) };
+            return if present {
+                error(TRY_AGAIN)
+            } else {
+                Some(self.redirection(cx, "ASK", slot, target))
+            };
         }
         if importing && (asking || spec.is(prop::ASKING)) {
             return if several && missing { error(TRY_AGAIN) } else { None };
         }
         let master = bus.me().slaveof;
-        let follows_owner = || bus.me().is(flag::SLAVE) && master != NO_ROW && bus.row(master).id == owner;
+        let follows_owner =
+            || bus.me().is(flag::SLAVE) && master != NO_ROW && bus.row(master).id == owner;
         let serves = owner == me || (readonly || channel) && !write && follows_owner();
         (!serves).then(|| self.redirection(cx, "MOVED", slot, owner))
     }
 
     /// Returns whether `key` exists in database `db` and has not expired.
     fn holds(&self, db: u32, key: &[u8], now_ms: u64) -> bool {
-        let is_over = |db: &Keyspace| !self.loading && db.expire_at(key).is_some_and(|at| now_ms > at);
+        let is_over =
+            |db: &Keyspace| !self.loading && db.expire_at(key).is_some_and(|at| now_ms > at);
         self.db.database(db).is_some_and(|db| db.contains(key) && !is_over(db))
     }
 
@@ -127,7 +136,9 @@ impl Server {
         match bus.owners.get(slot) {
             _ if bus.importing_from.contains_key(&slot) => None,
             None => Some(Value::error("CLUSTERDOWN Hash slot not served")),
-            Some(owner) => (owner != bus.me().id).then(|| self.redirection(cx, "MOVED", slot, owner)),
+            Some(owner) => {
+                (owner != bus.me().id).then(|| self.redirection(cx, "MOVED", slot, owner))
+            }
         }
     }
 
@@ -146,7 +157,8 @@ impl Server {
     }
 }
 
-/// Returns whether the command moves or copies a key to another database, which is not possible during a migration.
+/// Returns whether the command moves or copies a key to another database, which is not possible
+/// during a migration.
 ///
 /// valkey: getNodeByQuery @9.0.0
 fn leaves_database(spec: &Spec, args: &[Bytes], db: u32) -> bool {

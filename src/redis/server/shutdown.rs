@@ -58,17 +58,22 @@ impl Server {
         self.finish_shutdown(cx, how);
     }
 
-    /// Aborts a pending shutdown. Returns false if none is in progress. redis: abortShutdown @7.0.15
+    /// Aborts a pending shutdown. Returns false if none is in progress. redis:
+    /// abortShutdown @7.0.15
     pub fn abort_shutdown(&mut self, cx: &mut Cx<'_>) -> bool {
         let Some(s) = self.shutdown.take() else { return false };
         for conn in s.waiting {
-            cx.send(conn, Message::Reply(Value::error("ERR Errors trying to SHUTDOWN. Check logs.")));
+            cx.send(
+                conn,
+                Message::Reply(Value::error("ERR Errors trying to SHUTDOWN. Check logs.")),
+            );
         }
         self.unpause();
         true
     }
 
-    /// Returns how much longer the shutdown can wait for replicas, in ms, or `None` if no shutdown is pending.
+    /// Returns how much longer the shutdown can wait for replicas, in ms, or `None` if no shutdown
+    /// is pending.
     pub fn shutdown_in(&self, now_ms: u64) -> Option<u64> {
         self.shutdown.as_ref().map(|s| s.deadline_ms.saturating_sub(now_ms))
     }
@@ -96,7 +101,8 @@ impl Server {
         let of = self.repl.replicas.len() as u32;
         if of > 0 {
             let offset = self.repl.offset;
-            let in_sync = self.repl.replicas.iter().filter(|r| r.ack_offset == offset).count() as u32;
+            let in_sync =
+                self.repl.replicas.iter().filter(|r| r.ack_offset == offset).count() as u32;
             cx.emit(Fact::ShutdownReplicas { in_sync, of });
         }
         // A background save is no longer needed, but the AOF buffer must be flushed.
@@ -123,8 +129,8 @@ impl Server {
 
     // ---- SHUTDOWN FAILOVER ----------------------------------------------------------------------
 
-    /// Picks a fully caught-up replica as the successor, and tells it to take over through the replication stream. Does nothing
-    /// unless every replica has announced its node id.
+    /// Picks a fully caught-up replica as the successor, and tells it to take over through the
+    /// replication stream. Does nothing unless every replica has announced its node id.
     fn name_successor(&mut self, cx: &mut Cx<'_>) {
         if !self.bus.as_ref().is_some_and(|bus| bus.me().is_master()) {
             return;
@@ -141,7 +147,8 @@ impl Server {
         }
     }
 
-    /// Handles CLUSTER SETSLOT from the master, or the CLUSTER FAILOVER that the master sends before it shuts down.
+    /// Handles CLUSTER SETSLOT from the master, or the CLUSTER FAILOVER that the master sends
+    /// before it shuts down.
     pub(super) fn hear_of_cluster(&mut self, cx: &mut Cx<'_>, command: &Command) {
         let is_setslot = command.len() > 3 && command[1].eq_ignore_ascii_case(b"setslot");
         if is_setslot && self.bus.is_some() {

@@ -49,7 +49,9 @@ impl Stats {
     /// Counts an error reply. redis: afterErrorReply @7.0.15
     pub fn error(&mut self, text: &str) {
         self.error_replies += 1;
-        let code = text.split_once(' ').map_or("ERR", |(code, _)| if code.len() < 32 { code } else { "ERR" });
+        let code = text
+            .split_once(' ')
+            .map_or("ERR", |(code, _)| if code.len() < 32 { code } else { "ERR" });
         match self.errors.get_mut(code) {
             Some(n) => *n += 1,
             None => _ = self.errors.insert(code.to_string(), 1),

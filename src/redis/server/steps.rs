@@ -1,7 +1,9 @@
-//! Replays scripts of client requests. The expected replies come from a real redis-server 7.0.15, except in `versions.txt`.
+//! Replays scripts of client requests. The expected replies come from a real redis-server 7.0.15,
+//! except in `versions.txt`.
 //!
-//! Each section of `versions.txt` starts with `rules VERSION [cluster] [directive=value...]` and must produce different output
-//! under Redis 7.0. In some scripts the server has a replica, and the output then includes the replication stream.
+//! Each section of `versions.txt` starts with `rules VERSION [cluster] [directive=value...]` and
+//! must produce different output under Redis 7.0. In some scripts the server has a replica, and the
+//! output then includes the replication stream.
 
 use std::sync::Arc;
 
@@ -36,7 +38,9 @@ impl Talk {
         let mut rig = Rig::new(&["n1", "app"]);
         rig.rules = Rules::of(version);
         let mut conf = Config::default();
-        for (name, value) in [("enable-debug-command", "yes"), ("save", "")].iter().chain(directives) {
+        for (name, value) in
+            [("enable-debug-command", "yes"), ("save", "")].iter().chain(directives)
+        {
             conf.set(name, &[value], Source::File).expect("a directive");
         }
         let mut server = Server::boot(&mut rig.cx(), Arc::new(conf), &Disk::default(), 1);
@@ -54,9 +58,10 @@ impl Talk {
         talk
     }
 
-    /// Runs one script step. `2> GET key` sends a request from client 2, `pass 200ms` advances time, `gone 2` disconnects client
-    /// 2, and `load` puts the server into the loading state. `ID1` expands to the ID of client 1. `1> INFO | mode zone` filters
-    /// the output to words that contain `mode` or `zone`.
+    /// Runs one script step. `2> GET key` sends a request from client 2, `pass 200ms` advances
+    /// time, `gone 2` disconnects client 2, and `load` puts the server into the loading state.
+    /// `ID1` expands to the ID of client 1. `1> INFO | mode zone` filters the output to words that
+    /// contain `mode` or `zone`.
     fn step(&mut self, input: &str) -> Vec<String> {
         if let Some((input, parts)) = input.split_once(" | ") {
             let shown = |word: &str| parts.split(' ').any(|part| word.contains(part));
@@ -71,8 +76,9 @@ impl Talk {
         if let Some(version) = input.strip_prefix("rules ") {
             let mut words = version.split(' ');
             let version = Version::read(words.next().expect("a word")).expect("a version");
-            let directives: Vec<(&str, &str)> =
-                words.map(|word| word.split_once('=').unwrap_or(("cluster-enabled", "yes"))).collect();
+            let directives: Vec<(&str, &str)> = words
+                .map(|word| word.split_once('=').unwrap_or(("cluster-enabled", "yes")))
+                .collect();
             *self = Talk::with(version, &directives);
             return Vec::new();
         }
@@ -102,7 +108,8 @@ impl Talk {
             self.turn(Input::Accepted { conn, bus: false, peer, trusted: true });
         }
         let line = (1..9).fold(line.to_string(), |line, n| line.replace(&format!("ID{n}"), &id(n)));
-        let words = split_args(&line).expect("quotes are closed").into_iter().map(Bytes::from).collect();
+        let words =
+            split_args(&line).expect("quotes are closed").into_iter().map(Bytes::from).collect();
         self.turn(Input::Message { conn, tag: CLIENT_TAG, message: Message::Request(words) });
         self.said()
     }
@@ -113,7 +120,8 @@ impl Talk {
         self.server.before_sleep(&mut cx);
     }
 
-    /// Returns the messages sent to clients and the commands added to the replication stream since the last call.
+    /// Returns the messages sent to clients and the commands added to the replication stream since
+    /// the last call.
     fn said(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
         for effect in std::mem::take(&mut self.rig.out) {
@@ -131,8 +139,8 @@ impl Talk {
         lines.into_iter().map(|(_, line)| line).chain(self.stream()).collect()
     }
 
-    /// Applies the new part of the replication stream to the replica, and returns its commands. Panics if the two servers'
-    /// datasets then differ.
+    /// Applies the new part of the replication stream to the replica, and returns its commands.
+    /// Panics if the two servers' datasets then differ.
     fn stream(&mut self) -> Vec<String> {
         let Some((replica, applied)) = &mut self.replica else { return Vec::new() };
         let backlog = self.server.repl.backlog.as_ref().expect("a backlog");
@@ -143,7 +151,8 @@ impl Talk {
             replica.apply_replicated(&mut self.rig.cx(), &command);
             let is_time = |word: &str| word.len() == 13 && word.bytes().all(|b| b.is_ascii_digit());
             let words = command.iter().map(|word| quote_if_odd(word));
-            let words: Vec<_> = words.map(|w| if is_time(&w) { "TIME".to_string() } else { w }).collect();
+            let words: Vec<_> =
+                words.map(|w| if is_time(&w) { "TIME".to_string() } else { w }).collect();
             lines.push(format!("    {}", words.join(" ")));
         }
         let data = |s: &Server| -> Vec<String> {
@@ -153,8 +162,8 @@ impl Talk {
         lines
     }
 
-    /// Formats a reply like redis-cli, but on one line. IDs, times and addresses become placeholders, and null arrays are
-    /// marked.
+    /// Formats a reply like redis-cli, but on one line. IDs, times and addresses become
+    /// placeholders, and null arrays are marked.
     fn shown(&self, conn: ConnId, value: Value) -> String {
         if value == Value::NilArray {
             return "(nil array)".into();
@@ -191,7 +200,10 @@ fn versions_differ_from_redis_7_0() {
         let (rules, inputs) = section.split_first().expect("a section begins with its version");
         let outcome = |head: &str| -> Vec<String> {
             let mut talk = Talk::new();
-            std::iter::once(head).chain(inputs.iter().map(|i| &**i)).flat_map(|i| talk.step(i)).collect()
+            std::iter::once(head)
+                .chain(inputs.iter().map(|i| &**i))
+                .flat_map(|i| talk.step(i))
+                .collect()
         };
         let others = rules.splitn(3, ' ').nth(2).unwrap_or_default();
         let seen = outcome(rules);
@@ -213,7 +225,10 @@ fn ignores_directives_that_a_version_does_not_have() {
         (conf.set_number(MANUAL_TIMEOUT), conf.set_number(GOSSIP_SHARE))
     };
     assert_eq!(told(Version::VALKEY_91), (Some(100), Some(50)));
-    assert_eq!([told(Version::VALKEY_81), told(Version::REDIS_84)], [(Some(100), None), (None, None)]);
+    assert_eq!(
+        [told(Version::VALKEY_81), told(Version::REDIS_84)],
+        [(Some(100), None), (None, None)]
+    );
 }
 
 #[test]

@@ -6,7 +6,9 @@ use super::{Answer, Exercise, Lang, Lesson, Measure, Prediction, TimeUnit};
 use crate::base::{Dur, SimTime, localized};
 use crate::check::expect::{ReplyWanted, SlotsWanted};
 use crate::check::ledger::{self, Book, ledger as count_writes};
-use crate::check::{Expect, Expectation, Monitor, Pattern, Verdict, advance, form, judge_in, last_reply};
+use crate::check::{
+    Expect, Expectation, Monitor, Pattern, Verdict, advance, form, judge_in, last_reply,
+};
 use crate::redis::bus::Bus;
 use crate::slot::key_slot;
 use crate::trace::{Event, Level};
@@ -26,22 +28,30 @@ pub enum Truth {
 pub struct Found {
     pub verdict: Verdict,
     pub numbers: Vec<(Measure, u64)>,
-    /// A description of the failover or reply that decided the verdict. Falls back to the verdict's own text.
+    /// A description of the failover or reply that decided the verdict. Falls back to the verdict's
+    /// own text.
     pub evidence: String,
 }
 
-/// One way in which the learner's actions changed an exercise's result, compared with a run without them.
+/// One way in which the learner's actions changed an exercise's result, compared with a run without
+/// them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Change {
     Number { what: Measure, before: u64, after: u64 },
     Verdict { what: String, before: String, after: String },
 }
 
-/// Runs a plan with extra actions until time `to`, which is relative to when the deployment was formed.
+/// Runs a plan with extra actions until time `to`, which is relative to when the deployment was
+/// formed.
 ///
-/// The actions must be sorted by time. As in [`crate::world::timeline::Timeline::act`], an action runs after all other events with the
-/// same timestamp.
-pub fn replay(plan: &Arc<Plan>, seed: u64, actions: &[(SimTime, Action)], to: Dur) -> (World, Book) {
+/// The actions must be sorted by time. As in [`crate::world::timeline::Timeline::act`], an action
+/// runs after all other events with the same timestamp.
+pub fn replay(
+    plan: &Arc<Plan>,
+    seed: u64,
+    actions: &[(SimTime, Action)],
+    to: Dur,
+) -> (World, Book) {
     let mut world = World::new(plan.clone(), seed, Level::Headline);
     let mut monitor = Monitor::default();
     form(&mut world, &mut monitor);
@@ -57,12 +67,14 @@ pub fn replay(plan: &Arc<Plan>, seed: u64, actions: &[(SimTime, Action)], to: Du
 }
 
 impl Prediction {
-    /// Returns the correct answer, or `None` if there is none or it is ambiguous. The world must have been run up to `until`.
+    /// Returns the correct answer, or `None` if there is none or it is ambiguous. The world must
+    /// have been run up to `until`.
     pub fn truth(&self, w: &World, book: &Book) -> Option<Truth> {
         match &self.answer {
             Answer::Choice(choices) => {
-                let holds =
-                    |i: &usize| choices[*i].expect.iter().all(|e| holds(w, book, self.until, e, Lang::En).ok);
+                let holds = |i: &usize| {
+                    choices[*i].expect.iter().all(|e| holds(w, book, self.until, e, Lang::En).ok)
+                };
                 let mut right = (0..choices.len()).filter(holds);
                 right.next().filter(|_| right.next().is_none()).map(Truth::Choice)
             }
@@ -70,14 +82,18 @@ impl Prediction {
         }
     }
 
-    /// Checks the expectations behind the correct choice and returns the results. Empty if the answer is a number.
+    /// Checks the expectations behind the correct choice and returns the results. Empty if the
+    /// answer is a number.
     pub fn proof(&self, w: &World, book: &Book, truth: Truth, lang: Lang) -> Vec<Found> {
-        let (Answer::Choice(choices), Truth::Choice(i)) = (&self.answer, truth) else { return Vec::new() };
+        let (Answer::Choice(choices), Truth::Choice(i)) = (&self.answer, truth) else {
+            return Vec::new();
+        };
         let expected = choices.get(i).map_or(&[][..], |c| &c.expect);
         expected.iter().map(|e| find(w, book, self.until, e, lang)).collect()
     }
 
-    /// Returns whether a wrong numeric answer is a near miss. Always false when the answer is a hash slot.
+    /// Returns whether a wrong numeric answer is a near miss. Always false when the answer is a
+    /// hash slot.
     pub fn is_close(&self, given: Truth, truth: Truth) -> bool {
         match (&self.answer, given, truth) {
             (Answer::Number { measure: Measure::Slot(_), .. }, ..) => false,
@@ -91,7 +107,9 @@ impl Prediction {
     /// Returns whether an answer is accepted.
     pub fn is_right(&self, given: Truth, truth: Truth) -> bool {
         match (&self.answer, given, truth) {
-            (Answer::Number { near, .. }, Truth::Number(a), Truth::Number(b)) => a.abs_diff(b) <= *near,
+            (Answer::Number { near, .. }, Truth::Number(a), Truth::Number(b)) => {
+                a.abs_diff(b) <= *near
+            }
             (Answer::Choice(_), given, truth) => given == truth,
             _ => false,
         }
@@ -117,7 +135,8 @@ impl Lesson {
         found
     }
 
-    /// Returns the index of the explanation shown at time `at`, which is relative to when the deployment was formed.
+    /// Returns the index of the explanation shown at time `at`, which is relative to when the
+    /// deployment was formed.
     pub fn saying(&self, at: Dur) -> Option<usize> {
         self.says.partition_point(|s| s.at <= at).checked_sub(1)
     }
@@ -129,13 +148,14 @@ impl Lesson {
 }
 
 impl Exercise {
-    /// Returns the exercise's plan, which combines the lesson's deployment with the exercise's steps.
+    /// Returns the exercise's plan, which combines the lesson's deployment with the exercise's
+    /// steps.
     pub fn plan(&self, lesson: &Plan) -> Arc<Plan> {
         Arc::new(Plan { steps: self.steps.clone(), ..lesson.clone() })
     }
 
-    /// Runs [`Exercise::plan`] with the learner's `actions`, and checks the result at the end of the exercise or at `now`, whichever is
-    /// later.
+    /// Runs [`Exercise::plan`] with the learner's `actions`, and checks the result at the end of
+    /// the exercise or at `now`, whichever is later.
     pub fn judge(
         &self,
         plan: &Arc<Plan>,
@@ -143,10 +163,14 @@ impl Exercise {
         actions: &[(SimTime, Action)],
         now: Dur,
     ) -> Vec<Verdict> {
-        self.examine(plan, seed, actions, now, Lang::En).into_iter().map(|found| found.verdict).collect()
+        self.examine(plan, seed, actions, now, Lang::En)
+            .into_iter()
+            .map(|found| found.verdict)
+            .collect()
     }
 
-    /// Like [`Exercise::judge`], but localises the messages and includes the measurements behind each verdict.
+    /// Like [`Exercise::judge`], but localises the messages and includes the measurements behind
+    /// each verdict.
     pub fn examine(
         &self,
         plan: &Arc<Plan>,
@@ -175,8 +199,8 @@ impl Exercise {
     }
 }
 
-/// Returns the differences between two runs of an exercise. For each expectation, reports the measurements that changed or, if
-/// none did, any change in the verdict.
+/// Returns the differences between two runs of an exercise. For each expectation, reports the
+/// measurements that changed or, if none did, any change in the verdict.
 pub fn changes(before: &[Found], after: &[Found], lang: Lang) -> Vec<Change> {
     let mut out = Vec::new();
     for (a, b) in before.iter().zip(after) {
@@ -193,7 +217,11 @@ pub fn changes(before: &[Found], after: &[Found], lang: Lang) -> Vec<Change> {
                 (true, false) => localized("no", "否").get(lang).into(),
                 (true, true) => localized("yes", "是").get(lang).into(),
             };
-            out.push(Change::Verdict { what: b.verdict.text.clone(), before: shown(a), after: shown(b) });
+            out.push(Change::Verdict {
+                what: b.verdict.text.clone(),
+                before: shown(a),
+                after: shown(b),
+            });
         }
     }
     out
@@ -226,18 +254,23 @@ impl Measure {
                 counts.map(|count| Measure::Writes { client: want.client.clone(), count }).collect()
             }
             Expect::Happened { what, since: None, .. } => vec![Measure::Times(what.clone())],
-            Expect::Slots { node, want: SlotsWanted::Count(_) } => vec![Measure::Slots(node.clone())],
+            Expect::Slots { node, want: SlotsWanted::Count(_) } => {
+                vec![Measure::Slots(node.clone())]
+            }
             Expect::Epoch { node: Some(node), .. } => vec![Measure::Epoch(node.clone())],
             _ => Vec::new(),
         }
     }
 
-    /// Returns the events up to `until` from which the measurement is derived. Empty if it is not based on events.
+    /// Returns the events up to `until` from which the measurement is derived. Empty if it is not
+    /// based on events.
     pub fn events<'a>(&self, w: &World, record: &'a [Event], until: SimTime) -> Vec<&'a Event> {
         let from = w.formed_at.unwrap_or_default();
         let record = &record[..record.partition_point(|e| e.at <= until)];
         match self {
-            Measure::Times(what) => record.iter().filter(|e| e.at >= from && what.matches(w, e)).collect(),
+            Measure::Times(what) => {
+                record.iter().filter(|e| e.at >= from && what.matches(w, e)).collect()
+            }
             Measure::Between { from: begin, to, .. } => {
                 let Some(begin) = first(w, record, begin, from) else { return Vec::new() };
                 first(w, record, to, begin.at).map_or(Vec::new(), |end| vec![begin, end])
@@ -290,7 +323,8 @@ fn first<'a>(w: &World, record: &'a [Event], what: &Pattern, from: SimTime) -> O
     record[i..].iter().find(|e| what.matches(w, e))
 }
 
-/// Parses a reply as a number. If `field` is given, parses the number that follows `field:` instead.
+/// Parses a reply as a number. If `field` is given, parses the number that follows `field:`
+/// instead.
 fn number_in(text: &str, field: Option<&str>) -> Option<u64> {
     let text = match field {
         None => text.trim_start_matches("(integer) "),
@@ -306,7 +340,10 @@ mod tests {
     #[test]
     fn finds_numbers_in_replies() {
         assert_eq!(number_in("(integer) 5798", None), Some(5798));
-        assert_eq!(number_in("cluster_state:ok\r\ncluster_size:3\r\n", Some("cluster_size")), Some(3));
+        assert_eq!(
+            number_in("cluster_state:ok\r\ncluster_size:3\r\n", Some("cluster_size")),
+            Some(3)
+        );
         assert_eq!(number_in("lag=1", Some("lag")), None);
         assert_eq!(number_in("OK", None), None);
     }

@@ -133,11 +133,12 @@ pub const GLOSSARY: &[Term] = glossary! {
 };
 
 impl Term {
-    /// Returns whether an English text contains the term or its plural. Terms with capitals are matched case-sensitively,
-    /// because FAIL is not "fail".
+    /// Returns whether an English text contains the term or its plural. Terms with capitals are
+    /// matched case-sensitively, because FAIL is not "fail".
     fn is_in(&self, text: &str) -> bool {
         let word = self.word.en;
-        let text = if word.chars().any(char::is_uppercase) { text } else { &text.to_ascii_lowercase() };
+        let text =
+            if word.chars().any(char::is_uppercase) { text } else { &text.to_ascii_lowercase() };
         text.match_indices(word).any(|(at, _)| {
             let after = &text[at + word.len()..];
             let after = after.strip_prefix('s').unwrap_or(after);
@@ -154,14 +155,16 @@ impl Lesson {
         let first = FIRST.get_or_init(|| {
             let lessons = library::lessons();
             let orders = |term: &Term| {
-                let uses = lessons.iter().filter_map(|(_, s)| s.lesson.as_ref()).find(|l| l.uses(term));
+                let uses =
+                    lessons.iter().filter_map(|(_, s)| s.lesson.as_ref()).find(|l| l.uses(term));
                 uses.map_or(u32::MAX, |l| l.order)
             };
             GLOSSARY.iter().map(orders).collect()
         });
         let used = GLOSSARY.iter().zip(first).filter(|(term, _)| self.uses(term));
         let (new, old): (Vec<_>, Vec<_>) = used.partition(|(_, first)| **first >= self.order);
-        let terms = |list: Vec<(&'static Term, &u32)>| list.into_iter().map(|(term, _)| term).collect();
+        let terms =
+            |list: Vec<(&'static Term, &u32)>| list.into_iter().map(|(term, _)| term).collect();
         (terms(new), terms(old))
     }
 
@@ -181,9 +184,12 @@ mod tests {
     #[test]
     fn every_term_is_used_in_a_lesson_and_defined_once() {
         let folder = format!("{}/scenarios/lessons", env!("CARGO_MANIFEST_DIR"));
-        let files = std::fs::read_dir(folder).expect("the lessons").map(|f| f.expect("a file").path());
-        let lessons: String =
-            files.filter(|f| f.is_file()).map(|f| std::fs::read_to_string(f).expect("a text")).collect();
+        let files =
+            std::fs::read_dir(folder).expect("the lessons").map(|f| f.expect("a file").path());
+        let lessons: String = files
+            .filter(|f| f.is_file())
+            .map(|f| std::fs::read_to_string(f).expect("a text"))
+            .collect();
         for (i, Term { word, meaning }) in GLOSSARY.iter().enumerate() {
             assert!(meaning.en.is_ascii() && !meaning.en.is_empty(), "{}", word.en);
             assert!(meaning.zh.chars().any(|c| c > '\u{2e80}'), "{}", word.en);

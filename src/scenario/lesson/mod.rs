@@ -1,8 +1,8 @@
 //! Lessons: scenarios with a goal, explanations, questions and an exercise.
 //!
-//! Lessons do not hard-code their answers. The answer to a [`Prediction`] is either measured in the run ([`Measure`]) or is the choice
-//! whose expectations hold. An [`Exercise`] is checked with the same expectations as a scenario (`exam`). Start with [`Lesson`], then
-//! `exam`.
+//! Lessons do not hard-code their answers. The answer to a [`Prediction`] is either measured in the
+//! run ([`Measure`]) or is the choice whose expectations hold. An [`Exercise`] is checked with the
+//! same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`.
 
 pub mod exam;
 pub mod glossary;
@@ -102,12 +102,14 @@ pub enum Measure {
     Times(Pattern),
     /// Time from the first event that matches `from` to the next one that matches `to`.
     Between { from: Pattern, to: Pattern, unit: TimeUnit },
-    /// The longest time an `app` client went without a successful write to any one shard, in whole seconds.
+    /// The longest time an `app` client went without a successful write to any one shard, in whole
+    /// seconds.
     Gap(String),
-    /// A count from the write ledger, for one client or for all of them. `count` is an index into [`crate::check::expect::WRITE_COUNTS`].
+    /// A count from the write ledger, for one client or for all of them. `count` is an index into
+    /// [`crate::check::expect::WRITE_COUNTS`].
     Writes { client: Option<String>, count: usize },
-    /// The node's last reply to an operator command, parsed as a number. If `field` is set, only the value after `field:` is
-    /// parsed.
+    /// The node's last reply to an operator command, parsed as a number. If `field` is set, only
+    /// the value after `field:` is parsed.
     Reply { node: String, field: Option<String> },
 }
 

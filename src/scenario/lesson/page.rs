@@ -34,8 +34,9 @@ pub(crate) const NOTES: Localized = localized(
     "给读过教材《Redis集群与高可用》一章的人",
 );
 
-/// Renders a lesson's page as Markdown. `truths` holds the answers from [`Lesson::truths`], `images` is the path to the screenshot
-/// directory, and `solution` is the text of the exercise's solution.
+/// Renders a lesson's page as Markdown. `truths` holds the answers from [`Lesson::truths`],
+/// `images` is the path to the screenshot directory, and `solution` is the text of the exercise's
+/// solution.
 pub fn markdown(
     name: &str,
     l: &Lesson,
@@ -59,12 +60,20 @@ pub fn markdown(
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
     let (title, alone) = (RUN.get(lang), ALONE.get(lang));
-    let frame =
-        format!("<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>");
+    let frame = format!(
+        "<iframe class=\"run\" src=\"{address}\" title=\"{title}\" loading=\"lazy\"></iframe>"
+    );
     let _ = writeln!(out, "## {title}\n\n{frame}\n\n[{alone}]({address})\n");
     let e = &l.exercise;
-    let _ = writeln!(out, "## {}\n\n{}\n\n{}\n", EXERCISE.get(lang), escape(e.task.get(lang)), HOW.get(lang));
-    let hints: String = e.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
+    let _ = writeln!(
+        out,
+        "## {}\n\n{}\n\n{}\n",
+        EXERCISE.get(lang),
+        escape(e.task.get(lang)),
+        HOW.get(lang)
+    );
+    let hints: String =
+        e.hints.iter().map(|hint| format!("1. {}\n", escape(hint.get(lang)))).collect();
     folded(&mut out, HINTS.get(lang), &hints);
     folded(&mut out, SOLUTION.get(lang), &format!("```text\n{}\n```\n", solution.trim_end()));
     let _ = writeln!(out, "## {}\n\n{}\n", SUMMARY.get(lang), escape(l.summary.get(lang)));
@@ -83,7 +92,9 @@ pub fn markdown(
 
 /// Formats terms with their definitions as a list.
 fn defined(terms: &[&Term], lang: Lang) -> String {
-    let row = |t: &&Term| TERM.with(lang, &[&escape(t.word.get(lang)), &escape(t.meaning.get(lang))]) + "\n";
+    let row = |t: &&Term| {
+        TERM.with(lang, &[&escape(t.word.get(lang)), &escape(t.meaning.get(lang))]) + "\n"
+    };
     terms.iter().map(row).collect()
 }
 
@@ -94,7 +105,8 @@ fn story(name: &str, l: &Lesson, truths: &[Option<Truth>], lang: Lang, images: &
         let caption = escape(p.caption.get(lang));
         (p.at, 1, format!("![{caption}]({images}/{name}.svg)\n\n*{caption}*\n\n"))
     });
-    let asked = l.predictions.iter().zip(truths).map(|(p, truth)| (p.at, 2, question(p, *truth, lang)));
+    let asked =
+        l.predictions.iter().zip(truths).map(|(p, truth)| (p.at, 2, question(p, *truth, lang)));
     let mut parts: Vec<(Dur, u8, String)> = says.chain(picture).chain(asked).collect();
     parts.sort_by_key(|(at, kind, _)| (*at, *kind));
     parts.into_iter().map(|(_, _, text)| text).collect()
@@ -116,7 +128,8 @@ fn question(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
     }
     let (answer, because) = (escape(&answer(p, truth, lang)), escape(p.because.get(lang)));
     folded(&mut out, ANSWER.get(lang), &format!("**{answer}**\n\n{because}\n"));
-    let quoted = out.trim_end().lines().map(|line| format!("> {line}").trim_end().to_string() + "\n");
+    let quoted =
+        out.trim_end().lines().map(|line| format!("> {line}").trim_end().to_string() + "\n");
     quoted.collect::<String>() + "\n"
 }
 

@@ -1,7 +1,8 @@
-//! The player's panels. They appear in the lower half of the terminal and in the side column of the web page. A lesson's explanations can
-//! open a panel.
+//! The player's panels. They appear in the lower half of the terminal and in the side column of the
+//! web page. A lesson's explanations can open a panel.
 //!
-//! To add a panel, add a variant and a table row here, and implement its content in `player::panels`.
+//! To add a panel, add a variant and a table row here, and implement its content in
+//! `player::panels`.
 
 use crate::base::{Localized, localized};
 use crate::world::plan::Plan;
@@ -35,7 +36,8 @@ struct Row {
     fits: fn(&Plan) -> bool,
 }
 
-/// Declares the panels. Each has a shortcut letter, a title and a description in English and Chinese, and a `fits` predicate.
+/// Declares the panels. Each has a shortcut letter, a title and a description in English and
+/// Chinese, and a `fits` predicate.
 macro_rules! panels {
     ($($panel:ident $letter:literal $title:literal $title_zh:literal $what:literal $what_zh:literal $fits:expr;)*) => {
         &[$(Row {
@@ -53,9 +55,11 @@ fn always(_: &Plan) -> bool {
     true
 }
 
-/// Returns whether the deployment has cluster nodes. Any deployment without sentinels counts as a cluster.
+/// Returns whether the deployment has cluster nodes. Any deployment without sentinels counts as a
+/// cluster.
 fn has_cluster(plan: &Plan) -> bool {
-    !plan.has_sentinels() || plan.nodes.iter().any(|n| n.conf.cluster_enabled && n.sentinel.is_none())
+    !plan.has_sentinels()
+        || plan.nodes.iter().any(|n| n.conf.cluster_enabled && n.sentinel.is_none())
 }
 
 /// All panels, in display order.
@@ -87,7 +91,8 @@ impl Panel {
 
     /// Finds a panel by its title, or by the name used in `--view` and in lesson files.
     pub fn named(name: &str) -> Option<Panel> {
-        let is = |r: &&Row| [r.name, r.title.en].iter().any(|n| n.eq_ignore_ascii_case(name.trim()));
+        let is =
+            |r: &&Row| [r.name, r.title.en].iter().any(|n| n.eq_ignore_ascii_case(name.trim()));
         PANELS.iter().find(is).map(|r| r.panel)
     }
 

@@ -1,4 +1,5 @@
-//! The panel, node and playback speed that the player switches to for an explanation, and how scenario files specify them.
+//! The panel, node and playback speed that the player switches to for an explanation, and how
+//! scenario files specify them.
 
 use super::panel::Panel;
 
@@ -31,7 +32,8 @@ pub const SPEEDS: [(u64, u64); 25] = [
     (100_000, 1),
 ];
 
-/// An explanation's display settings. Fields that are `None` leave the learner's current choice unchanged.
+/// An explanation's display settings. Fields that are `None` leave the learner's current choice
+/// unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Shown {
     pub panel: Option<Panel>,
@@ -45,8 +47,9 @@ pub struct Shown {
 pub fn speed(text: &str) -> Option<usize> {
     let (by, of) = text.split_once('/').unwrap_or((text, "1"));
     let (by, of): (u64, u64) = (by.trim().parse().ok()?, of.trim().parse().ok()?);
-    let same =
-        |&(mul, div): &(u64, u64)| u128::from(by) * u128::from(div) == u128::from(of) * u128::from(mul);
+    let same = |&(mul, div): &(u64, u64)| {
+        u128::from(by) * u128::from(div) == u128::from(of) * u128::from(mul)
+    };
     SPEEDS.iter().position(same).filter(|_| of > 0)
 }
 
@@ -69,8 +72,17 @@ mod tests {
             assert_eq!(speed(text), Some(i), "{text}");
         }
         assert_eq!(speed("2/1000"), speed("1/500"));
-        for bad in ["", "1/3", "0", "0/0", "-1", "1/0", "x", "99999999999999999999", "18446744073709551615/7"]
-        {
+        for bad in [
+            "",
+            "1/3",
+            "0",
+            "0/0",
+            "-1",
+            "1/0",
+            "x",
+            "99999999999999999999",
+            "18446744073709551615/7",
+        ] {
             assert_eq!(speed(bad), None, "{bad}");
         }
     }

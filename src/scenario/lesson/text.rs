@@ -19,7 +19,8 @@ impl Text {
     }
 }
 
-/// Unwraps each paragraph onto one line. Lines are joined with a space, except next to a Chinese character.
+/// Unwraps each paragraph onto one line. Lines are joined with a space, except next to a Chinese
+/// character.
 pub(crate) fn unfold(text: &str) -> String {
     let mut out = String::new();
     let mut gap = false;
@@ -46,7 +47,8 @@ pub fn reading_time(text: &str) -> Dur {
     const MINUTE: u64 = 60_000;
     let wide = text.chars().filter(|&c| is_wide(c)).count() as u64;
     let words =
-        text.split(|c: char| c.is_whitespace() || is_wide(c)).filter(|w| !w.is_empty()).count() as u64;
+        text.split(|c: char| c.is_whitespace() || is_wide(c)).filter(|w| !w.is_empty()).count()
+            as u64;
     Dur::ms(wide * MINUTE / 400 + words * MINUTE / 200)
 }
 

@@ -17,13 +17,15 @@ use crate::slot::key_slot;
 use crate::world::plan::{ClientPlan, NodeSpec, Place};
 
 pub const MAX_CLIENTS: usize = 1000;
-const KINDS: [&str; 6] = ["app", "cluster-writer", "sentinel-writer", "writer", "prober", "outside"];
+const KINDS: [&str; 6] =
+    ["app", "cluster-writer", "sentinel-writer", "writer", "prober", "outside"];
 /// Maximum size of a recorded session in bytes. This is enough for about four million requests.
 pub const MAX_SESSION_BYTES: u64 = 256 << 20;
 /// Default timeout for Sentinel-aware clients.
 const SENTINEL_TIMEOUT: Dur = Dur::ms(500);
 
-/// Reports an error for each listed key that is set on the client, saying that only `$kinds` clients accept it.
+/// Reports an error for each listed key that is set on the client, saying that only `$kinds`
+/// clients accept it.
 macro_rules! only_for {
     ($self:ident, $client:ident, $kinds:literal: $($key:ident)*) => {
         $($self.only_for(&$client.$key, Name::of(stringify!($key)).as_str(), $kinds);)*
@@ -43,15 +45,17 @@ impl Lower {
     fn client(&mut self, i: usize, table: &Spanned<schema::Client>) {
         let c = table.get_ref();
         let count = self.number(&c.count, 1..=MAX_CLIENTS as i64, "number of clients");
-        let name =
-            c.name.as_ref().map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name, "client"));
+        let name = c
+            .name
+            .as_ref()
+            .map_or_else(|| format!("client{}", i + 1), |name| self.new_name(name, "client"));
         let names: Vec<String> = match count {
             None | Some(1) => vec![name],
             Some(n) => (1..=n).map(|k| format!("{name}-{k}")).collect(),
         };
         for name in &names {
-            let taken =
-                self.nodes.iter().any(|n| n.name == *name) || self.clients.iter().any(|o| o.name == *name);
+            let taken = self.nodes.iter().any(|n| n.name == *name)
+                || self.clients.iter().any(|o| o.name == *name);
             if taken || name == "all" || name.starts_with("redis-cli") {
                 let place = c.name.as_ref().map_or(table.span(), Spanned::span);
                 self.wrong(place, format!("the name `{name}` is taken"), "");
@@ -161,7 +165,8 @@ impl Lower {
         let reads = self.number(&c.reads, 0..=100, "percentage of reads");
         let keys = self.number(&c.keys, 1..=10_000_000, "number of keys");
         let mut tag = c.tag.as_ref().map(|t| t.get_ref().clone());
-        if let Some(t) = c.tag.as_ref().filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
+        if let Some(t) =
+            c.tag.as_ref().filter(|t| t.get_ref().is_empty() || t.get_ref().contains(['{', '}']))
         {
             self.wrong(t.span(), "no hash tag", "the text between the braces, such as: user1");
         }
@@ -173,13 +178,16 @@ impl Lower {
             tag = Some(self.key_of(index));
         }
         let size = self.number(&c.value_size, 1..=1_000_000, "size of a value");
-        let from_replica =
-            c.read_from.as_ref().is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
+        let from_replica = c
+            .read_from
+            .as_ref()
+            .is_some_and(|from| matches!(from.get_ref(), ReadFromWord::Replica));
         let read_from = if from_replica { ReadFrom::Replica } else { ReadFrom::Master };
         if let (Some(from), None | Some(0)) = (&c.read_from, reads) {
             self.wrong(from.span(), "this client does not read", "add for example: reads = 50");
         }
-        let zipf = c.spread.as_ref().is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
+        let zipf =
+            c.spread.as_ref().is_some_and(|spread| matches!(spread.get_ref(), SpreadWord::Zipf));
         let spread = if zipf { Spread::Zipf } else { Spread::Uniform };
         let wait = c.wait.as_ref().and_then(|w| self.wait(w));
         Some(ClientSpec::App(Box::new(AppSpec {
@@ -197,14 +205,17 @@ impl Lower {
     /// Returns the client library's rules, with any overrides from the `[[client]]` table applied.
     fn rules(&mut self, c: &schema::Client) -> Option<Rules> {
         let mut rules = match &c.library {
-            Some(name) => self.pick(name, "library", Rules::ALL.map(|rules| (rules.name, rules)))?,
+            Some(name) => {
+                self.pick(name, "library", Rules::ALL.map(|rules| (rules.name, rules)))?
+            }
             None => Rules::PLAIN,
         };
         let time = |t: &Spanned<schema::Time>| Some(t.get_ref().0.max(Dur::ms(1)));
         rules.timeout = c.timeout.as_ref().map_or(rules.timeout, time);
         rules.connect_timeout = match (&c.connect_timeout, &c.timeout) {
             (Some(t), _) => time(t),
-            // As in redis-py, the connect timeout falls back to `timeout` if `connect-timeout` is not set.
+            // As in redis-py, the connect timeout falls back to `timeout` if `connect-timeout` is
+            // not set.
             (None, Some(t)) if rules.connect_timeout.is_none() => time(t),
             _ => rules.connect_timeout,
         };
@@ -219,11 +230,14 @@ impl Lower {
 
     fn load(&mut self, c: &schema::Client, many: bool) -> Option<Load> {
         if c.workers.is_some() {
-            for (key, span) in
-                [("rate", span(&c.rate)), ("in-flight", span(&c.in_flight)), ("arrivals", span(&c.arrivals))]
-            {
+            for (key, span) in [
+                ("rate", span(&c.rate)),
+                ("in-flight", span(&c.in_flight)),
+                ("arrivals", span(&c.arrivals)),
+            ] {
                 if let Some(span) = span {
-                    let help = "`workers` ask again when they are answered; leave one of the two out";
+                    let help =
+                        "`workers` ask again when they are answered; leave one of the two out";
                     self.wrong(span, format!("`{key}` and `workers` exclude each other"), help);
                 }
             }
@@ -245,7 +259,10 @@ impl Lower {
         let message = "`wait` does not say for how many replicas";
         self.need(&t.replicas, w.span(), message, "add: replicas = 1")?;
         let replicas = self.number(&t.replicas, 1..=1000, "number of replicas")?;
-        Some((replicas as u32, t.timeout.as_ref().map_or(Dur::secs(1), |t| t.get_ref().0.max(Dur::ms(1)))))
+        Some((
+            replicas as u32,
+            t.timeout.as_ref().map_or(Dur::secs(1), |t| t.get_ref().0.max(Dur::ms(1))),
+        ))
     }
 
     fn only_for<T>(&mut self, value: &Option<Spanned<T>>, key: &str, kinds: &str) {
@@ -254,13 +271,17 @@ impl Lower {
         }
     }
 
-    /// Returns a key in a slot that the node owns when the cluster is formed, or any key if it owns none.
+    /// Returns a key in a slot that the node owns when the cluster is formed, or any key if it owns
+    /// none.
     fn key_of(&self, node: usize) -> String {
         let key = |i: u32| format!("k{i}");
         if node >= self.masters {
             return key(0);
         }
         let (first, last) = master_range(node as u32, self.masters as u32);
-        (0..).map(key).find(|k| (first..=last).contains(&key_slot(k.as_bytes()))).unwrap_or_default()
+        (0..)
+            .map(key)
+            .find(|k| (first..=last).contains(&key_slot(k.as_bytes())))
+            .unwrap_or_default()
     }
 }

@@ -11,8 +11,8 @@ use super::{Lower, MAX_NODES, span};
 use crate::base::{Dur, Quantiles, address};
 use crate::files;
 use crate::params::{
-    ConfError, ConfFile, Config, DIRECTIVES, Later, MAX_CONF_BYTES, Source, ascii_comments, directive,
-    follow_includes, later, nearest, parse_conf, without_effect,
+    ConfError, ConfFile, Config, DIRECTIVES, Later, MAX_CONF_BYTES, Source, ascii_comments,
+    directive, follow_includes, later, nearest, parse_conf, without_effect,
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, is_loopback_only};
@@ -39,17 +39,20 @@ impl Lower {
     ) -> Formation {
         let place = c.masters.as_ref().map_or(0..0, Spanned::span);
         let most = MAX_NODES as i64 - 1;
-        let replicas = self.number(&c.replicas_per_master, 0..=most, "number of replicas per master");
+        let replicas =
+            self.number(&c.replicas_per_master, 0..=most, "number of replicas per master");
         let replicas = replicas.unwrap_or(i64::from(c.replicas_per_master.is_none())) as usize;
         let form = c.form.unwrap_or(Form::RedisCli);
         let confs = self.conf_files(c);
         let masters = match (&c.masters, &confs) {
             (None, Some(files)) => files.len() / (replicas + 1),
-            _ => self.number(&c.masters, 1..=MAX_NODES as i64, "number of masters").unwrap_or(3) as usize,
+            _ => self.number(&c.masters, 1..=MAX_NODES as i64, "number of masters").unwrap_or(3)
+                as usize,
         };
         let total = masters * (replicas + 1);
         if total > MAX_NODES {
-            let message = format!("{masters} masters with {replicas} replicas each are {total} nodes");
+            let message =
+                format!("{masters} masters with {replicas} replicas each are {total} nodes");
             self.wrong(place.clone(), message, format!("at most {MAX_NODES} nodes"));
         }
         if let (Some(files), Some(list)) = (&confs, &c.conf_files)
@@ -57,11 +60,13 @@ impl Lower {
             && !files.is_empty()
         {
             let message = format!("{} files for {total} nodes", files.len());
-            let help = format!("one file per node: {masters} masters with {replicas} replicas each");
+            let help =
+                format!("one file per node: {masters} masters with {replicas} replicas each");
             self.wrong(list.span(), message, help);
         }
         if form == Form::RedisCli && masters < 3 {
-            let help = "redis-cli makes clusters of at least 3 masters; form = \"nodes.conf\" makes smaller ones, too";
+            let help = "redis-cli makes clusters of at least 3 masters; form = \"nodes.conf\" \
+                        makes smaller ones, too";
             self.wrong(place, format!("{masters} masters are too few for redis-cli"), help);
         }
         self.masters = if form == Form::None { 0 } else { masters };
@@ -79,7 +84,11 @@ impl Lower {
     pub(super) fn conf_files(&mut self, c: &schema::Cluster) -> Option<Vec<Option<Read>>> {
         let list = c.conf_files.as_ref()?;
         if list.get_ref().is_empty() {
-            self.wrong(list.span(), "the list of files is empty", "leave it out, or name one file per node");
+            self.wrong(
+                list.span(),
+                "the list of files is empty",
+                "leave it out, or name one file per node",
+            );
         }
         if let Some(port) = &c.base_port {
             let help = "the files say the ports: leave base-port out";
@@ -87,7 +96,8 @@ impl Lower {
         }
         let mut noted: Vec<String> = Vec::new();
         // If the scenario sets `cluster-enabled`, it overrides the value in every file.
-        let decided = c.config.iter().any(|(name, _)| name.get_ref().eq_ignore_ascii_case("cluster-enabled"));
+        let decided =
+            c.config.iter().any(|(name, _)| name.get_ref().eq_ignore_ascii_case("cluster-enabled"));
         let mut read = |file: &Spanned<String>| {
             let conf = self.conf_file(file, &mut noted)?;
             if !decided {
@@ -111,16 +121,18 @@ impl Lower {
     /// Checks that the file enables cluster mode if and only if the deployment is a cluster.
     fn check_enabled(&mut self, name: &Spanned<String>, conf: &Config) {
         if conf.cluster_enabled == self.standalone {
-            let (does, want) = if self.standalone { ("enables", "no") } else { ("does not enable", "yes") };
+            let (does, want) =
+                if self.standalone { ("enables", "no") } else { ("does not enable", "yes") };
             let help = format!(
-                "the line should be: cluster-enabled {want}; or leave the file as it is, and add to the scenario: \
-                 config = {{ cluster-enabled = \"{want}\" }}"
+                "the line should be: cluster-enabled {want}; or leave the file as it is, and add \
+                 to the scenario: config = {{ cluster-enabled = \"{want}\" }}"
             );
             self.wrong(name.span(), format!("{} {does} the cluster", name.get_ref()), help);
         }
     }
 
-    /// Reads and parses a configuration file. Any errors are reported along with the scenario's own.
+    /// Reads and parses a configuration file. Any errors are reported along with the scenario's
+    /// own.
     pub(super) fn read_conf(
         &mut self,
         name: &Spanned<String>,
@@ -129,7 +141,9 @@ impl Lower {
         let path = self.dir.join(name.get_ref());
         let files::Text { text, encoding } = match read_conf_text(&path) {
             Ok(text) => text,
-            Err(message) => return self.reject(name.span(), format!("{} {message}", name.get_ref()), ""),
+            Err(message) => {
+                return self.reject(name.span(), format!("{} {message}", name.get_ref()), "");
+            }
         };
         let shown = path.display().to_string();
         self.notes.extend(encoding.map(|e| super::super::read_as(&shown, e)));
@@ -141,7 +155,8 @@ impl Lower {
         {
             return Some((shown, read));
         }
-        // Several nodes may use the same file, but its errors are reported only once. The first source is the scenario itself.
+        // Several nodes may use the same file, but its errors are reported only once. The first
+        // source is the scenario itself.
         if self.sources[1..].iter().any(|(name, _)| *name == shown) {
             return None;
         }
@@ -166,7 +181,12 @@ impl Lower {
         None
     }
 
-    pub(super) fn make_nodes(&mut self, c: &schema::Cluster, confs: Option<Vec<Option<Read>>>, total: usize) {
+    pub(super) fn make_nodes(
+        &mut self,
+        c: &schema::Cluster,
+        confs: Option<Vec<Option<Read>>>,
+        total: usize,
+    ) {
         let base = self.number(&c.base_port, 1..=65_535, "port").unwrap_or(DEFAULT_PORT);
         if confs.is_none() && base + total as i64 > 65_536 {
             let place = c.base_port.as_ref().map_or(0..0, Spanned::span);
@@ -197,7 +217,11 @@ impl Lower {
             access.protected |= c.config.iter().any(|(name, _)| is_protected_mode(name));
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
-                place: Place { host: pick(&c.hosts, i), rack: pick(&c.racks, i), zone: pick(&c.zones, i) },
+                place: Place {
+                    host: pick(&c.hosts, i),
+                    rack: pick(&c.racks, i),
+                    zone: pick(&c.zones, i),
+                },
                 start: if together { Start::At(Dur::ZERO) } else { Start::Random(START_WINDOW) },
                 access,
                 rules: rules.clone(),
@@ -206,7 +230,8 @@ impl Lower {
         }
     }
 
-    /// Returns an address for each node, given a single address, a pattern such as `127.0.1.N`, or a list.
+    /// Returns an address for each node, given a single address, a pattern such as `127.0.1.N`, or
+    /// a list.
     pub(super) fn ips(&mut self, ips: Option<&Spanned<Words>>, total: usize) -> Vec<Ipv4Addr> {
         let Some(ips) = ips else { return vec![Ipv4Addr::LOCALHOST; total] };
         let Words(list) = ips.get_ref();
@@ -214,27 +239,39 @@ impl Lower {
             let text = one.get_ref();
             if let Some(prefix) = text.strip_suffix('N').filter(|p| p.ends_with(['.', ':'])) {
                 let start = format!("{prefix}0");
-                let Some(first) = self.ip(&Spanned::new(one.span(), start)) else { return Vec::new() };
-                // Use only hosts .1 to .250 in each /24, to avoid .0 and .255. IPv6 addresses are assigned consecutively.
-                let nth = |i: usize| if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 };
+                let Some(first) = self.ip(&Spanned::new(one.span(), start)) else {
+                    return Vec::new();
+                };
+                // Use only hosts .1 to .250 in each /24, to avoid .0 and .255. IPv6 addresses are
+                // assigned consecutively.
+                let nth = |i: usize| {
+                    if text.contains(':') { i + 1 } else { 256 * (i / 250) + i % 250 + 1 }
+                };
                 return (0..total).map(|i| address::after(first, nth(i) as u32)).collect();
             }
             return self.ip(one).map_or(Vec::new(), |ip| vec![ip; total]);
         }
         if list.len() != total {
             let message = format!("{} addresses for {total} nodes", list.len());
-            self.wrong(ips.span(), message, "one for all, one with N as last number, or one per node");
+            self.wrong(
+                ips.span(),
+                message,
+                "one for all, one with N as last number, or one per node",
+            );
         }
         list.iter().filter_map(|ip| self.ip(ip)).collect()
     }
 
     pub(super) fn ip(&mut self, text: &Spanned<String>) -> Option<Ipv4Addr> {
-        let help = "write for example 10.0.0.1 or fd00::1, or with N as last number for one address per node";
+        let help = "write for example 10.0.0.1 or fd00::1, or with N as last number for one \
+                    address per node";
         let word = text.get_ref();
-        address::read(word).or_else(|| self.reject(text.span(), format!("`{word}` is no IP address"), help))
+        address::read(word)
+            .or_else(|| self.reject(text.span(), format!("`{word}` is no IP address"), help))
     }
 
-    /// Applies `settings` to `conf`. Errors are reported only if `report` is set, to avoid duplicates.
+    /// Applies `settings` to `conf`. Errors are reported only if `report` is set, to avoid
+    /// duplicates.
     fn settings(&mut self, conf: &mut Config, settings: &Named<Setting>, report: bool) {
         for (name, value) in settings {
             let (place, name, text) = (name.span(), name.get_ref(), &value.get_ref().0);
@@ -245,7 +282,8 @@ impl Lower {
             let later = later(name);
             let Some(known) = directive(name).or(later.map(|later| &**later)) else {
                 let names = DIRECTIVES.iter().flat_map(|d| [Some(d.name), d.alias]).flatten();
-                let help = nearest(name, names).map_or_else(String::new, |n| format!("did you mean `{n}`?"));
+                let help = nearest(name, names)
+                    .map_or_else(String::new, |n| format!("did you mean `{n}`?"));
                 self.wrong(place, format!("redis.conf has no directive `{name}`"), help);
                 continue;
             };
@@ -273,7 +311,9 @@ impl Lower {
         for o in overrides {
             let node = o.get_ref();
             let message = "[[node]] does not say which node";
-            let Some(name) = self.need(&node.name, o.span(), message, "add: name = \"n1\"") else { continue };
+            let Some(name) = self.need(&node.name, o.span(), message, "add: name = \"n1\"") else {
+                continue;
+            };
             self.describes(name, &mut seen);
             let index = match self.nodes.iter().position(|n| n.name == *name.get_ref()) {
                 Some(_) if node.extra => {
@@ -305,8 +345,8 @@ impl Lower {
         seen.push(name.get_ref().clone());
     }
 
-    /// Adds a node that is not initially part of the cluster. It gets the first node's configuration and the next free port, and stays down
-    /// until a step starts it.
+    /// Adds a node that is not initially part of the cluster. It gets the first node's
+    /// configuration and the next free port, and stays down until a step starts it.
     fn extra_node(&mut self, name: &Spanned<String>) -> usize {
         let own_name = self.new_name(name, "node");
         if self.nodes.len() >= MAX_NODES {
@@ -350,7 +390,8 @@ impl Lower {
         let rules = self.nodes[index].rules.clone();
         let rules = self.server_rules(&rules, node.version.as_ref(), &node.rules);
         let what = "drift in parts per million";
-        let drift = node.clock.as_ref().and_then(|c| self.number(&c.drift_ppm, -100_000..=100_000, what));
+        let drift =
+            node.clock.as_ref().and_then(|c| self.number(&c.drift_ppm, -100_000..=100_000, what));
         let spec = &mut self.nodes[index];
         spec.conf = Arc::new(conf);
         spec.rules = rules;
@@ -371,11 +412,12 @@ impl Lower {
         !self.unread.contains(&node.name)
     }
 
-    /// Checks that ports are unique and that each node could start with its configuration. Call this only after all nodes are fully
-    /// configured.
+    /// Checks that ports are unique and that each node could start with its configuration. Call
+    /// this only after all nodes are fully configured.
     pub(super) fn check_nodes(&mut self, c: &schema::Cluster) {
         let port = c.config.iter().find(|(k, _)| k.get_ref() == "port").map(|(k, _)| k.span());
-        let place: Range<usize> = span(&c.conf_files).or(span(&c.base_port)).or(port).unwrap_or(0..0);
+        let place: Range<usize> =
+            span(&c.conf_files).or(span(&c.base_port)).or(port).unwrap_or(0..0);
         let mut failed: Vec<&'static str> = Vec::new();
         for i in 0..self.nodes.len() {
             if let Err(why) = self.nodes[i].conf.check_start()
@@ -397,18 +439,20 @@ impl Lower {
             for (port, what) in ports.into_iter().take(1 + usize::from(n.conf.cluster_enabled)) {
                 let at = Addr { ip: n.ip, port };
                 if let Some((other, its)) = taken.insert(at, (n.name.clone(), what)) {
-                    conflicts.push(format!("{} and {} both want {at} ({its}, {what})", other, n.name));
+                    conflicts
+                        .push(format!("{} and {} both want {at} ({its}, {what})", other, n.name));
                 }
             }
         }
-        // Report conflicts only if all configuration files are valid. Otherwise, some ports are unknown, and the conflicts
-        // may not be real.
+        // Report conflicts only if all configuration files are valid. Otherwise, some ports are
+        // unknown, and the conflicts may not be real.
         if let Some(first) = conflicts.first().filter(|_| self.sources.len() == 1) {
             let more = match conflicts.len() {
                 1 => String::new(),
                 n => format!(", and {} more", n - 1),
             };
-            let help = "give each node a port of its own, and leave 10000 between ports and bus ports";
+            let help =
+                "give each node a port of its own, and leave 10000 between ports and bus ports";
             self.wrong(place, format!("{first}{more}"), help);
         }
     }
@@ -417,18 +461,21 @@ impl Lower {
     fn unlike_there(&mut self) {
         let Some(first) = self.nodes.first() else { return };
         let several = self.nodes.iter().any(|n| n.ip != first.ip);
-        let is_open = |c: &Config| c.requirepass.is_empty() && c.replicaof.is_none() && !is_loopback_only(c);
+        let is_open =
+            |c: &Config| c.requirepass.is_empty() && c.replicaof.is_none() && !is_loopback_only(c);
         let open = |n: &&NodeSpec| n.conf.protected_mode && !n.access.protected && is_open(&n.conf);
         if let Some(n) = self.nodes.iter().find(open).filter(|_| several) {
-            let text = "there is no password and no `protected-mode` line: a real server would reject other \
-                        hosts, but the simulator accepts them";
+            let text = "there is no password and no `protected-mode` line: a real server would \
+                        reject other hosts, but the simulator accepts them";
             self.notes.push(format!("{}: {text}", n.name));
         }
         let elsewhere = |n: &&NodeSpec| {
             let mut fixed =
                 n.conf.bind.iter().filter_map(|a| a.trim_start_matches('-').parse::<IpAddr>().ok());
             let reaches = |ip: IpAddr| {
-                ip.is_unspecified() || ip.is_loopback() || address::read(&ip.to_string()) == Some(n.ip)
+                ip.is_unspecified()
+                    || ip.is_loopback()
+                    || address::read(&ip.to_string()) == Some(n.ip)
             };
             !n.conf.bind.iter().any(|a| a.contains('*'))
                 && fixed.clone().next().is_some()
@@ -436,12 +483,13 @@ impl Lower {
         };
         if let Some(n) = self.nodes.iter().find(elsewhere) {
             let (bind, ip) = (n.conf.bind.join(" "), address::shown(n.ip));
-            let text = format!("`bind {bind}` has no effect, because the simulated address is {ip}");
+            let text =
+                format!("`bind {bind}` has no effect, because the simulated address is {ip}");
             self.notes.push(format!("{}: {text}; `ips` gives addresses", n.name));
         }
     }
 
-    // ---- network ----------------------------------------------------------------------------------
+    // ---- network --------------------------------------------------------------------------------
 
     pub(super) fn network(&mut self, n: &schema::Network) -> NetModel {
         let presets = NetModel::PRESETS.map(|model| (model.preset, model));
@@ -486,7 +534,11 @@ impl Lower {
             }
         };
         if !q.is_ordered() {
-            self.wrong(l.span(), "the quantiles of a latency must not fall: min, p50, p90, p99, max", "");
+            self.wrong(
+                l.span(),
+                "the quantiles of a latency must not fall: min, p50, p90, p99, max",
+                "",
+            );
         }
         if q.max() > Dur::secs(60) {
             self.wrong(l.span(), "a latency is at most 60s", "");

@@ -52,7 +52,12 @@ impl Lower {
         if let Some(k) = &e.key {
             let t = k.get_ref();
             let node = self.needed_node(&t.node, k.span());
-            self.need(&t.name, k.span(), "expect.key does not say which key", "add: name = \"...\"");
+            self.need(
+                &t.name,
+                k.span(),
+                "expect.key does not say which key",
+                "add: name = \"...\"",
+            );
             let (node, key) = (node.unwrap_or_default(), t.name.clone().unwrap_or_default());
             found.push(Expect::Key { node, key, value: t.value.clone() });
         }
@@ -104,7 +109,9 @@ impl Lower {
     fn health(&mut self, word: &Spanned<String>) -> Option<Overall> {
         let found = Overall::ALL.into_iter().find(|o| o.name() == word.get_ref());
         let help = format!("there are {}", Overall::ALL.map(Overall::name).join(", "));
-        found.or_else(|| self.reject(word.span(), format!("`{}` is no health", word.get_ref()), &help))
+        found.or_else(|| {
+            self.reject(word.span(), format!("`{}` is no health", word.get_ref()), &help)
+        })
     }
 
     fn role(&mut self, text: &Spanned<String>) -> Option<Role> {
@@ -117,7 +124,9 @@ impl Lower {
                 let Some(master) = other.strip_prefix("replica of ") else {
                     return self.reject(text.span(), format!("`{other}` is no role"), help);
                 };
-                Some(Role::ReplicaOf(self.node(&Spanned::new(text.span(), master.trim().to_string()))))
+                Some(Role::ReplicaOf(
+                    self.node(&Spanned::new(text.span(), master.trim().to_string())),
+                ))
             }
         }
     }
@@ -136,16 +145,24 @@ impl Lower {
     fn failover(&mut self, f: &Spanned<schema::Failover>) -> Option<Expect> {
         let t = f.get_ref();
         let by: Vec<String> = t.by.iter().flat_map(|w| &w.0).map(|n| self.node(n)).collect();
-        let of =
-            self.need(&t.of, f.span(), "expect.failover does not say of which node", "add: of = \"n1\"")?;
+        let of = self.need(
+            &t.of,
+            f.span(),
+            "expect.failover does not say of which node",
+            "add: of = \"n1\"",
+        )?;
         Some(Expect::Failover { of: self.node(of), by, within: t.within.map(|t| t.0) })
     }
 
     fn refused(&mut self, r: &Spanned<schema::Refused>) -> Option<Expect> {
         let t = r.get_ref();
         let node = self.needed_node(&t.node, r.span());
-        let why =
-            self.need(&t.why, r.span(), "expect.refused does not say why", "add: why = \"data-age\"")?;
+        let why = self.need(
+            &t.why,
+            r.span(),
+            "expect.refused does not say why",
+            "add: why = \"data-age\"",
+        )?;
         let Some((_, found)) = REFUSALS.into_iter().find(|(name, _)| name == why.get_ref()) else {
             let help = suggestion(why.get_ref(), &REFUSALS.map(|(name, _)| name));
             return self.reject(why.span(), format!("`{}` is no reason", why.get_ref()), &help);
@@ -166,7 +183,9 @@ impl Lower {
         let t = w.get_ref();
         if let Some(c) = &t.client {
             let known: Vec<String> = self.clients.iter().map(|c| c.name.clone()).collect();
-            let many = known.iter().any(|k| k.rsplit_once('-').is_some_and(|(name, _)| name == c.get_ref()));
+            let many = known
+                .iter()
+                .any(|k| k.rsplit_once('-').is_some_and(|(name, _)| name == c.get_ref()));
             if !known.contains(c.get_ref()) && !many {
                 self.unknown_name(c, "client", &known);
             }
@@ -174,13 +193,18 @@ impl Lower {
         let counts = [t.acked, t.kept, t.lost, t.refused, t.unknown, t.unserved, t.stale_reads];
         let mut lost_by = Vec::new();
         for (name, count) in &t.lost_by {
-            let cause = self.pick(name, "cause of a loss", Cause::ALL.map(|cause| (cause.name(), cause)));
+            let cause =
+                self.pick(name, "cause of a loss", Cause::ALL.map(|cause| (cause.name(), cause)));
             lost_by.extend(cause.map(|cause| (cause, count.get_ref().0)));
         }
         let client = t.client.as_ref().map(|c| c.get_ref().clone());
         let want = WritesWanted { client, counts: counts.map(|n| n.map(|n| n.0)), lost_by };
         if counts.iter().all(Option::is_none) && t.lost_by.is_empty() {
-            self.missing(w.span(), "nothing is expected of the writes", "add for example: lost = 0");
+            self.missing(
+                w.span(),
+                "nothing is expected of the writes",
+                "add for example: lost = 0",
+            );
             return None;
         }
         Some(Expect::Writes(want))
@@ -193,7 +217,11 @@ impl Lower {
         let starts = t.starts.clone().map(ReplyWanted::StartsWith);
         let mut wants = is.chain(starts).chain(t.contains.clone().map(ReplyWanted::Contains));
         let (Some(want), None) = (wants.next(), wants.next()) else {
-            self.missing(r.span(), "expect.reply takes one of is, starts, contains", "add: is = \"OK\"");
+            self.missing(
+                r.span(),
+                "expect.reply takes one of is, starts, contains",
+                "add: is = \"OK\"",
+            );
             return None;
         };
         Some(Expect::Reply { node: node?, want })
@@ -218,7 +246,8 @@ impl Lower {
     ) -> Option<Pattern> {
         let on = on.as_ref().map(|n| self.node_or_client(n));
         let about = about.as_ref().map(|n| self.node_or_client(n));
-        let what = self.need(what, place, "this does not say what happens", "add: what = \"promoted\"")?;
+        let what =
+            self.need(what, place, "this does not say what happens", "add: what = \"promoted\"")?;
         let known = happening(what.get_ref());
         if known.is_none() {
             let names: Vec<&str> = HAPPENINGS.iter().map(|h| h.name).collect();
@@ -237,7 +266,8 @@ impl Lower {
     }
 }
 
-/// Parses slots such as `0-5460 5462`, separated by spaces or commas. An empty string means no slots.
+/// Parses slots such as `0-5460 5462`, separated by spaces or commas. An empty string means no
+/// slots.
 fn slot_set(text: &str) -> Option<SlotSet> {
     let mut set = SlotSet::EMPTY;
     for part in text.split([' ', ',']).filter(|p| !p.is_empty()) {

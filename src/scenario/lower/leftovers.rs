@@ -1,6 +1,8 @@
-//! Stale entries in sentinel.conf files: replicas, sentinels and masters that are not in the scenario, and duplicated ids.
+//! Stale entries in sentinel.conf files: replicas, sentinels and masters that are not in the
+//! scenario, and duplicated ids.
 //!
-//! Real sentinels can run with such entries for years. Each one gets a note explaining how it affects a failover.
+//! Real sentinels can run with such entries for years. Each one gets a note explaining how it
+//! affects a failover.
 
 use std::sync::Arc;
 
@@ -9,24 +11,29 @@ use crate::base::{address, listed};
 use crate::world::{net::NetModel, plan::NodeSpec};
 
 impl Lower {
-    /// Removes masters that are not in the scenario from the sentinels' configurations. If no master matches at all, the
-    /// addresses are probably wrong, so nothing is removed.
+    /// Removes masters that are not in the scenario from the sentinels' configurations. If no
+    /// master matches at all, the addresses are probably wrong, so nothing is removed.
     pub(super) fn leave_out_masters(&mut self) {
         let lines = self.nodes.iter().filter_map(|n| n.sentinel.as_ref()).flat_map(|s| &s.masters);
         let lines: Vec<(String, String, u16)> =
             lines.map(|m| (m.name.clone(), m.host.clone(), m.port)).collect();
-        let is_known = |(_, host, port): &&(String, String, u16)| self.known_at(host, *port).is_some();
+        let is_known =
+            |(_, host, port): &&(String, String, u16)| self.known_at(host, *port).is_some();
         let mut kept: Vec<String> = lines.iter().filter(is_known).map(|m| m.0.clone()).collect();
         if kept.is_empty() {
-            // Fall back to matching an unknown host name by port, if exactly one master uses that port.
+            // Fall back to matching an unknown host name by port, if exactly one master uses that
+            // port.
             let found = lines.iter().find(|(_, host, port)| self.server_at(host, *port).is_some());
             kept.extend(found.map(|m| m.0.clone()));
         }
         let mut left_out: Vec<&str> = Vec::new();
-        for (name, host, port) in lines.iter().filter(|m| !kept.is_empty() && !kept.contains(&m.0)) {
+        for (name, host, port) in lines.iter().filter(|m| !kept.is_empty() && !kept.contains(&m.0))
+        {
             if !left_out.contains(&name.as_str()) {
                 left_out.push(name);
-                self.notes.push(format!("`{name}` is left out: the scenario has no master at {host}:{port}"));
+                self.notes.push(format!(
+                    "`{name}` is left out: the scenario has no master at {host}:{port}"
+                ));
             }
         }
         if left_out.is_empty() {
@@ -37,8 +44,8 @@ impl Lower {
         }
     }
 
-    /// Adds a note for each stale entry in the sentinel.conf files, such as a replica that is not in the scenario. The note
-    /// names the affected sentinels.
+    /// Adds a note for each stale entry in the sentinel.conf files, such as a replica that is not
+    /// in the scenario. The note names the affected sentinels.
     pub(super) fn note_leftovers(&mut self) {
         let mut notes: Vec<(String, Vec<&str>)> = Vec::new();
         let mut add = |note: String, who| match notes.iter_mut().find(|(known, _)| *known == note) {
@@ -48,11 +55,12 @@ impl Lower {
         let sentinels = || self.nodes.iter().filter_map(|n| Some((n, n.sentinel.as_ref()?)));
         for (node, conf) in sentinels() {
             if let Some(id) = &conf.myid
-                && sentinels().any(|(other, o)| other.name != node.name && o.myid.as_ref() == Some(id))
+                && sentinels()
+                    .any(|(other, o)| other.name != node.name && o.myid.as_ref() == Some(id))
             {
                 let note = format!(
-                    "have the same myid, {}. Neither knows the other, and the other sentinels count them as one. Without \
-                     the line `sentinel myid`, each generates its own",
+                    "have the same myid, {}. Neither knows the other, and the other sentinels \
+                     count them as one. Without the line `sentinel myid`, each generates its own",
                     &id[..8]
                 );
                 add(note, &node.name);
@@ -65,39 +73,43 @@ impl Lower {
                     m.replicas.iter().filter(|(host, port)| self.known_at(host, *port).is_none())
                 {
                     let note = format!(
-                        "remember {host}:{port} as a replica of {}, but {}. It counts as down and is never promoted. \
-                         `SENTINEL RESET {0}` removes it",
+                        "remember {host}:{port} as a replica of {}, but {}. It counts as down and \
+                         is never promoted. `SENTINEL RESET {0}` removes it",
                         m.name,
                         self.absence(host, *port)
                     );
                     add(note, &node.name);
                 }
                 let is_here = |host: &str, port: u16, id: &str| {
-                    sentinels()
-                        .any(|(n, s)| n.is_at(address::host(host), port) || s.myid.as_deref() == Some(id))
+                    sentinels().any(|(n, s)| {
+                        n.is_at(address::host(host), port) || s.myid.as_deref() == Some(id)
+                    })
                 };
-                for (host, port, _) in m.sentinels.iter().filter(|(host, port, id)| !is_here(host, *port, id))
+                for (host, port, _) in
+                    m.sentinels.iter().filter(|(host, port, id)| !is_here(host, *port, id))
                 {
                     let note = format!(
-                        "remember a sentinel at {host}:{port}, which is not part of the scenario. It counts in every \
-                         majority until `SENTINEL RESET {}`",
+                        "remember a sentinel at {host}:{port}, which is not part of the scenario. \
+                         It counts in every majority until `SENTINEL RESET {}`",
                         m.name
                     );
                     add(note, &node.name);
                 }
             }
         }
-        let notes: Vec<String> = notes.into_iter().map(|(note, who)| sentence(&who, &note)).collect();
+        let notes: Vec<String> =
+            notes.into_iter().map(|(note, who)| sentence(&who, &note)).collect();
         self.notes.extend(notes);
     }
 
-    /// Adds a note if sentinels resolve host names and `lost-names` is not set, because names then resolve even while their
-    /// node is down.
+    /// Adds a note if sentinels resolve host names and `lost-names` is not set, because names then
+    /// resolve even while their node is down.
     pub(super) fn note_names(&mut self, network: &NetModel) {
         let mut sentinels = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
         if network.lost_names.is_none() && sentinels.any(|conf| conf.resolve_hostnames) {
-            let note = "host names resolve here even while their node is down. In Kubernetes they do not, which can prevent a \
-                        failover. `[network] lost-names = \"5s\"` simulates this, with lookups that take 5 s to fail";
+            let note = "host names resolve here even while their node is down. In Kubernetes they \
+                        do not, which can prevent a failover. `[network] lost-names = \"5s\"` \
+                        simulates this, with lookups that take 5 s to fail";
             self.notes.push(note.into());
         }
     }
@@ -108,7 +120,8 @@ impl Lower {
         let is_there = |n: &&NodeSpec| n.sentinel.is_none() && (n.ip == ip || n.is_called(host));
         match self.nodes.iter().find(is_there) {
             Some(n) if self.files == 0 => format!(
-                "{} listens on port {} there: ports count up, unless `config = {{ port = {port} }}` sets them",
+                "{} listens on port {} there: ports count up, unless `config = {{ port = {port} \
+                 }}` sets them",
                 n.name, n.conf.port
             ),
             Some(n) => format!("{} listens on port {} there", n.name, n.conf.port),
@@ -120,8 +133,8 @@ impl Lower {
     }
 }
 
-/// Builds a sentence with `who` as its subject. `what` starts with a plural verb, which is made singular if there is only one
-/// name.
+/// Builds a sentence with `who` as its subject. `what` starts with a plural verb, which is made
+/// singular if there is only one name.
 fn sentence(who: &[&str], what: &str) -> String {
     let (verb, rest) = what.split_once(' ').unwrap_or((what, ""));
     let ending = match (who.len(), verb) {

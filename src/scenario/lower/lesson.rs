@@ -5,8 +5,8 @@ use std::ops::Range;
 use serde_spanned::Spanned;
 
 use super::super::lesson::{
-    Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text, TimeUnit,
-    panel::Panel, shown, text::unfold,
+    Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
+    TimeUnit, panel::Panel, shown, text::unfold,
 };
 use super::super::schema;
 use super::Lower;
@@ -15,9 +15,13 @@ use crate::check::{Expectation, Pattern, expect::WRITE_COUNTS};
 use crate::world::plan::{Action, Step};
 
 impl Lower {
-    /// Converts a lesson, and adds its explanations to the run as steps. `initial` contains the steps that set up the
-    /// network. The exercise begins with the same steps.
-    pub(super) fn lesson(&mut self, l: &Spanned<schema::Lesson>, initial: Vec<Step>) -> Option<Lesson> {
+    /// Converts a lesson, and adds its explanations to the run as steps. `initial` contains the
+    /// steps that set up the network. The exercise begins with the same steps.
+    pub(super) fn lesson(
+        &mut self,
+        l: &Spanned<schema::Lesson>,
+        initial: Vec<Step>,
+    ) -> Option<Lesson> {
         let (t, place) = (l.get_ref(), l.span());
         self.need(&t.order, place.clone(), "the lesson has no order", "add: order = 1");
         let order = self.number(&t.order, 1..=999, "place of a lesson").unwrap_or(1) as u32;
@@ -44,11 +48,19 @@ impl Lower {
     }
 
     fn note(&mut self, n: &Spanned<schema::Note>) -> Note {
-        let section =
-            n.get_ref().section.as_ref().map(|s| s.get_ref().trim().to_string()).unwrap_or_default();
+        let section = n
+            .get_ref()
+            .section
+            .as_ref()
+            .map(|s| s.get_ref().trim().to_string())
+            .unwrap_or_default();
         if section.is_empty() {
             let help = "add for example: section = \"5.6.1\"";
-            self.missing(n.span(), "the note does not say which section of the textbook it is about", help);
+            self.missing(
+                n.span(),
+                "the note does not say which section of the textbook it is about",
+                help,
+            );
         }
         Note { section, text: self.text(n.get_ref().text.as_ref(), &n.span(), "text") }
     }
@@ -82,9 +94,11 @@ impl Lower {
         });
         let node = say.node.as_ref().and_then(|name| self.node_index(name));
         let speed = say.speed.as_ref().and_then(|speed| {
-            let (text, help) = (&speed.get_ref().0, format!("times real time: {}", shown::speeds()));
-            shown::speed(text)
-                .or_else(|| self.reject(speed.span(), format!("the player has no speed `{text}`"), &help))
+            let (text, help) =
+                (&speed.get_ref().0, format!("times real time: {}", shown::speeds()));
+            shown::speed(text).or_else(|| {
+                self.reject(speed.span(), format!("the player has no speed `{text}`"), &help)
+            })
         });
         Shown { panel, node, speed }
     }
@@ -103,7 +117,9 @@ impl Lower {
                 let near = self.number(&t.near, 0..=1_000_000, "distance");
                 Answer::Number { measure: self.measure(measure)?, near: near.unwrap_or(0) as u64 }
             }
-            (None, 2..) => Answer::Choice(t.choices.iter().map(|c| self.choice(c, until)).collect()),
+            (None, 2..) => {
+                Answer::Choice(t.choices.iter().map(|c| self.choice(c, until)).collect())
+            }
             _ => {
                 let help = "give it `number`, or two `choices` and more";
                 self.missing(place, "the question has no way to be answered", help);
@@ -149,11 +165,18 @@ impl Lower {
         })
     }
 
-    fn between(&mut self, b: &schema::Between, place: Range<usize>, unit: TimeUnit) -> Option<Measure> {
-        let help = "write: seconds = { from = { what = \"killed\" }, to = { what = \"promoted\" } }";
+    fn between(
+        &mut self,
+        b: &schema::Between,
+        place: Range<usize>,
+        unit: TimeUnit,
+    ) -> Option<Measure> {
+        let help =
+            "write: seconds = { from = { what = \"killed\" }, to = { what = \"promoted\" } }";
         let both = b.from.as_ref().zip(b.to.as_ref());
         let &(from, to) = self.need(&both, place, "a time lies between two happenings", help)?;
-        let (from, to) = (self.what(from.get_ref(), from.span())?, self.what(to.get_ref(), to.span())?);
+        let (from, to) =
+            (self.what(from.get_ref(), from.span())?, self.what(to.get_ref(), to.span())?);
         Some(Measure::Between { from, to, unit })
     }
 
@@ -167,14 +190,16 @@ impl Lower {
         lesson: &Range<usize>,
         mut steps: Vec<Step>,
     ) -> Option<Exercise> {
-        let e = self.need(e, lesson.clone(), "the lesson has no exercise", "add: [lesson.exercise]")?;
+        let e =
+            self.need(e, lesson.clone(), "the lesson has no exercise", "add: [lesson.exercise]")?;
         let (t, place) = (e.get_ref(), e.span());
         let task = self.text(t.task.as_ref(), &place, "task");
         let hints = t.hints.iter().map(|h| self.text(Some(h), &place, "hint")).collect();
         let end = self.time(&t.end, &place, "the exercise (end)");
         steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
         let (solution, _) = self.apart(|l| l.steps(&t.solution, true));
-        let (_, check) = self.apart(|l| t.check.iter().for_each(|c| l.expect(c.get_ref(), c.span(), end, 0)));
+        let (_, check) =
+            self.apart(|l| t.check.iter().for_each(|c| l.expect(c.get_ref(), c.span(), end, 0)));
         if check.is_empty() || solution.is_empty() {
             let help = "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]";
             self.missing(place.clone(), "the exercise has no check, or no solution", help);
@@ -195,14 +220,19 @@ impl Lower {
         found
     }
 
-    fn time(&mut self, time: &Option<Spanned<schema::Time>>, place: &Range<usize>, what: &str) -> Dur {
+    fn time(
+        &mut self,
+        time: &Option<Spanned<schema::Time>>,
+        place: &Range<usize>,
+        what: &str,
+    ) -> Dur {
         let message = format!("{what} has no time");
         let time = self.need(time, place.clone(), message, "add for example: at = \"10s\"");
         time.map_or(Dur::ZERO, |time| time.get_ref().0)
     }
 
-    /// Converts a user-visible string. If it is given in several languages, returns the English text and stores the
-    /// translation.
+    /// Converts a user-visible string. If it is given in several languages, returns the English
+    /// text and stores the translation.
     pub(super) fn told(&mut self, told: &Spanned<schema::Told>, what: &str) -> String {
         match told.get_ref() {
             schema::Told::Each(each) => {
@@ -225,7 +255,12 @@ impl Lower {
     }
 
     /// Converts a string that must exist in every language.
-    fn text(&mut self, text: Option<&Spanned<schema::Text>>, place: &Range<usize>, what: &str) -> Text {
+    fn text(
+        &mut self,
+        text: Option<&Spanned<schema::Text>>,
+        place: &Range<usize>,
+        what: &str,
+    ) -> Text {
         let Some(t) = text else {
             let help = format!("add: {what} = {{ en = \"...\", zh = \"...\" }}");
             self.missing(place.clone(), format!("there is no {what}"), &help);
@@ -234,7 +269,11 @@ impl Lower {
         let mut one = |text: &Option<String>, lang: &str| {
             let text = text.as_deref().map(unfold).unwrap_or_default();
             if text.is_empty() {
-                self.missing(t.span(), format!("the {what} has no `{lang}`"), "every text is in en and zh");
+                self.missing(
+                    t.span(),
+                    format!("the {what} has no `{lang}`"),
+                    "every text is in en and zh",
+                );
             }
             text
         };

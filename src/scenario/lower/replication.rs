@@ -11,7 +11,8 @@ use crate::params::ReplicaOf;
 use crate::world::plan::Formation;
 
 impl Lower {
-    /// Creates the nodes. Replicas get a `replicaof` directive, unless the nodes have configuration files or `form` is "none".
+    /// Creates the nodes. Replicas get a `replicaof` directive, unless the nodes have configuration
+    /// files or `form` is "none".
     pub(super) fn replication(
         &mut self,
         r: &schema::Replication,
@@ -60,7 +61,8 @@ impl Lower {
         if follow { Formation::Replicas } else { Formation::None }
     }
 
-    /// Replaces node names in `replicaof` with addresses. Host names are left for the servers to resolve.
+    /// Replaces node names in `replicaof` with addresses. Host names are left for the servers to
+    /// resolve.
     fn masters_resolve(&mut self, overrides: &[Spanned<schema::Node>]) {
         for i in 0..self.nodes.len() {
             let Some(of) = self.nodes[i].conf.replicaof.clone() else { continue };
@@ -80,8 +82,8 @@ impl Lower {
                     o.get_ref().name.as_ref().is_some_and(|n| *n.get_ref() == name)
                 };
                 let place = overrides.iter().find(mine).map_or(0..0, Spanned::span);
-                let help =
-                    "write an address, or the name of a node or of its machine (`hosts`), and its port";
+                let help = "write an address, or the name of a node or of its machine (`hosts`), \
+                            and its port";
                 self.wrong(place, format!("{name} follows `{}`, which is no host", of.host), help);
             }
         }

@@ -37,7 +37,11 @@ impl Lower {
         let version = match Version::read(name.get_ref()) {
             Ok(version) => version,
             Err(help) => {
-                return self.reject(name.span(), format!("there is no version `{}`", name.get_ref()), &help);
+                return self.reject(
+                    name.span(),
+                    format!("there is no version `{}`", name.get_ref()),
+                    &help,
+                );
             }
         };
         let note = version.substitute_note().filter(|note| !self.notes.contains(note));
@@ -53,7 +57,8 @@ impl Lower {
         if let Some(n) = self.nodes.iter().find(in_vain) {
             let (name, version, since) = (&n.name, n.rules.version, Version::VALKEY_90);
             let note = format!(
-                "{name}: `shutdown-on-sigterm failover` has no effect in {version}, only since {since}"
+                "{name}: `shutdown-on-sigterm failover` has no effect in {version}, only since \
+                 {since}"
             );
             self.notes.push(note);
         }

@@ -1,4 +1,5 @@
-//! Converts `[sentinel]`, which configures the sentinels either inline or through sentinel.conf files.
+//! Converts `[sentinel]`, which configures the sentinels either inline or through sentinel.conf
+//! files.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -8,7 +9,9 @@ use super::super::schema;
 use super::{Lower, MAX_NODES, deploy::Read, span};
 use crate::base::{Dur, address};
 use crate::explain::sentinel::watched_replicas;
-use crate::params::{Config, MonitorConf, SENTINEL_PORT, SentinelConf, parse_sentinel_conf, without_effect};
+use crate::params::{
+    Config, MonitorConf, SENTINEL_PORT, SentinelConf, parse_sentinel_conf, without_effect,
+};
 use crate::redis::access::Access;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
@@ -23,7 +26,8 @@ impl Lower {
         formation: Formation,
     ) -> Formation {
         let s = table.get_ref();
-        let Some(master) = self.nodes.first().map(NodeSpec::addr).filter(|_| self.standalone) else {
+        let Some(master) = self.nodes.first().map(NodeSpec::addr).filter(|_| self.standalone)
+        else {
             let help = "sentinels watch a master with replicas: add [replication]";
             self.wrong(table.span(), "there is nothing for sentinels to watch", help);
             return formation;
@@ -49,7 +53,8 @@ impl Lower {
         }
         let ips = self.ips(s.ips.as_ref(), count);
         let watched = self.watched(s, master, count);
-        let base = self.number(&s.base_port, 1..=65_000, "port").unwrap_or(SENTINEL_PORT.into()) as u16;
+        let base =
+            self.number(&s.base_port, 1..=65_000, "port").unwrap_or(SENTINEL_PORT.into()) as u16;
         let pick = |list: &[String], i: usize| list.get(i % list.len().max(1)).cloned();
         let rules = self.rules.clone();
         let rules = self.server_rules(&rules, s.version.as_ref(), &s.rules);
@@ -72,7 +77,11 @@ impl Lower {
             self.nodes.push(NodeSpec {
                 ip: ips.get(i).copied().unwrap_or(Ipv4Addr::LOCALHOST),
                 sentinel: Some(Arc::new(sentinel)),
-                place: Place { host: pick(&s.hosts, i), rack: pick(&s.racks, i), zone: pick(&s.zones, i) },
+                place: Place {
+                    host: pick(&s.hosts, i),
+                    rack: pick(&s.racks, i),
+                    zone: pick(&s.zones, i),
+                },
                 start: Start::Random(Dur::secs(1)),
                 access,
                 rules: rules.clone(),
@@ -101,8 +110,10 @@ impl Lower {
             let place = [&n.host, &n.rack, &n.zone].into_iter().any(Option::is_some);
             if n.extra || place || n.ip.is_some() || n.clock.is_some() || !n.config.is_empty() {
                 let help = "the rest is the same for all sentinels, and stands in [sentinel]";
-                let message =
-                    format!("of a sentinel, [[node]] says only `version` and `rules`: {}", name.get_ref());
+                let message = format!(
+                    "of a sentinel, [[node]] says only `version` and `rules`: {}",
+                    name.get_ref()
+                );
                 self.wrong(o.span(), message, help);
             }
             let rules = self.nodes[index].rules.clone();
@@ -110,8 +121,14 @@ impl Lower {
         }
     }
 
-    /// Builds a sentinel configuration that monitors a single master, using the keys in the `[sentinel]` table.
-    fn watched(&mut self, s: &schema::Sentinel, master: crate::redis::Addr, count: usize) -> SentinelConf {
+    /// Builds a sentinel configuration that monitors a single master, using the keys in the
+    /// `[sentinel]` table.
+    fn watched(
+        &mut self,
+        s: &schema::Sentinel,
+        master: crate::redis::Addr,
+        count: usize,
+    ) -> SentinelConf {
         let name = s.master.as_ref().map_or(NAME, |n| n.get_ref());
         let quorum = self.number(&s.quorum, 1..=99, "quorum").unwrap_or(count as i64 / 2 + 1);
         let mut m = MonitorConf::new(name, address::shown(master.ip), master.port, quorum);
@@ -153,7 +170,10 @@ impl Lower {
             for m in &conf.masters {
                 if self.unread.is_empty() && self.server_at(&m.host, m.port).is_none() {
                     let name = &self.nodes[i].name;
-                    wrong.push(format!("{name} watches {}:{}, where nobody listens", m.host, m.port));
+                    wrong.push(format!(
+                        "{name} watches {}:{}, where nobody listens",
+                        m.host, m.port
+                    ));
                 }
             }
         }
@@ -161,7 +181,8 @@ impl Lower {
             let (s, watched, of) = (&s.name, &watched.name, &master.name);
             let at = format!("{} {}", address::shown(master.ip), master.conf.port);
             self.notes.push(format!(
-                "{s} watches {watched}, which follows {of}: a sentinel is to watch the master, {of} at {at}"
+                "{s} watches {watched}, which follows {of}: a sentinel is to watch the master, \
+                 {of} at {at}"
             ));
         }
         if wrong.is_empty() && self.unread.is_empty() {
@@ -174,7 +195,8 @@ impl Lower {
     }
 }
 
-/// Returns whether a `[[node]]` table describes a sentinel. Sentinels are named `s1`, `s2` and so on.
+/// Returns whether a `[[node]]` table describes a sentinel. Sentinels are named `s1`, `s2` and so
+/// on.
 pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
     let number = node.get_ref().name.as_ref().and_then(|name| name.get_ref().strip_prefix('s'));
     number.is_some_and(|number| number.parse::<u8>().is_ok())
@@ -182,9 +204,12 @@ pub(super) fn is_sentinel(node: &Spanned<schema::Node>) -> bool {
 
 /// Overrides values from a sentinel.conf with those set in the scenario.
 fn override_with(m: &mut MonitorConf, s: &schema::Sentinel, keys: &MonitorConf) {
-    let pick = |given: &Option<Spanned<i64>>, key: i64, file: i64| if given.is_some() { key } else { file };
+    let pick = |given: &Option<Spanned<i64>>, key: i64, file: i64| {
+        if given.is_some() { key } else { file }
+    };
     m.quorum = pick(&s.quorum, keys.quorum, m.quorum);
     m.down_after_ms = pick(&s.down_after_milliseconds, keys.down_after_ms, m.down_after_ms);
-    m.failover_timeout_ms = pick(&s.failover_timeout, keys.failover_timeout_ms, m.failover_timeout_ms);
+    m.failover_timeout_ms =
+        pick(&s.failover_timeout, keys.failover_timeout_ms, m.failover_timeout_ms);
     m.parallel_syncs = pick(&s.parallel_syncs, keys.parallel_syncs, m.parallel_syncs);
 }

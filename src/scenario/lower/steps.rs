@@ -44,7 +44,8 @@ impl Lower {
                 latest = this;
             }
         }
-        // A trigger applies to all subsequent steps with the same timestamp, so steps without a trigger must come first.
+        // A trigger applies to all subsequent steps with the same timestamp, so steps without a
+        // trigger must come first.
         self.steps.append(&mut waiting);
         self.steps.sort_by_key(|step| step.at);
     }
@@ -56,7 +57,9 @@ impl Lower {
             let help = "its texts and pictures have fixed times; use `at` alone";
             self.wrong(place.clone(), "a step of a lesson cannot wait for an event", help);
         }
-        if let Some(fixed) = s.expect.as_ref().map(Spanned::span).or(s.ask.as_ref().map(Spanned::span)) {
+        if let Some(fixed) =
+            s.expect.as_ref().map(Spanned::span).or(s.ask.as_ref().map(Spanned::span))
+        {
             let help = "move it to a step without `after`; expect.order checks the order of events";
             self.wrong(fixed, "only `say` and `do` can wait for an event", help);
         }
@@ -101,8 +104,8 @@ impl Lower {
         self.questions.push(Question { at, question, choices, answer });
     }
 
-    /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns `None` if a required key is
-    /// missing or invalid.
+    /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns
+    /// `None` if a required key is missing or invalid.
     fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
         let each = |l: &mut Lower, words: &Words, make: fn(String) -> Action| -> Vec<Action> {
             l.group(words, false).into_iter().map(make).collect()
@@ -123,12 +126,20 @@ impl Lower {
                 let nodes = self.group(node, false);
                 if let (Some(ip), true) = (&r.ip, nodes.len() > 1) {
                     let help = "move one node in a step";
-                    self.wrong(ip.span(), format!("{} nodes cannot have one address", nodes.len()), help);
+                    self.wrong(
+                        ip.span(),
+                        format!("{} nodes cannot have one address", nodes.len()),
+                        help,
+                    );
                 }
                 let version = r.version.as_ref().and_then(|v| self.version(v));
                 if let (Some(version), true) = (&r.version, r.ip.is_some()) {
                     let help = "use a step for each";
-                    self.wrong(version.span(), "a restart changes the address or the version", help);
+                    self.wrong(
+                        version.span(),
+                        "a restart changes the address or the version",
+                        help,
+                    );
                 }
                 let action = |node| match (ip, version) {
                     (Some(ip), _) => Action::Move { node, ip, wipe },
@@ -146,14 +157,21 @@ impl Lower {
                 self.group(node, false).into_iter().map(slow).collect()
             }
             Do::Error(e) => {
-                let help = "write: error = { node = \"n1\", command = \"GET\", with = \"LOADING\" }";
+                let help =
+                    "write: error = { node = \"n1\", command = \"GET\", with = \"LOADING\" }";
                 let both = e.node.as_ref().zip(e.command.as_ref());
-                let &(node, command) = self.need(&both, place, "error needs a node and a command", help)?;
+                let &(node, command) =
+                    self.need(&both, place, "error needs a node and a command", help)?;
                 if command::lookup(command.get_ref().as_bytes()).is_none() {
-                    self.wrong(command.span(), format!("there is no command `{}`", command.get_ref()), "");
+                    self.wrong(
+                        command.span(),
+                        format!("there is no command `{}`", command.get_ref()),
+                        "",
+                    );
                 }
                 let (command, error) = (command.get_ref().clone(), e.with.clone());
-                let one = |node| Action::Error { node, command: command.clone(), error: error.clone() };
+                let one =
+                    |node| Action::Error { node, command: command.clone(), error: error.clone() };
                 self.group(node, false).into_iter().map(one).collect()
             }
             Do::Pause(w) => each(self, w, |node| Action::Pause { node }),
@@ -179,7 +197,8 @@ impl Lower {
         })
     }
 
-    /// Expands `from` and `to` to lists of names. `to` defaults to all nodes and clients that are not in `from`.
+    /// Expands `from` and `to` to lists of names. `to` defaults to all nodes and clients that are
+    /// not in `from`.
     fn two_groups(
         &mut self,
         from: &Option<Words>,
@@ -202,7 +221,8 @@ impl Lower {
         Some(Action::Cut { from, to, both: !c.one_way })
     }
 
-    /// Returns the action that restores every cut link of the given nodes, or of all nodes for `all`.
+    /// Returns the action that restores every cut link of the given nodes, or of all nodes for
+    /// `all`.
     fn heal(&mut self, w: &Words) -> Vec<Action> {
         if w.0.iter().any(|word| word.get_ref() == "all") {
             return vec![Action::Heal { from: Vec::new(), to: Vec::new() }];
@@ -244,7 +264,8 @@ impl Lower {
         Some(Action::Copy { from: a, to: b })
     }
 
-    /// Expands the placeholders in the name of a file to copy. Reports an error for a `NODE:FILE` that does not exist.
+    /// Expands the placeholders in the name of a file to copy. Reports an error for a `NODE:FILE`
+    /// that does not exist.
     fn file_name(&mut self, name: &Spanned<String>) -> String {
         let text = self.addresses(name.get_ref().clone(), name);
         if let Some((node, file)) = text.split_once(':') {
@@ -260,12 +281,15 @@ impl Lower {
     fn split(&mut self, run: &Spanned<String>) -> Option<Vec<String>> {
         match split_args(run.get_ref()) {
             Ok(words) if words.is_empty() => self.reject(run.span(), "the command is empty", ""),
-            Ok(words) => Some(words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect()),
+            Ok(words) => {
+                Some(words.iter().map(|w| String::from_utf8_lossy(w).into_owned()).collect())
+            }
             Err(_) => self.reject(run.span(), "unbalanced quotes in the command", ""),
         }
     }
 
-    /// Expands each `{n3}` to the address of n3. Dotted forms such as `{n3.port}` are delegated to `placeholder`.
+    /// Expands each `{n3}` to the address of n3. Dotted forms such as `{n3.port}` are delegated to
+    /// `placeholder`.
     fn addresses(&mut self, word: String, run: &Spanned<String>) -> String {
         let mut out = String::new();
         for part in word.split_inclusive('}') {
@@ -278,7 +302,8 @@ impl Lower {
             let inner = &name[1..name.len() - 1];
             if inner.contains('.') {
                 out += &self.placeholder(name.to_string(), run);
-            } else if let Some(node) = self.node_index(&Spanned::new(run.span(), inner.to_string())) {
+            } else if let Some(node) = self.node_index(&Spanned::new(run.span(), inner.to_string()))
+            {
                 out += &self.nodes[node].addr().to_string();
             }
         }
@@ -294,7 +319,8 @@ impl Lower {
         Some(Action::Command { node: node?, words })
     }
 
-    /// Expands `{n3.ip}`, `{n3.port}` and `{n3.bus-port}`. `{n3.id}` is left until the command is sent.
+    /// Expands `{n3.ip}`, `{n3.port}` and `{n3.bus-port}`. `{n3.id}` is left until the command is
+    /// sent.
     fn placeholder(&mut self, word: String, run: &Spanned<String>) -> String {
         let inner = word.strip_prefix('{').and_then(|w| w.strip_suffix('}'));
         let Some((name, what)) = inner.and_then(|w| w.split_once('.')) else { return word };
@@ -306,8 +332,9 @@ impl Lower {
             "port" => node.conf.port.to_string(),
             "bus-port" => node.cport().to_string(),
             _ => {
-                let help =
-                    format!("there are {{{name}.id}}, {{{name}.ip}}, {{{name}.port}}, {{{name}.bus-port}}");
+                let help = format!(
+                    "there are {{{name}.id}}, {{{name}.ip}}, {{{name}.port}}, {{{name}.bus-port}}"
+                );
                 self.wrong(run.span(), format!("a node has no `{what}`"), help);
                 word
             }

@@ -1,7 +1,7 @@
 //! Notes about directives that a server's version does not support.
 //!
-//! A real server would refuse to start. The simulator only adds a note, so that `--sweep version=...` can run one scenario against
-//! every version, and old scenarios still open.
+//! A real server would refuse to start. The simulator only adds a note, so that
+//! `--sweep version=...` can run one scenario against every version, and old scenarios still open.
 
 use super::super::diagnostics::line_of;
 use super::super::schema::{Named, Setting};
@@ -9,8 +9,8 @@ use super::Lower;
 use crate::params::{ConfFile, is_of_versions, strange_to};
 use crate::redis::rules::Version;
 
-/// A version-specific directive set by the scenario or a configuration file. Directives that have no effect are reported
-/// elsewhere.
+/// A version-specific directive set by the scenario or a configuration file. Directives that have
+/// no effect are reported elsewhere.
 pub(super) struct Asked {
     name: String,
     /// File and line where the directive was first set.
@@ -29,10 +29,11 @@ impl Lower {
         }
     }
 
-    /// Records version-specific directives from a node's configuration file. Each is reported once, even if several files set
-    /// it.
+    /// Records version-specific directives from a node's configuration file. Each is reported once,
+    /// even if several files set it.
     pub(super) fn file_asks(&mut self, file: &str, read: &ConfFile, node: &str) {
-        // If the file includes others, line numbers refer to the combined text and would be misleading.
+        // If the file includes others, line numbers refer to the combined text and would be
+        // misleading.
         let is_whole = read.settings.iter().all(|s| s.name != "include");
         for s in read.settings.iter().filter(|s| is_of_versions(&s.name)) {
             if let Some(known) = self.asked.iter_mut().find(|a| a.name == s.name) {
@@ -46,7 +47,8 @@ impl Lower {
 
     pub(super) fn note_strange_directives(&mut self) {
         let servers = || self.nodes.iter().filter(|n| n.sentinel.is_none());
-        let versions = Version::ALL.into_iter().filter(|v| servers().any(|n| n.rules.version == *v));
+        let versions =
+            Version::ALL.into_iter().filter(|v| servers().any(|n| n.rules.version == *v));
         let versions: Vec<Version> = versions.collect();
         let mut notes = Vec::new();
         for Asked { name, at, nodes } in &self.asked {
@@ -60,7 +62,9 @@ impl Lower {
                     more => format!(" and {more} more"),
                 };
                 let node = &first.name;
-                notes.push(format!("{at}: {version} does not know `{name}`: {why} ({node}{others})"));
+                notes.push(format!(
+                    "{at}: {version} does not know `{name}`: {why} ({node}{others})"
+                ));
             }
         }
         self.notes.extend(notes);
@@ -84,7 +88,8 @@ mod tests {
         let [note] = told.as_slice() else { panic!("{told:?}") };
         assert!(
             note.ends_with(
-                ":3: redis-7.0 does not know `cluster-databases`: it came with Valkey 9.0 (n1 and 5 more)"
+                ":3: redis-7.0 does not know `cluster-databases`: it came with Valkey 9.0 (n1 and \
+                 5 more)"
             ),
             "{note}"
         );
@@ -93,12 +98,19 @@ mod tests {
         // A directive shared by all nodes is written once, not per node.
         let written = write(&parse("x", &new, Path::new("")).unwrap_or_else(|e| panic!("{e}")));
         let written = written.unwrap_or_else(|e| panic!("{e}"));
-        assert!(written.contains("cluster-databases = 4") && !written.contains("[[node]]"), "{written}");
+        assert!(
+            written.contains("cluster-databases = 4") && !written.contains("[[node]]"),
+            "{written}"
+        );
         let mixed = format!(
-            "{new}[[node]]\nname = \"n4\"\nversion = \"redis-6.2\"\nconfig = {{ shutdown-timeout = 5 }}\n"
+            "{new}[[node]]\nname = \"n4\"\nversion = \"redis-6.2\"\nconfig = {{ shutdown-timeout \
+             = 5 }}\n"
         );
         let told = notes(&mixed);
         assert_eq!(told.len(), 2, "{told:?}");
-        assert!(told.iter().all(|note| note.contains("redis-6.2") && note.ends_with("(n4)")), "{told:?}");
+        assert!(
+            told.iter().all(|note| note.contains("redis-6.2") && note.ends_with("(n4)")),
+            "{told:?}"
+        );
     }
 }

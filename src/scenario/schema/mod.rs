@@ -1,4 +1,5 @@
-//! The tables and keys of scenario files, with the types of their values. `lower` converts them to a plan.
+//! The tables and keys of scenario files, with the types of their values. `lower` converts them to
+//! a plan.
 
 mod clients;
 mod deploy;

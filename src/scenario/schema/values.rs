@@ -56,7 +56,8 @@ pub enum Latency {
 }
 
 impl Reader {
-    /// Unwraps the result of a conversion. On failure, reports the error at the value's position and returns `None`.
+    /// Unwraps the result of a conversion. On failure, reports the error at the value's position
+    /// and returns `None`.
     fn made<T>(&mut self, value: &Value<'_>, made: Result<T, String>) -> Option<T> {
         made.map_err(|why| self.wrong(value.span(), why, None)).ok()
     }
@@ -76,7 +77,9 @@ impl FromValue for Time {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let text = time(value, r, "\"250ms\" or \"10s\"")?;
         let found = Dur::parse(text).and_then(|found| match found {
-            found if found > LONGEST => Err(format!("`{text}` is too long. The maximum is {LONGEST}")),
+            found if found > LONGEST => {
+                Err(format!("`{text}` is too long. The maximum is {LONGEST}"))
+            }
             found => Ok(Time(found)),
         });
         r.made(value, found)
@@ -87,9 +90,11 @@ impl FromValue for SignedTime {
     fn from_value(value: &Value<'_>, r: &mut Reader) -> Option<Self> {
         let text = time(value, r, "\"5s\" or \"-250ms\"")?;
         let negative = text.trim().strip_prefix('-');
-        let time = r.made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
+        let time =
+            r.made(value, Dur::parse(negative.unwrap_or(text.trim().trim_start_matches('+'))))?;
         if time > Dur::secs(100 * 366 * 86_400) {
-            return r.made(value, Err(format!("`{text}` is too long. The maximum is a hundred years")));
+            return r
+                .made(value, Err(format!("`{text}` is too long. The maximum is a hundred years")));
         }
         Some(SignedTime(if negative.is_some() { -(time.0 as i64) } else { time.0 as i64 }))
     }

@@ -1,5 +1,6 @@
-//! Tests for version-specific rules: small runs whose outcome depends on a single rule. Sentinel rules are tested in
-//! `redis::sentinel::steps`, and replication stream rules in `redis::repl::master`.
+//! Tests for version-specific rules: small runs whose outcome depends on a single rule. Sentinel
+//! rules are tested in `redis::sentinel::steps`, and replication stream rules in
+//! `redis::repl::master`.
 
 use std::path::Path;
 
@@ -105,8 +106,9 @@ expect.key = { node = "n4", name = "bar" }
 fn unset_directives_have_the_defaults_of_the_version() {
     let steps = |name: &str, value: &str| {
         format!(
-            "[[step]]\nat = \"1s\"\ndo.command = {{ node = \"n1\", run = \"CONFIG GET {name}\" }}\n\
-             [[step]]\nat = \"2s\"\nexpect.reply = {{ node = \"n1\", contains = '\"{value}\"' }}\n"
+            "[[step]]\nat = \"1s\"\ndo.command = {{ node = \"n1\", run = \"CONFIG GET {name}\" \
+             }}\n[[step]]\nat = \"2s\"\nexpect.reply = {{ node = \"n1\", contains = '\"{value}\"' \
+             }}\n"
         )
     };
     differs(PAIR, "repl.backlog", ["10", "1"], &steps("repl-backlog-size", "10485760"));
@@ -161,7 +163,8 @@ expect.reply = { node = "n1", starts = "MOVED 5061" }
     differs(CLUSTER, "manual.unpauses", ["yes", "no"], steps);
 }
 
-/// The scripted command runs after the first read from the writer's connection. Each of the writer's requests is 31 bytes long.
+/// The scripted command runs after the first read from the writer's connection. Each of the
+/// writer's requests is 31 bytes long.
 #[test]
 fn the_first_read_after_a_pause_takes_16_or_20_kib() {
     let steps = r#"
@@ -227,8 +230,8 @@ expect.happened = { what = "+switch-master", times = 3 }
     differs(PAIR, "failover.coordinated", ["yes", "no"], steps);
 }
 
-/// Returns steps that kill the node named by `dies` while slot 5061 is migrating from n1 to n2, followed by the steps in
-/// `then`.
+/// Returns steps that kill the node named by `dies` while slot 5061 is migrating from n1 to n2,
+/// followed by the steps in `then`.
 fn reshard_with_a_failure(dies: &str, then: &str) -> String {
     format!(
         r#"
@@ -314,10 +317,15 @@ fn a_cluster_replicates_and_moves_several_databases() {
     let set = "EVAL \"redis.call('SELECT', 1) return redis.call('SET', KEYS[1], 'one')\" 1 bar";
     let get = "EVAL \"redis.call('SELECT', 1) return redis.call('GET', KEYS[1])\" 1 bar";
     let command = |at: u32, node: &str, run: &str| {
-        format!("[[step]]\nat = \"{at}s\"\ndo.command = {{ node = \"{node}\", run = '''{run}''' }}\n")
+        format!(
+            "[[step]]\nat = \"{at}s\"\ndo.command = {{ node = \"{node}\", run = '''{run}''' }}\n"
+        )
     };
     let reply = |at: u32, node: &str, what: &str| {
-        format!("[[step]]\nat = \"{at}s\"\nexpect.reply = {{ node = \"{node}\", contains = '{what}' }}\n")
+        format!(
+            "[[step]]\nat = \"{at}s\"\nexpect.reply = {{ node = \"{node}\", contains = '{what}' \
+             }}\n"
+        )
     };
     let restart = "[[step]]\nat = \"45s\"\ndo.restart = { node = \"n4\" }\n";
     let steps = [
@@ -371,9 +379,9 @@ expect.reply = { node = "n2", is = "kept" }
 #[test]
 fn saves_the_versions_of_sentinels_and_steps() {
     let text = format!(
-        "{PAIR}version = \"redis-7.2\"\n[sentinel]\n[[node]]\nname = \"s2\"\nversion = \"valkey-9.1\"\n\
-         rules = {{ \"ask.opinions-kept\" = \"no\" }}\n[[step]]\nat = \"1s\"\n\
-         do.restart = {{ node = \"n2\", version = \"valkey-8.1\" }}\n"
+        "{PAIR}version = \"redis-7.2\"\n[sentinel]\n[[node]]\nname = \"s2\"\nversion = \
+         \"valkey-9.1\"\nrules = {{ \"ask.opinions-kept\" = \"no\" }}\n[[step]]\nat = \
+         \"1s\"\ndo.restart = {{ node = \"n2\", version = \"valkey-8.1\" }}\n"
     );
     let scenario = parse("x", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
     let seen: Vec<Version> = scenario.plan.nodes.iter().map(|n| n.rules.version).collect();
@@ -411,12 +419,14 @@ expect.reply = { node = "n4", contains = "cluster_my_epoch:1" }
 /// A candidate saves nodes.conf before it asks for votes, and masters save it before they vote.
 #[test]
 fn an_election_waits_for_the_disks() {
-    let steps = "[[step]]\nat = \"5s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n";
+    let steps =
+        "[[step]]\nat = \"5s\"\ndo.command = { node = \"n4\", run = \"CLUSTER FAILOVER\" }\n";
     let duration = |value: &str| {
         let text = format!("{CLUSTER}rules = {{ \"nodes-conf.replaced\" = \"{value}\" }}\n{steps}");
         let scenario = parse("election", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
         let events = scenario.run(1, Level::Headline).world.trace.events;
-        let time = |is: fn(&Fact) -> bool| events.iter().find(|e| is(&e.fact)).expect("an election").at;
+        let time =
+            |is: fn(&Fact) -> bool| events.iter().find(|e| is(&e.fact)).expect("an election").at;
         let started = time(|fact| matches!(fact, Fact::ElectionStarted { .. }));
         time(|fact| matches!(fact, Fact::ElectionWon { .. })).since(started)
     };
@@ -427,8 +437,9 @@ fn an_election_waits_for_the_disks() {
 /// Returns steps that send a command to a node and expect the reply to contain `text`.
 fn replies(at: &str, node: &str, command: &str, text: &str) -> String {
     format!(
-        "[[step]]\nat = \"{at}\"\ndo.command = {{ node = \"{node}\", run = \"{command}\" }}\n\
-         [[step]]\nat = \"{at}\"\nexpect.reply = {{ node = \"{node}\", contains = '{text}' }}\n"
+        "[[step]]\nat = \"{at}\"\ndo.command = {{ node = \"{node}\", run = \"{command}\" \
+         }}\n[[step]]\nat = \"{at}\"\nexpect.reply = {{ node = \"{node}\", contains = '{text}' \
+         }}\n"
     )
 }
 
@@ -472,14 +483,15 @@ config = { repl-diskless-sync-delay = 3, rdb-key-save-delay = 2000, enable-debug
     differs(pair, "repl.rdb-channel-announces", ["no", "yes"], &steps.concat());
 }
 
-/// After a crash, only the SELECT and SET in the AOF count towards the offset, as in Redis 8.2.3. WAIT's GETACK is not in the
-/// AOF.
+/// After a crash, only the SELECT and SET in the AOF count towards the offset, as in Redis 8.2.3.
+/// WAIT's GETACK is not in the AOF.
 #[test]
 fn the_offset_survives_a_restart_with_an_append_only_file_or_not() {
     let pair = PAIR.replace("save", "appendonly = \"yes\", save");
     let restarted = |how: &str, offset: u32| {
-        let stop =
-            format!("[[step]]\nat = \"1s\"\ndo.{how} = \"n1\"\n[[step]]\nat = \"3s\"\ndo.kill = \"n2\"\n");
+        let stop = format!(
+            "[[step]]\nat = \"1s\"\ndo.{how} = \"n1\"\n[[step]]\nat = \"3s\"\ndo.kill = \"n2\"\n"
+        );
         "[[step]]\nat = \"500ms\"\ndo.command = { node = \"n1\", run = \"SET k v\" }\n".to_string()
             + "[[step]]\nat = \"500ms\"\ndo.command = { node = \"n1\", run = \"WAIT 1 100\" }\n"
             + &stop

@@ -1,4 +1,5 @@
-//! Writes the deployment: nodes with their settings and locations, sentinels, the network and the clients.
+//! Writes the deployment: nodes with their settings and locations, sentinels, the network and the
+//! clients.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
@@ -66,13 +67,14 @@ pub(super) fn write(out: &mut String, plan: &Plan) -> Result<(), String> {
 /// The directives that specify a sentinel's file locations.
 const PLACES: [&str; 3] = ["dir", "logfile", "pidfile"];
 
-/// Returns whether two nodes have the same settings. For sentinels, file locations and settings that have no effect are
-/// ignored, because scenarios cannot express them.
+/// Returns whether two nodes have the same settings. For sentinels, file locations and settings
+/// that have no effect are ignored, because scenarios cannot express them.
 pub(super) fn same_conf(a: &NodeSpec, b: &NodeSpec) -> bool {
     let all = |n: &NodeSpec| [n.conf.changed(), n.conf.of_versions()].concat();
     let acts = |n: &NodeSpec| {
         let mut all = all(n);
-        let acts = |name| directive(name).is_some_and(|d| d.is_modelled()) && !PLACES.contains(&name);
+        let acts =
+            |name| directive(name).is_some_and(|d| d.is_modelled()) && !PLACES.contains(&name);
         all.retain(|&(name, _)| acts(name));
         all
     };
@@ -90,7 +92,9 @@ impl Head<'_> {
     fn cluster(&self, out: &mut String) -> Result<(), String> {
         let n = self.deployed.len();
         let (masters, replicas, form) = match self.plan.formation {
-            Formation::RedisCli { replicas } => (n / (replicas as usize + 1), replicas as usize, "redis-cli"),
+            Formation::RedisCli { replicas } => {
+                (n / (replicas as usize + 1), replicas as usize, "redis-cli")
+            }
             Formation::NodesConf { masters } => {
                 (masters as usize, (n / (masters as usize).max(1)).saturating_sub(1), "nodes.conf")
             }
@@ -104,7 +108,12 @@ impl Head<'_> {
         put(out, "masters", masters);
         put(out, "replicas-per-master", replicas);
         put(out, "form", quoted(form));
-        put_if(out, self.plan.formations != self.plan.usual_formations(), "formations", self.plan.formations);
+        put_if(
+            out,
+            self.plan.formations != self.plan.usual_formations(),
+            "formations",
+            self.plan.formations,
+        );
         self.nodes(out);
         Ok(())
     }
@@ -117,7 +126,8 @@ impl Head<'_> {
         self.nodes(out);
     }
 
-    /// Returns whether the nodes form a replication chain: two or more replicas, each replicating the node before it.
+    /// Returns whether the nodes form a replication chain: two or more replicas, each replicating
+    /// the node before it.
     fn chain(&self) -> bool {
         let mut pairs = self.deployed.windows(2);
         self.deployed.len() > 2 && pairs.all(|pair| follows(pair[1]) == Some(pair[0].addr()))
@@ -143,7 +153,8 @@ impl Head<'_> {
         }
         if !conf.cluster_enabled && i > 0 && self.plan.formation != Formation::None {
             let master = self.deployed[if self.chain() { i - 1 } else { 0 }];
-            conf.replicaof = Some(ReplicaOf { host: address::shown(master.ip), port: master.conf.port });
+            conf.replicaof =
+                Some(ReplicaOf { host: address::shown(master.ip), port: master.conf.port });
         }
         conf
     }
@@ -154,7 +165,8 @@ fn follows(n: &NodeSpec) -> Option<Addr> {
     Some(Addr { ip: address::read(&of.host)?, port: of.port })
 }
 
-/// Returns the directives that all nodes set to the same value, except `port`, `cluster-enabled` and `replicaof`.
+/// Returns the directives that all nodes set to the same value, except `port`, `cluster-enabled`
+/// and `replicaof`.
 fn common(nodes: &[&NodeSpec]) -> Vec<(&'static str, String)> {
     let own = ["port", "cluster-enabled", "replicaof"];
     let mut all = nodes.first().map_or_else(Vec::new, |n| n.conf.changed());
@@ -185,7 +197,8 @@ fn rules(out: &mut String, own: &versions::Rules, given: &versions::Rules) {
     put_if(out, !differ.is_empty(), "rules", format!("{{ {} }}", differ.join(", ")));
 }
 
-/// Formats the addresses of the nodes. Uses a single address or a pattern such as `10.0.0.N` if possible, otherwise a list.
+/// Formats the addresses of the nodes. Uses a single address or a pattern such as `10.0.0.N` if
+/// possible, otherwise a list.
 fn addresses(nodes: &[&NodeSpec]) -> String {
     let first = nodes[0].ip;
     if nodes.iter().all(|n| n.ip == first) {
@@ -207,8 +220,9 @@ fn all_have(nodes: &[&NodeSpec], part: fn(&Place) -> &Option<String>) -> Option<
 
 /// Returns the parts of a node's location that it inherits from the deployment's table.
 fn given_place(nodes: &[&NodeSpec], n: &NodeSpec) -> Place {
-    let given =
-        |part: fn(&Place) -> &Option<String>| all_have(nodes, part).and_then(|_| part(&n.place).clone());
+    let given = |part: fn(&Place) -> &Option<String>| {
+        all_have(nodes, part).and_then(|_| part(&n.place).clone())
+    };
     Place { host: given(|p| &p.host), rack: given(|p| &p.rack), zone: given(|p| &p.zone) }
 }
 
@@ -216,7 +230,8 @@ fn given_place(nodes: &[&NodeSpec], n: &NodeSpec) -> Place {
 fn places(out: &mut String, nodes: &[&NodeSpec]) {
     put_if(out, nodes.iter().any(|n| n.ip != Ipv4Addr::LOCALHOST), "ips", addresses(nodes));
     type Part = fn(&Place) -> &Option<String>;
-    let of: [(&str, Part); 3] = [("hosts", |p| &p.host), ("racks", |p| &p.rack), ("zones", |p| &p.zone)];
+    let of: [(&str, Part); 3] =
+        [("hosts", |p| &p.host), ("racks", |p| &p.rack), ("zones", |p| &p.zone)];
     for (key, part) in of {
         if let Some(mut all) = all_have(nodes, part) {
             // If the list repeats a pattern, write the pattern only once.
@@ -245,7 +260,8 @@ fn node(out: &mut String, n: &NodeSpec, base: &Base, extra: bool) {
     put_if(&mut text, n.ip != base.ip, "ip", quoted(&address::shown(n.ip)));
     put_if(&mut text, !own.is_empty(), "config", settings(&own));
     rules(&mut text, &n.rules, &base.rules);
-    let place = [("host", &n.place.host, &base.place.host), ("rack", &n.place.rack, &base.place.rack)];
+    let place =
+        [("host", &n.place.host, &base.place.host), ("rack", &n.place.rack, &base.place.rack)];
     for (key, mine, given) in place.into_iter().chain([("zone", &n.place.zone, &base.place.zone)]) {
         put_if(&mut text, mine != given, key, quoted(mine.as_deref().unwrap_or_default()));
     }
@@ -283,11 +299,17 @@ fn write_sentinels(out: &mut String, all: &[&NodeSpec], first: &NodeSpec) -> Res
 }
 
 fn network(out: &mut String, n: &NetModel) {
-    let preset = NetModel::PRESETS.into_iter().find(|p| p.preset == n.preset).unwrap_or(NetModel::LAN);
+    let preset =
+        NetModel::PRESETS.into_iter().find(|p| p.preset == n.preset).unwrap_or(NetModel::LAN);
     out.push_str("\n[network]\n");
     put(out, "preset", quoted(preset.preset));
     put_if(out, n.latency != preset.latency, "latency", quantiles(n.latency));
-    put_if(out, n.latency_zones != preset.latency_zones, "latency-zones", quantiles(n.latency_zones));
+    put_if(
+        out,
+        n.latency_zones != preset.latency_zones,
+        "latency-zones",
+        quantiles(n.latency_zones),
+    );
     put_if(out, n.loss_ppm != preset.loss_ppm, "loss", quoted(&format!("{}ppm", n.loss_ppm)));
     // With three decimal places, the value is exact to the byte.
     let exact = format!("{}.{:03}kB", n.bandwidth / 1000, n.bandwidth % 1000);
@@ -300,7 +322,8 @@ fn quantiles(q: Quantiles) -> String {
     if q == Quantiles::constant(q.p50()) {
         return time(q.p50());
     }
-    let all = [("min", q.min()), ("p50", q.p50()), ("p90", q.p90()), ("p99", q.p99()), ("max", q.max())];
+    let all =
+        [("min", q.min()), ("p50", q.p50()), ("p90", q.p90()), ("p99", q.p99()), ("max", q.max())];
     table(&all.map(|(key, value)| (key, Some(time(value)))))
 }
 
@@ -311,12 +334,16 @@ fn client(out: &mut String, plan: &Plan, c: &crate::world::plan::ClientPlan) -> 
         ClientSpec::App(_) => ("app", None),
         ClientSpec::Sentinel(_) => ("sentinel-writer", None),
         ClientSpec::Outside(_) => {
-            return Err(format!("cannot be written: {} is a recorded session, a file of its own", c.name));
+            return Err(format!(
+                "cannot be written: {} is a recorded session, a file of its own",
+                c.name
+            ));
         }
     };
     put(out, "kind", quoted(kind));
     put(out, "name", quoted(&c.name));
-    for (key, place) in [("host", &c.place.host), ("rack", &c.place.rack), ("zone", &c.place.zone)] {
+    for (key, place) in [("host", &c.place.host), ("rack", &c.place.rack), ("zone", &c.place.zone)]
+    {
         put_some(out, key, place.as_deref().map(quoted));
     }
     if let Some((at, key, every)) = single {
@@ -367,6 +394,10 @@ fn app(out: &mut String, a: &AppSpec) {
     put_some(out, "tag", a.keys.tag.as_deref().map(quoted));
     put(out, "value-size", a.value_size);
     if let Some((replicas, t)) = a.wait {
-        put(out, "wait", table(&[("replicas", Some(replicas.to_string())), ("timeout", Some(time(t)))]));
+        put(
+            out,
+            "wait",
+            table(&[("replicas", Some(replicas.to_string())), ("timeout", Some(time(t)))]),
+        );
     }
 }

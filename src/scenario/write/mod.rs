@@ -1,7 +1,7 @@
 //! Writes a scenario as TOML, the inverse of [`super::parse`].
 //!
-//! `deploy` writes nodes, network and clients, and `steps` writes the steps. The contents of redis.conf files are written as
-//! `config`.
+//! `deploy` writes nodes, network and clients, and `steps` writes the steps. The contents of
+//! redis.conf files are written as `config`.
 
 mod deploy;
 mod steps;
@@ -18,10 +18,12 @@ use crate::base::{Dur, Lang};
 use crate::check::Script;
 use crate::world::plan::{NodeSpec, Plan};
 
-/// Serialises a scenario to TOML. For a lesson, only the title and explanations are written, not its other text.
+/// Serialises a scenario to TOML. For a lesson, only the title and explanations are written, not
+/// its other text.
 ///
 /// # Errors
-/// Fails if part of the scenario cannot be expressed in a file, such as a different layout for each node.
+/// Fails if part of the scenario cannot be expressed in a file, such as a different layout for each
+/// node.
 pub fn write(s: &Scenario) -> Result<String, String> {
     let mut out = String::new();
     put(&mut out, "title", told(&s.plan, &s.title));
@@ -39,15 +41,16 @@ pub fn write(s: &Scenario) -> Result<String, String> {
         put_if(&mut out, !o.variants.is_empty(), "variants", list(&o.variants));
     }
     steps::write(&mut out, s)?;
-    let again = parse(&s.name, &out, Path::new("")).map_err(|e| format!("cannot be written: {e}"))?;
+    let again =
+        parse(&s.name, &out, Path::new("")).map_err(|e| format!("cannot be written: {e}"))?;
     match differs(s, &again) {
         None => Ok(out),
         Some(what) => Err(format!("cannot be written: {what} has no words in a scenario")),
     }
 }
 
-/// Describes the first difference between two scenarios. The patterns are exhaustive, so a new field causes a compile error until it is
-/// compared here.
+/// Describes the first difference between two scenarios. The patterns are exhaustive, so a new
+/// field causes a compile error until it is compared here.
 fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
     let Scenario {
         name: _,
@@ -77,8 +80,9 @@ fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
     let other = &b.plan;
     let differing = nodes.iter().zip(&other.nodes).find_map(|(x, y)| node_differs(x, y));
     let shown = |x: &dyn std::fmt::Debug| format!("{x:?}");
-    let steps =
-        |p: &Plan| p.scheduled().map(|(_, step, trigger)| shown(&(step, trigger))).collect::<Vec<_>>();
+    let steps = |p: &Plan| {
+        p.scheduled().map(|(_, step, trigger)| shown(&(step, trigger))).collect::<Vec<_>>()
+    };
     let parts = [
         ("the number of nodes", nodes.len() == other.nodes.len()),
         ("a client", shown(clients) == shown(&other.clients)),
@@ -102,8 +106,19 @@ fn differs(a: &Scenario, b: &Scenario) -> Option<String> {
 
 /// Describes the first difference between two nodes, such as `the address of n1`.
 fn node_differs(a: &NodeSpec, b: &NodeSpec) -> Option<String> {
-    let NodeSpec { name, ip, conf: _, sentinel, place, start, disk: _, clock, access: _, names: _, rules } =
-        a;
+    let NodeSpec {
+        name,
+        ip,
+        conf: _,
+        sentinel,
+        place,
+        start,
+        disk: _,
+        clock,
+        access: _,
+        names: _,
+        rules,
+    } = a;
     let parts = [
         ("name", *name == b.name),
         ("address", *ip == b.ip),

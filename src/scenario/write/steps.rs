@@ -19,8 +19,8 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
     let mut steps = steps.into_iter().peekable();
     for at in times {
         let begin = |out: &mut String| *out += &format!("\n[[step]]\nat = {}\n", time(at));
-        // Set if the last table holds only a caption so far, and contains that table's trigger. An action with the same trigger
-        // can then share the table.
+        // Set if the last table holds only a caption so far, and contains that table's trigger. An
+        // action with the same trigger can then share the table.
         let mut caption = None;
         while let Some((_, step, trigger)) = steps.next_if(|(_, step, _)| step.at == at) {
             let is_caption = matches!(step.action, Action::Say { .. });
@@ -28,8 +28,11 @@ pub(super) fn write(out: &mut String, s: &Scenario) -> Result<(), String> {
                 begin(out);
                 put_some(out, "after", trigger.as_ref().map(after));
             }
-            *out +=
-                &format!("{}{}\n", if is_caption { "" } else { "do." }, action_text(&s.plan, &step.action));
+            *out += &format!(
+                "{}{}\n",
+                if is_caption { "" } else { "do." },
+                action_text(&s.plan, &step.action)
+            );
             caption = is_caption.then_some(trigger);
         }
         for e in s.script.expectations.iter().filter(|e| e.at == at) {
@@ -62,7 +65,8 @@ fn after(trigger: &Trigger) -> String {
 
 /// Formats a step's action and trigger, such as `kill = "n4", after = { what = "promoted" }`.
 pub(crate) fn step_text(plan: &Plan, action: &Action, trigger: Option<&Trigger>) -> String {
-    action_text(plan, action) + &trigger.map_or_else(String::new, |t| format!(", after = {}", after(t)))
+    action_text(plan, action)
+        + &trigger.map_or_else(String::new, |t| format!(", after = {}", after(t)))
 }
 
 /// Formats all expectations without their line numbers, so that two scenarios can be compared.
@@ -115,21 +119,28 @@ fn value(plan: &Plan, action: &Action) -> String {
         | Action::Pause { node }
         | Action::Resume { node }
         | Action::DiskFull { node, .. } => quoted(node),
-        Action::Cut { from, to, both } => between(from, to, ("one-way", (!both).then(|| "true".into()))),
+        Action::Cut { from, to, both } => {
+            between(from, to, ("one-way", (!both).then(|| "true".into())))
+        }
         Action::Heal { from, .. } if from.is_empty() => quoted("all"),
         Action::Heal { from, .. } => words(from),
         Action::Slow { from, to, extra } => between(from, to, ("extra", Some(time(*extra)))),
-        Action::ClockJump { node, by_us } => of_node(node, &[("by", Some(quoted(&signed(*by_us))))]),
-        Action::Command { node, words } => of_node(node, &[("run", Some(quoted(&command_line(words))))]),
+        Action::ClockJump { node, by_us } => {
+            of_node(node, &[("by", Some(quoted(&signed(*by_us))))])
+        }
+        Action::Command { node, words } => {
+            of_node(node, &[("run", Some(quoted(&command_line(words))))])
+        }
         Action::RedisCli { words, answers } => table(&[
             ("run", Some(quoted(&command_line(words)))),
             ("answers", (!answers.is_empty()).then(|| list(answers))),
         ]),
         Action::Busy { node, time: t } => of_node(node, &[("time", Some(time(*t)))]),
         Action::SlowDisk { node, extra } => of_node(node, &[("extra", Some(time(*extra)))]),
-        Action::Error { node, command, error } => {
-            of_node(node, &[("command", Some(quoted(command))), ("with", error.as_deref().map(quoted))])
-        }
+        Action::Error { node, command, error } => of_node(
+            node,
+            &[("command", Some(quoted(command))), ("with", error.as_deref().map(quoted))],
+        ),
         Action::Restart { node, wipe } => of_node(node, &[disk(*wipe)]),
         Action::Move { node, ip, wipe } => {
             of_node(node, &[("ip", Some(quoted(&address::shown(*ip)))), disk(*wipe)])
@@ -137,12 +148,15 @@ fn value(plan: &Plan, action: &Action) -> String {
         Action::Upgrade { node, version, wipe } => {
             of_node(node, &[("version", Some(quoted(&version.name()))), disk(*wipe)])
         }
-        Action::Copy { from, to } => table(&[("from", Some(quoted(from))), ("to", Some(quoted(to)))]),
+        Action::Copy { from, to } => {
+            table(&[("from", Some(quoted(from))), ("to", Some(quoted(to)))])
+        }
         Action::Say { text } => told(plan, text),
     }
 }
 
-/// Formats the `to` group, or returns `None` if it contains exactly the nodes and clients that are not in `from`.
+/// Formats the `to` group, or returns `None` if it contains exactly the nodes and clients that are
+/// not in `from`.
 fn other_group(plan: &Plan, from: &[String], to: &[String]) -> Option<String> {
     let all = plan.nodes.iter().map(|n| &n.name).chain(plan.clients.iter().map(|c| &c.name));
     let others = all.filter(|name| !from.contains(name));
@@ -152,7 +166,8 @@ fn other_group(plan: &Plan, from: &[String], to: &[String]) -> Option<String> {
 /// Joins words into a command line that round-trips through [`crate::resp::split_args`].
 pub fn command_line(words: &[String]) -> String {
     let plain = |w: &str| {
-        !w.is_empty() && w.bytes().all(|b| b.is_ascii_graphic() && !matches!(b, b'"' | b'\'' | b'\\'))
+        !w.is_empty()
+            && w.bytes().all(|b| b.is_ascii_graphic() && !matches!(b, b'"' | b'\'' | b'\\'))
     };
     let quote = |w: &String| if plain(w) { w.clone() } else { crate::resp::quote(w.as_bytes()) };
     words.iter().map(quote).collect::<Vec<_>>().join(" ")
@@ -203,7 +218,10 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
         Expect::Epoch { node, want } => ("epoch", one(node, count(*want))),
         Expect::Failover { of, by, within } => {
             let by = (!by.is_empty()).then(|| words(by));
-            ("failover", table(&[("of", Some(quoted(of))), ("by", by), ("within", within.map(time))]))
+            (
+                "failover",
+                table(&[("of", Some(quoted(of))), ("by", by), ("within", within.map(time))]),
+            )
         }
         Expect::NoFailover { of } => ("no-failover", quoted(of.as_deref().unwrap_or("any"))),
         Expect::Refused { node, why } => {
@@ -217,10 +235,16 @@ pub(in crate::scenario) fn expectation(e: &Expect) -> (&'static str, String) {
         Expect::Writes(w) => {
             let names = ["acked", "kept", "lost", "refused", "unknown", "unserved", "stale-reads"];
             let counts: Vec<_> = names.into_iter().zip(w.counts.map(|n| n.map(count))).collect();
-            let by: Vec<String> =
-                w.lost_by.iter().map(|(c, n)| format!("{} = {}", quoted(c.name()), count(*n))).collect();
+            let by: Vec<String> = w
+                .lost_by
+                .iter()
+                .map(|(c, n)| format!("{} = {}", quoted(c.name()), count(*n)))
+                .collect();
             let by = (!by.is_empty()).then(|| format!("{{ {} }}", by.join(", ")));
-            ("writes", table(&[&[("client", text(&w.client))], &counts[..], &[("lost-by", by)]].concat()))
+            (
+                "writes",
+                table(&[&[("client", text(&w.client))], &counts[..], &[("lost-by", by)]].concat()),
+            )
         }
         Expect::Link { node, up } => {
             ("link", format!("{{ {node} = {} }}", quoted(if *up { "up" } else { "down" })))

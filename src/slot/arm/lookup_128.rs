@@ -62,7 +62,8 @@ fn store(first: uint8x16_t, second: uint8x16_t, out: &mut [u16; 16]) {
     }
 }
 
-/// Stores the key lengths in `hashed` and marks keys that are too long. Returns the lowest start and the highest end.
+/// Stores the key lengths in `hashed` and marks keys that are too long. Returns the lowest start
+/// and the highest end.
 #[inline]
 #[target_feature(enable = "neon")]
 fn survey(starts: &[u32; 16], ends: &[u32; 16], hashed: &mut Hashed<16>) -> (usize, usize) {
@@ -79,7 +80,8 @@ fn survey(starts: &[u32; 16], ends: &[u32; 16], hashed: &mut Hashed<16>) -> (usi
     (first as usize, last as usize)
 }
 
-/// Returns whether there may be a `{` between two offsets. If they are far apart, returns true without searching.
+/// Returns whether there may be a `{` between two offsets. If they are far apart, returns true
+/// without searching.
 ///
 /// # Safety
 /// All bytes from `base + first - LONGEST` to `base + last` must be readable.
@@ -91,7 +93,8 @@ unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
     }
     let mut hits = zero();
     for i in 1..=(last - first).div_ceil(16) {
-        // SAFETY: the loads go backwards from the end of the last key, to less than LONGEST bytes before the first key.
+        // SAFETY: the loads go backwards from the end of the last key, to less than LONGEST bytes
+        // before the first key.
         let block = unsafe { vld1q_u8(base.wrapping_add(last).wrapping_sub(16 * i)) };
         hits = vorrq_u8(hits, vceqq_u8(block, vdupq_n_u8(b'{')));
     }
@@ -104,16 +107,23 @@ unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
 /// For each key `i`, the LONGEST bytes that start at `base + starts[i]` must be readable.
 #[inline]
 #[target_feature(enable = "neon")]
-unsafe fn find_tags(base: *const u8, starts: &[u32; 16], ends: &[u32; 16], hashed: &mut Hashed<16>) {
+unsafe fn find_tags(
+    base: *const u8,
+    starts: &[u32; 16],
+    ends: &[u32; 16],
+    hashed: &mut Hashed<16>,
+) {
     (hashed.longest, hashed.long) = (0, 0);
     for i in 0..16 {
         let len = ends[i] - starts[i];
         // SAFETY: guaranteed by the caller.
-        let block = |part: usize| unsafe { vld1q_u8(base.wrapping_add(starts[i] as usize + 16 * part)) };
+        let block =
+            |part: usize| unsafe { vld1q_u8(base.wrapping_add(starts[i] as usize + 16 * part)) };
         let blocks = [block(0), block(1), block(2), block(3)];
         let live = u64::MAX >> (64 - len.clamp(1, 64)) & u64::from(len > 0).wrapping_neg();
         let (open, close) = (places_of(blocks, b'{') & live, places_of(blocks, b'}') & live);
-        // Mask of all bits up to the first `{` (all ones if there is none). The tag runs from there to the next `}`.
+        // Mask of all bits up to the first `{` (all ones if there is none). The tag runs from there
+        // to the next `}`.
         let through = open ^ open.wrapping_sub(1);
         let (from, to) = (64 - through.leading_zeros(), (close & !through).trailing_zeros());
         // Whether the key has a non-empty tag.

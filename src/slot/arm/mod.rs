@@ -1,4 +1,5 @@
-//! Kernels for 64-bit ARM. Single keys use carry-less multiplication as in [`pieces`](super::pieces); batches use `lookup`.
+//! Kernels for 64-bit ARM. Single keys use carry-less multiplication as in
+//! [`pieces`](super::pieces); batches use `lookup`.
 
 mod lookup_128;
 
@@ -16,8 +17,10 @@ pub(super) static CHOICES: [Choice; 2] = [
     Choice {
         kernel: Kernel::new(
             "pmull",
-            "128-bit carry-less multiplication for one key; batches by tables in registers: NEON, PMULL",
-            // SAFETY (both): a kernel is only selected if the processor has the features for which its functions are compiled.
+            "128-bit carry-less multiplication for one key; batches by tables in registers: NEON, \
+             PMULL",
+            // SAFETY (both): a kernel is only selected if the processor has the features for which
+            // its functions are compiled.
             |key| unsafe { slot_pmull(key) },
             |keys, out| unsafe { lookup_128::slots(keys, out) },
         ),
@@ -32,14 +35,18 @@ pub(super) static CHOICES: [Choice; 2] = [
     },
 ];
 
-/// Returns the slot of a key. Handles keys of up to sixteen bytes without a brace inline, and delegates the rest to the
-/// functions below.
+/// Returns the slot of a key. Handles keys of up to sixteen bytes without a brace inline, and
+/// delegates the rest to the functions below.
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull(key: &[u8]) -> u16 {
     if key.len() < 8 {
         let word = short::one(key);
         let brace = tag::equal_bytes(word, b'{') != 0;
-        return if brace { slot_pmull_more(key) } else { slot_of_quotient(quotient_of_sixteen(0, word)) };
+        return if brace {
+            slot_pmull_more(key)
+        } else {
+            slot_of_quotient(quotient_of_sixteen(0, word))
+        };
     }
     let len = key.len().min(16);
     // SAFETY: both loads read eight bytes of the key, which has at least eight.
@@ -51,7 +58,10 @@ fn slot_pmull(key: &[u8]) -> u16 {
         return slot_pmull_more(key);
     }
     let [cut, cut_third] = &CUT_JOINED.0[len];
-    slot_of_quotient(quotient_of_pieces(vqtbl1q_u8(both, table(cut)), vqtbl1q_u8(both, table(cut_third))))
+    slot_of_quotient(quotient_of_pieces(
+        vqtbl1q_u8(both, table(cut)),
+        vqtbl1q_u8(both, table(cut_third)),
+    ))
 }
 
 #[inline]
@@ -69,9 +79,10 @@ fn places_of(block: uint8x16_t, byte: u8) -> u64 {
     vget_lane_u64::<0>(vreinterpret_u64_u8(vshrn_n_u16::<4>(hits)))
 }
 
-/// Returns the slot of a key that is at least eight bytes long and has a brace in its first sixteen bytes. `both` holds the
-/// first and last eight bytes of that prefix, which overlap if the key is shorter. Tags that end within the prefix take the
-/// same path for all lengths, because a branch on the length would often be mispredicted.
+/// Returns the slot of a key that is at least eight bytes long and has a brace in its first sixteen
+/// bytes. `both` holds the first and last eight bytes of that prefix, which overlap if the key is
+/// shorter. Tags that end within the prefix take the same path for all lengths, because a branch on
+/// the length would often be mispredicted.
 #[inline(never)]
 #[target_feature(enable = "neon,aes")]
 fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
@@ -79,12 +90,13 @@ fn slot_pmull_braced(key: &[u8], both: uint8x16_t) -> u16 {
     let open = places_of(block, b'{');
     let through = open ^ open.wrapping_sub(1);
     let close = places_of(block, b'}') & !through;
-    let (start, end) = (open.trailing_zeros() as usize / 4 + 1, close.trailing_zeros() as usize / 4);
+    let (start, end) =
+        (open.trailing_zeros() as usize / 4 + 1, close.trailing_zeros() as usize / 4);
     if close == 0 || start == end {
         return slot_pmull_more(key);
     }
-    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both 16-byte loads are in
-    // bounds.
+    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both
+    // 16-byte loads are in bounds.
     let (order, kept) = unsafe {
         (
             vld1q_u8(REVERSE.0.as_ptr().add(16 - (end & 15))),
@@ -104,8 +116,8 @@ fn slot_pmull_more(key: &[u8]) -> u16 {
             return slot_of_quotient(q);
         }
     }
-    // If `fold` found a brace, its result must be discarded. This is rare: most long keys either have no tag or have one in the
-    // first sixteen bytes, which `slot_pmull_braced` handles.
+    // If `fold` found a brace, its result must be discarded. This is rare: most long keys either
+    // have no tag or have one in the first sixteen bytes, which `slot_pmull_braced` handles.
     let part = hash_tag(key);
     slot_of_quotient(match Short::of(part) {
         Some(Short::One(word)) => quotient_of_sixteen(0, word),
@@ -121,7 +133,8 @@ fn quotient_of_sixteen(high: u64, low: u64) -> u64 {
     quotient_of_turned(vreinterpretq_u8_u64(vcombine_u64(vcreate_u64(low), vcreate_u64(high))))
 }
 
-/// Returns the CRC quotient of the sixteen bytes in a register, by splitting them into pieces of six, six and four bytes.
+/// Returns the CRC quotient of the sixteen bytes in a register, by splitting them into pieces of
+/// six, six and four bytes.
 #[inline]
 #[target_feature(enable = "neon,aes")]
 fn quotient_of_turned(bytes: uint8x16_t) -> u64 {
@@ -129,13 +142,14 @@ fn quotient_of_turned(bytes: uint8x16_t) -> u64 {
     quotient_of_pieces(vqtbl1q_u8(bytes, table(&cut)), vextq_u8::<12>(bytes, vdupq_n_u8(0)))
 }
 
-/// Returns the CRC quotient of three pieces, two in `pieces` and one in `third`. It is found in bits 48 to 63 of the sum of
-/// their products.
+/// Returns the CRC quotient of three pieces, two in `pieces` and one in `third`. It is found in
+/// bits 48 to 63 of the sum of their products.
 #[inline]
 #[target_feature(enable = "neon,aes")]
 fn quotient_of_pieces(pieces: uint8x16_t, third: uint8x16_t) -> u64 {
     let windows = &WINDOWS.0;
-    let sum = veorq_u8(products(pieces, [windows[0], windows[1]]), products(third, [windows[2], 0]));
+    let sum =
+        veorq_u8(products(pieces, [windows[0], windows[1]]), products(third, [windows[2], 0]));
     vgetq_lane_u64::<0>(vreinterpretq_u64_u8(sum)) >> 48
 }
 
@@ -152,8 +166,8 @@ fn products(bytes: uint8x16_t, by: [u64; 2]) -> uint8x16_t {
     )
 }
 
-/// Returns the CRC quotient of a slice longer than sixteen bytes, and whether it contains a `{`. Computes both in one pass,
-/// because a separate search for the tag would cost as much as the hash.
+/// Returns the CRC quotient of a slice longer than sixteen bytes, and whether it contains a `{`.
+/// Computes both in one pass, because a separate search for the tag would cost as much as the hash.
 #[inline]
 #[target_feature(enable = "neon,aes")]
 fn fold(bytes: &[u8]) -> (u64, bool) {

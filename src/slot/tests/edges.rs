@@ -19,7 +19,10 @@ impl Fenced {
             let all = libc::mmap(std::ptr::null_mut(), len, libc::PROT_NONE, flags, -1, 0);
             assert_ne!(all, libc::MAP_FAILED);
             let middle = all.cast::<u8>().add(page);
-            assert_eq!(libc::mprotect(middle.cast(), pages * page, libc::PROT_READ | libc::PROT_WRITE), 0);
+            assert_eq!(
+                libc::mprotect(middle.cast(), pages * page, libc::PROT_READ | libc::PROT_WRITE),
+                0
+            );
             Fenced { all: all.cast(), page, pages }
         }
     }
@@ -53,15 +56,17 @@ fn reads_nothing_outside_mapped_memory() {
             }
         }
     }
-    // Small batches next to each guard page. In the first round, all keys have the same length. In the second, three out of
-    // four are one byte longer.
+    // Small batches next to each guard page. In the first round, all keys have the same length. In
+    // the second, three out of four are one byte longer.
     for (len, count) in (0..130u32).flat_map(|len| [16, 32, 33].map(|count| (len, count))) {
         for longer in [0, 1] {
-            let offsets: Vec<u32> = (0..=count).map(|i| i * len + longer * (i - i.div_ceil(4))).collect();
+            let offsets: Vec<u32> =
+                (0..=count).map(|i| i * len + longer * (i - i.div_ceil(4))).collect();
             let size = offsets[count as usize] as usize;
             for part in [&bytes[..size], &bytes[end - size..]] {
                 let keys = Keys::packed(part, &offsets).unwrap();
-                let want: Vec<u16> = keys.iter().map(|k| crc16_bitwise(hash_tag(k)) & 16383).collect();
+                let want: Vec<u16> =
+                    keys.iter().map(|k| crc16_bitwise(hash_tag(k)) & 16383).collect();
                 for kernel in kernels() {
                     let mut got = vec![0; count as usize];
                     kernel.slots(&keys, &mut got);
@@ -70,7 +75,8 @@ fn reads_nothing_outside_mapped_memory() {
             }
         }
     }
-    // Batches that extend from the first to the last accessible byte, with keys of equal and of different lengths.
+    // Batches that extend from the first to the last accessible byte, with keys of equal and of
+    // different lengths.
     for step in (1..130).chain([500, 1000]) {
         for many in [false, true] {
             let mut offsets = vec![0u32];

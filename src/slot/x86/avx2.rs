@@ -40,7 +40,8 @@ fold! {
     _mm256_broadcastsi128_si256
 }
 
-/// Returns the CRC quotient of 32 bytes. Each 16-byte lane of `sum` contains half of them, in reverse order.
+/// Returns the CRC quotient of 32 bytes. Each 16-byte lane of `sum` contains half of them, in
+/// reverse order.
 #[inline]
 #[target_feature(enable = "avx2,vpclmulqdq")]
 pub(super) fn quotient_of_thirty_two(sum: __m256i) -> u64 {
@@ -52,7 +53,8 @@ pub(super) fn quotient_of_thirty_two(sum: __m256i) -> u64 {
         const { window(0) } as i64,
         const { window(48) } as i64,
     );
-    let window_3 = _mm256_setr_epi64x(const { window(128 + 96) } as i64, 0, const { window(96) } as i64, 0);
+    let window_3 =
+        _mm256_setr_epi64x(const { window(128 + 96) } as i64, 0, const { window(96) } as i64, 0);
     let products = _mm256_xor_si256(
         times_windows_256(pieces, windows),
         _mm256_clmulepi64_epi128::<0x00>(third, window_3),
@@ -75,10 +77,12 @@ pub(super) fn times_windows_256(pieces: __m256i, windows: __m256i) -> __m256i {
 /// Number of short keys that the 256-bit kernel hashes together.
 pub(super) const EIGHT: usize = 8;
 
-/// Hashes groups of short keys by multiplication. Look-up tables are faster for groups with tags or longer keys.
+/// Hashes groups of short keys by multiplication. Look-up tables are faster for groups with tags or
+/// longer keys.
 #[target_feature(enable = "avx2,pclmulqdq,vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 pub(super) fn slots_vpclmul(keys: &Keys<'_>, out: &mut [u16]) {
-    // If the first key has a tag, the others usually have one too, and trying to multiply each group would cost 5%.
+    // If the first key has a tag, the others usually have one too, and trying to multiply each
+    // group would cost 5%.
     if keys.iter().next().is_some_and(|first| first.len() <= 32 && first.contains(&b'{')) {
         return lookup_256::slots(keys, out);
     }
@@ -90,7 +94,8 @@ pub(super) fn slots_vpclmul(keys: &Keys<'_>, out: &mut [u16]) {
     );
 }
 
-/// Hashes 32 keys of up to 16 bytes. Returns false if one of them is longer, has a `{`, or is too close to the start of `bytes`.
+/// Hashes 32 keys of up to 16 bytes. Returns false if one of them is longer, has a `{`, or is too
+/// close to the start of `bytes`.
 #[inline]
 #[target_feature(enable = "avx2,vpclmulqdq")]
 fn short_keys(bytes: &[u8], starts: &[u32; 32], ends: &[u32; 32], out: &mut [u16; 32]) -> bool {
@@ -102,12 +107,14 @@ fn short_keys(bytes: &[u8], starts: &[u32; 32], ends: &[u32; 32], out: &mut [u16
     for ((starts, ends), out) in groups.zip(out.as_chunks_mut::<EIGHT>().0) {
         let e = eight_numbers(ends);
         let lens = _mm256_sub_epi32(e, eight_numbers(starts));
-        // SAFETY (both): `at_most` has checked that each end is at least 16, and that no length exceeds the `MAX` parameter.
+        // SAFETY (both): `at_most` has checked that each end is at least 16, and that no length
+        // exceeds the `MAX` parameter.
         let done = at_most(e, 15) == 0
             && if at_most(lens, 12) == u8::MAX {
                 unsafe { eight_short_keys::<12>(bytes, lens, ends, out) }
             } else {
-                at_most(lens, 16) == u8::MAX && unsafe { eight_short_keys::<16>(bytes, lens, ends, out) }
+                at_most(lens, 16) == u8::MAX
+                    && unsafe { eight_short_keys::<16>(bytes, lens, ends, out) }
             };
         if !done {
             return false;
@@ -131,13 +138,16 @@ pub(super) fn at_most(numbers: __m256i, most: u32) -> u8 {
     _mm256_movemask_ps(_mm256_castsi256_ps(_mm256_cmpeq_epi32(least, numbers))) as u8
 }
 
-/// Shuffle mask that reverses the last twelve of sixteen bytes and puts six of them into each 64-bit half.
+/// Shuffle mask that reverses the last twelve of sixteen bytes and puts six of them into each
+/// 64-bit half.
 pub(super) const CUT_TWELVE: [i8; 16] = [15, 14, 13, 12, 11, 10, -1, -1, 9, 8, 7, 6, 5, 4, -1, -1];
 
-/// Hashes eight keys of up to `MAX` bytes, two per register. Returns false without writing anything if one of them has a `{`.
+/// Hashes eight keys of up to `MAX` bytes, two per register. Returns false without writing anything
+/// if one of them has a `{`.
 ///
 /// # Safety
-/// The 16 bytes before the end of each key must be in `bytes`, and each length must be at most `MAX`, which is 12 or 16.
+/// The 16 bytes before the end of each key must be in `bytes`, and each length must be at most
+/// `MAX`, which is 12 or 16.
 #[inline]
 #[target_feature(enable = "avx2,vpclmulqdq")]
 pub(super) unsafe fn eight_short_keys<const MAX: usize>(
@@ -150,8 +160,10 @@ pub(super) unsafe fn eight_short_keys<const MAX: usize>(
     let from_end = both_lanes([15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0]);
     let cut = both_lanes(CUT_TWELVE);
     let cut_third = both_lanes([3, 2, 1, 0, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1]);
-    let windows =
-        _mm256_broadcastsi128_si256(_mm_set_epi64x(const { window(48) } as i64, const { window(0) } as i64));
+    let windows = _mm256_broadcastsi128_si256(_mm_set_epi64x(
+        const { window(48) } as i64,
+        const { window(0) } as i64,
+    ));
     let window_3 = _mm256_set1_epi64x(const { window(96) } as i64);
     let mut hits = _mm256_setzero_si256();
     let mut quotients = _mm256_setzero_si256();
@@ -164,7 +176,8 @@ pub(super) unsafe fn eight_short_keys<const MAX: usize>(
         let mut products = times_windows_256(_mm256_shuffle_epi8(block, cut), windows);
         if MAX > 12 {
             let third = _mm256_shuffle_epi8(block, cut_third);
-            products = _mm256_xor_si256(products, _mm256_clmulepi64_epi128::<0x00>(third, window_3));
+            products =
+                _mm256_xor_si256(products, _mm256_clmulepi64_epi128::<0x00>(third, window_3));
         }
         quotients = gather_256(quotients, products);
     }
@@ -176,8 +189,8 @@ pub(super) unsafe fn eight_short_keys<const MAX: usize>(
     true
 }
 
-/// Shifts the next keys' CRC quotients into `quotients`. Each 64-bit word accumulates the quotients of four keys, with the
-/// latest in its top 16 bits.
+/// Shifts the next keys' CRC quotients into `quotients`. Each 64-bit word accumulates the quotients
+/// of four keys, with the latest in its top 16 bits.
 #[inline]
 #[target_feature(enable = "avx2")]
 pub(super) fn gather_256(quotients: __m256i, products: __m256i) -> __m256i {

@@ -25,7 +25,8 @@ pub(super) static CUTS: Lanes<[u8; 64], 65> = Lanes({
     all
 });
 
-/// Like the last row of [`CUTS`], for a register in which the bytes of each 16-byte lane are reversed.
+/// Like the last row of [`CUTS`], for a register in which the bytes of each 16-byte lane are
+/// reversed.
 pub(super) static CUT_TURNED: Lanes<u8, 64> = Lanes({
     let mut all = CUTS.0[64];
     let mut i = 0;
@@ -35,8 +36,9 @@ pub(super) static CUT_TURNED: Lanes<u8, 64> = Lanes({
     }
     all
 });
-/// Masks that select the used bytes of each 8-byte word. A 64-byte block is split into eight six-byte pieces (first mask) and
-/// three more of six, six and four bytes (second mask). Each piece gets its own word.
+/// Masks that select the used bytes of each 8-byte word. A 64-byte block is split into eight
+/// six-byte pieces (first mask) and three more of six, six and four bytes (second mask). Each piece
+/// gets its own word.
 pub(super) const SIX_OF_EIGHT: u64 = 0x3F3F_3F3F_3F3F_3F3F;
 pub(super) const ABOVE: u64 = 0x0F_3F3F;
 
@@ -51,19 +53,21 @@ pub(super) fn all_of<T, const N: usize>(lanes: &Lanes<T, N>) -> __m512i {
 /// Loads `len` bytes from `from` into the end of a register, preceded by zeros.
 ///
 /// # Safety
-/// `len` must be 1 to 64, and the `len` bytes that start at `from` must be readable. The masked load does not touch other bytes.
+/// `len` must be 1 to 64, and the `len` bytes that start at `from` must be readable. The masked
+/// load does not touch other bytes.
 #[inline]
 #[target_feature(enable = "avx512f,avx512bw,bmi2")]
 pub(super) unsafe fn load_to_end(from: *const u8, len: usize) -> __m512i {
     let mask = _bzhi_u64(u64::MAX, len as u32).rotate_right(len as u32);
-    // SAFETY: the block ends at `from + len`, and the mask selects only its last `len` bytes. The block may begin before the
-    // buffer, so its address is computed with wrapping arithmetic.
+    // SAFETY: the block ends at `from + len`, and the mask selects only its last `len` bytes. The
+    // block may begin before the buffer, so its address is computed with wrapping arithmetic.
     unsafe { _mm512_maskz_loadu_epi8(mask, from.wrapping_add(len).wrapping_sub(64).cast()) }
 }
 
-/// Splits the hashed bytes of a key into pieces and multiplies them by `WINDOWS`. `block` starts with up to 64 bytes of the
-/// key. `hashed` has one bit for each hashed byte: up to 64 if `WIDE`, otherwise up to 48. The CRC quotient is in bits 48 to
-/// 63 of the XOR of the low words of all four lanes.
+/// Splits the hashed bytes of a key into pieces and multiplies them by `WINDOWS`. `block` starts
+/// with up to 64 bytes of the key. `hashed` has one bit for each hashed byte: up to 64 if `WIDE`,
+/// otherwise up to 48. The CRC quotient is in bits 48 to 63 of the XOR of the low words of all four
+/// lanes.
 #[inline]
 #[target_feature(enable = "avx512f,avx512bw,avx512vbmi,vpclmulqdq,bmi2,lzcnt,popcnt")]
 pub(super) fn products<const WIDE: bool>(block: __m512i, hashed: u64) -> __m512i {
@@ -101,7 +105,10 @@ pub(super) fn windows_above() -> __m512i {
 #[inline]
 #[target_feature(enable = "avx512f,avx512vl")]
 pub(super) fn quotient(products: __m512i) -> u64 {
-    let half = _mm256_xor_si256(_mm512_castsi512_si256(products), _mm512_extracti64x4_epi64::<1>(products));
+    let half = _mm256_xor_si256(
+        _mm512_castsi512_si256(products),
+        _mm512_extracti64x4_epi64::<1>(products),
+    );
     let lane = _mm_xor_si128(_mm256_castsi256_si128(half), _mm256_extracti128_si256::<1>(half));
     (_mm_cvtsi128_si64(lane) as u64) >> 48
 }
@@ -149,13 +156,15 @@ pub(super) fn quotient_short(key: &[u8]) -> u64 {
         let close = _mm_cmpeq_epi8_mask(block, _mm_set1_epi8(b'}' as i8));
         let hashed = hashed_bytes(u64::from(live), u64::from(open), u64::from(close));
         hashed_len = hashed.count_ones() as usize;
-        // SAFETY: the mask and the address skip the same number of bytes, so this only reads the hashed bytes of the key.
+        // SAFETY: the mask and the address skip the same number of bytes, so this only reads the
+        // hashed bytes of the key.
         block = unsafe {
             let skip = hashed.trailing_zeros();
             _mm_maskz_loadu_epi8((hashed >> skip) as u16, key.as_ptr().add(skip as usize).cast())
         };
     }
-    // SAFETY: these are rows 0 to 16 of the tables, aligned to 16 bytes. The hashed part is not longer than the key.
+    // SAFETY: these are rows 0 to 16 of the tables, aligned to 16 bytes. The hashed part is not
+    // longer than the key.
     let (cut, cut_third) = unsafe {
         (
             _mm_load_si128(CUT_SHORT.0.as_ptr().add(hashed_len).cast()),
@@ -183,7 +192,8 @@ pub(super) fn quotient_long(key: &[u8]) -> u64 {
     if !brace {
         return q;
     }
-    // If the key has a tag, the work so far is wasted, but most long keys have no tag, and tags are short.
+    // If the key has a tag, the work so far is wasted, but most long keys have no tag, and tags are
+    // short.
     let part = tag_avx512(key);
     if part.len() == key.len() {
         return q;
@@ -218,13 +228,14 @@ pub(super) fn find_avx512(bytes: &[u8], byte: u8) -> Option<usize> {
     None
 }
 
-/// Returns the CRC quotient of a non-empty slice, and whether it contains a `{`. Computes both in one pass, because a separate
-/// search for the tag would cost as much as the hash.
+/// Returns the CRC quotient of a non-empty slice, and whether it contains a `{`. Computes both in
+/// one pass, because a separate search for the tag would cost as much as the hash.
 #[inline]
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,vpclmulqdq,bmi2")]
 pub(super) fn fold_long(bytes: &[u8]) -> (u64, bool) {
     let braces = _mm512_set1_epi8(b'{' as i8);
-    let turn = _mm512_broadcast_i32x4(_mm_setr_epi8(15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0));
+    let turn =
+        _mm512_broadcast_i32x4(_mm_setr_epi8(15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0));
     let head = (bytes.len() - 1) % 64 + 1;
     // SAFETY: `head` is between 1 and 64, and at most `bytes.len()`.
     let first = unsafe { load_to_end(bytes.as_ptr(), head) };
@@ -241,7 +252,10 @@ pub(super) fn fold_long(bytes: &[u8]) -> (u64, bool) {
                 // SAFETY: this is an unaligned load of the 64 referenced bytes.
                 let block = unsafe { _mm512_loadu_si512(block.as_ptr().cast()) };
                 nearest = _mm512_min_epu8(nearest, _mm512_xor_si512(block, braces));
-                other = _mm512_xor_si512(other, fold_512(_mm512_shuffle_epi8(block, turn), now - 1 - i));
+                other = _mm512_xor_si512(
+                    other,
+                    fold_512(_mm512_shuffle_epi8(block, turn), now - 1 - i),
+                );
             }
             // SAFETY: as above.
             let block = unsafe { _mm512_loadu_si512(last.as_ptr().cast()) };
@@ -252,7 +266,8 @@ pub(super) fn fold_long(bytes: &[u8]) -> (u64, bool) {
         blocks = later;
     }
     let cut = all_of(&CUT_TURNED);
-    // Subtracting 48 also works with reversed lanes: reversal only changes the low four bits of an index, which are zero in 48.
+    // Subtracting 48 also works with reversed lanes: reversal only changes the low four bits of an
+    // index, which are zero in 48.
     let cut_above = _mm512_sub_epi8(cut, _mm512_set1_epi8(48));
     let products = _mm512_xor_si512(
         times_windows(_mm512_maskz_permutexvar_epi8(SIX_OF_EIGHT, cut, sum), all_of(&WINDOWS)),
@@ -267,7 +282,10 @@ pub(super) fn fold_512(block: __m512i, distance: usize) -> __m512i {
     // SAFETY: these are the 16 aligned bytes of one entry.
     let by = unsafe { _mm_load_si128(FOLD_512.0[distance].as_ptr().cast()) };
     let by = _mm512_broadcast_i32x4(by);
-    _mm512_xor_si512(_mm512_clmulepi64_epi128::<0x00>(block, by), _mm512_clmulepi64_epi128::<0x11>(block, by))
+    _mm512_xor_si512(
+        _mm512_clmulepi64_epi128::<0x00>(block, by),
+        _mm512_clmulepi64_epi128::<0x11>(block, by),
+    )
 }
 
 // ---- many keys ----
@@ -287,8 +305,9 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
     let last_block = u32::try_from(bytes.len()).unwrap_or(u32::MAX).checked_sub(64);
     for ((starts, ends), out) in start_groups.iter().zip(end_groups).zip(out_groups) {
         // SAFETY: these are unaligned loads of the 64 referenced bytes.
-        let (s, e) =
-            unsafe { (_mm512_loadu_si512(starts.as_ptr().cast()), _mm512_loadu_si512(ends.as_ptr().cast())) };
+        let (s, e) = unsafe {
+            (_mm512_loadu_si512(starts.as_ptr().cast()), _mm512_loadu_si512(ends.as_ptr().cast()))
+        };
         let lens = _mm512_sub_epi32(e, s);
         if any_above::<16>(lens) {
             for line in 0..8 {
@@ -296,10 +315,12 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
                 _mm_prefetch::<_MM_HINT_T0>(at.cast());
             }
             // A 64-byte load from the start of any key must stay within `bytes`.
-            let room = last_block
-                .is_some_and(|last| _mm512_cmpgt_epu32_mask(s, _mm512_set1_epi32(last as i32)) == 0);
+            let room = last_block.is_some_and(|last| {
+                _mm512_cmpgt_epu32_mask(s, _mm512_set1_epi32(last as i32)) == 0
+            });
             if room {
-                // SAFETY: `Keys` has checked that the ranges are inside `bytes`, and the 64 bytes after each start are too.
+                // SAFETY: `Keys` has checked that the ranges are inside `bytes`, and the 64 bytes
+                // after each start are too.
                 unsafe {
                     if any_above::<48>(lens) {
                         middle_keys::<true>(bytes, starts, ends, out);
@@ -310,14 +331,17 @@ pub(super) fn slots_avx512(keys: &Keys<'_>, out: &mut [u16]) {
                 let mut long = _mm512_cmpgt_epu32_mask(lens, _mm512_set1_epi32(64));
                 while long != 0 {
                     let i = long.trailing_zeros() as usize;
-                    out[i] = slot_of_quotient(quotient_long(&bytes[starts[i] as usize..ends[i] as usize]));
+                    out[i] = slot_of_quotient(quotient_long(
+                        &bytes[starts[i] as usize..ends[i] as usize],
+                    ));
                     long &= long - 1;
                 }
                 continue;
             }
         } else {
-            // Distance from each start and end to the end of the last key in its group of four. All four keys must fit in the 64
-            // bytes before that end, and those bytes must lie within `bytes`.
+            // Distance from each start and end to the end of the last key in its group of four. All
+            // four keys must fit in the 64 bytes before that end, and those bytes must lie within
+            // `bytes`.
             let last = _mm512_shuffle_epi32::<0xFF>(e);
             let back = _mm512_max_epu32(_mm512_sub_epi32(last, s), _mm512_sub_epi32(last, e));
             let room = _mm512_cmplt_epu32_mask(last, _mm512_set1_epi32(64)) == 0;
@@ -348,13 +372,16 @@ pub(super) fn any_above<const N: i32>(values: __m512i) -> bool {
     _mm512_cmpgt_epu32_mask(values, _mm512_set1_epi32(N)) != 0
 }
 
-/// Hashes sixteen keys of up to `MAX` bytes, four per register. Returns false without writing anything if one of them has a `{`.
+/// Hashes sixteen keys of up to `MAX` bytes, four per register. Returns false without writing
+/// anything if one of them has a `{`.
 ///
 /// # Safety
-/// For each group of four keys, the 64 bytes before the end of the last one must be in `bytes` and contain all four keys. Each length must be
-/// at most `MAX`, which is 12 or 16.
+/// For each group of four keys, the 64 bytes before the end of the last one must be in `bytes` and
+/// contain all four keys. Each length must be at most `MAX`, which is 12 or 16.
 #[inline]
-#[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,vpclmulqdq,bmi1,bmi2,lzcnt")]
+#[target_feature(
+    enable = "avx512f,avx512bw,avx512vl,avx512vbmi,avx512vbmi2,vpclmulqdq,bmi1,bmi2,lzcnt"
+)]
 pub(super) unsafe fn short_keys<const MAX: usize>(
     bytes: &[u8],
     ends_vector: __m512i,
@@ -363,16 +390,19 @@ pub(super) unsafe fn short_keys<const MAX: usize>(
     out: &mut [u16; GROUP],
 ) -> bool {
     const { assert!(MAX == 12 || MAX == 16) };
-    // The distance of each byte from the end of its key, or 99 for bytes that must be zero. Each key has a two-word lane.
-    // `place` fills the words with the key's first two pieces, and `place_3` puts the third piece in the first word.
+    // The distance of each byte from the end of its key, or 99 for bytes that must be zero. Each
+    // key has a two-word lane. `place` fills the words with the key's first two pieces, and
+    // `place_3` puts the third piece in the first word.
     let place = lanes([0, 1, 2, 3, 4, 5, 99, 99, 6, 7, 8, 9, 10, 11, 99, 99]);
     let place_3 = lanes([12, 13, 14, 15, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99, 99]);
-    let windows =
-        _mm512_broadcast_i32x4(_mm_set_epi64x(const { window(48) } as i64, const { window(0) } as i64));
+    let windows = _mm512_broadcast_i32x4(_mm_set_epi64x(
+        const { window(48) } as i64,
+        const { window(0) } as i64,
+    ));
     let window_3 = _mm512_set1_epi64(const { window(96) } as i64);
     let braces = _mm512_set1_epi8(b'{' as i8);
-    // Position of the last byte of each key in the 64 bytes before the end of its group. Only six bits are used below, so the
-    // differences may be negative.
+    // Position of the last byte of each key in the 64 bytes before the end of its group. Only six
+    // bits are used below, so the differences may be negative.
     let last = _mm512_shuffle_epi32::<0xFF>(ends_vector);
     let tails = _mm512_sub_epi32(_mm512_sub_epi32(ends_vector, last), _mm512_set1_epi32(1));
 
@@ -381,7 +411,8 @@ pub(super) unsafe fn short_keys<const MAX: usize>(
     let ends = unknown(ends);
     for i in 0..4 {
         // SAFETY: the caller guarantees that these 64 bytes are in `bytes`.
-        let block = unsafe { _mm512_loadu_si512(bytes.as_ptr().add(ends[4 * i + 3] as usize - 64).cast()) };
+        let block =
+            unsafe { _mm512_loadu_si512(bytes.as_ptr().add(ends[4 * i + 3] as usize - 64).cast()) };
         let spread = all_of(&SPREAD[i]);
         let len = _mm512_permutexvar_epi8(spread, lens);
         let tail = _mm512_permutexvar_epi8(spread, tails);
@@ -399,9 +430,11 @@ pub(super) unsafe fn short_keys<const MAX: usize>(
                 block,
             );
             nearest = _mm512_min_epu8(nearest, _mm512_xor_si512(third, braces));
-            products = _mm512_xor_si512(products, _mm512_clmulepi64_epi128::<0x00>(third, window_3));
+            products =
+                _mm512_xor_si512(products, _mm512_clmulepi64_epi128::<0x00>(third, window_3));
         }
-        // The low word of each lane collects the quotients of four keys, with the latest in the lowest bits.
+        // The low word of each lane collects the quotients of four keys, with the latest in the
+        // lowest bits.
         quotients = _mm512_shldi_epi64::<16>(quotients, products);
     }
     if _mm512_testn_epi8_mask(nearest, nearest) != 0 {
@@ -426,8 +459,8 @@ pub(super) fn lanes(bytes: [i8; 16]) -> __m512i {
     _mm512_broadcast_i32x4(unsafe { _mm_loadu_si128(bytes.as_ptr().cast()) })
 }
 
-/// Table i picks the i-th group of four from sixteen 32-bit values, and broadcasts each value's low byte across one 128-bit
-/// lane.
+/// Table i picks the i-th group of four from sixteen 32-bit values, and broadcasts each value's low
+/// byte across one 128-bit lane.
 pub(super) static SPREAD: [Lanes<u8, 64>; 4] = [spread(0), spread(1), spread(2), spread(3)];
 
 pub(super) const fn spread(four: u8) -> Lanes<u8, 64> {
@@ -451,8 +484,8 @@ pub(super) static IN_ORDER: Lanes<u16, 32> = Lanes({
     all
 });
 
-/// Hashes sixteen keys without branching on their length or tag. The slot is unspecified for keys longer than 64 bytes. Unless `WIDE` is
-/// set, keys must be at most 48 bytes long.
+/// Hashes sixteen keys without branching on their length or tag. The slot is unspecified for keys
+/// longer than 64 bytes. Unless `WIDE` is set, keys must be at most 48 bytes long.
 ///
 /// # Safety
 /// For each key, the 64 bytes from its start must be in `bytes`.
@@ -467,15 +500,16 @@ pub(super) unsafe fn middle_keys<const WIDE: bool>(
     out: &mut [u16; GROUP],
 ) {
     let (starts, ends) = (unknown(starts), unknown(ends));
-    // The low word of each lane collects the quotients of four keys, with the latest in the lowest bits. This is a macro, because a function
-    // would not be inlined.
+    // The low word of each lane collects the quotients of four keys, with the latest in the lowest
+    // bits. This is a macro, because a function would not be inlined.
     macro_rules! four {
         ($first:expr) => {{
             let mut gathered = _mm512_setzero_si512();
             for i in $first..$first + 4 {
                 let (start, len) = (starts[i], ends[i] - starts[i]);
                 // SAFETY: guaranteed by the caller.
-                let block = unsafe { _mm512_loadu_si512(bytes.as_ptr().add(start as usize).cast()) };
+                let block =
+                    unsafe { _mm512_loadu_si512(bytes.as_ptr().add(start as usize).cast()) };
                 let live = _bzhi_u64(u64::MAX, len);
                 let open = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'{' as i8));
                 let close = _mm512_cmpeq_epi8_mask(block, _mm512_set1_epi8(b'}' as i8));
@@ -489,10 +523,13 @@ pub(super) unsafe fn middle_keys<const WIDE: bool>(
     for (first, out) in [0, 8].into_iter().zip(out.as_chunks_mut::<8>().0) {
         // XOR the low words of all lanes, eight keys at a time.
         let words = _mm512_unpacklo_epi64(four!(first), four!(first + 4));
-        let half = _mm256_xor_si256(_mm512_castsi512_si256(words), _mm512_extracti64x4_epi64::<1>(words));
+        let half =
+            _mm256_xor_si256(_mm512_castsi512_si256(words), _mm512_extracti64x4_epi64::<1>(words));
         let q = _mm_xor_si128(_mm256_castsi256_si128(half), _mm256_extracti128_si256::<1>(half));
-        let crcs = _mm_ternarylogic_epi64::<0x96>(q, _mm_slli_epi16::<5>(q), _mm_slli_epi16::<12>(q));
-        let slots = _mm_shuffle_epi8(_mm_and_si128(crcs, _mm_set1_epi16((SLOTS - 1) as i16)), reorder);
+        let crcs =
+            _mm_ternarylogic_epi64::<0x96>(q, _mm_slli_epi16::<5>(q), _mm_slli_epi16::<12>(q));
+        let slots =
+            _mm_shuffle_epi8(_mm_and_si128(crcs, _mm_set1_epi16((SLOTS - 1) as i16)), reorder);
         // SAFETY: this is an unaligned store to the 16 bytes of `out`.
         unsafe { _mm_storeu_si128(out.as_mut_ptr().cast(), slots) };
     }

@@ -2,10 +2,10 @@
 
 use std::arch::x86_64::*;
 use std::arch::x86_64::{
-    _mm256_and_si256 as and, _mm256_loadu_si256 as load, _mm256_min_epi8 as least, _mm256_set1_epi8 as splat,
-    _mm256_setzero_si256 as zero, _mm256_shuffle_epi8 as look_up, _mm256_srli_epi16 as right,
-    _mm256_sub_epi8 as minus, _mm256_unpackhi_epi8 as zip_high, _mm256_unpacklo_epi8 as zip_low,
-    _mm256_xor_si256 as xor,
+    _mm256_and_si256 as and, _mm256_loadu_si256 as load, _mm256_min_epi8 as least,
+    _mm256_set1_epi8 as splat, _mm256_setzero_si256 as zero, _mm256_shuffle_epi8 as look_up,
+    _mm256_srli_epi16 as right, _mm256_sub_epi8 as minus, _mm256_unpackhi_epi8 as zip_high,
+    _mm256_unpacklo_epi8 as zip_low, _mm256_xor_si256 as xor,
 };
 
 use super::super::lookup::*;
@@ -41,7 +41,8 @@ unsafe fn row(base: *const u8, ends: &[u32; 32], i: usize) -> __m256i {
     unsafe { two_blocks(base, [ends[i], ends[16 + i]]) }
 }
 
-/// Stores the slots. For each run of sixteen keys, `first` holds the first eight slots and `second` the last eight.
+/// Stores the slots. For each run of sixteen keys, `first` holds the first eight slots and `second`
+/// the last eight.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn store(first: __m256i, second: __m256i, out: &mut [u16; 32]) {
@@ -53,8 +54,8 @@ fn store(first: __m256i, second: __m256i, out: &mut [u16; 32]) {
     }
 }
 
-/// Stores the lengths of the keys in `hashed`, and marks keys that are too long. Returns the lowest start and the highest
-/// end.
+/// Stores the lengths of the keys in `hashed`, and marks keys that are too long. Returns the lowest
+/// start and the highest end.
 #[inline]
 #[target_feature(enable = "avx2")]
 fn survey(starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) -> (usize, usize) {
@@ -79,12 +80,14 @@ fn survey(starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) -> (usi
 #[inline]
 #[target_feature(enable = "avx2")]
 fn most_of(numbers: __m256i) -> u32 {
-    let most = _mm_max_epu32(_mm256_castsi256_si128(numbers), _mm256_extracti128_si256::<1>(numbers));
+    let most =
+        _mm_max_epu32(_mm256_castsi256_si128(numbers), _mm256_extracti128_si256::<1>(numbers));
     let most = _mm_max_epu32(most, _mm_shuffle_epi32::<0b01_00_11_10>(most));
     _mm_cvtsi128_si32(_mm_max_epu32(most, _mm_shuffle_epi32::<0b10_11_00_01>(most))) as u32
 }
 
-/// Returns whether there may be a `{` between two offsets. If they are far apart, returns true without searching.
+/// Returns whether there may be a `{` between two offsets. If they are far apart, returns true
+/// without searching.
 ///
 /// # Safety
 /// All bytes from `base + first - LONGEST` to `base + last` must be readable.
@@ -97,9 +100,10 @@ unsafe fn any_brace(base: *const u8, first: usize, last: usize) -> bool {
     let brace = _mm256_set1_epi8(b'{' as i8);
     let mut hits = zero();
     for i in 1..=(last - first).div_ceil(32) {
-        // SAFETY: the loads end at `last` or earlier, and start less than 32 bytes before `first`. The caller guarantees
-        // that these bytes are readable.
-        let block = unsafe { _mm256_loadu_si256(base.wrapping_add(last).wrapping_sub(32 * i).cast()) };
+        // SAFETY: the loads end at `last` or earlier, and start less than 32 bytes before `first`.
+        // The caller guarantees that these bytes are readable.
+        let block =
+            unsafe { _mm256_loadu_si256(base.wrapping_add(last).wrapping_sub(32 * i).cast()) };
         hits = _mm256_or_si256(hits, _mm256_cmpeq_epi8(block, brace));
     }
     _mm256_movemask_epi8(hits) != 0
@@ -122,14 +126,20 @@ fn store_bytes([a, b, c, d]: [__m256i; 4], out: &mut [u8; 32]) {
     unsafe { _mm256_storeu_si256(out.as_mut_ptr().cast(), bytes) };
 }
 
-/// Finds the hashed part of each key. A key falls back to the single-key kernel if it is longer than 32 bytes, has no tag in
-/// the first 32, and either contains a `{` or is longer than [`LONGEST`].
+/// Finds the hashed part of each key. A key falls back to the single-key kernel if it is longer
+/// than 32 bytes, has no tag in the first 32, and either contains a `{` or is longer than
+/// [`LONGEST`].
 ///
 /// # Safety
 /// For each key `i`, the [`LONGEST`] bytes that start at `base + starts[i]` must be readable.
 #[inline]
 #[target_feature(enable = "avx2")]
-unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashed: &mut Hashed<32>) {
+unsafe fn find_tags(
+    base: *const u8,
+    starts: &[u32; 32],
+    ends: &[u32; 32],
+    hashed: &mut Hashed<32>,
+) {
     hashed.long = 0;
     let (mut open, mut close, mut later) = ([0; 32], [0; 32], [0; 32]);
     let places = |at: usize, byte: u8| {
@@ -154,16 +164,19 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashe
         let len = _mm256_sub_epi32(eight(ends, i), start);
         // A mask of the lowest `len` bits, one for each byte of the key.
         let live = |len| _mm256_sub_epi32(_mm256_sllv_epi32(one, len), one);
-        // Returns the index of the lowest set bit plus 127, or 0 if no bit is set, by converting it to a float and reading the
-        // exponent.
+        // Returns the index of the lowest set bit plus 127, or 0 if no bit is set, by converting it
+        // to a float and reading the exponent.
         let lowest = |bits| {
             let number = _mm256_cvtepi32_ps(_mm256_and_si256(bits, _mm256_sub_epi32(none, bits)));
-            _mm256_and_si256(_mm256_srli_epi32::<23>(_mm256_castps_si256(number)), _mm256_set1_epi32(255))
+            _mm256_and_si256(
+                _mm256_srli_epi32::<23>(_mm256_castps_si256(number)),
+                _mm256_set1_epi32(255),
+            )
         };
         let open = _mm256_and_si256(eight(&open, i), live(len));
         let close = _mm256_and_si256(eight(&close, i), live(len));
-        // `through` masks all bits up to and including the first opening brace (all ones if there is none). `close` keeps only
-        // the closing braces after that brace.
+        // `through` masks all bits up to and including the first opening brace (all ones if there
+        // is none). `close` keeps only the closing braces after that brace.
         let through = _mm256_xor_si256(open, _mm256_sub_epi32(open, one));
         let close = _mm256_andnot_si256(through, close);
         // Start and end of the tag, both biased by 127.
@@ -174,8 +187,12 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashe
         let above = _mm256_sub_epi32(len, _mm256_set1_epi32(32));
         let unclear = _mm256_or_si256(open, _mm256_and_si256(eight(&later, i), live(above)));
         let is_short = _mm256_cmpeq_epi32(_mm256_min_epu32(len, _mm256_set1_epi32(32)), len);
-        let is_middle = _mm256_cmpeq_epi32(_mm256_min_epu32(len, _mm256_set1_epi32(LONGEST as i32)), len);
-        let clear = _mm256_or_si256(is_short, _mm256_and_si256(is_middle, _mm256_cmpeq_epi32(unclear, none)));
+        let is_middle =
+            _mm256_cmpeq_epi32(_mm256_min_epu32(len, _mm256_set1_epi32(LONGEST as i32)), len);
+        let clear = _mm256_or_si256(
+            is_short,
+            _mm256_and_si256(is_middle, _mm256_cmpeq_epi32(unclear, none)),
+        );
         let done = _mm256_or_si256(tag, clear);
         hashed.long |= u64::from(!_mm256_movemask_ps(_mm256_castsi256_ps(done)) as u8) << (8 * i);
         let part = _mm256_and_si256(_mm256_blendv_epi8(len, _mm256_sub_epi32(to, from), tag), done);
@@ -184,7 +201,10 @@ unsafe fn find_tags(base: *const u8, starts: &[u32; 32], ends: &[u32; 32], hashe
         *bytes = part;
         // SAFETY: this writes eight of the 32 numbers in `hashed.ends`, because `i` is at most 3.
         unsafe {
-            _mm256_storeu_si256(hashed.ends.as_mut_ptr().add(8 * i).cast(), _mm256_add_epi32(start, to));
+            _mm256_storeu_si256(
+                hashed.ends.as_mut_ptr().add(8 * i).cast(),
+                _mm256_add_epi32(start, to),
+            );
         }
     }
     store_bytes(lens, &mut hashed.lens);

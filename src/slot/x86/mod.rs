@@ -1,5 +1,6 @@
-//! Kernels for x86-64. `sse`, `avx2` and `avx512` use carry-less multiplication at different register widths. `lookup_256` and
-//! `lookup_512` hash batches with look-up tables. This file lists the kernels and contains their shared helpers.
+//! Kernels for x86-64. `sse`, `avx2` and `avx512` use carry-less multiplication at different
+//! register widths. `lookup_256` and `lookup_512` hash batches with look-up tables. This file lists
+//! the kernels and contains their shared helpers.
 
 mod avx2;
 mod avx512;
@@ -13,11 +14,13 @@ use self::sse::{slot_pclmul, slots_pclmul};
 use super::kernel::{self, Choice, Kernel, Keys};
 use super::pieces::*;
 
-/// Declares a kernel from its name, description, single-key and batch functions, bounds check, and required processor features.
+/// Declares a kernel from its name, description, single-key and batch functions, bounds check, and
+/// required processor features.
 macro_rules! choice {
     ($name:literal, $about:literal, $slot:path, $slots:path, $in_bounds:expr, $($feature:tt)*) => {
         Choice {
-            // SAFETY: a kernel is only selected if the processor has the listed features, which its functions are compiled for.
+            // SAFETY: a kernel is only selected if the processor has the listed features, which its
+            // functions are compiled for.
             kernel: Kernel::new(
                 $name, $about, |key| unsafe { $slot(key) }, |keys, out| unsafe { $slots(keys, out) },
             ),
@@ -38,8 +41,8 @@ pub(super) static CHOICES: [Choice; 7] = [
         "avx2", "the same for one key; batches by tables in 256-bit registers: AVX2, PCLMULQDQ",
         slot_pclmul, lookup_256::slots, IN_BOUNDS_256, "pclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
     ),
-    // `avx512bw` does its bounds check in 256-bit registers. Using 512-bit registers would temporarily lower the clock speed,
-    // which is not worth it for this check.
+    // `avx512bw` does its bounds check in 256-bit registers. Using 512-bit registers would
+    // temporarily lower the clock speed, which is not worth it for this check.
     choice!(
         "avx512bw", "the same for one key; batches by tables in 512-bit registers: AVX-512 BW and CD, PCLMULQDQ",
         slot_pclmul, lookup_512::slots, IN_BOUNDS_256, "pclmulqdq" "avx2" "bmi1" "bmi2" "lzcnt" "popcnt"
@@ -66,8 +69,9 @@ pub(super) static CHOICES: [Choice; 7] = [
     ),
 ];
 
-/// Chooses the fastest kernel for a batch based on the lengths of its first 32 keys. The thresholds were measured on Zen 4,
-/// where carry-less multiplication is too slow for `avx512` to win at every length.
+/// Chooses the fastest kernel for a batch based on the lengths of its first 32 keys. The thresholds
+/// were measured on Zen 4, where carry-less multiplication is too slow for `avx512` to win at every
+/// length.
 #[target_feature(enable = "avx512f,avx512bw,avx512vl,avx512dq,avx512cd,avx512vbmi,avx512vbmi2")]
 #[target_feature(enable = "vpclmulqdq,bmi1,bmi2,lzcnt,popcnt")]
 fn slots_zen4(keys: &Keys<'_>, out: &mut [u16]) {
@@ -98,11 +102,12 @@ fn in_bounds_256(starts: &[u32], ends: &[u32], len: u32) -> bool {
     kernel::in_bounds(starts, ends, len)
 }
 
-/// Prefetch distance in bytes, for groups with a key longer than 16 bytes, where the hardware prefetcher cannot keep up.
+/// Prefetch distance in bytes, for groups with a key longer than 16 bytes, where the hardware
+/// prefetcher cannot keep up.
 const AHEAD: usize = 1536;
 
-/// Forces the compiler to load the value from memory. Otherwise it would use immediates, or extract the elements from a vector
-/// register that also holds them, which is slower.
+/// Forces the compiler to load the value from memory. Otherwise it would use immediates, or extract
+/// the elements from a vector register that also holds them, which is slower.
 #[inline(always)]
 #[allow(clippy::pointers_in_nomem_asm_block)] // nothing is read or written there
 fn unknown<T>(at: &T) -> &T {
@@ -114,10 +119,11 @@ fn unknown<T>(at: &T) -> &T {
     }
 }
 
-/// Returns a bit mask of the hashed bytes of a key of up to 64 bytes. Branchless, because it is hard to predict whether a key has a tag.
+/// Returns a bit mask of the hashed bytes of a key of up to 64 bytes. Branchless, because it is
+/// hard to predict whether a key has a tag.
 ///
-/// This is written in assembly because the compiler would otherwise vectorise it across four keys, and moving the masks to and from a
-/// vector register takes longer than these seven instructions.
+/// This is written in assembly because the compiler would otherwise vectorise it across four keys,
+/// and moving the masks to and from a vector register takes longer than these seven instructions.
 #[inline(always)]
 fn hashed_bytes(live: u64, open: u64, close: u64) -> u64 {
     let hashed: u64;

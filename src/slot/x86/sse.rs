@@ -6,8 +6,9 @@ use super::super::short::{self, Short};
 use super::super::{hash_tag, kernel::Keys, tag};
 use super::*;
 
-/// Generates `$slot`, which returns the slot of a key, and its helper `$braced` for keys of at least eight bytes with a `{` in
-/// the first sixteen. All keys that these two cannot hash fall back to `$more`.
+/// Generates `$slot`, which returns the slot of a key, and its helper `$braced` for keys of at
+/// least eight bytes with a `{` in the first sixteen. All keys that these two cannot hash fall back
+/// to `$more`.
 macro_rules! single {
     ($slot:ident, $braced:ident, $more:ident, $features:literal) => {
         #[target_feature(enable = $features)]
@@ -65,9 +66,10 @@ pub(super) fn places_of(block: __m128i, byte: u8) -> u32 {
     _mm_movemask_epi8(_mm_cmpeq_epi8(block, _mm_set1_epi8(byte as i8))) as u32
 }
 
-/// Returns the CRC quotient of the tag if it ends in the first sixteen bytes of the key. The key has at least eight bytes.
-/// `both` contains its first eight bytes, followed by the next eight or, if the key is shorter than sixteen bytes, by its
-/// last eight. All lengths take the same path, because a branch on the length would often be mispredicted.
+/// Returns the CRC quotient of the tag if it ends in the first sixteen bytes of the key. The key
+/// has at least eight bytes. `both` contains its first eight bytes, followed by the next eight or,
+/// if the key is shorter than sixteen bytes, by its last eight. All lengths take the same path,
+/// because a branch on the length would often be mispredicted.
 #[inline]
 #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
 pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
@@ -81,8 +83,8 @@ pub(super) fn quotient_near_tag(key: &[u8], both: __m128i) -> Option<u64> {
     if close == 0 || start == end {
         return None;
     }
-    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both 16-byte loads are in
-    // bounds.
+    // SAFETY: `REVERSE` has 32 bytes and `EDGES` has 96. The offsets are at most 16 and 80, so both
+    // 16-byte loads are in bounds.
     let (order, kept) = unsafe {
         (
             _mm_loadu_si128(REVERSE.0.as_ptr().add(16 - (end as usize & 15)).cast()),
@@ -102,8 +104,8 @@ pub(super) fn slot_pclmul_more(key: &[u8]) -> u16 {
             return slot_of_quotient(q);
         }
     }
-    // If the key has a tag, the work so far was wasted. This is rare: most long keys have no tag, or one near their start,
-    // which `quotient_near_tag` has already handled.
+    // If the key has a tag, the work so far was wasted. This is rare: most long keys have no tag,
+    // or one near their start, which `quotient_near_tag` has already handled.
     let part = tag_sse(key);
     slot_of_quotient(if part.len() > 16 { fold_128(part).0 } else { quotient_of_short(part) })
 }
@@ -172,7 +174,8 @@ pub(super) fn quotient_of_eight(word: u64) -> u64 {
     ))
 }
 
-/// Returns the CRC quotient of sixteen bytes. The last byte of the key is the lowest one in the register.
+/// Returns the CRC quotient of sixteen bytes. The last byte of the key is the lowest one in the
+/// register.
 #[inline]
 #[target_feature(enable = "pclmulqdq,ssse3,sse4.1")]
 pub(super) fn quotient_of_sixteen(sum: __m128i) -> u64 {
@@ -181,8 +184,8 @@ pub(super) fn quotient_of_sixteen(sum: __m128i) -> u64 {
     quotient_of_pieces(pieces, _mm_srli_si128::<12>(sum))
 }
 
-/// Returns the shuffle mask that puts the six lowest bytes of a register into its lower half, and the next six into its
-/// upper half.
+/// Returns the shuffle mask that puts the six lowest bytes of a register into its lower half, and
+/// the next six into its upper half.
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn cut_turned() -> __m128i {
@@ -203,7 +206,8 @@ pub(super) fn quotient_of_pieces(pieces: __m128i, third: __m128i) -> u64 {
     ))
 }
 
-/// Loads two multipliers from memory. Left to itself, the compiler would use immediates, which is slower.
+/// Loads two multipliers from memory. Left to itself, the compiler would use immediates, which is
+/// slower.
 #[inline]
 #[target_feature(enable = "sse2")]
 pub(super) fn windows_at(first: usize) -> __m128i {
@@ -219,8 +223,9 @@ pub(super) fn quotient_of_products(products: __m128i) -> u64 {
     (_mm_cvtsi128_si64(products) as u64) >> 48
 }
 
-/// Generates a function that returns the CRC quotient of a key longer than one register, and whether the key contains a `{`.
-/// Both are computed in one pass, because a separate search for the tag would cost as much as the hash.
+/// Generates a function that returns the CRC quotient of a key longer than one register, and
+/// whether the key contains a `{`. Both are computed in one pass, because a separate search for the
+/// tag would cost as much as the hash.
 macro_rules! fold {
     (
         $(#[$attribute:meta])* fn $name:ident: $width:literal, $finish:ident,
@@ -240,8 +245,8 @@ macro_rules! fold {
             let Some(last) = bytes.last_chunk::<$width>() else { return (0, true) };
             let left = (bytes.len() - 1) % $width + 1;
             let (blocks, _) = bytes[..bytes.len() - left].as_chunks::<$width>();
-            // SAFETY: both loads read $width bytes. The first reads all of `last`. The second ends at index `32 + left` of
-            // the 96 bytes in `EDGES`, and `left` is at most $width.
+            // SAFETY: both loads read $width bytes. The first reads all of `last`. The second ends
+            // at index `32 + left` of the 96 bytes in `EDGES`, and `left` is at most $width.
             let (last, kept) = unsafe {
                 ($load(last.as_ptr().cast()), $load(EDGES.0.as_ptr().add(32 - $width + left).cast()))
             };
@@ -277,7 +282,8 @@ fold! {
     _mm_shuffle_epi8 _mm_clmulepi64_si128 _mm_movemask_epi8 identity
 }
 
-/// Returns the value unchanged. The macro requires a broadcast function, but [`fold_128`] has only one lane.
+/// Returns the value unchanged. The macro requires a broadcast function, but [`fold_128`] has only
+/// one lane.
 #[inline(always)]
 pub(super) fn identity<T>(same: T) -> T {
     same

@@ -1,4 +1,5 @@
-//! Removes the text that command-line tools print around a reply: prompts with their commands, warnings, durations.
+//! Removes the text that command-line tools print around a reply: prompts with their commands,
+//! warnings, durations.
 
 use std::borrow::Cow;
 
@@ -21,7 +22,8 @@ pub(super) fn leave_out(lines: &mut [Line<'_>]) {
     let (mut goes_on, mut asked) = (false, false);
     for line in lines.iter_mut().filter(|l| !l.out) {
         let text = line.text.trim();
-        // If the newline after a command was lost, the first row of the reply is on the same line. Keep such lines.
+        // If the newline after a command was lost, the first row of the reply is on the same line.
+        // Keep such lines.
         let out = goes_on || (asked && text == "OK") || is_around(text) && find_row(text).is_none();
         goes_on = out && text.ends_with('\\');
         asked = out && prompt(text).is_some();
@@ -31,8 +33,9 @@ pub(super) fn leave_out(lines: &mut [Line<'_>]) {
     }
 }
 
-/// Returns whether a line is a prompt, a command, or a message that redis-cli, a shell or a container tool printed around a
-/// reply. Meant for streamed input; use [`clean`](super::clean) if the whole text is available.
+/// Returns whether a line is a prompt, a command, or a message that redis-cli, a shell or a
+/// container tool printed around a reply. Meant for streamed input; use [`clean`](super::clean) if
+/// the whole text is available.
 pub fn is_around(line: &str) -> bool {
     let line = line.trim();
     SAID.iter().any(|said| line.starts_with(said))
@@ -41,7 +44,8 @@ pub fn is_around(line: &str) -> bool {
         || prompt(line).is_some()
 }
 
-/// Returns whether the line is a duration such as `(1.53s)`, which redis-cli prints after a slow reply.
+/// Returns whether the line is a duration such as `(1.53s)`, which redis-cli prints after a slow
+/// reply.
 fn is_duration(line: &str) -> bool {
     let number = line.strip_prefix('(').and_then(|l| l.strip_suffix("s)"));
     number.is_some_and(|n| n.contains('.') && n.bytes().all(|b| b.is_ascii_digit() || b == b'.'))
@@ -52,8 +56,8 @@ pub(super) fn prompt(line: &str) -> Option<&str> {
     prompt_of_cli(line).or_else(|| prompt_of_shell(line))
 }
 
-/// Strips a redis-cli prompt: `127.0.0.1:7000> `, `[::1]:7000[2]> `, `10.0.0.1:7000(TX)> `, `not connected> `,
-/// `redis /run/redis.sock> `. redis: redis-cli.c cliRefreshPrompt @7.0.15
+/// Strips a redis-cli prompt: `127.0.0.1:7000> `, `[::1]:7000[2]> `, `10.0.0.1:7000(TX)> `,
+/// `not connected> `, `redis /run/redis.sock> `. redis: redis-cli.c cliRefreshPrompt @7.0.15
 fn prompt_of_cli(line: &str) -> Option<&str> {
     let (head, command) = line.split_once('>')?;
     if !command.is_empty() && !command.starts_with(' ') {
@@ -72,8 +76,9 @@ fn prompt_of_cli(line: &str) -> Option<&str> {
     (place || head == "not connected").then(|| command.trim_start())
 }
 
-/// Strips a shell prompt: `$ `, `root@host:/data# `, `[ops@db1 ~]$ `, `bash-5.1$ `, `/data # `, `PS C:\> `, `C:\redis>`. A bare
-/// `#` or `%` is a prompt only if redis-cli follows, because comments and INFO section titles also start with `#`.
+/// Strips a shell prompt: `$ `, `root@host:/data# `, `[ops@db1 ~]$ `, `bash-5.1$ `, `/data # `,
+/// `PS C:\> `, `C:\redis>`. A bare `#` or `%` is a prompt only if redis-cli follows, because
+/// comments and INFO section titles also start with `#`.
 fn prompt_of_shell(line: &str) -> Option<&str> {
     if line.starts_with("PS ") || line.as_bytes().get(1..3) == Some(b":\\") {
         return line.split_once('>').map(|(_, command)| command.trim_start());
@@ -96,15 +101,20 @@ fn prompt_of_shell(line: &str) -> Option<&str> {
     is_prompt.then_some(command)
 }
 
-/// Returns whether the command runs redis-cli, valkey-cli or keydb-cli, directly or with a tool such as `docker` or `sudo`.
+/// Returns whether the command runs redis-cli, valkey-cli or keydb-cli, directly or with a tool
+/// such as `docker` or `sudo`.
 fn runs_cli(command: &str) -> bool {
     let is_cli = |word: &str| {
         let name = word.rsplit(['/', '\\']).next().unwrap_or(word);
-        matches!(name.strip_suffix(".exe").unwrap_or(name), "redis-cli" | "valkey-cli" | "keydb-cli")
+        matches!(
+            name.strip_suffix(".exe").unwrap_or(name),
+            "redis-cli" | "valkey-cli" | "keydb-cli"
+        )
     };
     const WRAPPERS: &str =
         "sudo docker docker-compose podman nerdctl kubectl oc ssh watch timeout time for while";
-    let mut words = command.split_ascii_whitespace().skip_while(|w| w.starts_with("REDISCLI_AUTH="));
+    let mut words =
+        command.split_ascii_whitespace().skip_while(|w| w.starts_with("REDISCLI_AUTH="));
     let Some(first) = words.next() else { return false };
     is_cli(first) || WRAPPERS.split(' ').any(|wrapper| wrapper == first) && words.any(is_cli)
 }

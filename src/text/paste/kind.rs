@@ -31,19 +31,32 @@ pub enum Kind {
     Monitor,
 }
 
-/// Each kind, with the command or file it comes from and the shell command that prints it (`None` for files).
+/// Each kind, with the command or file it comes from and the shell command that prints it (`None`
+/// for files).
 const KINDS: [(Kind, &str, Option<&str>); 16] = [
     (Kind::ClusterNodes, "CLUSTER NODES", Some("redis-cli -h HOST -p PORT cluster nodes")),
     (Kind::ClusterSlots, "CLUSTER SLOTS", Some("redis-cli -h HOST -p PORT cluster slots")),
     (Kind::ClusterShards, "CLUSTER SHARDS", Some("redis-cli -h HOST -p PORT cluster shards")),
     (Kind::ClusterInfo, "CLUSTER INFO", Some("redis-cli -h HOST -p PORT cluster info")),
     (Kind::ClusterLinks, "CLUSTER LINKS", Some("redis-cli -h HOST -p PORT cluster links")),
-    (Kind::ClusterCheck, "`redis-cli --cluster check`", Some("redis-cli --cluster check HOST:PORT")),
+    (
+        Kind::ClusterCheck,
+        "`redis-cli --cluster check`",
+        Some("redis-cli --cluster check HOST:PORT"),
+    ),
     (Kind::ClusterTotals, "`redis-cli --cluster info`", Some("redis-cli --cluster info HOST:PORT")),
     (Kind::Info, "INFO", Some("redis-cli -h HOST -p PORT info")),
     (Kind::SentinelMasters, "SENTINEL MASTERS", Some("redis-cli -p 26379 sentinel masters")),
-    (Kind::SentinelReplicas, "SENTINEL REPLICAS", Some("redis-cli -p 26379 sentinel replicas NAME")),
-    (Kind::SentinelSentinels, "SENTINEL SENTINELS", Some("redis-cli -p 26379 sentinel sentinels NAME")),
+    (
+        Kind::SentinelReplicas,
+        "SENTINEL REPLICAS",
+        Some("redis-cli -p 26379 sentinel replicas NAME"),
+    ),
+    (
+        Kind::SentinelSentinels,
+        "SENTINEL SENTINELS",
+        Some("redis-cli -p 26379 sentinel sentinels NAME"),
+    ),
     (Kind::Log, "a log of Redis", None),
     (Kind::RedisConf, "a redis.conf", None),
     (Kind::SentinelConf, "a sentinel.conf", None),
@@ -86,30 +99,39 @@ impl fmt::Display for Kind {
     }
 }
 
-/// Detects the kind of `text`, which should already have gone through [`clean`](super::clean). Returns `None` if unrecognised.
+/// Detects the kind of `text`, which should already have gone through [`clean`](super::clean).
+/// Returns `None` if unrecognised.
 pub fn kind(text: &str) -> Option<Kind> {
     let mut votes = [0_usize; KINDS.len()];
     for kind in text.lines().filter_map(|line| kind_of_line(line.trim())) {
         votes[kind as usize] += 1;
     }
-    // Most lines of a sentinel.conf may also occur in a redis.conf, and `--cluster check` begins like `--cluster info`.
-    for (kind, part) in [(Kind::SentinelConf, Kind::RedisConf), (Kind::ClusterCheck, Kind::ClusterTotals)] {
+    // Most lines of a sentinel.conf may also occur in a redis.conf, and `--cluster check` begins
+    // like `--cluster info`.
+    for (kind, part) in
+        [(Kind::SentinelConf, Kind::RedisConf), (Kind::ClusterCheck, Kind::ClusterTotals)]
+    {
         if votes[kind as usize] > 0 {
             votes[part as usize] = 0;
         }
     }
-    let most = KINDS.iter().map(|row| row.0).max_by_key(|&k| (votes[k as usize], std::cmp::Reverse(k)));
+    let most =
+        KINDS.iter().map(|row| row.0).max_by_key(|&k| (votes[k as usize], std::cmp::Reverse(k)));
     most.filter(|&k| votes[k as usize] > 0).or_else(|| kind_of_reply(text))
 }
 
-/// If the text is of a known kind that is not wanted, returns a sentence that says what it is, which command of Slotscope
-/// reads it, and which command prints the first wanted kind.
+/// If the text is of a known kind that is not wanted, returns a sentence that says what it is,
+/// which command of Slotscope reads it, and which command prints the first wanted kind.
 ///
 /// ```
 /// use slotscope::text::paste::{Kind, mistaken};
 ///
-/// let says = mistaken("# Replication\nrole:master\nconnected_slaves:0\n", &[Kind::ClusterNodes]).unwrap();
-/// assert!(says.starts_with("this is the output of INFO; expected the output of CLUSTER NODES: redis-cli "));
+/// let says =
+///     mistaken("# Replication\nrole:master\nconnected_slaves:0\n", &[Kind::ClusterNodes])
+///         .unwrap();
+/// assert!(says.starts_with(
+///     "this is the output of INFO; expected the output of CLUSTER NODES: redis-cli "
+/// ));
 /// ```
 pub fn mistaken(text: &str, wanted: &[Kind]) -> Option<String> {
     let found = kind(text).filter(|kind| !wanted.contains(kind))?;
@@ -119,7 +141,8 @@ pub fn mistaken(text: &str, wanted: &[Kind]) -> Option<String> {
     Some(format!("this is {found}{reader}; expected {first}{command}"))
 }
 
-/// Guesses the kind of text from a single line. Returns `None` if the line is not characteristic of any kind.
+/// Guesses the kind of text from a single line. Returns `None` if the line is not characteristic of
+/// any kind.
 fn kind_of_line(line: &str) -> Option<Kind> {
     let mut words = line.split_ascii_whitespace();
     let (first, second) = (words.next()?, words.next().unwrap_or_default());
@@ -138,18 +161,21 @@ fn kind_of_line(line: &str) -> Option<Kind> {
         _ if first.starts_with('[') && is_table(line) => Kind::Scenario,
         _ if second == "=" && is_bare(first) => Kind::Scenario,
         "sentinel" | "SENTINEL" if !second.is_empty() => Kind::SentinelConf,
-        _ if !second.is_empty() && !second.starts_with("=>") && directive(first).is_some() => Kind::RedisConf,
+        _ if !second.is_empty() && !second.starts_with("=>") && directive(first).is_some() => {
+            Kind::RedisConf
+        }
         _ => return None,
     };
     Some(kind)
 }
 
-const INFO_SECTIONS: &str = "Server Clients Memory Persistence Threads Stats Replication CPU Modules Errorstats Cluster \
-    Keyspace Sentinel Commandstats";
+const INFO_SECTIONS: &str = "Server Clients Memory Persistence Threads Stats Replication CPU \
+                             Modules Errorstats Cluster Keyspace Sentinel Commandstats";
 
-const INFO_FIELDS: &str = "redis_version valkey_version redis_mode run_id connected_clients used_memory \
-    rdb_changes_since_last_save total_connections_received role connected_slaves master_replid used_cpu_sys cluster_enabled \
-    sentinel_masters";
+const INFO_FIELDS: &str = "redis_version valkey_version redis_mode run_id connected_clients \
+                           used_memory rdb_changes_since_last_save total_connections_received \
+                           role connected_slaves master_replid used_cpu_sys cluster_enabled \
+                           sentinel_masters";
 
 const CLUSTER_FIELDS: &str =
     "cluster_state cluster_slots_assigned cluster_slots_ok cluster_known_nodes cluster_size";
@@ -158,10 +184,11 @@ fn is_in(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known == word)
 }
 
-/// Detects the replies to SENTINEL MASTERS, REPLICAS and SENTINELS, and to CLUSTER SHARDS, LINKS and SLOTS, in any redis-cli
-/// output format.
+/// Detects the replies to SENTINEL MASTERS, REPLICAS and SENTINELS, and to CLUSTER SHARDS, LINKS
+/// and SLOTS, in any redis-cli output format.
 fn kind_of_reply(text: &str) -> Option<Kind> {
-    let words = || text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')));
+    let words =
+        || text.split(|c: char| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.')));
     let has = |word: &str| words().any(|w| w == word);
     let kind = match () {
         () if has("num-other-sentinels") => Kind::SentinelMasters,
@@ -175,8 +202,8 @@ fn kind_of_reply(text: &str) -> Option<Kind> {
     Some(kind)
 }
 
-/// Returns whether the text starts like a CLUSTER SLOTS reply: at least two numbers below 16,384 before any other word. List
-/// indices such as `1)` count as numbers, and `(integer)` is skipped.
+/// Returns whether the text starts like a CLUSTER SLOTS reply: at least two numbers below 16,384
+/// before any other word. List indices such as `1)` count as numbers, and `(integer)` is skipped.
 fn begins_with_slots(words: &mut dyn Iterator<Item = &str>) -> bool {
     let mut numbers = 0;
     for word in words.filter(|w| !w.is_empty() && *w != "integer").take(16) {
@@ -192,8 +219,8 @@ fn is_id(word: &str) -> bool {
     NodeName::new(word).is_some()
 }
 
-/// Detects log lines: `12:M 20 Dec 2026 10:00:00.000 * ...` with any prefix, `[12] 20 Dec 10:00:00.000 * ...`, or
-/// `pid=12 role=primary ...`.
+/// Detects log lines: `12:M 20 Dec 2026 10:00:00.000 * ...` with any prefix,
+/// `[12] 20 Dec 10:00:00.000 * ...`, or `pid=12 role=primary ...`.
 fn is_logged(line: &str) -> bool {
     let is_role = |at: usize| {
         let (before, after) = (&line.as_bytes()[..at], &line.as_bytes()[at + 1..]);
@@ -210,26 +237,38 @@ fn is_logged(line: &str) -> bool {
 
 /// Detects the output of MONITOR: `1797871864.123456 [0 10.0.0.1:50412] "get" "user:1"`.
 fn is_monitored(first: &str, second: &str) -> bool {
-    let is_time = first.split_once('.').is_some_and(|(s, us)| is_number(s) && us.len() == 6 && is_number(us));
+    let is_time =
+        first.split_once('.').is_some_and(|(s, us)| is_number(s) && us.len() == 6 && is_number(us));
     is_time && second.strip_prefix('[').is_some_and(is_number)
 }
 
-/// Returns whether the word is a `name:value` pair with one of `names`, such as `redis_version:7.0.15`. Checking for a colon is
-/// not enough, because keys such as `user:1` contain one too.
+/// Returns whether the word is a `name:value` pair with one of `names`, such as
+/// `redis_version:7.0.15`. Checking for a colon is not enough, because keys such as `user:1`
+/// contain one too.
 fn is_field(word: &str, names: &str) -> bool {
     word.split_once(':').is_some_and(|(name, _)| is_in(names, name))
 }
 
-/// Returns whether the line is a TOML table header such as `[cluster]` or `[[step]]`, with an optional comment.
+/// Returns whether the line is a TOML table header such as `[cluster]` or `[[step]]`, with an
+/// optional comment.
 fn is_table(line: &str) -> bool {
-    let name =
-        line.split('#').next().unwrap_or_default().trim().trim_start_matches('[').trim_end_matches(']');
-    line.contains(']') && !name.is_empty() && name.split('.').all(is_bare) && name.parse::<u64>().is_err()
+    let name = line
+        .split('#')
+        .next()
+        .unwrap_or_default()
+        .trim()
+        .trim_start_matches('[')
+        .trim_end_matches(']');
+    line.contains(']')
+        && !name.is_empty()
+        && name.split('.').all(is_bare)
+        && name.parse::<u64>().is_err()
 }
 
 /// Returns whether the word is a bare TOML key.
 fn is_bare(word: &str) -> bool {
-    !word.is_empty() && word.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'))
+    !word.is_empty()
+        && word.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'))
 }
 
 #[cfg(test)]
@@ -241,34 +280,80 @@ mod tests {
     #[test]
     fn detects_every_kind_in_every_format() {
         let slots = format!(
-            "1) 1) (integer) 0\n   2) (integer) 5460\n   3) 1) \"10.0.0.1\"\n      2) (integer) 7000\n      3) \"{ID}\"\n"
+            "1) 1) (integer) 0\n   2) (integer) 5460\n   3) 1) \"10.0.0.1\"\n      2) (integer) \
+             7000\n      3) \"{ID}\"\n"
         );
         for (text, kind) in [
-            (format!("{ID} 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460\n"), Kind::ClusterNodes),
-            (format!("M: {ID} 10.0.0.1:7000\n   slots:[0-5460] (5461 slots) master\n"), Kind::ClusterCheck),
+            (
+                format!("{ID} 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460\n"),
+                Kind::ClusterNodes,
+            ),
+            (
+                format!("M: {ID} 10.0.0.1:7000\n   slots:[0-5460] (5461 slots) master\n"),
+                Kind::ClusterCheck,
+            ),
             (slots, Kind::ClusterSlots),
-            (format!("0\n5460\n10.0.0.1\n7000\n{ID}\n5461\n10922\n10.0.0.2\n7000\n{ID}\n"), Kind::ClusterSlots),
+            (
+                format!("0\n5460\n10.0.0.1\n7000\n{ID}\n5461\n10922\n10.0.0.2\n7000\n{ID}\n"),
+                Kind::ClusterSlots,
+            ),
             (format!("[[0,5460,[\"10.0.0.1\",7000,\"{ID}\",[]]]]"), Kind::ClusterSlots),
-            (format!("1) 1) \"slots\"\n   2) 1) (integer) 0\n      2) (integer) 5460\n   3) \"nodes\"\n   4) 1) 1) \"id\"\n 2) \"{ID}\"\n 13) \"replication-offset\"\n"), Kind::ClusterShards),
-            ("10.0.0.1:7000 (07c37dfe...) -> 9 keys | 5461 slots | 1 slaves.\n[OK] 9 keys in 1 masters.\n".into(), Kind::ClusterTotals),
-            ("10.0.0.1:7000 (07c37dfe...) -> 9 keys | 5461 slots | 1 slaves.\n>>> Performing Cluster Check (using node 10.0.0.1:7000)\n".into(), Kind::ClusterCheck),
+            (
+                format!(
+                    "1) 1) \"slots\"\n   2) 1) (integer) 0\n      2) (integer) 5460\n   3) \
+                     \"nodes\"\n   4) 1) 1) \"id\"\n 2) \"{ID}\"\n 13) \"replication-offset\"\n"
+                ),
+                Kind::ClusterShards,
+            ),
+            (
+                "10.0.0.1:7000 (07c37dfe...) -> 9 keys | 5461 slots | 1 slaves.\n[OK] 9 keys in 1 \
+                 masters.\n"
+                    .into(),
+                Kind::ClusterTotals,
+            ),
+            (
+                "10.0.0.1:7000 (07c37dfe...) -> 9 keys | 5461 slots | 1 slaves.\n>>> Performing \
+                 Cluster Check (using node 10.0.0.1:7000)\n"
+                    .into(),
+                Kind::ClusterCheck,
+            ),
             ("cluster_state:ok\ncluster_slots_assigned:16384\n".into(), Kind::ClusterInfo),
             ("# Server\nredis_version:7.0.15\n\n# Cluster\ncluster_enabled:1\n".into(), Kind::Info),
             ("role:master\nconnected_slaves:0\n".into(), Kind::Info),
-            ("1)  1) \"name\"\n    2) \"cache\"\n   13) \"num-other-sentinels\"\n".into(), Kind::SentinelMasters),
-            ("[{\"name\":\"10.0.0.2:6379\",\"master-link-status\":\"ok\"}]".into(), Kind::SentinelReplicas),
+            (
+                "1)  1) \"name\"\n    2) \"cache\"\n   13) \"num-other-sentinels\"\n".into(),
+                Kind::SentinelMasters,
+            ),
+            (
+                "[{\"name\":\"10.0.0.2:6379\",\"master-link-status\":\"ok\"}]".into(),
+                Kind::SentinelReplicas,
+            ),
             ("name\nx\nlast-hello-message\n900\n".into(), Kind::SentinelSentinels),
             ("12:M 20 Dec 2026 10:00:00.000 * Ready to accept connections\n".into(), Kind::Log),
             ("redis-1  | 1:M 20 Dec 2026 10:00:00.000 * Ready\n".into(), Kind::Log),
             ("[12] 20 Dec 10:00:00.000 # Server started, Redis version 2.8.24\n".into(), Kind::Log),
             ("# a comment\nport 7000\ncluster-enabled yes\n".into(), Kind::RedisConf),
-            ("port 26379\nsentinel monitor cache 10.0.0.1 6379 2\nsentinel down-after-milliseconds cache 5000\n".into(), Kind::SentinelConf),
-            ("title = \"one\"\n[cluster]\nmasters = 3\n[[step]]\nat = \"5s\"\nkill = \"n1\"\n".into(), Kind::Scenario),
+            (
+                "port 26379\nsentinel monitor cache 10.0.0.1 6379 2\nsentinel \
+                 down-after-milliseconds cache 5000\n"
+                    .into(),
+                Kind::SentinelConf,
+            ),
+            (
+                "title = \"one\"\n[cluster]\nmasters = 3\n[[step]]\nat = \"5s\"\nkill = \"n1\"\n"
+                    .into(),
+                Kind::Scenario,
+            ),
         ] {
             assert_eq!(super::kind(&text), Some(kind), "{text}");
         }
-        for text in ["", "hello\n", "user_session:1\ncluster_map:2\n", "user:1\nuser:2\n", "1) \"user:1\"\n"]
-        {
+        for text in [
+            "",
+            "hello\n",
+            "user_session:1\ncluster_map:2\n",
+            "user:1\nuser:2\n",
+            "1) \"user:1\"\n",
+        ] {
             assert_eq!(super::kind(text), None, "{text}");
         }
     }

@@ -1,14 +1,17 @@
-//! Extracts a server's own log lines, and the name of the process, from the formats of containers, collectors and journals.
+//! Extracts a server's own log lines, and the name of the process, from the formats of containers,
+//! collectors and journals.
 //!
-//! A server writes `PID:ROLE TIME LEVEL TEXT`. Other tools add timestamps (`docker logs -t`), names (compose, kubectl), headers
-//! (container runtimes, syslog, journald), JSON (docker, collectors), file names (`grep`, `tail`), colours and quotes. Valkey's
-//! logfmt and JSON formats are converted to the common one.
+//! A server writes `PID:ROLE TIME LEVEL TEXT`. Other tools add timestamps (`docker logs -t`), names
+//! (compose, kubectl), headers (container runtimes, syslog, journald), JSON (docker, collectors),
+//! file names (`grep`, `tail`), colours and quotes. Valkey's logfmt and JSON formats are converted
+//! to the common one.
 //!
 //! ```
 //! use slotscope::text::paste::log::Unwrapper;
 //!
 //! let mut unwrapper = Unwrapper::default();
-//! let line = unwrapper.line("redis-1  | 1:M 20 Dec 2026 10:00:00.000 * Ready to accept connections");
+//! let line = unwrapper
+//!     .line("redis-1  | 1:M 20 Dec 2026 10:00:00.000 * Ready to accept connections");
 //! assert_eq!(line.from, Some("redis-1"));
 //! assert_eq!(line.text, "1:M 20 Dec 2026 10:00:00.000 * Ready to accept connections");
 //! ```
@@ -23,22 +26,24 @@ use super::shown;
 /// A log line without the timestamps, names and headers that other tools have added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unwrapped<'a> {
-    /// The source of the line, if another tool recorded it: a container, a pod, a host and program name, or a file.
+    /// The source of the line, if another tool recorded it: a container, a pod, a host and program
+    /// name, or a file.
     pub from: Option<&'a str>,
     /// `PID:ROLE TIME LEVEL TEXT`, or whatever else the line contains.
     pub text: &'a str,
 }
 
-/// Strips the wrapping that other tools add to log lines. Lines must be fed in order, because `tail` prints a file name only
-/// once for all the lines that follow.
+/// Strips the wrapping that other tools add to log lines. Lines must be fed in order, because
+/// `tail` prints a file name only once for all the lines that follow.
 #[derive(Clone, Debug, Default)]
 pub struct Unwrapper {
     line: String,
     from: String,
     /// The file named by the last `==> FILE <==`.
     section: Option<String>,
-    /// Whether a line has been seen with both a syslog header and the server's own header. If so, the server is not logging to
-    /// syslog directly, so lines with only a syslog header are not server log lines.
+    /// Whether a line has been seen with both a syslog header and the server's own header. If so,
+    /// the server is not logging to syslog directly, so lines with only a syslog header are not
+    /// server log lines.
     headed: bool,
 }
 
@@ -60,7 +65,8 @@ const NAMES: [&str; 10] = [
 ];
 
 impl Unwrapper {
-    /// Unwraps the next log line, stripping whatever other tools have added. `line` must not include the line terminator.
+    /// Unwraps the next log line, stripping whatever other tools have added. `line` must not
+    /// include the line terminator.
     pub fn line<'a>(&'a mut self, line: &'a str) -> Unwrapped<'a> {
         let is_plain = own(line.as_bytes()) && memchr(0x1b, line.as_bytes()).is_none();
         if is_plain {
@@ -72,20 +78,24 @@ impl Unwrapper {
         self.from.clear();
         let start = self.unwrap(&mut text);
         self.line = text;
-        let from = if self.from.is_empty() { self.section.as_deref() } else { Some(self.from.as_str()) };
+        let from =
+            if self.from.is_empty() { self.section.as_deref() } else { Some(self.from.as_str()) };
         Unwrapped { from, text: &self.line[start..] }
     }
 
-    /// Returns the offset at which the server's own log line starts. If the line is in another format, such as JSON, `text` is
-    /// first converted to the standard Redis log format.
+    /// Returns the offset at which the server's own log line starts. If the line is in another
+    /// format, such as JSON, `text` is first converted to the standard Redis log format.
     fn unwrap(&mut self, text: &mut String) -> usize {
-        if let Some(file) = text.strip_prefix("==> ").and_then(|t| t.trim_end().strip_suffix(" <==")) {
+        if let Some(file) =
+            text.strip_prefix("==> ").and_then(|t| t.trim_end().strip_suffix(" <=="))
+        {
             self.section = Some(file_name(file).into());
             text.clear();
             return 0;
         }
         let mut start = 0;
-        // The timestamp's position and the process id, if the line has a syslog header that names a server.
+        // The timestamp's position and the process id, if the line has a syslog header that names a
+        // server.
         let mut noted: Option<(Range<usize>, String)> = None;
         for _ in 0..LAYERS {
             let rest = &text[start..];
@@ -102,7 +112,8 @@ impl Unwrapper {
                 return 0;
             } else if let Some(stamp) = stamp(rest) {
                 let (from, to) = (start, start + stamp);
-                start = to + text[to..].len() - text[to..].strip_prefix(' ').unwrap_or(&text[to..]).len();
+                start = to + text[to..].len()
+                    - text[to..].strip_prefix(' ').unwrap_or(&text[to..]).len();
                 if let Some(log) = Syslog::read(&text[start..]) {
                     self.from = log.name();
                     noted = log.is_server().then(|| (from..to, log.pid.to_string()));
@@ -141,11 +152,14 @@ impl Unwrapper {
         }
     }
 
-    /// Extracts the log line from a docker, journald or collector JSON object, or converts a line in Valkey's JSON format.
+    /// Extracts the log line from a docker, journald or collector JSON object, or converts a line
+    /// in Valkey's JSON format.
     fn json(&mut self, text: &str) -> Option<String> {
         let object: Value = serde_json::from_str(text.trim_end().trim_end_matches(',')).ok()?;
         let word = |key: &str| object.get(key).and_then(Value::as_str);
-        if let (Some(pid), Some(role), Some(said)) = (object.get("pid"), word("role"), word("message")) {
+        if let (Some(pid), Some(role), Some(said)) =
+            (object.get("pid"), word("role"), word("message"))
+        {
             return Some(plain(&pid.to_string(), role, word("timestamp")?, word("level")?, said));
         }
         const LINES: [&str; 8] =
@@ -159,7 +173,8 @@ impl Unwrapper {
     }
 }
 
-/// Searches up to `depth` levels deep for `key`. Returns its string value or, if it is an object, its `name` field.
+/// Searches up to `depth` levels deep for `key`. Returns its string value or, if it is an object,
+/// its `name` field.
 fn found<'a>(value: &'a Value, key: &str, depth: usize) -> Option<&'a str> {
     let object = value.as_object()?;
     let here = object.get(key).and_then(|v| v.as_str().or_else(|| v.get("name")?.as_str()));
@@ -184,8 +199,8 @@ fn plain(pid: &str, role: &str, time: &str, level: &str, text: &str) -> String {
     format!("{pid}:{role} {time} {mark} {text}")
 }
 
-/// Converts a line in Valkey's logfmt format to the standard Redis log format. The input looks like `pid=1 role=primary
-/// timestamp="..." level=notice message="..."`.
+/// Converts a line in Valkey's logfmt format to the standard Redis log format. The input looks like
+/// `pid=1 role=primary timestamp="..." level=notice message="..."`.
 fn logfmt(text: &str) -> Option<String> {
     let (pid, rest) = text.strip_prefix("pid=")?.split_once(" role=")?;
     let (role, rest) = rest.split_once(" timestamp=\"")?;
@@ -194,7 +209,8 @@ fn logfmt(text: &str) -> Option<String> {
     Some(plain(pid, role, time, level, rest.trim_end().strip_suffix('"').unwrap_or(rest)))
 }
 
-/// Returns whether `line` starts like a line in Redis's own log format, such as `12:M 2`, or `[12] 20 D` up to Redis 2.8.
+/// Returns whether `line` starts like a line in Redis's own log format, such as `12:M 2`, or
+/// `[12] 20 D` up to Redis 2.8.
 fn own(line: &[u8]) -> bool {
     let bracket = usize::from(line.first() == Some(&b'['));
     let digits = line[bracket..].iter().take_while(|b| b.is_ascii_digit()).count();
@@ -216,7 +232,8 @@ fn inside(line: &[u8]) -> Option<usize> {
     let colon = memchr_iter(b':', line).find_map(|at| {
         let digits = line[..at].iter().rev().take_while(|b| b.is_ascii_digit()).count();
         let begins = at - digits;
-        let is_word = begins > 0 && (line[begins - 1].is_ascii_alphanumeric() || line[begins - 1] == b'.');
+        let is_word =
+            begins > 0 && (line[begins - 1].is_ascii_alphanumeric() || line[begins - 1] == b'.');
         (!is_word && own(&line[begins..])).then_some(begins)
     });
     colon.or_else(|| memchr_iter(b'[', line).find(|&at| own(&line[at..])))
@@ -236,18 +253,21 @@ fn cell(text: &str) -> String {
 fn labelled(text: &str) -> Option<&str> {
     let (labels, _) = text.split_once('{')?.1.rsplit_once('}')?;
     let pairs = || labels.split(',').filter_map(|pair| pair.split_once('='));
-    let of =
-        |key: &&str| pairs().find(|(k, _)| k.trim() == *key).map(|(_, name)| name.trim().trim_matches('"'));
+    let of = |key: &&str| {
+        pairs().find(|(k, _)| k.trim() == *key).map(|(_, name)| name.trim().trim_matches('"'))
+    };
     NAMES.iter().find_map(of)
 }
 
-/// Extracts the process name from a prefix of unknown format. Tries a label, then a syslog header, then the first word that
-/// looks like a name.
+/// Extracts the process name from a prefix of unknown format. Tries a label, then a syslog header,
+/// then the first word that looks like a name.
 fn before(text: &str) -> String {
     if let Some(name) = labelled(text) {
         return name.into();
     }
-    let words = || text.split([' ', '\t', ',', '|', '"', '=', '(', ')', '{', '}']).filter(|w| !w.is_empty());
+    let words = || {
+        text.split([' ', '\t', ',', '|', '"', '=', '(', ')', '{', '}']).filter(|w| !w.is_empty())
+    };
     // Look for a syslog header such as `host redis-server[12]: ` after a date in any format.
     let all: Vec<&str> = words().collect();
     if let [.., host, program] = all[..]
@@ -258,7 +278,8 @@ fn before(text: &str) -> String {
     let is_name = |w: &&str| w.contains(|c: char| c.is_alphabetic()) && stamp(w).is_none();
     let word = words().map(|w| w.trim_end_matches([':', '-', '>'])).find(is_name).unwrap_or("");
     // Strip the line number from grep's `FILE:12:` prefix.
-    let numbered = word.rsplit_once(':').filter(|(_, number)| number.bytes().all(|b| b.is_ascii_digit()));
+    let numbered =
+        word.rsplit_once(':').filter(|(_, number)| number.bytes().all(|b| b.is_ascii_digit()));
     file_name(numbered.map_or(word, |(file, _)| file)).into()
 }
 
@@ -268,7 +289,8 @@ fn file_name(path: &str) -> &str {
     name.split_once(".log").map_or(name, |(stem, _)| if stem.is_empty() { name } else { stem })
 }
 
-/// Returns the length of the timestamp at the start of a line: `2026-12-20T10:55:28.421Z`, `Dec 20 10:55:28`.
+/// Returns the length of the timestamp at the start of a line: `2026-12-20T10:55:28.421Z`,
+/// `Dec 20 10:55:28`.
 fn stamp(text: &str) -> Option<usize> {
     let fits = |form: &str| {
         let fits = |(form, b): (u8, u8)| match form {
@@ -313,14 +335,15 @@ impl<'a> Syslog<'a> {
         format!("{}/{}", self.host, self.program)
     }
 
-    /// Returns whether the line came from a Redis or Valkey server, rather than another program sharing the log.
+    /// Returns whether the line came from a Redis or Valkey server, rather than another program
+    /// sharing the log.
     fn is_server(&self) -> bool {
         ["redis", "valkey", "sentinel"].iter().any(|name| self.program.contains(name))
     }
 }
 
-/// Parses a prefix such as `redis-1  | `, `[pod/redis-0/redis] `, `stdout F ` or `> `. Returns the process name in it (empty if
-/// there is none) and the length of the prefix.
+/// Parses a prefix such as `redis-1 | `, `[pod/redis-0/redis] `, `stdout F ` or `> `. Returns the
+/// process name in it (empty if there is none) and the length of the prefix.
 fn label(text: &str) -> Option<(&str, usize)> {
     const WORDS: [&str; 6] = ["stdout F ", "stderr F ", "stdout P ", "stderr P ", "> ", ">"];
     if let Some(word) = WORDS.iter().find(|word| text.starts_with(**word)) {
@@ -357,7 +380,10 @@ mod tests {
             (format!("2026-12-20T10:00:00.421123456Z {OWN}"), ""),
             (format!("2026-12-20T10:00:00.421123456+01:00 stdout F {OWN}"), ""),
             (format!("redis-1  | {OWN}"), "redis-1"),
-            (format!("redis.1.x7k@node-2    | 2026-12-20T10:00:00.421Z {OWN}"), "redis.1.x7k@node-2"),
+            (
+                format!("redis.1.x7k@node-2    | 2026-12-20T10:00:00.421Z {OWN}"),
+                "redis.1.x7k@node-2",
+            ),
             (format!("\x1b[36mredis-1  |\x1b[0m {OWN}"), "redis-1"),
             (format!("[pod/redis-0/redis] {OWN}"), "redis-0"),
             (format!("[pod/redis-0/redis] 2026-12-20T10:00:00.421Z {OWN}"), "redis-0"),
@@ -370,11 +396,19 @@ mod tests {
             (format!("> {OWN}"), ""),
             (OWN.replace(' ', "\u{a0}"), ""),
             (
-                format!(r#"{{"log":"{json}\n","stream":"stdout","time":"2026-12-20T10:00:00.421123456Z"}}"#),
+                format!(
+                    r#"{{"log":"{json}\n","stream":"stdout","time":"2026-12-20T10:00:00.421123456Z"}}"#
+                ),
                 "",
             ),
-            (format!(r#"{{"log":"{json}","kubernetes":{{"pod_name":"redis-0","host":"a"}}}}"#), "redis-0"),
-            (format!(r#"{{"MESSAGE":"{json}","_HOSTNAME":"db1","SYSLOG_IDENTIFIER":"redis"}}"#), "db1/redis"),
+            (
+                format!(r#"{{"log":"{json}","kubernetes":{{"pod_name":"redis-0","host":"a"}}}}"#),
+                "redis-0",
+            ),
+            (
+                format!(r#"{{"MESSAGE":"{json}","_HOSTNAME":"db1","SYSLOG_IDENTIFIER":"redis"}}"#),
+                "db1/redis",
+            ),
             (format!(r#"{{"message":"{json}","host":{{"name":"db1"}}}}"#), "db1"),
             (format!(r#"2026-12-20T10:00:00Z {{app="cache", pod="redis-0"}} {OWN}"#), "redis-0"),
             (format!(r#""2026-12-20T10:00:00Z","db1","{OWN}","x""#), "db1"),
@@ -404,7 +438,10 @@ mod tests {
             read("Dec 20 10:00:00 db1 redis[7]: Connection with master lost."),
             ("db1/redis".into(), "7:M Dec 20 10:00:00 * Connection with master lost.".into())
         );
-        assert_eq!(of("Dec 20 10:00:00 db1 redis[7]: +new-epoch 1"), "7:X Dec 20 10:00:00 * +new-epoch 1");
+        assert_eq!(
+            of("Dec 20 10:00:00 db1 redis[7]: +new-epoch 1"),
+            "7:X Dec 20 10:00:00 * +new-epoch 1"
+        );
         assert_eq!(of("Dec 20 10:00:00 db1 sshd[7]: Connection closed"), "Connection closed");
     }
 
@@ -413,7 +450,10 @@ mod tests {
         let mut unwrapper = Unwrapper::default();
         let signal = "7:signal-handler (1797871785) Received SIGTERM scheduling shutdown...";
         for text in [OWN, signal] {
-            assert_eq!(unwrapper.line(&format!("Dec 20 10:00:00 db1 redis-server[7]: {text}")).text, text);
+            assert_eq!(
+                unwrapper.line(&format!("Dec 20 10:00:00 db1 redis-server[7]: {text}")).text,
+                text
+            );
         }
     }
 
@@ -421,15 +461,27 @@ mod tests {
     fn a_file_name_of_tail_applies_to_the_lines_after_it() {
         let mut unwrapper = Unwrapper::default();
         assert_eq!(unwrapper.line(OWN).from, None);
-        assert_eq!(unwrapper.line("==> /var/log/redis/n2.log <=="), Unwrapped { from: Some("n2"), text: "" });
+        assert_eq!(
+            unwrapper.line("==> /var/log/redis/n2.log <=="),
+            Unwrapped { from: Some("n2"), text: "" }
+        );
         assert_eq!(unwrapper.line(OWN), Unwrapped { from: Some("n2"), text: OWN });
     }
 
     #[test]
     fn keeps_lines_that_no_server_wrote() {
-        for line in
-            ["", "hello", "{", "{}", "[12", "12:", "a | b", "2026-12-20T10:00:00Z", "é\u{1b}[", "\u{1b}"]
-        {
+        for line in [
+            "",
+            "hello",
+            "{",
+            "{}",
+            "[12",
+            "12:",
+            "a | b",
+            "2026-12-20T10:00:00Z",
+            "é\u{1b}[",
+            "\u{1b}",
+        ] {
             read(line);
         }
         assert_eq!(read("redis-1  |                 _._ ").1, "                _._ ");

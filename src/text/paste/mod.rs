@@ -1,16 +1,20 @@
 //! Cleans up pasted text before it is parsed.
 //!
-//! [`clean`] removes what a terminal, chat or web page added: byte order marks, Windows line ends, colours, code fences with
-//! the prose around them, quote marks, prompts with their commands, and messages that tools print before a reply. [`kind`]
-//! detects what the text is. [`log`] cleans up logs, line by line.
+//! [`clean`] removes what a terminal, chat or web page added: byte order marks, Windows line ends,
+//! colours, code fences with the prose around them, quote marks, prompts with their commands, and
+//! messages that tools print before a reply. [`kind`] detects what the text is. [`log`] cleans up
+//! logs, line by line.
 //!
-//! Line numbers stay the same, because removed lines are empty in [`Pasted::text`]. Parsers for formats in which empty lines
-//! have a meaning use [`Pasted::lines`], which skips the removed lines.
+//! Line numbers stay the same, because removed lines are empty in [`Pasted::text`]. Parsers for
+//! formats in which empty lines have a meaning use [`Pasted::lines`], which skips the removed
+//! lines.
 //!
 //! ```
 //! use slotscope::text::paste::{Kind, clean, kind};
 //!
-//! let pasted = clean("10.0.0.1:7000> cluster info\r\ncluster_state:ok\r\ncluster_slots_ok:16384\r\n");
+//! let pasted = clean(
+//!     "10.0.0.1:7000> cluster info\r\ncluster_state:ok\r\ncluster_slots_ok:16384\r\n",
+//! );
 //! assert_eq!(pasted.text, "\ncluster_state:ok\ncluster_slots_ok:16384\n");
 //! assert_eq!(kind(&pasted.text), Some(Kind::ClusterInfo));
 //! ```
@@ -39,7 +43,8 @@ pub struct Pasted<'a> {
     pub left_out: Option<LeftOut>,
 }
 
-/// The lines that [`clean`] removed from pasted text. `Display` shows their count and the first one.
+/// The lines that [`clean`] removed from pasted text. `Display` shows their count and the first
+/// one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeftOut {
     /// 1-based line numbers, in ascending order.
@@ -59,7 +64,10 @@ impl fmt::Display for LeftOut {
             [line] => write!(f, "line {line} is no part of the text and left out")?,
             _ => {
                 let (count, line) = (self.lines.len(), self.lines.first().unwrap_or(&0));
-                write!(f, "{count} lines are no part of the text and left out, the first is line {line}")?;
+                write!(
+                    f,
+                    "{count} lines are no part of the text and left out, the first is line {line}"
+                )?;
             }
         }
         write!(f, ": `{words}{cut}`")
@@ -67,7 +75,8 @@ impl fmt::Display for LeftOut {
 }
 
 impl Pasted<'_> {
-    /// Returns the lines that [`clean`] kept, including empty ones, with their 1-based line numbers.
+    /// Returns the lines that [`clean`] kept, including empty ones, with their 1-based line
+    /// numbers.
     pub fn lines(&self) -> impl Iterator<Item = (usize, &str)> {
         let mut left_out = self.left_out.iter().flat_map(|l| l.lines.iter().copied()).peekable();
         let numbered = self.text.lines().enumerate().map(|(i, line)| (i + 1, line));
@@ -80,15 +89,18 @@ impl Pasted<'_> {
     }
 }
 
-/// Strips prompts, tool messages, `>` quote prefixes, code fences and colour codes from pasted text.
+/// Strips prompts, tool messages, `>` quote prefixes, code fences and colour codes from pasted
+/// text.
 pub fn clean(text: &str) -> Pasted<'_> {
-    let mut lines: Vec<Line<'_>> = lines(text).map(|l| Line { text: shown(l), out: false }).collect();
+    let mut lines: Vec<Line<'_>> =
+        lines(text).map(|l| Line { text: shown(l), out: false }).collect();
     // Unquote twice, because the `>` prefixes can be outside or inside a code fence.
     unquote(&mut lines);
     unfence(&mut lines);
     unquote(&mut lines);
     around::leave_out(&mut lines);
-    let numbers: Vec<usize> = (1..).zip(&lines).filter(|(_, l)| l.out).map(|(number, _)| number).collect();
+    let numbers: Vec<usize> =
+        (1..).zip(&lines).filter(|(_, l)| l.out).map(|(number, _)| number).collect();
     let first = numbers.first().map_or("", |n| &lines[n - 1].text).to_string();
     let left_out = (!numbers.is_empty()).then_some(LeftOut { lines: numbers, first });
     let as_it_was = !text.contains('\r')
@@ -97,7 +109,8 @@ pub fn clean(text: &str) -> Pasted<'_> {
     if as_it_was {
         return Pasted { text: Cow::Borrowed(text), left_out };
     }
-    let kept: Vec<&str> = lines.iter().map(|line| if line.out { "" } else { &*line.text }).collect();
+    let kept: Vec<&str> =
+        lines.iter().map(|line| if line.out { "" } else { &*line.text }).collect();
     Pasted { text: Cow::Owned(kept.join("\n")), left_out }
 }
 
@@ -152,7 +165,8 @@ fn shown(line: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// Returns the length of a terminal escape sequence, excluding the ESC. Examples: `[1;31m`, `]0;title BEL`, `(B`, `=`.
+/// Returns the length of a terminal escape sequence, excluding the ESC. Examples: `[1;31m`,
+/// `]0;title BEL`, `(B`, `=`.
 fn command_len(text: &str) -> usize {
     let end = |from: usize, is_last: &dyn Fn(char) -> bool| {
         let last = text[from..].char_indices().find(|(_, c)| is_last(*c));
@@ -166,12 +180,13 @@ fn command_len(text: &str) -> usize {
     }
 }
 
-/// Returns the length of a leading colour code that has lost its ESC, such as `[0m` or `[29;1m`. Web pages drop the ESC
-/// character.
+/// Returns the length of a leading colour code that has lost its ESC, such as `[0m` or `[29;1m`.
+/// Web pages drop the ESC character.
 fn colour_without_escape(line: &str) -> Option<usize> {
     let inside = line.strip_prefix('[')?;
     let len = inside.find(|c: char| !c.is_ascii_digit() && c != ';')?;
-    (len > 0 && inside[len..].starts_with('m') && !inside[len..].starts_with("m]")).then_some(len + 2)
+    (len > 0 && inside[len..].starts_with('m') && !inside[len..].starts_with("m]"))
+        .then_some(len + 2)
 }
 
 /// Strips email and Markdown quote prefixes (`> `) if every line has one.
@@ -198,7 +213,9 @@ fn unfence(lines: &mut [Line<'_>]) {
     // In chats, text may share a line with the fence: "```id 10.0.0.1:7000 ...".
     let is_fence = |text: &str| {
         let word = FENCES.iter().find_map(|fence| text.trim().strip_prefix(fence));
-        word.is_some_and(|w| !w.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`'))
+        word.is_some_and(|w| {
+            !w.trim().contains(|c: char| c.is_whitespace() || c == ':' || c == '`')
+        })
     };
     for line in lines.iter_mut().filter(|l| l.text.contains("```") && !is_fence(&l.text)) {
         let text = line.text.trim();
@@ -207,7 +224,8 @@ fn unfence(lines: &mut [Line<'_>]) {
         line.text = Cow::Owned(inner);
     }
     let fences: Vec<usize> = (0..lines.len()).filter(|&i| is_fence(&lines[i].text)).collect();
-    // With only one fence, there is no way to tell which side is the code block, so remove only the fence itself.
+    // With only one fence, there is no way to tell which side is the code block, so remove only the
+    // fence itself.
     let prose = fences.len() > 1;
     let mut inside = !prose;
     for (i, line) in lines.iter_mut().enumerate() {
@@ -223,8 +241,10 @@ fn unfence(lines: &mut [Line<'_>]) {
 mod tests {
     use super::*;
 
-    const NODES: &str = "1111111111111111111111111111111111111111 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460\n\
-        2222222222222222222222222222222222222222 10.0.0.2:7000@17000 master - 0 0 2 connected [9-<-1111111111111111111111111111111111111111]\n";
+    const NODES: &str = "1111111111111111111111111111111111111111 10.0.0.1:7000@17000 \
+                         myself,master - 0 0 1 connected \
+                         0-5460\n2222222222222222222222222222222222222222 10.0.0.2:7000@17000 \
+                         master - 0 0 2 connected [9-<-1111111111111111111111111111111111111111]\n";
 
     /// Returns the cleaned text without empty lines.
     fn rest(text: &str) -> String {
@@ -254,11 +274,13 @@ mod tests {
             format!("root@host:/# redis-cli -p 7000 cluster nodes\n{NODES}root@host:/#"),
             format!("I have no name!@redis-0:/$ redis-cli -a x cluster nodes\n{NODES}"),
             format!(
-                "[ops@db1 ~]$ redis-cli cluster nodes\nWarning: Using a password with '-a' or '-u' option on the command line interface may not be safe.\n{NODES}"
+                "[ops@db1 ~]$ redis-cli cluster nodes\nWarning: Using a password with '-a' or \
+                 '-u' option on the command line interface may not be safe.\n{NODES}"
             ),
             format!("PS C:\\Users\\op> .\\redis-cli.exe cluster nodes\n{NODES}"),
             format!(
-                "kubectl exec redis-0 -- redis-cli cluster nodes\nDefaulted container \"redis\" out of: redis, exporter\n{NODES}"
+                "kubectl exec redis-0 -- redis-cli cluster nodes\nDefaulted container \"redis\" \
+                 out of: redis, exporter\n{NODES}"
             ),
         ] {
             assert_eq!(rest(&text), NODES, "{text}");
@@ -267,12 +289,19 @@ mod tests {
 
     #[test]
     fn keeps_line_numbers_and_notes_removed_lines() {
-        let text = "$ redis-cli -a geheim -p 26379 sentinel masters\nname\ncache\nrunid\n\nflags\nmaster\n$ ";
+        let text = "$ redis-cli -a geheim -p 26379 sentinel \
+                    masters\nname\ncache\nrunid\n\nflags\nmaster\n$ ";
         let pasted = clean(text);
         let lines: Vec<_> = pasted.lines().collect();
-        assert_eq!(lines, [(2, "name"), (3, "cache"), (4, "runid"), (5, ""), (6, "flags"), (7, "master")]);
+        assert_eq!(
+            lines,
+            [(2, "name"), (3, "cache"), (4, "runid"), (5, ""), (6, "flags"), (7, "master")]
+        );
         let note = pasted.note().unwrap();
-        assert!(note.starts_with("2 lines") && note.contains("line 1: `$ redis-cli -a *** -p"), "{note}");
+        assert!(
+            note.starts_with("2 lines") && note.contains("line 1: `$ redis-cli -a *** -p"),
+            "{note}"
+        );
         assert_eq!(clean("port 7000\n").note(), None);
     }
 

@@ -7,31 +7,37 @@ use super::{Kind, LeftOut, Pasted, clean, mistaken};
 use crate::resp::split_words;
 use crate::text::{NodesText, TextError, is_check, parse_check, parse_nodes};
 
-/// Parses the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are several tables, the last
-/// one wins. Also returns a note about removed lines, ignored tables and shortened ids.
+/// Parses the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are
+/// several tables, the last one wins. Also returns a note about removed lines, ignored tables and
+/// shortened ids.
 ///
 /// # Errors
-/// Returns all errors with their line numbers or, if the input is some other kind of text, a single error saying so. Each error
-/// is prefixed with `name`.
+/// Returns all errors with their line numbers or, if the input is some other kind of text, a single
+/// error saying so. Each error is prefixed with `name`.
 pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<String>> {
     let (mut views, note) = views(name, text)?;
     let last = views.pop().unwrap_or_default();
-    let more =
-        (!views.is_empty()).then(|| format!("{} nodes replied, only the last reply counts", views.len() + 1));
+    let more = (!views.is_empty())
+        .then(|| format!("{} nodes replied, only the last reply counts", views.len() + 1));
     let notes: Vec<String> = more.into_iter().chain(note).collect();
     Ok((last, (!notes.is_empty()).then(|| notes.join("; "))))
 }
 
-/// Like [`nodes`], but returns one table for each node that was queried, in order. If a node was queried more than once, its
-/// last reply wins.
-pub(crate) fn views(name: &str, text: &str) -> Result<(Vec<NodesText>, Option<String>), Vec<String>> {
+/// Like [`nodes`], but returns one table for each node that was queried, in order. If a node was
+/// queried more than once, its last reply wins.
+pub(crate) fn views(
+    name: &str,
+    text: &str,
+) -> Result<(Vec<NodesText>, Option<String>), Vec<String>> {
     let pasted = clean(text);
     let text = in_quotes(&pasted.text).map_or(Cow::Borrowed(&*pasted.text), Cow::Owned);
     let mut read = Read::default();
     for lines in by_host(&text) {
-        read.add(&lines).map_err(|e| match mistaken(&text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
-            Some(says) => vec![format!("{name}: {says}")],
-            None => e.iter().map(|e| format!("{name}: {e}")).collect(),
+        read.add(&lines).map_err(|e| {
+            match mistaken(&text, &[Kind::ClusterNodes, Kind::ClusterCheck]) {
+                Some(says) => vec![format!("{name}: {says}")],
+                None => e.iter().map(|e| format!("{name}: {e}")).collect(),
+            }
         })?;
     }
     let note = read.note(&pasted);
@@ -74,13 +80,14 @@ impl Read {
         Ok(())
     }
 
-    /// Adds one node's table, replacing any earlier ones from that node. A table with no `myself` row replaces all earlier
-    /// tables, and is itself replaced by the next one.
+    /// Adds one node's table, replacing any earlier ones from that node. A table with no `myself`
+    /// row replaces all earlier tables, and is itself replaced by the next one.
     fn view(&mut self, view: NodesText) {
         let asked = |view: &NodesText| view.myself().map(|me| me.name);
         let before = self.views.len();
-        self.views
-            .retain(|other| asked(other).is_some() && asked(&view).is_some() && asked(other) != asked(&view));
+        self.views.retain(|other| {
+            asked(other).is_some() && asked(&view).is_some() && asked(other) != asked(&view)
+        });
         self.replaced += before - self.views.len();
         self.views.push(view);
     }
@@ -96,24 +103,29 @@ impl Read {
             _ => pasted.text.lines().nth(line - 1).unwrap_or_default().into(),
         });
         let replaced = (self.replaced > 0).then(|| {
-            format!("{} tables of nodes, only the last one counts", self.replaced + self.views.len())
+            format!(
+                "{} tables of nodes, only the last one counts",
+                self.replaced + self.views.len()
+            )
         });
-        let shortened =
-            self.shortened.then(|| "node ids are shortened: complete those with `xxx` before use".into());
+        let shortened = self
+            .shortened
+            .then(|| "node ids are shortened: complete those with `xxx` before use".into());
         let out = first.map(|first| LeftOut { lines, first }.to_string());
         let notes: Vec<String> = [replaced, shortened, out].into_iter().flatten().collect();
         (!notes.is_empty()).then(|| notes.join("; "))
     }
 }
 
-/// Maps the errors' line numbers back to the original input. `lines` holds the original number of each line.
+/// Maps the errors' line numbers back to the original input. `lines` holds the original number of
+/// each line.
 fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
     errors.iter_mut().for_each(|e| e.line = lines.get(e.line - 1).copied().unwrap_or(e.line));
     errors
 }
 
-/// Splits the text into numbered lines. If a tool such as pdsh prefixed every line with a host name, groups the lines by host
-/// and strips the prefixes.
+/// Splits the text into numbered lines. If a tool such as pdsh prefixed every line with a host
+/// name, groups the lines by host and strips the prefixes.
 fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
     let numbered = || (1..).zip(text.lines());
     let (mut known, mut hosts) = (BTreeMap::new(), Vec::<Vec<(usize, &str)>>::new());
@@ -128,18 +140,21 @@ fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
     hosts
 }
 
-/// Splits `db1: text` or `db1 | text` into host and text. `M: ` and `S: ` are excluded, because they are role prefixes from
-/// `redis-cli --cluster check`.
+/// Splits `db1: text` or `db1 | text` into host and text. `M: ` and `S: ` are excluded, because
+/// they are role prefixes from `redis-cli --cluster check`.
 fn host(line: &str) -> Option<(&str, &str)> {
     let (host, rest) = line.split_once(' ')?;
     let rest = match host.strip_suffix(':') {
         Some(_) => Some(rest),
-        None => rest.trim_start().strip_prefix('|').map(|rest| rest.strip_prefix(' ').unwrap_or(rest)),
+        None => {
+            rest.trim_start().strip_prefix('|').map(|rest| rest.strip_prefix(' ').unwrap_or(rest))
+        }
     };
     rest.filter(|_| !host.is_empty() && !matches!(host, "M:" | "S:")).map(|rest| (host, rest))
 }
 
-/// Unquotes a reply that redis-cli printed as a single quoted string, as it does with `--no-raw` or `--json`.
+/// Unquotes a reply that redis-cli printed as a single quoted string, as it does with `--no-raw` or
+/// `--json`.
 fn in_quotes(text: &str) -> Option<String> {
     let text = text.trim();
     let words = split_words(text.as_bytes()).ok().filter(|_| text.starts_with('"'))?;
@@ -156,9 +171,11 @@ mod tests {
     #[test]
     fn reads_nodes_from_every_output_that_lists_them() {
         let table = format!(
-            "10.0.0.1:7000> cluster nodes\n{ID} 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460\n"
+            "10.0.0.1:7000> cluster nodes\n{ID} 10.0.0.1:7000@17000 myself,master - 0 0 1 \
+             connected 0-5460\n"
         );
-        let check = format!("```\nM: {ID} 10.0.0.1:7000\n   slots:[0-5460] (5461 slots) master\n```\n");
+        let check =
+            format!("```\nM: {ID} 10.0.0.1:7000\n   slots:[0-5460] (5461 slots) master\n```\n");
         for text in [table, check] {
             let (read, note) = nodes("x", &text).unwrap();
             assert_eq!(
@@ -171,12 +188,14 @@ mod tests {
             nodes("x", &format!("{row}$ redis-cli cluster info\ncluster_state:ok\n{row}")).unwrap();
         let note = note.unwrap_or_default();
         assert!(
-            read.nodes.len() == 1 && note.starts_with("2 tables of nodes, only the last one counts; 2 lines"),
+            read.nodes.len() == 1
+                && note.starts_with("2 tables of nodes, only the last one counts; 2 lines"),
             "{note}"
         );
         let info = nodes("x", "# Server\nredis_version:7.0.15\n").unwrap_err();
         assert!(
-            info[0].starts_with("x: this is the output of INFO; expected the output of CLUSTER NODES"),
+            info[0]
+                .starts_with("x: this is the output of INFO; expected the output of CLUSTER NODES"),
             "{info:?}"
         );
         assert!(nodes("x", &format!("{ID} nowhere\n")).unwrap_err()[0].starts_with("x: line 1"));

@@ -1,4 +1,5 @@
-//! Finds CLUSTER NODES tables in terminal output, which may also contain other commands and wrapped lines.
+//! Finds CLUSTER NODES tables in terminal output, which may also contain other commands and wrapped
+//! lines.
 
 use std::collections::BTreeMap;
 
@@ -50,8 +51,8 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
         let whole = id(line).is_some();
         let is_short = !whole && is_row(line);
         let last = rows.last_mut().filter(|_| open);
-        let begins =
-            is_short || whole && (line.contains(':') || last.as_ref().is_none_or(|r| is_whole(&r.text)));
+        let begins = is_short
+            || whole && (line.contains(':') || last.as_ref().is_none_or(|r| is_whole(&r.text)));
         if begins {
             shortened |= is_short;
             let text = if is_short { with_long_id(line) } else { line.to_string() };
@@ -59,7 +60,8 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             rows.push(Row { line: number, id: id(&text), text, block });
             (open, before) = (true, prefix);
         } else if let Some(row) = last.filter(|row| goes_on(&row.text, line)) {
-            // If the previous line is shorter than the terminal width, its trailing space was trimmed, so restore it.
+            // If the previous line is shorter than the terminal width, its trailing space was
+            // trimmed, so restore it.
             let is_full = lines[i - 1].1.chars().count() == width;
             row.text += if is_full { "" } else { " " };
             row.text += line;
@@ -72,14 +74,21 @@ pub(super) fn tables(lines: &[(usize, &str)]) -> Option<Tables> {
             }
         }
     }
-    rows.iter().any(|row| row.id.is_some()).then(|| Tables { tables: split(rows), left_out, shortened })
+    rows.iter().any(|row| row.id.is_some()).then(|| Tables {
+        tables: split(rows),
+        left_out,
+        shortened,
+    })
 }
 
-/// Splits rows into tables. If a node reappears in a later block of consecutive rows, that block starts a new table. If it
-/// reappears within the same block, the repeated row starts a new table, but only if both tables then have a `myself` row.
-/// Otherwise, the duplicate stays in the table and the parser reports an error.
+/// Splits rows into tables. If a node reappears in a later block of consecutive rows, that block
+/// starts a new table. If it reappears within the same block, the repeated row starts a new table,
+/// but only if both tables then have a `myself` row. Otherwise, the duplicate stays in the table
+/// and the parser reports an error.
 fn split(rows: Vec<Row>) -> Vec<Table> {
-    let is_me = |row: &Row| row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"));
+    let is_me = |row: &Row| {
+        row.text.split_ascii_whitespace().nth(2).is_some_and(|f| f.starts_with("myself"))
+    };
     let mut me_ahead: usize = rows.iter().filter(|row| is_me(row)).count();
     let (mut tables, mut current, mut seen) = (Vec::new(), Vec::<Row>::new(), BTreeMap::new());
     let mut has_me = false;
@@ -87,7 +96,9 @@ fn split(rows: Vec<Row>) -> Vec<Table> {
         let first: Option<usize> = row.id.and_then(|id| seen.get(&id).copied());
         if first.is_some_and(|block| block < row.block || has_me && me_ahead > 0) {
             let from = match first {
-                Some(block) if block < row.block => current.partition_point(|r| r.block < row.block),
+                Some(block) if block < row.block => {
+                    current.partition_point(|r| r.block < row.block)
+                }
                 _ => current.len(),
             };
             let next = current.split_off(from);
@@ -113,8 +124,9 @@ fn id(line: &str) -> Option<NodeName> {
     NodeName::new(line.split_ascii_whitespace().next()?)
 }
 
-/// Returns the byte offset at which a row of CLUSTER NODES begins in a line. Skips text before the row, such as a host name
-/// or a command, even if there is no space between the text and the node id.
+/// Returns the byte offset at which a row of CLUSTER NODES begins in a line. Skips text before the
+/// row, such as a host name or a command, even if there is no space between the text and the node
+/// id.
 pub(super) fn find_row(line: &str) -> Option<usize> {
     let offset = |word: &str| word.as_ptr() as usize - line.as_ptr() as usize;
     let word = line.split_ascii_whitespace().find(|word| is_row(&line[offset(word)..]))?;
@@ -123,25 +135,29 @@ pub(super) fn find_row(line: &str) -> Option<usize> {
     Some(offset(word) + if has_id { glued } else { 0 })
 }
 
-/// Returns whether a line begins with a node id, an address and flags. The id may be shortened, or run on from preceding text
-/// without a space.
+/// Returns whether a line begins with a node id, an address and flags. The id may be shortened, or
+/// run on from preceding text without a space.
 fn is_row(line: &str) -> bool {
     let mut words = line.split_ascii_whitespace();
-    let is_flags = |word: &str| word.split(',').all(|f| f == "noflags" || NodeFlags::NAMES.contains(&f));
+    let is_flags =
+        |word: &str| word.split(',').all(|f| f == "noflags" || NodeFlags::NAMES.contains(&f));
     let (Some(id), Some(addr), Some(flags)) = (words.next(), words.next(), words.next()) else {
         return false;
     };
     addr.contains(':') && is_flags(flags) && (id.len() >= ID || short(id).is_some())
 }
 
-/// If the word is a shortened node id, such as `07c37dfe` or `07c37dfe...`, returns it without the dots.
+/// If the word is a shortened node id, such as `07c37dfe` or `07c37dfe...`, returns it without the
+/// dots.
 fn short(word: &str) -> Option<&str> {
     let start = word.trim_end_matches(['.', '…']);
-    ((4..=SHORT).contains(&start.len()) && start.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')))
-        .then_some(start)
+    ((4..=SHORT).contains(&start.len())
+        && start.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')))
+    .then_some(start)
 }
 
-/// Pads a row's shortened node and master ids to full length with `x`, which never occurs in a real id.
+/// Pads a row's shortened node and master ids to full length with `x`, which never occurs in a real
+/// id.
 fn with_long_id(line: &str) -> String {
     let long = |(i, word): (usize, &str)| match short(word) {
         Some(start) if matches!(i, 0 | 3) => format!("{start:x<ID$}"),
@@ -162,12 +178,15 @@ fn is_link_state(word: &str) -> bool {
 /// Returns whether `line` is a continuation of `row`, wrapped by the terminal.
 fn goes_on(row: &str, line: &str) -> bool {
     let is_slots = |word: &str| {
-        word.bytes().all(|b| b.is_ascii_digit() || b == b'-') || word.starts_with('[') || word.ends_with(']')
+        word.bytes().all(|b| b.is_ascii_digit() || b == b'-')
+            || word.starts_with('[')
+            || word.ends_with(']')
     };
     !line.trim().is_empty() && (!is_whole(row) || line.split_ascii_whitespace().all(is_slots))
 }
 
-/// Returns whether a line looks like a node row despite lacking a valid id. Such lines must be reported, not dropped.
+/// Returns whether a line looks like a node row despite lacking a valid id. Such lines must be
+/// reported, not dropped.
 fn is_damaged(line: &str) -> bool {
     line.split_ascii_whitespace().any(is_link_state)
 }
@@ -176,12 +195,13 @@ fn is_damaged(line: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// Returns a table of two nodes, with enough slots that each row wraps to three lines on a narrow terminal.
+    /// Returns a table of two nodes, with enough slots that each row wraps to three lines on a
+    /// narrow terminal.
     fn nodes() -> String {
         let [a, b] = ["a", "b"].map(|c| c.repeat(40));
         format!(
-            "{a} 10.0.0.1:7000@17000 myself,master - 0 1700000000000 1 connected 0-99 200-299 400-499 [9->-{b}]\n\
-             {b} 10.0.0.2:7000@17000 slave {a} 0 1700000000000 1 connected"
+            "{a} 10.0.0.1:7000@17000 myself,master - 0 1700000000000 1 connected 0-99 200-299 \
+             400-499 [9->-{b}]\n{b} 10.0.0.2:7000@17000 slave {a} 0 1700000000000 1 connected"
         )
     }
 
@@ -220,7 +240,8 @@ mod tests {
         let found = read(&text);
         assert_eq!((found.tables.len(), &found.left_out[..]), (2, &[1, 5, 8][..]));
         assert_eq!((last(&text), &found.tables[1].lines[..]), (nodes(), &[6, 7][..]));
-        // Only the `myself` flags distinguish two back-to-back tables from one table that lists each node twice.
+        // Only the `myself` flags distinguish two back-to-back tables from one table that lists
+        // each node twice.
         assert_eq!(read(&format!("{}\n{}", nodes(), nodes())).tables.len(), 2);
         let twice = nodes().replace("myself,", "");
         assert_eq!(read(&format!("{twice}\n{twice}")).tables.len(), 1);
@@ -233,12 +254,17 @@ mod tests {
     fn finds_rows_after_other_words() {
         let glued = format!("$ redis-cli cluster nodes{}", nodes());
         let prefixed: String = nodes().lines().map(|l| format!("a/nodes.txt:{l}\n")).collect();
-        let timed: String = (0..2).zip(nodes().lines()).map(|(i, l)| format!("10:00:0{i} {l}\n")).collect();
+        let timed: String =
+            (0..2).zip(nodes().lines()).map(|(i, l)| format!("10:00:0{i} {l}\n")).collect();
         for text in [glued, prefixed, timed] {
             assert_eq!(last(&text), nodes(), "{text}");
         }
-        let short = nodes().replace(&"a".repeat(40), "aaaaaaaa").replace(&"b".repeat(40), "bbbbbbbb...");
+        let short =
+            nodes().replace(&"a".repeat(40), "aaaaaaaa").replace(&"b".repeat(40), "bbbbbbbb...");
         let found = read(&short);
-        assert!(found.shortened && found.tables[0].rows[1].contains(" slave aaaaaaaaxxxx"), "{short}");
+        assert!(
+            found.shortened && found.tables[0].rows[1].contains(" slave aaaaaaaaxxxx"),
+            "{short}"
+        );
     }
 }

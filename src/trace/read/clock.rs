@@ -7,12 +7,14 @@ use crate::trace::log::MONTHS;
 const SECOND: u64 = 1_000_000;
 const DAY: u64 = 86_400 * SECOND;
 
-/// Placeholder year for timestamps that have none, as in logs up to Redis 4.0. It is a leap year and predates Redis.
+/// Placeholder year for timestamps that have none, as in logs up to Redis 4.0. It is a leap year
+/// and predates Redis.
 const NO_YEAR: u64 = 2000;
 
-/// Parses a timestamp into microseconds since the epoch. Supported formats are `23 Nov 2026 09:48:33.119`, the same without a
-/// year (up to Redis 4.0), ISO 8601 and milliseconds since the epoch (Valkey), `Sun Mar  1 10:07:00 2026`, and `Mar  1
-/// 10:07:00` (syslog). Time zones are ignored, since logs are only compared with each other.
+/// Parses a timestamp into microseconds since the epoch. Supported formats are
+/// `23 Nov 2026 09:48:33.119`, the same without a year (up to Redis 4.0), ISO 8601 and milliseconds
+/// since the epoch (Valkey), `Sun Mar 1 10:07:00 2026`, and `Mar 1 10:07:00` (syslog). Time zones
+/// are ignored, since logs are only compared with each other.
 pub fn clock(text: &str) -> Option<u64> {
     if let Some(clock) = usual(text.as_bytes()) {
         return Some(clock);
@@ -36,20 +38,27 @@ pub fn clock(text: &str) -> Option<u64> {
             date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?)
         }
         [month, day, time] => date(NO_YEAR, month, day)?.checked_add(time_of_day(time)?),
-        [day, month, year, time] => date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?),
-        [_, month, day, time, year] => date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?),
+        [day, month, year, time] => {
+            date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
+        }
+        [_, month, day, time, year] => {
+            date(year.parse().ok()?, month, day)?.checked_add(time_of_day(time)?)
+        }
         _ => None,
     }
 }
 
 /// Parses `23 Nov 2026 09:48:33.119`, by far the most common format.
 fn usual(text: &[u8]) -> Option<u64> {
-    const BETWEEN: [(usize, u8); 6] = [(2, b' '), (6, b' '), (11, b' '), (14, b':'), (17, b':'), (20, b'.')];
+    const BETWEEN: [(usize, u8); 6] =
+        [(2, b' '), (6, b' '), (11, b' '), (14, b':'), (17, b':'), (20, b'.')];
     if text.len() != 24 || BETWEEN.iter().any(|&(at, b)| text[at] != b) {
         return None;
     }
     let number = |digits: Range<usize>| {
-        text[digits].iter().try_fold(0, |n, d| d.is_ascii_digit().then(|| n * 10 + u64::from(d - b'0')))
+        text[digits]
+            .iter()
+            .try_fold(0, |n, d| d.is_ascii_digit().then(|| n * 10 + u64::from(d - b'0')))
     };
     let month = MONTHS.iter().position(|name| name.as_bytes() == &text[3..6])? as u64 + 1;
     let day = since_epoch(number(7..11)?, month, number(0..2)?)?;
@@ -70,24 +79,31 @@ fn iso_date(text: &str) -> Option<u64> {
 }
 
 fn since_epoch(year: u64, month: u64, day: u64) -> Option<u64> {
-    let is_date = (1970..=9999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
+    let is_date =
+        (1970..=9999).contains(&year) && (1..=12).contains(&month) && (1..=31).contains(&day);
     is_date.then(|| days(year, month, day) * DAY)
 }
 
-/// Returns the number of days since 1 January 1970. Counts years from March, so that a leap day is the last day of its year.
+/// Returns the number of days since 1 January 1970. Counts years from March, so that a leap day is
+/// the last day of its year.
 fn days(year: u64, month: u64, day: u64) -> u64 {
     let (y, mp) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
     y * 365 + y / 4 - y / 100 + y / 400 + (153 * mp + 2) / 5 + day - 1 - 719_468
 }
 
-/// Parses a time such as `09:48:33`, optionally with a fraction and a time zone. Returns microseconds since midnight, and
-/// ignores the time zone.
+/// Parses a time such as `09:48:33`, optionally with a fraction and a time zone. Returns
+/// microseconds since midnight, and ignores the time zone.
 fn time_of_day(text: &str) -> Option<u64> {
     let zone = text.find(['Z', '+', '-']).unwrap_or(text.len());
     let (hms, part) = text[..zone].split_once(['.', ',']).unwrap_or((&text[..zone], "0"));
     let mut parts = hms.split(':').map(|p| p.parse::<u64>().ok().filter(|_| p.len() <= 2));
     let (h, m, s) = (parts.next()??, parts.next()??, parts.next()??);
-    if parts.next().is_some() || h > 23 || m > 59 || s > 60 || !part.bytes().all(|b| b.is_ascii_digit()) {
+    if parts.next().is_some()
+        || h > 23
+        || m > 59
+        || s > 60
+        || !part.bytes().all(|b| b.is_ascii_digit())
+    {
         return None;
     }
     let us = part.bytes().chain([b'0'; 6]).take(6).fold(0, |us, b| us * 10 + u64::from(b - b'0'));
@@ -103,10 +119,15 @@ pub fn is_without_year(clock: u64) -> bool {
 pub fn year(clock: u64) -> Option<u64> {
     let about = 1970 + clock / DAY * 400 / 146_097;
     let year = if clock < days(about, 1, 1) * DAY { about - 1 } else { about };
-    (!is_without_year(clock)).then_some(if clock < days(year + 1, 1, 1) * DAY { year } else { year + 1 })
+    (!is_without_year(clock)).then_some(if clock < days(year + 1, 1, 1) * DAY {
+        year
+    } else {
+        year + 1
+    })
 }
 
-/// Infers the year for timestamps that lack one. A large jump backwards is treated as a rollover into the next year.
+/// Infers the year for timestamps that lack one. A large jump backwards is treated as a rollover
+/// into the next year.
 #[derive(Clone, Copy, Debug)]
 pub struct Years {
     year: u64,
@@ -134,7 +155,8 @@ impl Years {
     }
 }
 
-/// Returns the same date and time in the given year. `of_year` is the time since the start of a leap year, in microseconds.
+/// Returns the same date and time in the given year. `of_year` is the time since the start of a
+/// leap year, in microseconds.
 fn in_year(of_year: u64, year: u64) -> u64 {
     const FEBRUARY: u64 = 31 + 29;
     let begins = days(year, 1, 1);
@@ -163,9 +185,14 @@ mod tests {
         }
         assert_eq!(clock("Mon Nov 23 09:48:33 2026"), Some(1_795_427_313_000_000));
         assert_eq!(clock("1 Nov 2026 09:48:33"), clock("01 Nov 2026 09:48:33.000"));
-        for text in
-            ["", "now", "23 Foo 2026 09:48:33.119", "32 Nov 2026 09:48:33.119", "23 Nov 2026 24:00:00", "12"]
-        {
+        for text in [
+            "",
+            "now",
+            "23 Foo 2026 09:48:33.119",
+            "32 Nov 2026 09:48:33.119",
+            "23 Nov 2026 24:00:00",
+            "12",
+        ] {
             assert_eq!(clock(text), None, "{text}");
         }
     }
@@ -174,8 +201,13 @@ mod tests {
     fn a_log_without_years_goes_forward_over_new_year() {
         let read = |year: Option<u64>| {
             let mut years = Years::from(year);
-            ["28 Feb 10:00:00.000", "29 Dec 10:00:00.000", "31 Dec 23:59:59.999", "01 Jan 00:00:00.000"]
-                .map(|text| Date(years.put(clock(text).expect("a time"))).to_string())
+            [
+                "28 Feb 10:00:00.000",
+                "29 Dec 10:00:00.000",
+                "31 Dec 23:59:59.999",
+                "01 Jan 00:00:00.000",
+            ]
+            .map(|text| Date(years.put(clock(text).expect("a time"))).to_string())
         };
         assert_eq!(
             read(Some(2015)),
@@ -188,7 +220,9 @@ mod tests {
         );
         assert_eq!(read(None)[3], "01 Jan 2001 00:00:00.000");
         assert_eq!(clock("Dec 31 23:59:59"), clock("31 Dec 23:59:59.000"));
-        for text in ["01 Jan 2026 00:00:00.000", "31 Dec 2026 23:59:59.999", "31 Dec 2028 23:59:59.999"] {
+        for text in
+            ["01 Jan 2026 00:00:00.000", "31 Dec 2026 23:59:59.999", "31 Dec 2028 23:59:59.999"]
+        {
             assert_eq!(year(clock(text).expect("a time")), text[7..11].parse().ok(), "{text}");
         }
         assert!(clock("31 Dec 23:59:59").is_some_and(is_without_year));

@@ -10,7 +10,8 @@ pub(super) fn is_known(text: &str) -> bool {
     text.starts_with(['+', '-']) && Kind::named(text.split(' ').next().unwrap_or(text)).is_some()
 }
 
-/// Parses a host and port. If the host is not an IPv4 address, it is returned as a string and the [`Place`] has no IP.
+/// Parses a host and port. If the host is not an IPv4 address, it is returned as a string and the
+/// [`Place`] has no IP.
 fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
     let port = port.parse().ok()?;
     let is_host = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '%');
@@ -23,7 +24,8 @@ fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
     }
 }
 
-/// Parses an event: its name, `TYPE NAME IP PORT`, then `@ MASTER IP PORT` for replicas and sentinels, then details.
+/// Parses an event: its name, `TYPE NAME IP PORT`, then `@ MASTER IP PORT` for replicas and
+/// sentinels, then details.
 pub(super) fn event(text: &str) -> Option<SentinelEvent> {
     let (name, payload) = text.split_once(' ').unwrap_or((text, ""));
     let event = Kind::named(name)?;
@@ -36,8 +38,14 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
             _ => Detail::Words(format!("from {ip}:{port} to {new_ip}:{new_port}").into()),
         };
         let group: Arc<str> = group.into();
-        let about =
-            Subject { kind: Watched::Master, name: group.clone(), at: from, group, master: from, host };
+        let about = Subject {
+            kind: Watched::Master,
+            name: group.clone(),
+            at: from,
+            group,
+            master: from,
+            host,
+        };
         return Some(SentinelEvent { event, about: Some(about), detail });
     }
     let kind = match words.first() {
@@ -53,7 +61,10 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
                 ["@", group, ip, port, rest @ ..] => (*group, place(ip, port)?.0, rest),
                 rest => (*name, at, rest),
             };
-            (Some(Subject { kind, name: (*name).into(), at, group: group.into(), master, host }), rest)
+            (
+                Some(Subject { kind, name: (*name).into(), at, group: group.into(), master, host }),
+                rest,
+            )
         }
         _ => (None, &words[..]),
     };
@@ -84,9 +95,14 @@ pub(super) fn event(text: &str) -> Option<SentinelEvent> {
 
 /// Parses a sentinel log line that is not an event.
 pub(super) fn note(text: &str) -> Option<SentinelNote> {
-    if let Some(until) = text.strip_prefix("Next failover delay: I will not start a failover before ") {
+    if let Some(until) =
+        text.strip_prefix("Next failover delay: I will not start a failover before ")
+    {
         // The line does not say which master it is about.
-        return Some(SentinelNote::Delay { group: "its master".into(), until: clock(until)? / 1_000_000 });
+        return Some(SentinelNote::Delay {
+            group: "its master".into(),
+            until: clock(until)? / 1_000_000,
+        });
     }
     if let Some(rest) = text.strip_prefix("Executing user requested FAILOVER of '") {
         return Some(SentinelNote::Manual { group: rest.trim_end_matches('\'').into() });
@@ -96,7 +112,9 @@ pub(super) fn note(text: &str) -> Option<SentinelNote> {
     }
     let begins = |begin: &str| text.starts_with(begin);
     match text {
-        _ if begins("WARNING: Sentinel was not able to save") => return Some(SentinelNote::SaveFailed),
+        _ if begins("WARNING: Sentinel was not able to save") => {
+            return Some(SentinelNote::SaveFailed);
+        }
         _ if begins("Sentinel CRASH because of") => return Some(SentinelNote::Crash),
         _ if begins("Failure simulation: this Sentinel will crash after ") => {
             return Some(SentinelNote::WillCrash { after_promotion: text.contains("promoting") });

@@ -1,7 +1,8 @@
 //! Turns log lines from real servers back into facts.
 //!
-//! [`line()`] splits a line into its parts, and [`fact`] interprets the message. `phrases` has the server messages, `events`
-//! the sentinel messages, and `clock` the timestamp formats. A fact parsed from a log may be less detailed than one from a run.
+//! [`line()`] splits a line into its parts, and [`fact`] interprets the message. `phrases` has the
+//! server messages, `events` the sentinel messages, and `clock` the timestamp formats. A fact
+//! parsed from a log may be less detailed than one from a run.
 
 mod clock;
 mod events;
@@ -24,7 +25,8 @@ pub struct Line<'a> {
     pub text: &'a str,
 }
 
-/// Parses `PID:ROLE TIME LEVEL TEXT`, or `[PID] TIME LEVEL TEXT` up to Redis 2.8. Returns `None` for anything else.
+/// Parses `PID:ROLE TIME LEVEL TEXT`, or `[PID] TIME LEVEL TEXT` up to Redis 2.8. Returns `None`
+/// for anything else.
 ///
 /// redis: server.c serverLogRaw @7.0.15, redis.c redisLogRaw @2.8
 pub fn line(text: &str) -> Option<Line<'_>> {
@@ -52,8 +54,8 @@ fn parts(rest: &str) -> Option<(&str, u8, &str)> {
     /// Maximum length of a timestamp, in bytes.
     const TIME: usize = 40;
     let bytes = rest.as_bytes();
-    // Finds the level character (such as `*` or `#`) after a timestamp that ends at `end`. Markdown may escape it with a
-    // backslash.
+    // Finds the level character (such as `*` or `#`) after a timestamp that ends at `end`. Markdown
+    // may escape it with a backslash.
     let mark = |end: usize| {
         let at = end + 1 + usize::from(bytes.get(end + 1) == Some(&b'\\'));
         let is_mark = bytes.get(end) == Some(&b' ')
@@ -68,7 +70,8 @@ fn parts(rest: &str) -> Option<(&str, u8, &str)> {
 
 /// Guesses the process's role from the message, for old log formats that do not include it.
 fn old_role(text: &str) -> char {
-    const OF_CHILDREN: [&str; 4] = ["DB saved on disk", "RDB: ", "AOF rewrite: ", "SYNC append only file"];
+    const OF_CHILDREN: [&str; 4] =
+        ["DB saved on disk", "RDB: ", "AOF rewrite: ", "SYNC append only file"];
     match text {
         _ if OF_CHILDREN.iter().any(|begin| text.starts_with(begin)) => 'C',
         _ if text.starts_with("Sentinel ") || events::is_known(text) => 'X',
@@ -76,7 +79,8 @@ fn old_role(text: &str) -> char {
     }
 }
 
-/// Parses the message of a log line, without the line's header. `node` looks up each node id (40 hex digits) in the message.
+/// Parses the message of a log line, without the line's header. `node` looks up each node id (40
+/// hex digits) in the message.
 pub fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<Fact> {
     if text.starts_with(['+', '-']) {
         return events::event(text).map(|e| Fact::Sentinel(Box::new(e)));
@@ -103,7 +107,9 @@ mod tests {
         assert_eq!(l.clock, 1_795_427_313_169_000);
         assert!(l.text.starts_with("Node a"));
         assert_eq!(line(&text.replace(" - ", r" \- ")), Some(l));
-        for bad in ["", "hello", "1:M 23 Foo 2026 09:48:33.169 - x", "1:Q 23 Nov 2026 09:48:33.169 - x"] {
+        for bad in
+            ["", "hello", "1:M 23 Foo 2026 09:48:33.169 - x", "1:Q 23 Nov 2026 09:48:33.169 - x"]
+        {
             assert_eq!(line(bad), None, "{bad}");
         }
     }
@@ -141,7 +147,10 @@ mod tests {
             Fact::VoteGranted { to: node, epoch: 7 },
             Fact::VoteDenied { to: node, why: DenyReason::OldEpoch { requested: 6, current: 7 } },
             Fact::VoteDenied { to: node, why: DenyReason::VotedRecently { wait_ms: 12 } },
-            Fact::VoteDenied { to: node, why: DenyReason::SlotEpoch { slot: 5, epoch: 3, requested: 2 } },
+            Fact::VoteDenied {
+                to: node,
+                why: DenyReason::SlotEpoch { slot: 5, epoch: 3, requested: 2 },
+            },
             Fact::EpochSet { epoch: 7, cause: EpochCause::Failover },
             Fact::CantFailover { why: CantFailover::DataAge },
             Fact::CantFailover { why: CantFailover::WaitingVotes },
@@ -168,7 +177,8 @@ mod tests {
             "+monitor master mymaster 127.0.2.1 24000 quorum 2",
             "+odown master mymaster 127.0.2.1 24000 #quorum 3/2",
             "+slave slave 127.0.2.3:24002 127.0.2.3 24002 @ mymaster 127.0.2.1 24000",
-            "-role-change slave 127.0.2.3:24002 127.0.2.3 24002 @ mymaster 127.0.2.1 24000 new reported role is master",
+            "-role-change slave 127.0.2.3:24002 127.0.2.3 24002 @ mymaster 127.0.2.1 24000 new \
+             reported role is master",
             "+new-epoch 1",
             "+vote-for-leader e44075a541b780c9d339669f50f334aff0a965c6 1",
             "+switch-master mymaster 127.0.2.1 24000 127.0.2.2 24001",

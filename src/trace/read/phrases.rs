@@ -1,14 +1,17 @@
 //! Patterns for server log messages.
 //!
-//! `%` matches a number, `@` a node id with an optional name in brackets, and `~` any text. One pattern covers all versions:
-//! `master` also matches `primary`, `replica` matches `slave`, `redis` matches `valkey`, and case is ignored. Trailing text is
-//! ignored unless the pattern ends with `$`.
+//! `%` matches a number, `@` a node id with an optional name in brackets, and `~` any text. One
+//! pattern covers all versions: `master` also matches `primary`, `replica` matches `slave`, `redis`
+//! matches `valkey`, and case is ignored. Trailing text is ignored unless the pattern ends with
+//! `$`.
 //!
-//! redis: the `serverLog` calls of cluster.c, replication.c and server.c @7.0.15, their equivalents in 2.8 to 8.0, and those in
-//! Valkey 7.2 to 9.1
+//! redis: the `serverLog` calls of cluster.c, replication.c and server.c @7.0.15, their equivalents
+//! in 2.8 to 8.0, and those in Valkey 7.2 to 9.1
 
 use crate::base::Hex;
-use crate::trace::{CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId};
+use crate::trace::{
+    CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId,
+};
 
 /// The text captured by a pattern's placeholders, in order.
 #[derive(Default)]
@@ -34,7 +37,8 @@ impl Told<'_> {
 
 type Row = (&'static str, fn(&Told<'_>) -> Option<Fact>);
 
-/// Defines log line patterns as `"pattern" => fact;`. The `fact` expression can access the captures through `t`.
+/// Defines log line patterns as `"pattern" => fact;`. The `fact` expression can access the captures
+/// through `t`.
 macro_rules! phrases {
     ($t:ident; $($phrase:literal => $fact:expr;)*) => {
         #[allow(unused_variables)]
@@ -193,7 +197,8 @@ fn follows(told: &Told<'_>) -> Option<Fact> {
 /// Parses the text of a log line. Returns `None` if it matches none of the patterns.
 pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> Option<Fact> {
     let first = text.bytes().next()?.to_ascii_lowercase();
-    // The first letter rules out most patterns. Allow for synonyms too, such as `primary` for `master`.
+    // The first letter rules out most patterns. Allow for synonyms too, such as `primary` for
+    // `master`.
     let other = match first {
         b'p' => b'm',
         b's' | b'v' => b'r',
@@ -218,7 +223,8 @@ pub(super) fn fact(text: &str, node: &mut dyn FnMut(&str) -> Option<NodeId>) -> 
 }
 
 /// Synonyms. If a pattern contains the first word of a pair, the second word also matches.
-const SAME: [(&[u8], &[u8]); 3] = [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
+const SAME: [(&[u8], &[u8]); 3] =
+    [(b"master", b"primary"), (b"replica", b"slave"), (b"redis", b"valkey")];
 
 fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool {
     loop {
@@ -228,7 +234,9 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
             b'%' => {
                 let sign = usize::from(text.starts_with('-'));
                 let digits = text[sign..].bytes().take_while(u8::is_ascii_digit).count();
-                let (Ok(number), at) = (text[..sign + digits].parse(), holes.count[2]) else { return false };
+                let (Ok(number), at) = (text[..sign + digits].parse(), holes.count[2]) else {
+                    return false;
+                };
                 holes.numbers[at] = number;
                 holes.count[2] += 1;
                 text = &text[sign + digits..];
@@ -244,7 +252,8 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
             b'~' => {
                 let at = holes.count[1];
                 let count = holes.count;
-                // `~` is non-greedy: it matches the shortest text that lets the rest of the pattern match.
+                // `~` is non-greedy: it matches the shortest text that lets the rest of the pattern
+                // match.
                 let mut ends = text.char_indices().map(|(i, _)| i).chain([text.len()]);
                 let found = ends.find(|&i| {
                     holes.count = [count[0], count[1] + 1, count[2]];
@@ -260,7 +269,8 @@ fn fits<'a>(mut phrase: &[u8], mut text: &'a str, holes: &mut Holes<'a>) -> bool
                 let begins = |text: &[u8], word: &[u8]| {
                     text.len() >= word.len() && text[..word.len()].eq_ignore_ascii_case(word)
                 };
-                let same = SAME.iter().find(|(ours, theirs)| begins(known, ours) && begins(line, theirs));
+                let same =
+                    SAME.iter().find(|(ours, theirs)| begins(known, ours) && begins(line, theirs));
                 if let Some((ours, theirs)) = same {
                     phrase = &phrase[ours.len()..];
                     text = &text[theirs.len()..];

@@ -16,8 +16,9 @@ const SMALLEST: (u16, u16) = (80, 24);
 /// Width of the lesson panel when it is shown on the right of a wide screen.
 const COLUMN: u16 = 54;
 
-/// Returns the space that the panel takes, as (columns on the right, rows at the bottom). One of the two is always zero. During
-/// narration, the panel has a fixed size that fits the longest caption.
+/// Returns the space that the panel takes, as (columns on the right, rows at the bottom). One of
+/// the two is always zero. During narration, the panel has a fixed size that fits the longest
+/// caption.
 pub(super) fn reserved(c: &LessonPlayer) -> (u16, u16) {
     let (w, h) = c.size;
     if w >= 170 {
@@ -27,7 +28,8 @@ pub(super) fn reserved(c: &LessonPlayer) -> (u16, u16) {
     let lines = match c.stage {
         Stage::Goal | Stage::Watch | Stage::Free => longest_text(c, frame.room),
         _ => {
-            // During the exercise, keep the panel as small as possible, because the learner needs the space for the run.
+            // During the exercise, keep the panel as small as possible, because the learner needs
+            // the space for the run.
             let all = told(c, frame.room, if c.stage == Stage::Exercise { 0 } else { usize::MAX });
             if h < 30 { all.iter().filter(|(text, _)| !text.is_empty()).count() } else { all.len() }
         }
@@ -80,7 +82,8 @@ struct Chrome {
 impl Chrome {
     fn new(c: &LessonPlayer, columns: u16) -> Chrome {
         let l = &c.lesson;
-        let head = format!("{} {}/{} {}", words::LESSON.get(c.lang), l.order, c.of, l.title.get(c.lang));
+        let head =
+            format!("{} {}/{} {}", words::LESSON.get(c.lang), l.order, c.of, l.title.get(c.lang));
         let room = usize::from(columns.saturating_sub(2));
         let all = words::PANEL_KEYS.map(|keys| keys.get(c.lang));
         let longest = all.iter().map(|keys| width(keys)).max().unwrap_or(0);
@@ -88,7 +91,12 @@ impl Chrome {
             return Chrome { heads: vec![head], keys: vec![keys(c)], key_rows: 0, room };
         }
         let key_rows = all.iter().map(|keys| key_lines(keys, room).len()).max().unwrap_or(0);
-        Chrome { heads: wrap(&head, room.saturating_sub(2)), keys: key_lines(&keys(c), room), key_rows, room }
+        Chrome {
+            heads: wrap(&head, room.saturating_sub(2)),
+            keys: key_lines(&keys(c), room),
+            key_rows,
+            room,
+        }
     }
 
     fn rows(&self) -> usize {
@@ -96,13 +104,14 @@ impl Chrome {
     }
 }
 
-/// Returns whether the panel is a tall column, as it is on the right of a wide screen. If so, the key hints go above the text.
+/// Returns whether the panel is a tall column, as it is on the right of a wide screen. If so, the
+/// key hints go above the text.
 fn is_column(area: Rect) -> bool {
     area.height > 30
 }
 
-/// Returns the text area and the first row of the key hints. The hints go above the text if the panel is a column, and below it
-/// otherwise.
+/// Returns the text area and the first row of the key hints. The hints go above the text if the
+/// panel is a column, and below it otherwise.
 fn inside(area: Rect, chrome: &Chrome) -> (Rect, u16) {
     let (heads, rows) = (chrome.heads.len() as u16, chrome.key_rows as u16);
     let above = area.y + heads + 1;
@@ -132,12 +141,21 @@ fn panel(c: &LessonPlayer, frame: &mut Frame<'_>, area: Rect) {
     clear(frame, area);
     let style = |ink| c.model.theme.style(ink);
     let rule = "─".repeat(usize::from(area.width));
-    frame.buffer_mut().set_stringn(area.x, area.y, rule, usize::from(area.width), style(Ink::Faint));
+    frame.buffer_mut().set_stringn(
+        area.x,
+        area.y,
+        rule,
+        usize::from(area.width),
+        style(Ink::Faint),
+    );
     let chrome = Chrome::new(c, area.width);
     for (y, head) in (area.y..area.bottom()).zip(&chrome.heads) {
         // The first heading line is drawn on the top border.
-        let (x, head) =
-            if y == area.y { (area.x + 1, format!(" {head} ")) } else { (area.x + 2, head.clone()) };
+        let (x, head) = if y == area.y {
+            (area.x + 1, format!(" {head} "))
+        } else {
+            (area.x + 2, head.clone())
+        };
         frame.buffer_mut().set_stringn(x, y, &head, chrome.room, style(Ink::Accent));
     }
     let (inside, first) = inside(area, &chrome);
@@ -260,7 +278,8 @@ pub(super) fn choice_at(c: &LessonPlayer, at: Position) -> Option<usize> {
 
 fn dialog(c: &LessonPlayer, frame: &mut Frame<'_>) {
     let (r, name, lines) = dialog_layout(c, frame.area());
-    // Clear the full width, because fragments of the player showing beside the dialog would be confusing.
+    // Clear the full width, because fragments of the player showing beside the dialog would be
+    // confusing.
     let player = c.model.area().intersection(frame.area());
     let (x, right) = (r.x.min(player.x), r.right().max(player.right()));
     clear(frame, Rect { x, width: right - x, ..r });
@@ -268,7 +287,12 @@ fn dialog(c: &LessonPlayer, frame: &mut Frame<'_>) {
     let block = Block::bordered().border_style(c.model.theme.style(Ink::Faint)).title(title);
     let inside = block.inner(r);
     frame.render_widget(block, r);
-    put(c, frame, Rect { x: inside.x + 1, width: inside.width.saturating_sub(2), ..inside }, &lines);
+    put(
+        c,
+        frame,
+        Rect { x: inside.x + 1, width: inside.width.saturating_sub(2), ..inside },
+        &lines,
+    );
 }
 
 /// Returns the heading of the list of lessons, with a progress bar.

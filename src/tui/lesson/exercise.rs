@@ -1,5 +1,5 @@
-//! A lesson's exercise. After a successful check, playback continues, and the outcome is compared with that of a run without
-//! the learner's actions.
+//! A lesson's exercise. After a successful check, playback continues, and the outcome is compared
+//! with that of a run without the learner's actions.
 
 use super::{LessonPlayer, Stage, words};
 use crate::base::Dur;
@@ -8,13 +8,15 @@ use crate::scenario::lesson::exam::{Change, changes};
 use crate::tui::model::{Model, SPEEDS};
 use crate::tui::panel::Panel;
 
-/// Target wall-clock time for playing out a solved exercise. It is exceeded only if the top speed is too slow.
+/// Target wall-clock time for playing out a solved exercise. It is exceeded only if the top speed
+/// is too slow.
 const PROOF: Dur = Dur::secs(12);
 
 impl LessonPlayer {
     pub(super) fn begin_exercise(&mut self) {
         let (theme, end) = (self.model.theme, self.lesson.exercise.end);
-        self.model = Model::new(self.exercise.clone(), self.seed, Some(end), theme, self.size).with_picture();
+        self.model = Model::new(self.exercise.clone(), self.seed, Some(end), theme, self.size)
+            .with_picture();
         self.model.muted = true;
         self.model.lang = self.lang;
         self.model.lesson = Some(self.lesson.clone());
@@ -35,8 +37,11 @@ impl LessonPlayer {
         let found = exercise.find(w, book, self.lang);
         self.scroll = 0;
         if found.iter().all(|f| f.verdict.ok) {
-            self.changes =
-                changes(&exercise.examine(&self.exercise, self.seed, &[], now, self.lang), &found, self.lang);
+            self.changes = changes(
+                &exercise.examine(&self.exercise, self.seed, &[], now, self.lang),
+                &found,
+                self.lang,
+            );
             self.passed = true;
             self.keep();
             self.show_proof();
@@ -54,7 +59,8 @@ impl LessonPlayer {
         if self.changes.iter().any(writes) {
             m.show_panel(Panel::Writes);
         }
-        // Use the exercise's end time rather than the model's, which is later if the learner acted in the last five seconds.
+        // Use the exercise's end time rather than the model's, which is later if the learner acted
+        // in the last five seconds.
         let end = m.timeline().formed_at().unwrap_or_default() + self.lesson.exercise.end;
         let left = end.0.saturating_sub(m.now().0);
         let soon = |&(mul, div): &(u64, u64)| left * div <= PROOF.0 * mul;
@@ -65,7 +71,8 @@ impl LessonPlayer {
         }
     }
 
-    /// Applies the next solution step at its scheduled time, or immediately if that time has passed.
+    /// Applies the next solution step at its scheduled time, or immediately if that time has
+    /// passed.
     pub(super) fn show_step(&mut self) {
         let Some(formed) = self.model.timeline().formed_at() else { return };
         if self.pending.is_some() {

@@ -102,7 +102,8 @@ impl Page<'_> {
     /// Inserts as many of the latest captions as fit in full above a question or its answer.
     fn earlier_texts(&mut self, height: usize) {
         // Earlier captions don't count towards the panel's preferred size.
-        let mut room = if height == usize::MAX { 0 } else { height.saturating_sub(self.lines.len()) };
+        let mut room =
+            if height == usize::MAX { 0 } else { height.saturating_sub(self.lines.len()) };
         for i in self.c.narration.at.map_or(0..0, |i| 0..i + 1).rev() {
             let mut p = Page { c: self.c, room: self.room, lines: Vec::new() };
             p.voice(false, &self.c.text(i));
@@ -142,12 +143,16 @@ impl Page<'_> {
             }
             Answer::Number { measure, near } => {
                 let typed = with_unit(measure, &format!("{}▏", self.c.typed), self.c.lang);
-                self.add(Ink::Accent, &format!("> {typed}   {}", tolerance(measure, *near, self.c.lang)));
+                self.add(
+                    Ink::Accent,
+                    &format!("> {typed}   {}", tolerance(measure, *near, self.c.lang)),
+                );
             }
         }
     }
 
-    /// Adds a question with the verdict on the learner's answer, the correct answer, the explanation and the evidence.
+    /// Adds a question with the verdict on the learner's answer, the correct answer, the
+    /// explanation and the evidence.
     fn answer(&mut self, i: usize) {
         let (c, p, r) = (self.c, &self.c.lesson.predictions[i], &self.c.replies[i]);
         self.add(Ink::Text, p.question.get(c.lang));
@@ -178,8 +183,8 @@ impl Page<'_> {
         }
     }
 
-    /// Adds the task, the last hint and, if there is space, the result of the last check. [`Stage::Advice`] always shows
-    /// the result, and all hints so far.
+    /// Adds the task, the last hint and, if there is space, the result of the last check.
+    /// [`Stage::Advice`] always shows the result, and all hints so far.
     fn exercise(&mut self, height: usize) {
         self.voice(true, self.c.lesson.exercise.task.get(self.c.lang));
         self.gap();
@@ -213,7 +218,8 @@ impl Page<'_> {
         let (good, bad): (Vec<_>, Vec<_>) = c.verdicts.iter().partition(|v| v.ok);
         for v in bad.into_iter().chain(good) {
             let (sign, ink) = if v.ok { ("✓", Ink::Good) } else { ("✗", Ink::Bad) };
-            let text = if v.ok { v.text.clone() } else { words::ACTUAL.with(c.lang, &[&v.text, &v.seen]) };
+            let text =
+                if v.ok { v.text.clone() } else { words::ACTUAL.with(c.lang, &[&v.text, &v.seen]) };
             self.add(ink, &format!("{sign} {text}"));
         }
     }
@@ -273,13 +279,18 @@ impl Page<'_> {
         let room = self.room.saturating_sub(6);
         for text in &l.commands {
             let command = command(text, c.lang);
-            // Long commands wrap onto an indented line, and their comment moves to a line of its own.
+            // Long commands wrap onto an indented line, and their comment moves to a line of its
+            // own.
             let parts = match command.split_once('#').filter(|_| width(&command) > room) {
                 _ if width(&command) + 2 <= self.room => vec![command],
-                Some((line, what)) => [wrap(line.trim_end(), room), wrap(&format!("#{what}"), room)].concat(),
+                Some((line, what)) => {
+                    [wrap(line.trim_end(), room), wrap(&format!("#{what}"), room)].concat()
+                }
                 None => wrap(&command, room),
             };
-            let part = |(i, l): (usize, String)| (format!("{}{l}", " ".repeat(2 + 4 * i.min(1))), Ink::Text);
+            let part = |(i, l): (usize, String)| {
+                (format!("{}{l}", " ".repeat(2 + 4 * i.min(1))), Ink::Text)
+            };
             self.lines.extend(parts.into_iter().enumerate().map(part));
         }
     }
@@ -314,7 +325,8 @@ fn evidence(c: &LessonPlayer, i: usize) -> String {
     let Answer::Number { measure, .. } = &p.answer else {
         return c.proof.iter().map(|f| found(f, c.lang)).collect::<Vec<_>>().join(between);
     };
-    let (w, formed) = (c.model.timeline().world(), c.model.timeline().formed_at().unwrap_or_default());
+    let (w, formed) =
+        (c.model.timeline().world(), c.model.timeline().formed_at().unwrap_or_default());
     let events = measure.events(w, c.model.record(), formed + p.until);
     if events.is_empty() {
         return match c.replies[i].truth {

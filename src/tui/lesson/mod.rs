@@ -1,8 +1,9 @@
 //! A lesson: the player, and a panel with explanations, questions and an exercise.
 //!
-//! [`LessonPlayer`] wraps a [`Model`] and decides which messages reach it. The answers to questions are measured in the learner's
-//! own run, including the learner's actions. Start with [`Stage`], then [`LessonPlayer::update`]. `narration` controls the
-//! captions during the run, `exercise` controls the exercise, `lines` formats the text of the panel, and `draw` draws it.
+//! [`LessonPlayer`] wraps a [`Model`] and decides which messages reach it. The answers to questions
+//! are measured in the learner's own run, including the learner's actions. Start with [`Stage`],
+//! then [`LessonPlayer::update`]. `narration` controls the captions during the run, `exercise`
+//! controls the exercise, `lines` formats the text of the panel, and `draw` draws it.
 
 mod draw;
 mod exercise;
@@ -67,7 +68,8 @@ pub struct Reply {
     pub right: bool,
 }
 
-/// How long new text must be visible before it can be dismissed. An earlier key press was probably meant for the previous text.
+/// How long new text must be visible before it can be dismissed. An earlier key press was probably
+/// meant for the previous text.
 const LOCK_TIME: Dur = Dur::ms(700);
 
 /// A callback that saves progress for the named lesson. Errors are user-facing messages.
@@ -89,7 +91,8 @@ pub struct LessonPlayer {
     /// The per-goal results of the last exercise check.
     pub verdicts: Vec<Verdict>,
     pub size: (u16, u16),
-    /// Scroll position in lines, counted from the bottom during narration and from the top otherwise.
+    /// Scroll position in lines, counted from the bottom during narration and from the top
+    /// otherwise.
     pub scroll: u16,
     /// Whether the exercise is solved.
     pub passed: bool,
@@ -130,7 +133,8 @@ impl LessonPlayer {
         size: (u16, u16),
     ) -> Option<LessonPlayer> {
         let lesson = s.lesson.clone()?;
-        let mut model = Model::new(s.plan.clone(), seed, Some(s.script.end), theme, size).with_picture();
+        let mut model =
+            Model::new(s.plan.clone(), seed, Some(s.script.end), theme, size).with_picture();
         model.muted = true;
         model.lang = lang;
         model.lesson = Some(lesson.clone());
@@ -250,8 +254,12 @@ impl LessonPlayer {
     }
 
     fn key(&mut self, key: KeyEvent) {
-        // Picking a choice takes effect immediately, so swallow the Enter that the learner may press to confirm it.
-        if std::mem::take(&mut self.answered) && self.stage == Stage::Watch && key.code == KeyCode::Enter {
+        // Picking a choice takes effect immediately, so swallow the Enter that the learner may
+        // press to confirm it.
+        if std::mem::take(&mut self.answered)
+            && self.stage == Stage::Watch
+            && key.code == KeyCode::Enter
+        {
             return;
         }
         self.model.note = None;
@@ -284,12 +292,13 @@ impl LessonPlayer {
             (MouseEventKind::ScrollUp, _) => self.scroll_by(-1),
             (MouseEventKind::ScrollDown, _) => self.scroll_by(1),
             (_, Stage::Ask(_)) if click => {
-                let digit = draw::choice_at(self, at).and_then(|i| char::from_digit(i as u32 + 1, 10));
+                let digit =
+                    draw::choice_at(self, at).and_then(|i| char::from_digit(i as u32 + 1, 10));
                 digit.into_iter().for_each(|digit| self.key(KeyEvent::from(KeyCode::Char(digit))));
             }
             (_, stage) if click => {
-                let waits =
-                    self.narration.waits || matches!(stage, Stage::Known(_) | Stage::Advice | Stage::Proof);
+                let waits = self.narration.waits
+                    || matches!(stage, Stage::Known(_) | Stage::Advice | Stage::Proof);
                 let resumes = if self.has_dialog() { draw::is_in_dialog(self, at) } else { waits };
                 if resumes {
                     self.key(KeyEvent::from(KeyCode::Enter));
@@ -299,7 +308,8 @@ impl LessonPlayer {
         }
     }
 
-    /// Scrolls down by `lines`. In narration, the scroll position counts from the end, where the latest caption is.
+    /// Scrolls down by `lines`. In narration, the scroll position counts from the end, where the
+    /// latest caption is.
     fn scroll_by(&mut self, lines: i32) {
         let back = !self.has_dialog() && lines::is_narration(self.stage);
         let lines = if back { -lines } else { lines };
@@ -366,8 +376,8 @@ impl LessonPlayer {
         }
     }
 
-    /// Returns whether the player currently accepts an action. While a question or its answer is visible, only the view can
-    /// change. Once the exercise is solved, the run can't be modified.
+    /// Returns whether the player currently accepts an action. While a question or its answer is
+    /// visible, only the view can change. Once the exercise is solved, the run can't be modified.
     fn accepts(&self, action: Option<Action>) -> bool {
         let group = KEYMAP.iter().find(|b| Some(b.action) == action).map(|b| b.group);
         let looks = group.is_some_and(Group::looks);
@@ -394,7 +404,9 @@ impl LessonPlayer {
         let given = match (&self.lesson.predictions[i].answer, code) {
             (_, KeyCode::Esc) => None,
             (Answer::Choice(choices), KeyCode::Char(c)) => match c.to_digit(10) {
-                Some(n) if n >= 1 && n as usize <= choices.len() => Some(Truth::Choice(n as usize - 1)),
+                Some(n) if n >= 1 && n as usize <= choices.len() => {
+                    Some(Truth::Choice(n as usize - 1))
+                }
                 digit => return digit.is_some(),
             },
             (Answer::Number { .. }, KeyCode::Char(c)) if c.is_ascii_digit() => {
@@ -423,7 +435,8 @@ impl LessonPlayer {
         true
     }
 
-    /// Once the seek completes, applies the pending action, updates the text and handles any queued keys.
+    /// Once the seek completes, applies the pending action, updates the text and handles any queued
+    /// keys.
     fn continue_pending(&mut self) {
         if self.model.is_waiting() {
             return;
@@ -450,7 +463,8 @@ impl LessonPlayer {
         let truth = p.truth(w, book);
         self.proof = truth.map_or(Vec::new(), |truth| p.proof(w, book, truth, self.lang));
         let r = &mut self.replies[i];
-        // The question may have no answer if the learner changed the run. Mark it as answered anyway.
+        // The question may have no answer if the learner changed the run. Mark it as answered
+        // anyway.
         r.truth = truth.or(Some(Truth::Choice(usize::MAX)));
         r.right = truth.zip(r.given).is_some_and(|(truth, given)| p.is_right(given, truth));
         self.keep();
@@ -475,7 +489,8 @@ impl Screen for LessonPlayer {
         LessonPlayer::has_quit(self)
     }
     fn player(&mut self) -> Option<&mut Model> {
-        let open = matches!(self.stage, Stage::Watch | Stage::Free | Stage::Exercise | Stage::Advice);
+        let open =
+            matches!(self.stage, Stage::Watch | Stage::Free | Stage::Exercise | Stage::Advice);
         open.then_some(&mut self.model)
     }
     fn look(&self) -> (Theme, Lang) {

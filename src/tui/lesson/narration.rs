@@ -1,5 +1,5 @@
-//! The captions shown while a lesson runs. Each stays on screen long enough to be read, and may change the player's panel, view
-//! and speed.
+//! The captions shown while a lesson runs. Each stays on screen long enough to be read, and may
+//! change the player's panel, view and speed.
 
 use super::{LOCK_TIME, LessonPlayer, Stage, words};
 use crate::base::{Dur, Id};
@@ -53,7 +53,8 @@ impl Overrides {
         overrides
     }
 
-    /// Restores the settings that the caption changed, except those that the learner has changed since then.
+    /// Restores the settings that the caption changed, except those that the learner has changed
+    /// since then.
     fn restore(self, m: &mut Model) {
         if let Some([theirs, _]) = self.panel.filter(|[_, ours]| *ours == m.panel) {
             m.show_panel(theirs);
@@ -96,7 +97,9 @@ impl LessonPlayer {
     /// Counts `passed` (wall-clock time) towards reading the current caption.
     pub(super) fn count_reading_time(&mut self, passed: Dur) {
         // The current caption isn't visible while the learner is scrolled back to earlier ones.
-        if let Some(i) = self.narration.at.filter(|_| self.stage == Stage::Watch && self.scroll == 0) {
+        if let Some(i) =
+            self.narration.at.filter(|_| self.stage == Stage::Watch && self.scroll == 0)
+        {
             self.narration.seen[i].0 = self.narration.seen[i].0.saturating_add(passed.0);
         }
     }
@@ -118,8 +121,8 @@ impl LessonPlayer {
         self.lesson.says.get(self.narration.at.map_or(0, |i| i + 1)).map(|say| say.at)
     }
 
-    /// Returns the time of the next stop, and the index of the question that is asked or answered there. The index is `None` if the
-    /// stop is the end of the run.
+    /// Returns the time of the next stop, and the index of the question that is asked or answered
+    /// there. The index is `None` if the stop is the end of the run.
     fn next_stop(&self) -> (Dur, Option<usize>) {
         let all = self.lesson.predictions.iter().zip(&self.replies).enumerate();
         let due = all.filter_map(|(i, (p, r))| match (r.asked, r.truth.is_some()) {
@@ -153,8 +156,10 @@ impl LessonPlayer {
         let formed = self.model.timeline().formed_at().unwrap_or_default();
         let (stop, question) = self.next_stop();
         let is_read = self.unread() == Dur::ZERO;
-        // Until the learner has had time to read this caption, stop just before the next one, which describes a later state.
-        let next = self.next_text().map_or(stop, |at| if is_read { at } else { Dur(at.0 - 1) }).min(stop);
+        // Until the learner has had time to read this caption, stop just before the next one, which
+        // describes a later state.
+        let next =
+            self.next_text().map_or(stop, |at| if is_read { at } else { Dur(at.0 - 1) }).min(stop);
         self.model.hold = Some(formed + next);
         if stop < now {
             self.model.seek(formed + stop);

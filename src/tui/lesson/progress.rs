@@ -20,10 +20,12 @@ pub struct Mark {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress(pub BTreeMap<String, Mark>);
 
-/// Returns the path of the progress file, given the values of `XDG_STATE_HOME` and `HOME`, or `None` if neither is usable.
+/// Returns the path of the progress file, given the values of `XDG_STATE_HOME` and `HOME`, or
+/// `None` if neither is usable.
 pub fn path(state: Option<String>, home: Option<String>) -> Option<PathBuf> {
     let state = state.filter(|s| Path::new(s).is_absolute()).map(PathBuf::from);
-    let state = state.or_else(|| Some(Path::new(&home.filter(|h| !h.is_empty())?).join(".local/state")))?;
+    let state =
+        state.or_else(|| Some(Path::new(&home.filter(|h| !h.is_empty())?).join(".local/state")))?;
     Some(state.join("slotscope").join("lessons"))
 }
 
@@ -56,7 +58,8 @@ pub fn keep(path: &Path, lesson: &str, now: Mark) -> Result<(), String> {
     write_whole(path, others.chain([all.text()]).collect::<String>().as_bytes())
 }
 
-/// Locks the file until the returned handle is dropped. Returns `None` if the file can't be opened or locked in time.
+/// Locks the file until the returned handle is dropped. Returns `None` if the file can't be opened
+/// or locked in time.
 fn lock(path: &Path) -> Option<File> {
     let file = File::options().create(true).truncate(false).write(true).open(path).ok()?;
     lock_within(&file, PATIENCE).then_some(file)
@@ -91,7 +94,8 @@ impl Progress {
         self.0.iter().map(line).collect()
     }
 
-    /// Records a result for a lesson, keeping the best so far. The number of questions is always updated.
+    /// Records a result for a lesson, keeping the best so far. The number of questions is always
+    /// updated.
     pub fn note(&mut self, name: &str, now: Mark) {
         let m = self.0.entry(name.replace('\n', " ")).or_default();
         m.right = m.right.max(now.right);
@@ -104,7 +108,8 @@ impl Progress {
     }
 }
 
-/// Parses a line of the form `NAME passed RIGHT QUESTIONS` or `NAME begun RIGHT QUESTIONS`. The name may contain spaces.
+/// Parses a line of the form `NAME passed RIGHT QUESTIONS` or `NAME begun RIGHT QUESTIONS`. The
+/// name may contain spaces.
 fn line(text: &str) -> Option<(String, Mark)> {
     let mut words = text.rsplitn(4, ' ');
     let (questions, right) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
@@ -162,10 +167,14 @@ mod tests {
     fn keeps_unknown_lines() {
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("lessons");
-        fs::write(&file, b"02-x mastered 1 1 today\n01-one-node passed 1 2\n\xff\n").expect("written");
+        fs::write(&file, b"02-x mastered 1 1 today\n01-one-node passed 1 2\n\xff\n")
+            .expect("written");
         keep(&file, "03-y", Mark { right: 0, questions: 1, passed: false }).expect("kept");
         let text = fs::read_to_string(&file).expect("text");
-        assert_eq!(text, "02-x mastered 1 1 today\n\u{fffd}\n01-one-node passed 1 2\n03-y begun 0 1\n");
+        assert_eq!(
+            text,
+            "02-x mastered 1 1 today\n\u{fffd}\n01-one-node passed 1 2\n03-y begun 0 1\n"
+        );
         // An unreadable file is not overwritten.
         let folder = dir.path().join("folder");
         fs::create_dir(&folder).expect("made");

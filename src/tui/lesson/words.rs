@@ -57,7 +57,8 @@ localized! {
     CHOOSE: "pick a lesson or scenario", "请选择课程或场景";
 }
 
-/// Key hint lines, used to size the panel. Only the longest matters, so shorter variants are omitted.
+/// Key hint lines, used to size the panel. Only the longest matters, so shorter variants are
+/// omitted.
 pub(super) const PANEL_KEYS: [Localized; 12] = [
     KEYS_GOAL,
     KEYS_READING,

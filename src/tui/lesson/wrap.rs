@@ -1,5 +1,5 @@
-//! Line breaking for English and Chinese. English is broken between words, Chinese between characters. No line starts with a
-//! closing punctuation mark.
+//! Line breaking for English and Chinese. English is broken between words, Chinese between
+//! characters. No line starts with a closing punctuation mark.
 
 use ratatui::text::Span;
 
@@ -32,8 +32,8 @@ pub fn wrap(text: &str, room: usize) -> Vec<String> {
     lines
 }
 
-/// Wraps a line of program output to `room` columns. Continuation lines are indented; for a table row, they are aligned with
-/// its last column.
+/// Wraps a line of program output to `room` columns. Continuation lines are indented; for a table
+/// row, they are aligned with its last column.
 pub fn fold(text: &str, room: usize) -> Vec<String> {
     if width(text) <= room {
         return vec![text.to_string()];
@@ -64,7 +64,8 @@ fn broken(piece: &str, room: usize) -> Vec<&str> {
     out
 }
 
-/// Splits text into unbreakable pieces: a word with its space, or a wide character with any trailing punctuation.
+/// Splits text into unbreakable pieces: a word with its space, or a wide character with any
+/// trailing punctuation.
 fn pieces(text: &str) -> Vec<&str> {
     let mut out = Vec::new();
     let mut start = 0;
@@ -96,7 +97,8 @@ mod tests {
         assert_eq!(wrap("给 n1 发 PING", 8), ["给 n1 发", "PING"]);
         assert_eq!(wrap("a\n\nb", 8), ["a", "", "b"]);
         assert_eq!(wrap("an unbreakable word", 8), ["an", "unbreaka", "ble word"]);
-        for line in wrap("集群由六个节点组成：n1、n2、n3 是主节点（各有三分之一的槽），其余是从节点。", 20)
+        for line in
+            wrap("集群由六个节点组成：n1、n2、n3 是主节点（各有三分之一的槽），其余是从节点。", 20)
         {
             assert!(width(&line) <= 20 && !line.starts_with(['，', '。', '）', '：']), "{line}");
         }

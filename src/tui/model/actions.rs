@@ -21,7 +21,8 @@ pub struct Future {
     pub timeline: Option<Timeline>,
     /// When the branch diverged from its parent.
     pub parted: Option<SimTime>,
-    /// The branch's write counts, outages and takeovers. `None` for the current branch, whose figures are held by the model.
+    /// The branch's write counts, outages and takeovers. `None` for the current branch, whose
+    /// figures are held by the model.
     pub(super) accounts: Option<Accounts>,
 }
 
@@ -33,9 +34,11 @@ pub enum Row {
     Right(usize),
 }
 
-/// Merges two traces by time, including only events for which `shown` returns true. Equal events share a row.
+/// Merges two traces by time, including only events for which `shown` returns true. Equal events
+/// share a row.
 pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<Row> {
-    let keep = |all: &[Event]| -> Vec<usize> { (0..all.len()).filter(|&i| shown(&all[i])).collect() };
+    let keep =
+        |all: &[Event]| -> Vec<usize> { (0..all.len()).filter(|&i| shown(&all[i])).collect() };
     let (left, right) = (keep(a), keep(b));
     let (mut i, mut j) = (0, 0);
     let mut out = Vec::new();
@@ -59,8 +62,8 @@ pub fn merged(a: &[Event], b: &[Event], shown: impl Fn(&Event) -> bool) -> Vec<R
     out
 }
 
-/// Returns whether two facts are equal. Commands are compared without their replies, because one of the traces may not have
-/// the reply yet.
+/// Returns whether two facts are equal. Commands are compared without their replies, because one of
+/// the traces may not have the reply yet.
 fn same(a: &Fact, b: &Fact) -> bool {
     match (a, b) {
         (Fact::Command { text: a, .. }, Fact::Command { text: b, .. }) => a == b,
@@ -89,12 +92,15 @@ impl Model {
             Ok(Request::Steps) => self.overlay = Overlay::Steps,
             Ok(Request::Help) => {
                 let (now, lang) = (self.now(), self.lang);
-                let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
-                let verbs = console::VERBS.iter().map(|v| (format!("{} {}", v.word, v.form), v.what));
+                let any =
+                    localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
+                let verbs =
+                    console::VERBS.iter().map(|v| (format!("{} {}", v.word, v.form), v.what));
                 let lines: Vec<_> = verbs.chain([("NODE> COMMAND".into(), any)]).collect();
                 let width = lines.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
-                let printed =
-                    lines.iter().map(|(form, what)| (now, format!("{form:<width$}  {}", what.get(lang))));
+                let printed = lines
+                    .iter()
+                    .map(|(form, what)| (now, format!("{form:<width$}  {}", what.get(lang))));
                 self.printed.extend(printed);
                 self.show_panel(Panel::Console);
             }
@@ -103,10 +109,12 @@ impl Model {
         self.stale = true;
     }
 
-    /// Applies actions at the current time, starting a new branch if needed. See [`branches::is_needed`].
+    /// Applies actions at the current time, starting a new branch if needed. See
+    /// [`branches::is_needed`].
     pub(super) fn do_all(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
-            return self.notify(localized("Wait until the cluster is formed.", "请等集群组建完成。"), &[]);
+            return self
+                .notify(localized("Wait until the cluster is formed.", "请等集群组建完成。"), &[]);
         };
         let Some(first) = actions.first() else { return };
         self.goal = super::Goal::Nothing;
@@ -126,10 +134,13 @@ impl Model {
 
     /// Starts a new branch at the current time, leaving the existing one unchanged.
     fn fork(&mut self, name: String) {
-        // Skip the notification while the cluster picture is visible, because it would hide the key hints.
+        // Skip the notification while the cluster picture is visible, because it would hide the key
+        // hints.
         if !self.has_picture() {
-            let new =
-                localized("New branch (X switches, | compares): {0}", "新的分支（X 切换，| 并排比较）：{0}");
+            let new = localized(
+                "New branch (X switches, | compares): {0}",
+                "新的分支（X 切换，| 并排比较）：{0}",
+            );
             self.notify(new, &[&name]);
         }
         let accounts = std::mem::replace(&mut self.accounts, Accounts::new(&self.timeline));
@@ -152,7 +163,9 @@ impl Model {
         }
         let now = self.now();
         let next = &mut self.futures[i];
-        let (Some(timeline), Some(accounts)) = (next.timeline.take(), next.accounts.take()) else { return };
+        let (Some(timeline), Some(accounts)) = (next.timeline.take(), next.accounts.take()) else {
+            return;
+        };
         let left = &mut self.futures[self.future];
         left.timeline = Some(std::mem::replace(&mut self.timeline, timeline));
         left.accounts = Some(std::mem::replace(&mut self.accounts, accounts));
@@ -170,8 +183,10 @@ impl Model {
     pub(super) fn undo(&mut self) {
         let now = self.now();
         let Some((at, action)) = self.timeline.actions().iter().rfind(|(at, _)| *at <= now) else {
-            let none =
-                localized("There is nothing to undo before this moment.", "在这之前没有可以撤销的操作。");
+            let none = localized(
+                "There is nothing to undo before this moment.",
+                "在这之前没有可以撤销的操作。",
+            );
             return self.notify(none, &[]);
         };
         let words = steps::short(action);
@@ -195,7 +210,10 @@ impl Model {
         };
         self.slot = slot;
         if text.parse::<u64>().is_err() {
-            self.notify(localized("The key {0} is in slot {1}.", "键 {0} 在槽 {1}。"), &[&text, &slot]);
+            self.notify(
+                localized("The key {0} is in slot {1}.", "键 {0} 在槽 {1}。"),
+                &[&text, &slot],
+            );
         }
         self.show_panel(Panel::Slot);
     }
@@ -203,7 +221,8 @@ impl Model {
     pub(super) fn kill_or_start(&mut self) {
         let node = self.node_name(self.node).to_string();
         let running = !self.process().is_down();
-        let action = if running { Action::Kill { node } } else { Action::Start { node, wipe: false } };
+        let action =
+            if running { Action::Kill { node } } else { Action::Start { node, wipe: false } };
         self.do_all(vec![action]);
     }
 
@@ -240,9 +259,13 @@ impl Model {
         let formed = self.timeline.formed_at().unwrap_or_default();
         let actions: Vec<(Dur, Action)> =
             self.timeline.actions().iter().map(|(at, a)| (at.since(formed), a.clone())).collect();
-        let named = self.named.clone().map_or_else(|| scenario::named(source).map_err(|e| e.to_string()), Ok);
+        let named = self
+            .named
+            .clone()
+            .map_or_else(|| scenario::named(source).map_err(|e| e.to_string()), Ok);
         let saved = named.and_then(|named| {
-            let run = Run { source, named: &named, seed: self.seed, actions: &actions, end: self.end };
+            let run =
+                Run { source, named: &named, seed: self.seed, actions: &actions, end: self.end };
             save(&run, Path::new(file), self.lang)
         });
         self.note = Some(match saved {
@@ -251,8 +274,8 @@ impl Model {
         });
     }
 
-    /// Returns the console transcript up to the current time, including `help` output. The flag is true for lines that the user
-    /// typed.
+    /// Returns the console transcript up to the current time, including `help` output. The flag is
+    /// true for lines that the user typed.
     pub fn transcript(&self) -> Vec<(SimTime, bool, String)> {
         let mut out = transcript(&self.timeline, self.lang);
         let printed = self.printed.iter().filter(|(at, _)| *at <= self.now());

@@ -1,6 +1,8 @@
 //! Handles keyboard and mouse input.
 
-use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+use ratatui::crossterm::event::{
+    KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+};
 use ratatui::layout::Position;
 
 use super::time::{Kind, Untraced};
@@ -37,8 +39,8 @@ impl Model {
         }
     }
 
-    /// Returns whether a key must be queued until the current seek completes, either because it would change the run or because
-    /// earlier keys are already queued.
+    /// Returns whether a key must be queued until the current seek completes, either because it
+    /// would change the run or because earlier keys are already queued.
     pub(super) fn must_wait(&self, key: KeyEvent) -> bool {
         let action = keys::action(key);
         let acts = match &self.overlay {
@@ -107,7 +109,9 @@ impl Model {
                 line.pop();
             }
             KeyCode::Char('u') if key.modifiers.contains(KeyModifiers::CONTROL) => line.clear(),
-            KeyCode::Char(c) if line.len() < 500 && !key.modifiers.contains(KeyModifiers::CONTROL) => {
+            KeyCode::Char(c)
+                if line.len() < 500 && !key.modifiers.contains(KeyModifiers::CONTROL) =>
+            {
                 line.push(c);
             }
             _ => {}
@@ -131,8 +135,12 @@ impl Model {
     fn act(&mut self, action: Action, key: KeyEvent, overlay: Overlay) {
         match action {
             Action::Quit => self.quit = true,
-            Action::Help => self.overlay = if is_help(&overlay) { Overlay::None } else { Overlay::Help(0) },
-            Action::Why => self.overlay = if overlay == Overlay::Why { Overlay::None } else { Overlay::Why },
+            Action::Help => {
+                self.overlay = if is_help(&overlay) { Overlay::None } else { Overlay::Help(0) }
+            }
+            Action::Why => {
+                self.overlay = if overlay == Overlay::Why { Overlay::None } else { Overlay::Why }
+            }
             Action::Back => self.back(overlay),
             _ if is_help(&overlay) => self.scroll_help(overlay, action),
             _ => {
@@ -210,7 +218,9 @@ impl Model {
             Action::NodeDown => self.walk(1),
             Action::NodeByNumber => {
                 let number = key.code.as_char().and_then(|c| c.to_digit(10));
-                if let Some(i) = number.map(|n| n.saturating_sub(1) as usize).filter(|i| *i < self.nodes()) {
+                if let Some(i) =
+                    number.map(|n| n.saturating_sub(1) as usize).filter(|i| *i < self.nodes())
+                {
                     self.select(i);
                 }
             }
@@ -230,7 +240,8 @@ impl Model {
                 self.rebuild_list();
             }
             Action::LogNode => {
-                self.filter.node = if self.filter.node == Some(self.node) { None } else { Some(self.node) };
+                self.filter.node =
+                    if self.filter.node == Some(self.node) { None } else { Some(self.node) };
                 self.rebuild_list();
             }
             Action::Search => self.ask(Ask::Search, self.filter.search.clone()),
@@ -348,7 +359,7 @@ impl Model {
         self.show(self.listed[at as usize]);
     }
 
-    // ---- mouse ------------------------------------------------------------------------------------
+    // ---- mouse ----------------------------------------------------------------------------------
 
     pub(super) fn mouse(&mut self, mouse: MouseEvent) {
         let a = areas(self);
@@ -357,8 +368,12 @@ impl Model {
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(&a, at),
             MouseEventKind::Drag(MouseButton::Left) if a.chart.contains(at) => self.scrub(&a, at),
-            MouseEventKind::ScrollUp if a.chart.contains(at) => self.zoom = (self.zoom + 1).min(ZOOM_MAX),
-            MouseEventKind::ScrollDown if a.chart.contains(at) => self.zoom = self.zoom.saturating_sub(1),
+            MouseEventKind::ScrollUp if a.chart.contains(at) => {
+                self.zoom = (self.zoom + 1).min(ZOOM_MAX)
+            }
+            MouseEventKind::ScrollDown if a.chart.contains(at) => {
+                self.zoom = self.zoom.saturating_sub(1)
+            }
             MouseEventKind::ScrollUp if a.is_log(self, at) => self.move_cursor(-1),
             MouseEventKind::ScrollDown if a.is_log(self, at) => self.move_cursor(1),
             MouseEventKind::ScrollUp if a.panel().contains(at) => self.scroll_panel(-2),
@@ -368,7 +383,8 @@ impl Model {
     }
 
     fn click(&mut self, a: &Areas, at: Position) {
-        if is_help(&self.overlay) || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps)
+        if is_help(&self.overlay)
+            || matches!(self.overlay, Overlay::Panels | Overlay::Acts | Overlay::Steps)
         {
             self.overlay = Overlay::None;
             return;

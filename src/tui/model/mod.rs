@@ -1,6 +1,7 @@
-//! The player's state, and [`update`], which handles all input. `time` navigates the run, `input` handles the keyboard and
-//! mouse, `actions` changes the run and manages its branches, `wait` advances time until a command completes, `totals` compares
-//! branches, and `scene` derives the contents of the cluster picture.
+//! The player's state, and [`update`], which handles all input. `time` navigates the run, `input`
+//! handles the keyboard and mouse, `actions` changes the run and manages its branches, `wait`
+//! advances time until a command completes, `totals` compares branches, and `scene` derives the
+//! contents of the cluster picture.
 
 mod actions;
 mod input;
@@ -38,7 +39,8 @@ pub use totals::Totals;
 use wait::Awaited;
 
 const REAL_TIME: usize = 9;
-/// Minimum simulated time for which narration stays visible. Also the wall-clock playback time after which a note disappears.
+/// Minimum simulated time for which narration stays visible. Also the wall-clock playback time
+/// after which a note disappears.
 const READING: Dur = Dur::secs(5);
 const ZOOM_MAX: u8 = 16;
 
@@ -99,8 +101,8 @@ pub enum Overlay {
 }
 
 impl Overlay {
-    /// Returns whether this overlay pauses playback so that the user doesn't miss anything. Every overlay does, except the list
-    /// of an event's causes.
+    /// Returns whether this overlay pauses playback so that the user doesn't miss anything. Every
+    /// overlay does, except the list of an event's causes.
     fn pauses_run(&self) -> bool {
         !matches!(self, Overlay::None | Overlay::Why)
     }
@@ -168,7 +170,8 @@ pub struct Model {
     said: Option<String>,
     /// Whether narration is hidden because a lesson shows it.
     pub muted: bool,
-    /// Whether a lesson has disabled the keys that seek or change the run. If so, their hints are hidden.
+    /// Whether a lesson has disabled the keys that seek or change the run. If so, their hints are
+    /// hidden.
     pub only_looked_at: bool,
     zoom: u8,
     pub overlay: Overlay,
@@ -186,7 +189,8 @@ pub struct Model {
     /// The branch being compared with the current one.
     pub other: Option<usize>,
     pub accounts: Accounts,
-    /// The command whose result the user is waiting for. Time keeps running until it finishes, even if playback is paused.
+    /// The command whose result the user is waiting for. Time keeps running until it finishes, even
+    /// if playback is paused.
     awaited: Option<Awaited>,
     history: Vec<String>,
     /// Index in `history` of the line that the user has recalled.
@@ -195,7 +199,8 @@ pub struct Model {
     pub printed: Vec<(SimTime, String)>,
     /// The scenario's source file, which is required to save the run.
     pub source: Option<crate::scenario::Source>,
-    /// A snapshot of the files that the scenario refers to, taken at the start. If `None`, they are re-read when saving.
+    /// A snapshot of the files that the scenario refers to, taken at the start. If `None`, they are
+    /// re-read when saving.
     pub named: Option<Vec<crate::scenario::Named>>,
     /// A transient message, cleared by the next key press or after a few seconds of playback.
     pub note: Option<String>,
@@ -209,7 +214,8 @@ pub struct Model {
     /// Each node's role when the deployment was formed. This is the same in all branches.
     formed_roles: Vec<Role>,
     stale: bool,
-    /// Whether the user wants the cluster picture rather than the tables. `None` if this player has no picture mode.
+    /// Whether the user wants the cluster picture rather than the tables. `None` if this player has
+    /// no picture mode.
     pub(crate) picture: Option<bool>,
     pub(crate) shards: Vec<Shard>,
     /// The situation that the picture explains.
@@ -218,7 +224,8 @@ pub struct Model {
     pub(crate) failover: Option<Failover>,
     /// The last known master of each node.
     masters: Vec<Option<usize>>,
-    /// The playback speed chosen automatically for the cluster picture. It applies unless the user has selected a speed.
+    /// The playback speed chosen automatically for the cluster picture. It applies unless the user
+    /// has selected a speed.
     automatic: (u64, u64),
     /// How long the current narration has been visible during playback.
     narrated: Dur,
@@ -229,8 +236,15 @@ pub struct Model {
 }
 
 impl Model {
-    /// Creates a player. `end` is the duration of the scenario after formation. `None` estimates it from the steps.
-    pub fn new(plan: Arc<Plan>, seed: u64, end: Option<Dur>, theme: Theme, size: (u16, u16)) -> Model {
+    /// Creates a player. `end` is the duration of the scenario after formation. `None` estimates it
+    /// from the steps.
+    pub fn new(
+        plan: Arc<Plan>,
+        seed: u64,
+        end: Option<Dur>,
+        theme: Theme,
+        size: (u16, u16),
+    ) -> Model {
         let end = end.unwrap_or_else(|| estimated_end(&plan));
         Model::of(Timeline::new(plan, seed, Level::Debug), end, theme, size)
     }
@@ -314,7 +328,7 @@ impl Model {
         self
     }
 
-    // ---- live runs ------------------------------------------------------------------------------------
+    // ---- live runs ------------------------------------------------------------------------------
 
     /// Seeks to the end of the run. If the deployment is still forming, finishes forming it first.
     pub fn go_to_end(&mut self) {
@@ -324,7 +338,8 @@ impl Model {
         self.seek(self.end());
     }
 
-    /// Returns whether the end of the run is shown, no popup is open, and the user hasn't changed the run.
+    /// Returns whether the end of the run is shown, no popup is open, and the user hasn't changed
+    /// the run.
     pub fn is_at_end(&self) -> bool {
         let is_idle = self.overlay == Overlay::None && !self.is_waiting();
         is_idle && self.futures.len() == 1 && self.now() >= self.end()
@@ -342,7 +357,7 @@ impl Model {
         self.stale = true;
     }
 
-    // ---- queries --------------------------------------------------------------------------------------
+    // ---- queries --------------------------------------------------------------------------------
 
     pub fn timeline(&self) -> &Timeline {
         &self.timeline
@@ -401,7 +416,8 @@ impl Model {
     pub fn speed_text(&self) -> String {
         text::speed(self.pace())
     }
-    /// Converts a time to microseconds since formation, or since the start if the cluster never formed.
+    /// Converts a time to microseconds since formation, or since the start if the cluster never
+    /// formed.
     pub fn relative(&self, t: SimTime) -> i64 {
         t.0 as i64 - self.timeline.formed_at().unwrap_or_default().0 as i64
     }
@@ -446,7 +462,8 @@ impl Model {
     fn translated<'a>(&'a self, text: &'a str) -> &'a str {
         self.timeline.world().plan.text_in(text, self.lang)
     }
-    /// Adds a caveat to scenario text if the user changed the run before `at`, because the text describes the original run.
+    /// Adds a caveat to scenario text if the user changed the run before `at`, because the text
+    /// describes the original run.
     pub fn marked(&self, at: SimTime, written: String) -> String {
         let mut before = self.timeline.actions().iter().take_while(|(t, _)| *t <= at);
         match before.any(|(_, action)| steps::changes(action)) {
@@ -462,7 +479,8 @@ impl Model {
         }
     }
 
-    /// Returns the selected event or, if none is selected, the last listed event that has already happened.
+    /// Returns the selected event or, if none is selected, the last listed event that has already
+    /// happened.
     pub fn current(&self) -> Option<usize> {
         self.cursor.or_else(|| {
             let n = self.listed.partition_point(|&i| self.record()[i].at <= self.now());
@@ -481,7 +499,8 @@ impl Model {
         self.said.as_deref().filter(|_| !self.muted)
     }
 
-    /// Returns the latest narration, unless it has timed out and a landmark event has happened since.
+    /// Returns the latest narration, unless it has timed out and a landmark event has happened
+    /// since.
     fn current_narration(&self) -> Option<String> {
         let past = self.past();
         let (i, text) = past.iter().enumerate().rev().find_map(|(i, e)| match &e.fact {
@@ -582,7 +601,7 @@ impl Model {
         self.stale = true;
     }
 
-    // ---- updates --------------------------------------------------------------------------------------
+    // ---- updates --------------------------------------------------------------------------------
 
     /// Whether there is work that the user isn't waiting for.
     fn has_background(&self) -> bool {
@@ -674,7 +693,9 @@ impl Model {
         }
         self.seen = match self.observer {
             Observer::Truth => Vec::new(),
-            Observer::Node(by) => (0..self.nodes()).map(|i| self.lanes.as_seen(i, by.index())).collect(),
+            Observer::Node(by) => {
+                (0..self.nodes()).map(|i| self.lanes.as_seen(i, by.index())).collect()
+            }
         };
         self.list();
         self.load_details();
@@ -684,8 +705,10 @@ impl Model {
     fn load_details(&mut self) {
         let areas = super::layout::areas(self);
         let w = self.timeline.world();
-        let cells = usize::from(areas.slots.width.saturating_sub(2)) * usize::from(areas.slots.height);
-        self.keys_by_cell = if cells > 0 { w.keys_by_part(&self.shot.slots, cells) } else { Vec::new() };
+        let cells =
+            usize::from(areas.slots.width.saturating_sub(2)) * usize::from(areas.slots.height);
+        self.keys_by_cell =
+            if cells > 0 { w.keys_by_part(&self.shot.slots, cells) } else { Vec::new() };
         match self.panel {
             Panel::Topology => self.details.links = w.link_views(),
             Panel::Beliefs => {
@@ -696,12 +719,15 @@ impl Model {
             }
             Panel::Slot => {
                 self.details.slot = w.slot_beliefs(self.slot);
-                let holder = self.details.slot.iter().max_by_key(|b| (b.keys, b.owner == Some(b.believer)));
+                let holder =
+                    self.details.slot.iter().max_by_key(|b| (b.keys, b.owner == Some(b.believer)));
                 let keys = holder.map(|b| w.keys_of_slot(b.believer, self.slot, 24));
                 self.details.slot_keys = keys.unwrap_or_default();
             }
             Panel::Sentinels => self.details.sentinels = w.sentinel_views(),
-            Panel::Packets => self.details.flights = self.packets_around(usize::from(areas.panel().height)),
+            Panel::Packets => {
+                self.details.flights = self.packets_around(usize::from(areas.panel().height))
+            }
             Panel::Votes => {
                 let known = self.past().len();
                 if self.analysed != known {
@@ -733,7 +759,8 @@ impl Model {
         self.stale = true;
     }
 
-    /// Returns whether an event is visible to the observer. A node sees only its own events. Narration is always visible.
+    /// Returns whether an event is visible to the observer. A node sees only its own events.
+    /// Narration is always visible.
     fn is_noticed(&self, e: &Event) -> bool {
         match self.observer {
             Observer::Truth => true,
@@ -757,7 +784,8 @@ impl Model {
             return true;
         }
         let wanted = f.search.to_lowercase();
-        self.words(e).to_lowercase().contains(&wanted) || self.host_name(e.host).to_lowercase() == wanted
+        self.words(e).to_lowercase().contains(&wanted)
+            || self.host_name(e.host).to_lowercase() == wanted
     }
 
     /// Shows a panel. It replaces the event list if there is no room for both.

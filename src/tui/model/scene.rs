@@ -1,4 +1,5 @@
-//! The contents of the cluster picture: shards, the situation, the steps of a failover, and messages between nodes.
+//! The contents of the cluster picture: shards, the situation, the steps of a failover, and
+//! messages between nodes.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +16,9 @@ use crate::world::probe::view::{Observer, Process, Role};
 
 /// Maximum number of nodes that the cluster picture can show.
 const MAX_NODES: usize = 200;
-/// Minimum wall-clock time for which an in-flight message stays visible. Most take under a millisecond and would otherwise
-/// never be seen. The minimum is shorter when playing faster than real time.
+/// Minimum wall-clock time for which an in-flight message stays visible. Most take under a
+/// millisecond and would otherwise never be seen. The minimum is shorter when playing faster than
+/// real time.
 const VISIBLE: Dur = Dur::ms(800);
 /// Messages that spend longer than this in flight (simulated time) are not shown.
 const LONGEST: Dur = Dur::ms(200);
@@ -24,7 +26,8 @@ const LONGEST: Dur = Dur::ms(200);
 const SILENCE: Dur = Dur::ms(200);
 /// Maximum wall-clock time for showing the votes of an election.
 const VOTE: Dur = Dur::secs(10);
-/// Playback speeds for elections, as fractions of real time. The user cannot select speeds this slow.
+/// Playback speeds for elections, as fractions of real time. The user cannot select speeds this
+/// slow.
 const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
 
 /// A master with its replicas, or a group of nodes that don't belong to any shard.
@@ -62,7 +65,8 @@ pub(crate) enum Scene {
         victim: usize,
         winner: usize,
     },
-    /// Writes are succeeding again. `took` is the time from the fault to the first successful write.
+    /// Writes are succeeding again. `took` is the time from the fault to the first successful
+    /// write.
     Recovered {
         victim: usize,
         winner: usize,
@@ -87,8 +91,8 @@ pub(crate) struct Failover {
     pub victim: usize,
     /// True if the failed master's process is down, false if it is merely unreachable.
     pub is_down: bool,
-    /// Whether another master was refusing writes just before the first vote request. If no replica has requested votes yet,
-    /// whether one of the other masters is refusing writes now.
+    /// Whether another master was refusing writes just before the first vote request. If no replica
+    /// has requested votes yet, whether one of the other masters is refusing writes now.
     pub refuses: bool,
     /// All steps in order. The time is `None` if the step has not happened yet.
     pub steps: [(StepKind, Option<SimTime>); 6],
@@ -144,7 +148,7 @@ pub(crate) enum MessageKind {
 }
 
 impl Model {
-    // ---- shards ---------------------------------------------------------------------------------------
+    // ---- shards ---------------------------------------------------------------------------------
 
     /// Returns the node that replaced this master, if there is one.
     pub(crate) fn successor(&self, node: usize) -> Option<usize> {
@@ -155,14 +159,15 @@ impl Model {
         last.winner.filter(|_| last.victim == host).map(HostId::index)
     }
 
-    /// Returns the current or last master of a node's shard. Follows replicas to their master, and replaced masters to their
-    /// successor.
+    /// Returns the current or last master of a node's shard. Follows replicas to their master, and
+    /// replaced masters to their successor.
     fn leader(&self, node: usize) -> usize {
         let next = |i: &usize| self.masters[*i].or_else(|| self.successor(*i));
         std::iter::successors(Some(node), next).take(self.nodes()).last().unwrap_or(node)
     }
 
-    /// Groups the nodes into shards in a way that keeps them in the same place on screen across a failover.
+    /// Groups the nodes into shards in a way that keeps them in the same place on screen across a
+    /// failover.
     pub(super) fn group(&mut self) {
         let count = self.nodes();
         if self.picture.is_none() || count > MAX_NODES {
@@ -172,7 +177,9 @@ impl Model {
         for (i, n) in self.shot.nodes.iter().take(count).enumerate() {
             // A down node's role is unknown, so keep its last known master.
             match &n.master {
-                Some(name) => self.masters[i] = self.shot.nodes.iter().position(|m| m.name == *name),
+                Some(name) => {
+                    self.masters[i] = self.shot.nodes.iter().position(|m| m.name == *name)
+                }
                 None if n.role != Role::Unknown => self.masters[i] = None,
                 None => {}
             }
@@ -236,7 +243,8 @@ impl Model {
         cuts.contains_key(&(a, b)) || cuts.contains_key(&(b, a))
     }
 
-    /// Whether the network between a replica and its master is cut. Their connection may still look open.
+    /// Whether the network between a replica and its master is cut. Their connection may still look
+    /// open.
     pub(crate) fn is_cut_from_master(&self, node: usize) -> bool {
         let nodes = &self.shot.nodes;
         let master = || nodes.iter().position(|n| Some(&n.name) == nodes[node].master.as_ref());
@@ -254,7 +262,13 @@ impl Model {
     pub(crate) fn is_split(&self) -> bool {
         let nodes = self.nodes();
         self.observer == Observer::Truth
-            && self.timeline.world().net.cuts.keys().any(|(a, b)| a.index() < nodes && b.index() < nodes)
+            && self
+                .timeline
+                .world()
+                .net
+                .cuts
+                .keys()
+                .any(|(a, b)| a.index() < nodes && b.index() < nodes)
     }
 
     /// Returns the groups of nodes and clients that can reach each other.
@@ -262,7 +276,8 @@ impl Model {
         let hosts = self.nodes() + self.timeline.world().plan.clients.len();
         let mut islands: Vec<Vec<usize>> = Vec::new();
         for host in 0..hosts {
-            let reaches = |island: &Vec<usize>| island.iter().any(|&other| !self.is_cut(other, host));
+            let reaches =
+                |island: &Vec<usize>| island.iter().any(|&other| !self.is_cut(other, host));
             let (reached, others): (Vec<_>, Vec<_>) = islands.into_iter().partition(reaches);
             islands = others;
             islands.push(reached.into_iter().flatten().chain([host]).collect());
@@ -272,8 +287,8 @@ impl Model {
         islands
     }
 
-    /// Returns the client with the most acknowledged writes to the node's shard in the last second, along with its write count.
-    /// Ignores clients whose link to the node is cut.
+    /// Returns the client with the most acknowledged writes to the node's shard in the last second,
+    /// along with its write count. Ignores clients whose link to the node is cut.
     pub(crate) fn writer(&self, node: usize) -> Option<(HostId, usize)> {
         let shard = self.shard_of(node)?;
         let mut writes: BTreeMap<HostId, usize> = BTreeMap::new();
@@ -297,7 +312,8 @@ impl Model {
         self.shot.nodes.get(node).is_some_and(|n| n.role == Role::Master)
     }
 
-    /// Returns whether the master of a shard responds. Always true for nodes that don't belong to a shard.
+    /// Returns whether the master of a shard responds. Always true for nodes that don't belong to a
+    /// shard.
     pub(crate) fn is_served(&self, shard: &Shard) -> bool {
         shard.owner.is_none_or(|i| self.answers(i))
     }
@@ -306,21 +322,25 @@ impl Model {
         self.shards.iter().find(|s| s.nodes.contains(&node))
     }
 
-    // ---- the situation --------------------------------------------------------------------------------
+    // ---- the situation --------------------------------------------------------------------------
 
-    /// Returns when a node last went down, was paused, or was isolated by a cut that is still in place, whichever is latest.
+    /// Returns when a node last went down, was paused, or was isolated by a cut that is still in
+    /// place, whichever is latest.
     fn fault(&self, node: usize) -> Option<SimTime> {
         let marks = self.lanes.lanes.get(node)?.marks.iter().rev();
         let is_fault = |kind| matches!(kind, MarkKind::Down | MarkKind::Paused);
         let down = marks.filter(|k| k.at <= self.now()).find(|k| is_fault(k.kind)).map(|k| k.at);
         let cuts = &self.timeline.world().net.cuts;
         let (first, last) = ((HostId::new(node), HostId(0)), (HostId::new(node), HostId(u32::MAX)));
-        let cut =
-            cuts.range(first..=last).filter_map(|(_, fact)| self.record().get(fact.index())).map(|e| e.at);
+        let cut = cuts
+            .range(first..=last)
+            .filter_map(|(_, fact)| self.record().get(fact.index()))
+            .map(|e| e.at);
         down.max(cut.max().filter(|_| self.is_cut_off(node)))
     }
 
-    /// Returns a replica that cannot take over from this failed master because its data is too stale.
+    /// Returns a replica that cannot take over from this failed master because its data is too
+    /// stale.
     pub(crate) fn stale_replica(&self, master: usize) -> Option<String> {
         let w = self.timeline.world();
         let (host, node) = last_owners(w).0.into_iter().find(|(host, _)| host.index() == master)?;
@@ -333,7 +353,8 @@ impl Model {
 
     /// Returns the last completed failover that was caused by a fault.
     fn last_failover(&self) -> Option<&FailoverPhases> {
-        let done = |f: &&FailoverPhases| f.won.is_some_and(|t| t <= self.now()) && f.fault.is_some();
+        let done =
+            |f: &&FailoverPhases| f.won.is_some_and(|t| t <= self.now()) && f.fault.is_some();
         self.lanes.failovers.iter().filter(done).max_by_key(|f| f.won)
     }
 
@@ -342,7 +363,8 @@ impl Model {
         self.shot.slots.is_empty() || shard.slots.iter().any(|(a, b)| (*a..=*b).contains(&slot))
     }
 
-    /// Returns when a write to a shard was first acknowledged after `after`, or `None` if that has not happened yet.
+    /// Returns when a write to a shard was first acknowledged after `after`, or `None` if that has
+    /// not happened yet.
     fn first_write(&self, shard: &Shard, after: SimTime) -> Option<SimTime> {
         let mut rest = self.past()[self.past().partition_point(|e| e.at <= after)..].iter();
         let succeeds = |e: &&Event| match e.fact {
@@ -372,14 +394,20 @@ impl Model {
             };
         }
         // Ignore the last failover if the promoted master has itself failed since.
-        let is_latest =
-            |f: &FailoverPhases, won| f.winner.and_then(|w| self.fault(w.index())).is_none_or(|t| t < won);
-        let won = self.last_failover().and_then(|f| Some((f, f.won?))).filter(|(f, won)| is_latest(f, *won));
+        let is_latest = |f: &FailoverPhases, won| {
+            f.winner.and_then(|w| self.fault(w.index())).is_none_or(|t| t < won)
+        };
+        let won = self
+            .last_failover()
+            .and_then(|f| Some((f, f.won?)))
+            .filter(|(f, won)| is_latest(f, *won));
         // The replica that went down last.
         let gone = (0..self.nodes()).filter(|&i| !self.answers(i) && !self.is_master(i));
         let gone = gone.filter_map(|i| Some((self.fault(i)?, i))).max();
         match (won, gone) {
-            (Some((f, won)), gone) if gone.is_none_or(|(at, _)| at <= won) => self.recovery_scene(f, won),
+            (Some((f, won)), gone) if gone.is_none_or(|(at, _)| at <= won) => {
+                self.recovery_scene(f, won)
+            }
             (_, Some((_, node))) => Scene::ReplicaDown(node),
             _ => Scene::Healthy,
         }
@@ -388,14 +416,19 @@ impl Model {
     /// Returns the scene for a shard whose master is down or cut off.
     fn fault_scene(&self, shard: &Shard) -> Scene {
         let victim = shard.owner.unwrap_or(shard.nodes[0]);
-        if !shard.nodes.iter().any(|&i| self.answers(i) || self.shot.nodes[i].process == Process::Starting) {
+        if !shard
+            .nodes
+            .iter()
+            .any(|&i| self.answers(i) || self.shot.nodes[i].process == Process::Starting)
+        {
             return Scene::ShardLost(victim);
         }
         let since = self.fault(victim).unwrap_or_default();
         let begun = self.lanes.lanes.iter().enumerate().filter(|(i, _)| shard.nodes.contains(i));
-        let candidate = begun
-            .flat_map(|(i, lane)| lane.marks.iter().map(move |k| (k, i)))
-            .find(|(k, _)| k.kind == MarkKind::ElectionStarted && (since..=self.now()).contains(&k.at));
+        let candidate =
+            begun.flat_map(|(i, lane)| lane.marks.iter().map(move |k| (k, i))).find(|(k, _)| {
+                k.kind == MarkKind::ElectionStarted && (since..=self.now()).contains(&k.at)
+            });
         let state = self.lanes.at(victim, self.now());
         match candidate {
             Some((_, candidate)) => Scene::Voting { victim, candidate },
@@ -411,8 +444,12 @@ impl Model {
         let winner = f.winner.map_or(victim, HostId::index);
         let first = self.shard_of(winner).and_then(|s| self.first_write(s, won));
         match first {
-            _ if self.answers(victim) && !self.is_master(victim) => Scene::Returned { victim, winner },
-            Some(first) => Scene::Recovered { victim, winner, took: first.since(f.fault.unwrap_or(won)) },
+            _ if self.answers(victim) && !self.is_master(victim) => {
+                Scene::Returned { victim, winner }
+            }
+            Some(first) => {
+                Scene::Recovered { victim, winner, took: first.since(f.fault.unwrap_or(won)) }
+            }
             None => Scene::Won { victim, winner },
         }
     }
@@ -426,12 +463,13 @@ impl Model {
             | Scene::Suspected(v)
             | Scene::Failed(v)
             | Scene::Voting { victim: v, .. } => {
-                let open = |f: &&FailoverPhases| f.victim.index() == v && f.won.is_none_or(|t| t > now);
+                let open =
+                    |f: &&FailoverPhases| f.victim.index() == v && f.won.is_none_or(|t| t > now);
                 (v, self.lanes.failovers.iter().rfind(open))
             }
-            Scene::Won { victim, .. } | Scene::Recovered { victim, .. } | Scene::Returned { victim, .. } => {
-                (victim, self.last_failover())
-            }
+            Scene::Won { victim, .. }
+            | Scene::Recovered { victim, .. }
+            | Scene::Returned { victim, .. } => (victim, self.last_failover()),
             _ => return None,
         };
         let fault = phases.and_then(|f| f.fault).or_else(|| self.fault(victim))?;
@@ -449,8 +487,12 @@ impl Model {
         ];
         Some(Failover {
             victim,
-            is_down: self.lanes.lanes[victim].marks.iter().any(|k| k.at == fault && k.kind == MarkKind::Down),
-            refuses: (0..self.nodes()).any(|i| i != victim && refuses(self.lanes.at(i, before_vote))),
+            is_down: self.lanes.lanes[victim]
+                .marks
+                .iter()
+                .any(|k| k.at == fault && k.kind == MarkKind::Down),
+            refuses: (0..self.nodes())
+                .any(|i| i != victim && refuses(self.lanes.at(i, before_vote))),
             steps: steps.map(|(what, at)| (what, at.filter(|t| *t <= now))),
         })
     }
@@ -461,7 +503,8 @@ impl Model {
         marks.filter(|k| k.kind == MarkKind::ElectionStarted && k.at >= fault).map(|k| k.at).min()
     }
 
-    /// Returns the number of acknowledged writes to a shard in each of the last `count` complete intervals.
+    /// Returns the number of acknowledged writes to a shard in each of the last `count` complete
+    /// intervals.
     pub(crate) fn writes(&self, shard: &Shard, interval: Dur, count: usize) -> Vec<u32> {
         let mut out = vec![0; count];
         let end = self.now().0 / interval.0;
@@ -477,13 +520,14 @@ impl Model {
         out
     }
 
-    // ---- elections and messages -----------------------------------------------------------------------
+    // ---- elections and messages -----------------------------------------------------------------
 
     fn host_of(&self, node: NodeId) -> Option<HostId> {
         self.timeline.names().owner(node)
     }
 
-    /// Returns a replica's election, if it was scheduled or started in the last five seconds and is still open.
+    /// Returns a replica's election, if it was scheduled or started in the last five seconds and is
+    /// still open.
     pub(crate) fn election(&self, node: usize) -> Option<Election> {
         let now = self.now();
         for e in self.recent(Dur::secs(5)).filter(|e| e.host.index() == node) {
@@ -509,7 +553,9 @@ impl Model {
         let (asked, _) = self.vote().filter(|(_, end)| self.now() < *end + self.on_screen())?;
         let since = &self.record()[self.record().partition_point(|e| e.at < asked)..];
         since.iter().take_while(|e| e.at <= self.now()).find_map(|e| match e.fact {
-            Fact::VoteGranted { to, .. } if e.host.index() == node => self.host_of(to).map(HostId::index),
+            Fact::VoteGranted { to, .. } if e.host.index() == node => {
+                self.host_of(to).map(HostId::index)
+            }
             _ => None,
         })
     }
@@ -517,7 +563,11 @@ impl Model {
     /// Returns the number of other nodes known to a cluster node.
     pub(crate) fn known_nodes(&self, node: usize) -> usize {
         let beliefs = self.timeline.world().beliefs();
-        beliefs.rows.get(node).and_then(Option::as_ref).map_or(0, |row| row.iter().flatten().count() - 1)
+        beliefs
+            .rows
+            .get(node)
+            .and_then(Option::as_ref)
+            .map_or(0, |row| row.iter().flatten().count() - 1)
     }
 
     /// Returns whether the deployment has any application clients that write.
@@ -531,10 +581,12 @@ impl Model {
         Dur((VISIBLE.0 * mul / div).min(VISIBLE.0))
     }
 
-    /// Returns the messages to draw now: vote requests, votes, FAIL messages, unanswered PINGs, and slots that are moving.
+    /// Returns the messages to draw now: vote requests, votes, FAIL messages, unanswered PINGs, and
+    /// slots that are moving.
     pub(crate) fn messages(&self) -> Vec<Message> {
         let (now, record, least) = (self.now(), self.record(), self.on_screen());
-        // Automatic speed already slows playback during a vote, so vote messages need no minimum display time.
+        // Automatic speed already slows playback during a vote, so vote messages need no minimum
+        // display time.
         let votes = if self.has_automatic_speed() { Dur::ZERO } else { least };
         let mut out = Vec::new();
         let mut add = |from: HostId, to: HostId, kind, sent: SimTime, read: SimTime| {
@@ -558,15 +610,16 @@ impl Model {
                 }
                 Fact::VoteGranted { to, .. } => {
                     let Some(candidate) = self.host_of(to) else { continue };
-                    let counts =
-                        |fact: &Fact| matches!(fact, Fact::VoteReceived { from, .. } if is_sender(*from));
+                    let counts = |fact: &Fact| matches!(fact, Fact::VoteReceived { from, .. } if is_sender(*from));
                     if let Some(r) = later.find(|r| r.host == candidate && counts(&r.fact)) {
                         add(e.host, candidate, MessageKind::Vote, e.at, r.at);
                     }
                 }
                 Fact::FailQuorum { node: failed, .. } => {
                     let reads = |r: &&Event| matches!(r.fact, Fact::FailMessage { from, node } if node == failed && is_sender(from));
-                    later.filter(reads).for_each(|r| add(e.host, r.host, MessageKind::Fail, e.at, r.at));
+                    later
+                        .filter(reads)
+                        .for_each(|r| add(e.host, r.host, MessageKind::Fail, e.at, r.at));
                 }
                 _ => {}
             }
@@ -584,26 +637,41 @@ impl Model {
         let long = waits.iter().filter(|w| w.left > Dur::ZERO && w.left + SILENCE < patience(w.by));
         let by_masters = long.filter(|w| self.is_master(w.by.index()));
         by_masters
-            .map(|w| Message { from: w.by.index(), to: w.of.index(), kind: MessageKind::Ping, way: 1000 })
+            .map(|w| Message {
+                from: w.by.index(),
+                to: w.of.index(),
+                kind: MessageKind::Ping,
+                way: 1000,
+            })
             .collect()
     }
 
-    /// Returns one message per master that is migrating slots, labelled with its first migrating slot.
+    /// Returns one message per master that is migrating slots, labelled with its first migrating
+    /// slot.
     fn moving_slots(&self) -> impl Iterator<Item = Message> {
         (0..self.nodes()).filter_map(|from| {
-            let (slot, to) = self.timeline.world().bus(HostId::new(from))?.migrating_to.first_key_value()?;
-            Some(Message { from, to: self.host_of(*to)?.index(), kind: MessageKind::Slot(*slot), way: 500 })
+            let (slot, to) =
+                self.timeline.world().bus(HostId::new(from))?.migrating_to.first_key_value()?;
+            Some(Message {
+                from,
+                to: self.host_of(*to)?.index(),
+                kind: MessageKind::Slot(*slot),
+                way: 500,
+            })
         })
     }
 
-    /// Returns the redirection type (`ASK` or `MOVED`) and target node name from a node's reply to the latest operator command.
-    /// Returns `None` if that reply was not a redirection or is more than two seconds old.
+    /// Returns the redirection type (`ASK` or `MOVED`) and target node name from a node's reply to
+    /// the latest operator command. Returns `None` if that reply was not a redirection or is more
+    /// than two seconds old.
     pub(crate) fn redirection(&self, node: usize) -> Option<(&str, &str)> {
         let reply =
-            self.recent(Dur::secs(2)).filter(|e| e.host.index() == node).find_map(|e| match &e.fact {
-                Fact::Command { reply, .. } => Some(reply),
-                _ => None,
-            })?;
+            self.recent(Dur::secs(2)).filter(|e| e.host.index() == node).find_map(
+                |e| match &e.fact {
+                    Fact::Command { reply, .. } => Some(reply),
+                    _ => None,
+                },
+            )?;
         let mut words = reply.strip_prefix("(error) ")?.split(' ');
         let kind = words.next().filter(|kind| ["ASK", "MOVED"].contains(kind))?;
         let to = words.next_back()?;
@@ -611,10 +679,11 @@ impl Model {
         Some((kind, &nodes.iter().find(|n| n.addr().to_string() == to)?.name))
     }
 
-    // ---- the speed ------------------------------------------------------------------------------------
+    // ---- the speed ------------------------------------------------------------------------------
 
-    /// Returns the playback speed to use if the user has not selected one. It slows down during a vote and just after a master
-    /// is marked as failed (when all masters refuse writes), and speeds up while nothing important is happening.
+    /// Returns the playback speed to use if the user has not selected one. It slows down during a
+    /// vote and just after a master is marked as failed (when all masters refuse writes), and
+    /// speeds up while nothing important is happening.
     pub(super) fn automatic_speed(&self) -> (u64, u64) {
         let now = self.now();
         if let Some((asked, end)) = self.vote().filter(|(_, end)| now < *end) {
@@ -622,20 +691,24 @@ impl Model {
             return SLOWEST.into_iter().chain(SPEEDS).find(fits).unwrap_or((1, 1));
         }
         let refuses = |f: &FailoverPhases| {
-            f.failed.is_some_and(|t| t <= now && now < t + Dur::ms(1500)) && f.won.is_none_or(|t| t > now)
+            f.failed.is_some_and(|t| t <= now && now < t + Dur::ms(1500))
+                && f.won.is_none_or(|t| t > now)
         };
         if self.lanes.failovers.iter().any(refuses) {
             return (2, 10);
         }
         match self.scene {
             Scene::Silent(_) => (2, 1),
-            Scene::Suspected(_) | Scene::Failed(_) | Scene::Voting { .. } | Scene::Won { .. } => (1, 1),
+            Scene::Suspected(_) | Scene::Failed(_) | Scene::Voting { .. } | Scene::Won { .. } => {
+                (1, 1)
+            }
             _ if self.is_quiet() => (5, 1),
             _ => (1, 1),
         }
     }
 
-    /// Returns when the latest election began and when it ended. An election without a winner ends after [`LONGEST`].
+    /// Returns when the latest election began and when it ended. An election without a winner ends
+    /// after [`LONGEST`].
     fn vote(&self) -> Option<(SimTime, SimTime)> {
         let marks = |kind| {
             let all = self.lanes.lanes.iter().flat_map(|lane| &lane.marks);
@@ -653,8 +726,8 @@ impl Model {
         steps.map(|s| formed + s.at).find(|at| *at > self.now())
     }
 
-    /// Returns whether playback can speed up: nothing important has happened in the last three seconds, no scenario step is due
-    /// soon, and the narration has been read.
+    /// Returns whether playback can speed up: nothing important has happened in the last three
+    /// seconds, no scenario step is due soon, and the narration has been read.
     fn is_quiet(&self) -> bool {
         let next = self.next_step(|_| true).unwrap_or(self.end());
         !self.is_sandbox()
@@ -669,11 +742,15 @@ impl Model {
         Dur(needed.0.saturating_sub(self.narrated.0))
     }
 
-    /// If a replica has requested votes since `before`, rewinds to that request so that the user can watch the vote.
+    /// If a replica has requested votes since `before`, rewinds to that request so that the user
+    /// can watch the vote.
     pub(super) fn stop_at_vote(&mut self, before: SimTime) {
         let since = self.record().partition_point(|e| e.at <= before);
         let asks = |fact: &Fact| matches!(fact, Fact::ElectionStarted { .. });
-        let asked = self.record()[since..].iter().take_while(|e| e.at <= self.now()).find(|e| asks(&e.fact));
+        let asked = self.record()[since..]
+            .iter()
+            .take_while(|e| e.at <= self.now())
+            .find(|e| asks(&e.fact));
         if let Some(at) = asked.map(|e| e.at) {
             // Run ahead first, so that the picture knows when each message arrives.
             self.timeline.seek(at + LONGEST);

@@ -1,4 +1,5 @@
-//! Navigation through a run: playback, seeking, and jumping to the next or previous event of a given kind.
+//! Navigation through a run: playback, seeking, and jumping to the next or previous event of a
+//! given kind.
 
 use super::{Model, READING};
 use crate::base::{Dur, Id, SimTime};
@@ -11,7 +12,8 @@ use crate::world::{World, plan::Action};
 
 /// How far ahead to search for the next event, in simulated time.
 const SEARCH_LIMIT: Dur = Dur::secs(600);
-// Search ranges for a packet or a serverCron call. Both happen several times a second, so the short range usually suffices.
+// Search ranges for a packet or a serverCron call. Both happen several times a second, so the short
+// range usually suffices.
 const NEAR: Dur = Dur::ms(300);
 const FAR: Dur = Dur::secs(3);
 
@@ -26,7 +28,8 @@ pub(super) enum Goal {
         what: Kind,
         /// Trace index at which to start searching.
         from: usize,
-        /// The simulation time at which the search started. The player returns here if nothing is found.
+        /// The simulation time at which the search started. The player returns here if nothing is
+        /// found.
         after: SimTime,
         until: SimTime,
         /// Whether the run was playing when the search started.
@@ -60,8 +63,8 @@ impl Kind {
     }
 }
 
-/// The packets sent around the current time. Finding them means running a copy of the simulation, so it is done in the
-/// background, one interval at a time.
+/// The packets sent around the current time. Finding them means running a copy of the simulation,
+/// so it is done in the background, one interval at a time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Packets {
     of: Option<Interval>,
@@ -69,7 +72,8 @@ pub(super) struct Packets {
     search: Option<(Interval, Search)>,
 }
 
-/// Identifies a time interval, as (branch index, number of user actions in the branch, interval index from the start of the run).
+/// Identifies a time interval, as (branch index, number of user actions in the branch, interval
+/// index from the start of the run).
 type Interval = (usize, usize, u64);
 
 impl Model {
@@ -89,7 +93,8 @@ impl Model {
         if self.packets.search.as_ref().is_none_or(|(which, _)| *which != of) {
             let step = interval(self.nodes() as u64).0;
             let from = SimTime((of.2 * step).saturating_sub(step));
-            self.packets.search = Some((of, Search::new(&self.timeline, from, SimTime((of.2 + 2) * step))));
+            self.packets.search =
+                Some((of, Search::new(&self.timeline, from, SimTime((of.2 + 2) * step))));
         }
         let Some((_, search)) = &mut self.packets.search else { return };
         if let Some(all) = search.go_on(events) {
@@ -97,8 +102,9 @@ impl Model {
         }
     }
 
-    /// Returns up to `rows` packets around the current time, two thirds of them before it. While a search is running, falls
-    /// back to the results for a neighbouring interval, since neighbouring searches overlap.
+    /// Returns up to `rows` packets around the current time, two thirds of them before it. While a
+    /// search is running, falls back to the results for a neighbouring interval, since neighbouring
+    /// searches overlap.
     pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
         let (branch, actions, number) = self.interval();
         let reach = |of: &Interval| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
@@ -110,8 +116,8 @@ impl Model {
     }
 }
 
-/// Returns an interval long enough for about sixty packets, clamped to between 20 ms and 2 s. Larger clusters send more
-/// packets, so their interval is shorter.
+/// Returns an interval long enough for about sixty packets, clamped to between 20 ms and 2 s.
+/// Larger clusters send more packets, so their interval is shorter.
 fn interval(nodes: u64) -> Dur {
     Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
 }
@@ -126,7 +132,9 @@ pub(super) enum Untraced {
 impl Model {
     /// Returns whether a seek or search is still in progress.
     pub(super) fn is_seeking(&self) -> bool {
-        !self.playing && self.awaited.is_none() && matches!(self.goal, Goal::At(_) | Goal::Find { .. })
+        !self.playing
+            && self.awaited.is_none()
+            && matches!(self.goal, Goal::At(_) | Goal::Find { .. })
     }
 
     pub(super) fn tick(&mut self, passed: Dur) {
@@ -144,8 +152,8 @@ impl Model {
         self.goal = Goal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
     }
 
-    /// Returns the time at which playback of a scenario must stop: just before the next narration if the current one is still
-    /// unread, otherwise at the end.
+    /// Returns the time at which playback of a scenario must stop: just before the next narration
+    /// if the current one is still unread, otherwise at the end.
     fn story_hold(&self) -> Option<SimTime> {
         if !self.is_story() {
             return None;
@@ -155,9 +163,11 @@ impl Model {
         next.map(|at| SimTime(at.0 - 1)).or(Some(self.end()).filter(|end| *end > self.now()))
     }
 
-    /// Returns whether this run has no scripted steps, so that nothing happens unless the user acts.
+    /// Returns whether this run has no scripted steps, so that nothing happens unless the user
+    /// acts.
     pub(crate) fn is_sandbox(&self) -> bool {
-        // The plan's steps include the user's actions, so equal counts mean that there are no scripted steps.
+        // The plan's steps include the user's actions, so equal counts mean that there are no
+        // scripted steps.
         let done = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now()).count();
         self.timeline.world().plan.steps.len() == done
     }
@@ -172,14 +182,16 @@ impl Model {
         if self.playing && self.is_story() && self.now() == self.end() {
             self.playing = false;
             let end = localized(
-                "The end. Press 0 to watch it again, l for other scenarios, or go back and change something.",
+                "The end. Press 0 to watch it again, l for other scenarios, or go back and change \
+                 something.",
                 "结束了。按 0 重看一遍，按 l 看其他场景，也可以倒回去做点改变。",
             );
             self.notify(end, &[]);
         }
     }
 
-    /// Hides the note after a few seconds of playback, because it covers the key hints in the footer.
+    /// Hides the note after a few seconds of playback, because it covers the key hints in the
+    /// footer.
     fn expire_note(&mut self, passed: Dur) {
         if self.note.is_none() || !self.playing || self.awaited.is_some() {
             self.noted = Dur::ZERO;
@@ -253,7 +265,8 @@ impl Model {
         }
     }
 
-    /// Runs until all processes that start with the deployment are accepting connections, for at most one second.
+    /// Runs until all processes that start with the deployment are accepting connections, for at
+    /// most one second.
     fn wait_for_processes(&mut self) {
         const MAX_START: Dur = Dur::secs(1);
         let starts = |w: &World, h: HostId| {
@@ -268,7 +281,8 @@ impl Model {
         }
     }
 
-    /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual simulation.
+    /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual
+    /// simulation.
     pub fn seek(&mut self, t: SimTime) {
         (self.playing, self.held) = (false, false);
         self.awaited = None;
@@ -317,8 +331,8 @@ impl Model {
         }
     }
 
-    /// Jumps to the next event of kind `what` among those already simulated. If there is none and `not_found` is set, ends the
-    /// search.
+    /// Jumps to the next event of kind `what` among those already simulated. If there is none and
+    /// `not_found` is set, ends the search.
     fn look(&mut self, what: Kind, from: usize, not_found: bool) {
         if what == Kind::Loss {
             let ready = self.accounts.are_ready(&self.timeline);
@@ -354,23 +368,27 @@ impl Model {
 
     pub(super) fn prev(&mut self, what: Kind) {
         if what == Kind::Loss {
-            let none =
-                localized("No lost write was found before this moment.", "在这之前没有发现丢失的写入。");
+            let none = localized(
+                "No lost write was found before this moment.",
+                "在这之前没有发现丢失的写入。",
+            );
             return match self.accounts.last_loss(self.now()) {
                 Some(t) => self.seek(t),
                 None => self.notify(none, &[]),
             };
         }
-        let before = self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
+        let before =
+            self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         match (0..before).rev().find(|&i| self.is_kind(i, what)) {
             Some(i) => self.show(i),
-            None => {
-                self.notify(localized("There is no earlier {0}.", "之前没有{0}。"), &[&self.say(what.name())])
-            }
+            None => self.notify(
+                localized("There is no earlier {0}.", "之前没有{0}。"),
+                &[&self.say(what.name())],
+            ),
         }
     }
 
-    // ---- packets and serverCron -------------------------------------------------------------------
+    // ---- packets and serverCron -----------------------------------------------------------------
 
     /// Jumps to the next or previous packet read or serverCron call.
     pub(super) fn jump_to_untraced(&mut self, what: Untraced, forward: bool) {
@@ -401,7 +419,9 @@ impl Model {
             }
         }
         let none = match what {
-            Untraced::Packet => localized("There is no packet within {0} s.", "{0} s 之内没有报文。"),
+            Untraced::Packet => {
+                localized("There is no packet within {0} s.", "{0} s 之内没有报文。")
+            }
             Untraced::Cron => {
                 localized("There is no serverCron within {0} s.", "{0} s 之内没有 serverCron。")
             }
@@ -422,7 +442,7 @@ impl Model {
             .with(self.lang, &[&to, &kind, &self.host_name(f.from), &took])
     }
 
-    // ---- bookmarks and node opinions --------------------------------------------------------------
+    // ---- bookmarks and node opinions ------------------------------------------------------------
 
     pub(super) fn toggle_bookmark(&mut self) {
         let now = self.now();
@@ -445,14 +465,16 @@ impl Model {
     pub(super) fn go_to_bookmark(&mut self, forward: bool) {
         let now = self.now();
         let mut all = self.bookmarks.iter();
-        let none = localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
+        let none =
+            localized("There is no bookmark. Press b to set one.", "那边没有书签。按 b 设一个。");
         match if forward { all.find(|t| **t > now) } else { all.rfind(|t| **t < now) } {
             Some(&t) => self.seek(t),
             None => self.notify(none, &[]),
         }
     }
 
-    /// Returns how `believer`'s opinion of `about` has changed so far, as (time, new opinion, event index).
+    /// Returns how `believer`'s opinion of `about` has changed so far, as (time, new opinion, event
+    /// index).
     fn opinions(&self, believer: usize, about: usize) -> Vec<(SimTime, Opinion, usize)> {
         let mut out = vec![(SimTime::ZERO, Opinion::Fine, 0)];
         let names = &self.timeline.world().names;
@@ -466,8 +488,8 @@ impl Model {
         out
     }
 
-    /// Jumps to the last time that `believer` held `opinion` of `about` or, if `opinion` is `None`, the last time it changed
-    /// its opinion of `about`.
+    /// Jumps to the last time that `believer` held `opinion` of `about` or, if `opinion` is `None`,
+    /// the last time it changed its opinion of `about`.
     pub(super) fn when(&mut self, believer: usize, about: usize, opinion: Option<Opinion>) {
         let all = self.opinions(believer, about);
         let (who, whom) = (self.node_name(believer).to_string(), self.node_name(about).to_string());
@@ -475,11 +497,19 @@ impl Model {
         let (text, opinion) = match (opinion, last_change) {
             (None, Some(&(_, opinion, i))) => {
                 self.show(i);
-                (localized("From here on, {0} sees {1} as {2}.", "从这里起 {0} 认为 {1} 是 {2}。"), opinion)
+                (
+                    localized(
+                        "From here on, {0} sees {1} as {2}.",
+                        "从这里起 {0} 认为 {1} 是 {2}。",
+                    ),
+                    opinion,
+                )
             }
             (None, None) => {
-                let never =
-                    localized("{0} has never changed its opinion of {1}.", "{0} 对 {1} 的看法从未改变。");
+                let never = localized(
+                    "{0} has never changed its opinion of {1}.",
+                    "{0} 对 {1} 的看法从未改变。",
+                );
                 return self.notify(never, &[&who, &whom]);
             }
             (Some(wanted), _) => (self.go_to_opinion(&all, wanted), wanted),
@@ -487,8 +517,8 @@ impl Model {
         self.notify(text, &[&who, &whom, &opinion.word()]);
     }
 
-    /// Seeks to the last moment at which opinion `wanted` was held, unless it still is or never was. Returns a message for the
-    /// user.
+    /// Seeks to the last moment at which opinion `wanted` was held, unless it still is or never
+    /// was. Returns a message for the user.
     fn go_to_opinion(&mut self, all: &[(SimTime, Opinion, usize)], wanted: Opinion) -> Localized {
         let Some(i) = all.iter().rposition(|(_, o, _)| *o == wanted) else {
             return localized(
@@ -503,15 +533,16 @@ impl Model {
         localized("The last moment when {0} saw {1} as {2}.", "{0} 认为 {1} 是 {2} 的最后一刻。")
     }
 
-    /// Jumps to the last time the observing node changed its opinion of the selected node. With [`Observer::Truth`], a change
-    /// by any node counts.
+    /// Jumps to the last time the observing node changed its opinion of the selected node. With
+    /// [`Observer::Truth`], a change by any node counts.
     pub(super) fn believed(&mut self) {
         if let Observer::Node(h) = self.observer {
             return self.when(h.index(), self.node, None);
         }
         let names = &self.timeline.world().names;
         let about = Some(HostId::new(self.node));
-        let before = self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
+        let before =
+            self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         let is = |e: &Event| changed_opinion(e).is_some_and(|(node, _)| names.owner(node) == about);
         match (0..before).rev().find(|&i| is(&self.record()[i])) {
             Some(i) => self.show(i),
@@ -541,7 +572,9 @@ impl Model {
 fn changed_opinion(e: &Event) -> Option<(crate::trace::NodeId, Opinion)> {
     match e.fact {
         Fact::Pfail { node } => Some((node, Opinion::Suspected)),
-        Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => Some((node, Opinion::Failed)),
+        Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
+            Some((node, Opinion::Failed))
+        }
         Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => Some((node, Opinion::Fine)),
         _ => None,
     }

@@ -12,7 +12,8 @@ use crate::world::{World, plan::Action, timeline::Timeline};
 pub struct Totals<'a> {
     /// The write counts. `None` if no client writes, or if nothing has been counted yet.
     pub writes: Option<&'a Ledger>,
-    /// The longest time that a client went without a successful write. In a cluster, this is measured per group of slots.
+    /// The longest time that a client went without a successful write. In a cluster, this is
+    /// measured per group of slots.
     pub outage: Option<Dur>,
     /// The replicas that replaced their masters, sorted by time.
     pub takeovers: &'a [Takeover],
@@ -21,8 +22,8 @@ pub struct Totals<'a> {
 }
 
 impl Model {
-    /// Returns a branch's totals up to the current time, which may still be incomplete. Branches other than the current one are
-    /// only counted while the branches panel is open.
+    /// Returns a branch's totals up to the current time, which may still be incomplete. Branches
+    /// other than the current one are only counted while the branches panel is open.
     pub fn totals(&self, branch: usize) -> Totals<'_> {
         let (accounts, now) = (self.accounts_of(branch), self.now());
         let writes = accounts.filter(|a| a.clients() > 0).and_then(|a| a.at(now));
@@ -34,7 +35,8 @@ impl Model {
         }
     }
 
-    /// Returns the user's actions that are in `branch` but not in `other`, excluding read-only commands.
+    /// Returns the user's actions that are in `branch` but not in `other`, excluding read-only
+    /// commands.
     pub fn own_actions(&self, branch: usize, other: Option<usize>) -> Vec<&(SimTime, Action)> {
         let of = |i: usize| self.timeline_of(i).map_or(&[][..], Timeline::actions);
         let (mine, theirs) = (of(branch), other.map_or(&[][..], of));
@@ -43,11 +45,19 @@ impl Model {
     }
 
     fn timeline_of(&self, branch: usize) -> Option<&Timeline> {
-        if branch == self.future { Some(&self.timeline) } else { self.futures.get(branch)?.timeline.as_ref() }
+        if branch == self.future {
+            Some(&self.timeline)
+        } else {
+            self.futures.get(branch)?.timeline.as_ref()
+        }
     }
 
     fn accounts_of(&self, branch: usize) -> Option<&Accounts> {
-        if branch == self.future { Some(&self.accounts) } else { self.futures.get(branch)?.accounts.as_ref() }
+        if branch == self.future {
+            Some(&self.accounts)
+        } else {
+            self.futures.get(branch)?.accounts.as_ref()
+        }
     }
 
     fn is_counted(&self, branch: usize) -> bool {

@@ -1,4 +1,5 @@
-//! Waits for slow commands. If the run is paused, it plays until the command finishes and then pauses again.
+//! Waits for slow commands. If the run is paused, it plays until the command finishes and then
+//! pauses again.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
@@ -9,15 +10,15 @@ use crate::tui::text::about;
 use crate::tui::words::{Localized, localized};
 use crate::world::{plan::Action, probe::view::Process};
 
-/// If a command finishes within this simulated time, its result is shown immediately. Otherwise, the run plays until it has
-/// finished.
+/// If a command finishes within this simulated time, its result is shown immediately. Otherwise,
+/// the run plays until it has finished.
 const MOMENT: Dur = Dur::ms(100);
 /// Maximum simulated time to wait for a command.
 const MAX_WAIT: Dur = Dur::secs(120);
 /// How often to check whether the command has finished.
 const STEP: Dur = Dur::ms(1);
-/// How long (wall-clock) playback runs at normal speed. After that, the speed doubles every second, up to `FASTEST` times real
-/// time.
+/// How long (wall-clock) playback runs at normal speed. After that, the speed doubles every second,
+/// up to `FASTEST` times real time.
 const NORMAL_SPEED_FOR: Dur = Dur::secs(2);
 const FASTEST: u64 = 64;
 
@@ -33,7 +34,8 @@ const DONE: Localized = localized("Done after {0}.", "{0} 后完成。");
 const NOT_DONE: Localized =
     localized("Not done after {0}. Press Space to continue.", "{0} 后仍未完成。按空格继续。");
 
-/// A command whose result the user is waiting for. Time keeps running until it finishes, even if playback is paused.
+/// A command whose result the user is waiting for. Time keeps running until it finishes, even if
+/// playback is paused.
 #[derive(Clone, Debug)]
 pub(super) struct Awaited {
     at: SimTime,
@@ -45,8 +47,9 @@ pub(super) struct Awaited {
 }
 
 impl Model {
-    /// Advances time until the last command finishes, unless the run is already playing. A paused lesson stays paused, because
-    /// the learner may need to take another action at the same simulation time.
+    /// Advances time until the last command finishes, unless the run is already playing. A paused
+    /// lesson stays paused, because the learner may need to take another action at the same
+    /// simulation time.
     pub(super) fn wait_for_answer(&mut self) {
         let Some((at, action)) = self.timeline.actions().last().cloned() else { return };
         if self.lesson.is_some() && !self.held {
@@ -63,7 +66,8 @@ impl Model {
         }
     }
 
-    /// Runs the simulation until the awaited command finishes or `t` is reached, processing at most about `events` events.
+    /// Runs the simulation until the awaited command finishes or `t` is reached, processing at most
+    /// about `events` events.
     pub(super) fn go_to_answer(&mut self, t: SimTime, events: u64) {
         let begun = self.timeline.world().dispatched();
         while self.timeline.world().dispatched() - begun < events {
@@ -116,24 +120,26 @@ impl Model {
         }
     }
 
-    /// Returns whether the speed is chosen automatically, which is the case if the player has a cluster picture and the user
-    /// has not selected another speed.
+    /// Returns whether the speed is chosen automatically, which is the case if the player has a
+    /// cluster picture and the user has not selected another speed.
     pub(super) fn has_automatic_speed(&self) -> bool {
         self.picture.is_some() && self.speed == REAL_TIME
     }
 
-    /// Returns the speed relative to real time, as (numerator, denominator). While the user is waiting for a command, it starts
-    /// at real time or faster and ramps up.
+    /// Returns the speed relative to real time, as (numerator, denominator). While the user is
+    /// waiting for a command, it starts at real time or faster and ramps up.
     pub(super) fn pace(&self) -> (u64, u64) {
         let Some(awaited) = &self.awaited else {
             return if self.has_automatic_speed() { self.automatic } else { SPEEDS[self.speed] };
         };
-        let doublings = awaited.watched.0.saturating_sub(NORMAL_SPEED_FOR.0).div_ceil(1_000_000).min(6);
+        let doublings =
+            awaited.watched.0.saturating_sub(NORMAL_SPEED_FOR.0).div_ceil(1_000_000).min(6);
         let (mul, div) = SPEEDS[self.speed.max(REAL_TIME)];
         ((mul << doublings).min(mul.max(FASTEST)), div)
     }
 
-    /// Returns whether the command is still running. Only rechecks if there are new events or replies.
+    /// Returns whether the command is still running. Only rechecks if there are new events or
+    /// replies.
     fn is_unanswered(&mut self) -> bool {
         let Some(awaited) = &mut self.awaited else { return false };
         let seen = (self.timeline.record().len(), self.timeline.world().replies.len());
@@ -144,15 +150,18 @@ impl Model {
         self.is_pending(at, &action)
     }
 
-    /// Returns whether a command may still get a reply, or has started a failover that is still in progress.
+    /// Returns whether a command may still get a reply, or has started a failover that is still in
+    /// progress.
     fn is_pending(&self, at: SimTime, action: &Action) -> bool {
         let record = self.record();
         let since = &record[record.partition_point(|e| e.at < at)..];
         match action {
             Action::RedisCli { .. } => {
-                let tool = since.iter().find(|e| e.at == at && matches!(e.fact, Fact::ToolStarted { .. }));
-                let ended =
-                    |host| since.iter().any(|e| e.host == host && matches!(e.fact, Fact::ToolEnded { .. }));
+                let tool =
+                    since.iter().find(|e| e.at == at && matches!(e.fact, Fact::ToolStarted { .. }));
+                let ended = |host| {
+                    since.iter().any(|e| e.host == host && matches!(e.fact, Fact::ToolEnded { .. }))
+                };
                 tool.is_some_and(|e| !ended(e.host))
             }
             Action::Command { node, .. } => {
@@ -166,8 +175,13 @@ impl Model {
         }
     }
 
-    /// Returns whether a node is still working on a command. `events` holds the node's events since the command was sent.
-    fn is_working_on_command<'a>(&self, host: HostId, events: impl Iterator<Item = &'a Event>) -> bool {
+    /// Returns whether a node is still working on a command. `events` holds the node's events since
+    /// the command was sent.
+    fn is_working_on_command<'a>(
+        &self,
+        host: HostId,
+        events: impl Iterator<Item = &'a Event>,
+    ) -> bool {
         // Paused and stopped nodes don't reply.
         if !matches!(self.timeline.world().process(host), Process::Up | Process::Busy) {
             return false;

@@ -14,7 +14,8 @@ use crate::world::probe::view::{Observer, Opinion, Role};
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let n = m.nodes();
     let name = (0..n).map(|i| m.node_name(i).len()).max().unwrap_or(2).clamp(2, 8) as u16;
-    // Choose the widest cells that fit: 9 columns for words, 4 for a symbol with a number, 2 or 1 for a symbol.
+    // Choose the widest cells that fit: 9 columns for words, 4 for a symbol with a number, 2 or 1
+    // for a symbol.
     let room = area.width.saturating_sub(name + 14) / n.max(1) as u16;
     let cell = match room {
         9.. => 9,
@@ -24,7 +25,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     };
     let columns = usize::from(area.width.saturating_sub(name + 14) / cell).min(n);
     let first_column = (m.node + 1).saturating_sub(columns).min(n - columns);
-    // Narrow columns show only the last digit of a name, so add a ruler above them that marks the tens.
+    // Narrow columns show only the last digit of a name, so add a ruler above them that marks the
+    // tens.
     let ruled = cell == 1;
     let top = if ruled { 3 } else { 2 };
     let rows = usize::from(area.height.saturating_sub(top + 1)).min(n);
@@ -35,18 +37,21 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let knows_others = |row: &Vec<Option<Belief>>| row.iter().flatten().count() > 1;
     let disputed = m.details.owners.iter().any(|(_, all)| !agree(all));
     let more = match differ.len() {
-        0 if disputed => {
-            m.say(localized("they disagree about the owners of slots", "对槽归谁负责看法不一致")).to_string()
-        }
+        0 if disputed => m
+            .say(localized("they disagree about the owners of slots", "对槽归谁负责看法不一致"))
+            .to_string(),
         0 if !m.details.beliefs.rows.iter().flatten().any(knows_others) => String::new(),
         0 => m.say(localized("all running nodes agree", "运行中的节点看法一致")).to_string(),
         k if k <= 4 => {
             let names: Vec<&str> = differ.iter().map(|&i| m.node_name(i)).collect();
-            localized("they disagree about {0}", "看法不一致：{0}").with(m.lang, &[&names.join(", ")])
+            localized("they disagree about {0}", "看法不一致：{0}")
+                .with(m.lang, &[&names.join(", ")])
         }
-        k => localized("they disagree about {0} nodes", "对 {0} 个节点看法不一致").with(m.lang, &[&k]),
+        k => localized("they disagree about {0} nodes", "对 {0} 个节点看法不一致")
+            .with(m.lang, &[&k]),
     };
-    let title = localized(" How each row's node sees the others  ", " 每行的节点怎样看待其他节点  ");
+    let title =
+        localized(" How each row's node sees the others  ", " 每行的节点怎样看待其他节点  ");
     let ink = if differ.is_empty() && !disputed { Ink::Good } else { Ink::Warn };
     put_line(frame, area, 0, vec![t.span(m.say(title), Ink::Accent), t.span(more, ink)]);
 
@@ -125,7 +130,8 @@ fn content(b: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
     if b.is_self {
         return ("◉".into(), Ink::Faint);
     }
-    let number = |sign: &str| if b.reports > 0 { format!("{sign}{}", b.reports) } else { sign.into() };
+    let number =
+        |sign: &str| if b.reports > 0 { format!("{sign}{}", b.reports) } else { sign.into() };
     let role = match b.role {
         Role::Master => "M",
         Role::Replica => "r",
@@ -156,7 +162,9 @@ fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let t = m.theme;
     let more = m.say(localized("owner in each node's view", "各节点认为由谁负责"));
     put_line(frame, area, 0, head(m, m.say(words::SLOTS), more));
-    for (row, (slot, beliefs)) in m.details.owners.iter().take(usize::from(area.height) - 1).enumerate() {
+    for (row, (slot, beliefs)) in
+        m.details.owners.iter().take(usize::from(area.height) - 1).enumerate()
+    {
         let agree = agree(beliefs);
         let mut spans = vec![t.span(format!(" {slot:>5}… "), Ink::Faint)];
         for b in beliefs {

@@ -15,8 +15,11 @@ use crate::world::probe::view::{ClusterView, Observer};
 use crate::world::timeline::Timeline;
 
 const ONLY_ONE: Localized = localized(
-    "There is only one branch so far. Change something, now or in the past: K kills the selected node, ! lists more actions, : opens the console. This panel then compares the new branch with the original run.",
-    "目前只有一个分支。在现在或过去做点改变：K 杀死选中的节点，! 列出更多操作，: 打开控制台。然后这个面板会把新的分支和原来的运行并排比较。",
+    "There is only one branch so far. Change something, now or in the past: K kills the selected \
+     node, ! lists more actions, : opens the console. This panel then compares the new branch \
+     with the original run.",
+    "目前只有一个分支。在现在或过去做点改变：K 杀死选中的节点，! 列出更多操作，: \
+     打开控制台。然后这个面板会把新的分支和原来的运行并排比较。",
 );
 
 /// The numeric columns, as (heading, width, minimum panel width at which the column is shown).
@@ -40,14 +43,17 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     match m.compared() {
         Some(other) => side_by_side(m, frame, area, other),
         None => {
-            for (row, line) in (1..).zip(wrap(m.say(ONLY_ONE), usize::from(area.width).saturating_sub(2))) {
+            for (row, line) in
+                (1..).zip(wrap(m.say(ONLY_ONE), usize::from(area.width).saturating_sub(2)))
+            {
                 put(frame, area, row, &format!(" {line}"), m.theme.style(Ink::Text));
             }
         }
     }
 }
 
-/// Draws a row for each branch that fits, with its outage, writes and failovers up to now. Returns the number of rows.
+/// Draws a row for each branch that fits, with its outage, writes and failovers up to now. Returns
+/// the number of rows.
 fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     let t = m.theme;
     // The original run, the current branch and the compared one are always shown.
@@ -91,7 +97,8 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
             };
             spans.push(t.span(format!("{text:>wide$}"), ink));
         }
-        let describe = |o: &Takeover| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1));
+        let describe =
+            |o: &Takeover| format!("{} → {} {}", o.from, o.by, seconds(m.relative(o.at), 1));
         let took: Vec<String> = totals.takeovers.iter().map(describe).collect();
         let (took, ink) = match (took.is_empty(), totals.is_counted) {
             _ if !elects => (String::new(), Ink::Text),
@@ -107,7 +114,8 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     (shown.len() as u16 + 1).min(area.height)
 }
 
-/// Formats the longest outage. Gaps under a second are normal between writes, so they are shown as no outage.
+/// Formats the longest outage. Gaps under a second are normal between writes, so they are shown as
+/// no outage.
 fn outage(m: &Model, longest: Option<Dur>) -> (String, Ink) {
     match longest {
         None => ("-".into(), Ink::Faint),
@@ -127,7 +135,8 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     summary(m, frame, left, [theirs, m.future], other, &there);
     summary(m, frame, right, [m.future, theirs], m.timeline(), &m.shot);
     for y in area.y..area.bottom() {
-        let rule = Rect { x: area.x + half, y, width: 1, height: u16::from(y != area.y + HEAD - 1) };
+        let rule =
+            Rect { x: area.x + half, y, width: 1, height: u16::from(y != area.y + HEAD - 1) };
         put(frame, rule, 0, "│", t.style(Ink::Faint));
     }
     let (a, b) = (other.record(), m.record());
@@ -170,8 +179,16 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
     put(frame, area, HEAD - 1, &line, t.style(Ink::Accent));
 }
 
-/// Draws a three-line summary of a branch: its name and health, its nodes, and the actions that the other branch lacks.
-fn summary(m: &Model, frame: &mut Frame<'_>, area: Rect, ids: [usize; 2], t: &Timeline, view: &ClusterView) {
+/// Draws a three-line summary of a branch: its name and health, its nodes, and the actions that the
+/// other branch lacks.
+fn summary(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    area: Rect,
+    ids: [usize; 2],
+    t: &Timeline,
+    view: &ClusterView,
+) {
     let [future, other] = ids;
     let theme = m.theme;
     let name = m.future_name(future);
@@ -198,8 +215,10 @@ fn summary(m: &Model, frame: &mut Frame<'_>, area: Rect, ids: [usize; 2], t: &Ti
     }
     put_line(frame, area, 1, Line::from(spans));
     let done = m.own_actions(future, Some(other));
-    let done: Vec<String> =
-        done.iter().map(|(at, a)| format!("{} {}", seconds(m.relative(*at), 3), steps::short(a))).collect();
+    let done: Vec<String> = done
+        .iter()
+        .map(|(at, a)| format!("{} {}", seconds(m.relative(*at), 3), steps::short(a)))
+        .collect();
     let (done, ink) = match done.is_empty() {
         true => (m.say(localized("no actions", "没有操作")).to_string(), Ink::Faint),
         false => (done.join(", "), Ink::Text),
@@ -209,7 +228,13 @@ fn summary(m: &Model, frame: &mut Frame<'_>, area: Rect, ids: [usize; 2], t: &Ti
 }
 
 /// Returns one side of a row. `e` is `None` if only the other branch has the event.
-fn event(m: &Model, e: Option<&Event>, branch: &Timeline, mark: char, width: u16) -> Vec<Span<'static>> {
+fn event(
+    m: &Model,
+    e: Option<&Event>,
+    branch: &Timeline,
+    mark: char,
+    width: u16,
+) -> Vec<Span<'static>> {
     let sign = m.theme.span(format!(" {mark}"), Ink::Accent);
     let Some(e) = e else { return if mark == FIRST { vec![sign] } else { Vec::new() } };
     let ink = if mark == SAME || e.at > m.now() { Ink::Faint } else { events::ink_of(&e.fact) };

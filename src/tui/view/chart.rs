@@ -1,4 +1,5 @@
-//! Draws the chart: time axis, a lane for each node with its marks, the playhead, and the phases of failovers.
+//! Draws the chart: time axis, a lane for each node with its marks, the playhead, and the phases of
+//! failovers.
 
 use ratatui::style::{Modifier, Style};
 use ratatui::{Frame, layout::Rect, text::Span};
@@ -54,7 +55,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     failovers(m, frame, a, &scale);
 }
 
-/// Returns the tick spacing in microseconds: 1, 2 or 5 times a power of ten, wide enough to fit the labels.
+/// Returns the tick spacing in microseconds: 1, 2 or 5 times a power of ten, wide enough to fit the
+/// labels.
 fn tick(span: u64, width: u16) -> u64 {
     let least = span * 11 / u64::from(width.max(1));
     let mut steps = (3..).flat_map(|power| [1, 2, 5].map(|k| k * 10u64.pow(power)));
@@ -157,7 +159,8 @@ fn lane(m: &Model, frame: &mut Frame<'_>, chart: Rect, row: u16, node: usize, sc
     }
 }
 
-/// Returns the rank, symbol and colour of a mark. Where marks overlap, the one with the highest rank is shown.
+/// Returns the rank, symbol and colour of a mark. Where marks overlap, the one with the highest
+/// rank is shown.
 pub fn mark(kind: MarkKind) -> (u8, char, Ink) {
     match kind {
         MarkKind::Command => (0, '»', Ink::Accent),
@@ -244,7 +247,13 @@ fn bars(m: &Model, frame: &mut Frame<'_>, area: Rect, f: &FailoverPhases, scale:
             beside.push((label, style));
             "╌".repeat(width.saturating_sub(1))
         };
-        put(frame, Rect { x: area.x + x0, width: area.width - x0, ..area }, 0, &format!("┣{inner}"), style);
+        put(
+            frame,
+            Rect { x: area.x + x0, width: area.width - x0, ..area },
+            0,
+            &format!("┣{inner}"),
+            style,
+        );
     }
     let Some((from, to)) = f.extent() else { return };
     if let Some(x) = scale.column(to).filter(|_| f.won.is_some()) {
@@ -263,8 +272,14 @@ fn phase_ink(name: &str) -> Ink {
     }
 }
 
-/// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on the left.
-fn outside_labels(frame: &mut Frame<'_>, area: Rect, labels: Vec<(String, Style)>, bar: (u16, u16)) {
+/// Draws labels next to a bar that is too short to hold them: on the right, unless they only fit on
+/// the left.
+fn outside_labels(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    labels: Vec<(String, Style)>,
+    bar: (u16, u16),
+) {
     let needed: u16 = labels.iter().map(|(l, _)| Span::raw(l.as_str()).width() as u16 + 2).sum();
     let right = area.width.saturating_sub(bar.1 + 1);
     let mut x = match (right >= needed, bar.0 >= needed) {
@@ -276,7 +291,13 @@ fn outside_labels(frame: &mut Frame<'_>, area: Rect, labels: Vec<(String, Style)
         if x + w > area.width + 2 {
             break;
         }
-        put(frame, Rect { x: area.x + x, width: area.width - x.min(area.width), ..area }, 0, &label, style);
+        put(
+            frame,
+            Rect { x: area.x + x, width: area.width - x.min(area.width), ..area },
+            0,
+            &label,
+            style,
+        );
         x += w;
     }
 }

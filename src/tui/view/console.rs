@@ -10,9 +10,11 @@ use crate::tui::words::{Localized, localized};
 use crate::tui::{console, text::seconds, theme::Ink};
 
 const ABOUT: Localized = localized(
-    "Press : to type a command. It runs at the moment that the screen shows, even in the past, and starts a new branch if it \
-     changes the run. Backspace goes back to just before your last action.",
-    "按 : 输入命令。命令在当前显示的时刻生效，回到过去也一样；如果它改变了运行，就会产生新的分支。backspace 回到你上一次操作之前。",
+    "Press : to type a command. It runs at the moment that the screen shows, even in the past, \
+     and starts a new branch if it changes the run. Backspace goes back to just before your last \
+     action.",
+    "按 : 输入命令。命令在当前显示的时刻生效，回到过去也一样；如果它改变了运行，就会产生新的分支。\
+     backspace 回到你上一次操作之前。",
 );
 
 /// Example commands, each with a description.
@@ -20,11 +22,17 @@ const FORMS: [(&str, Localized); 5] = [
     ("CLUSTER NODES", localized("send a command to the selected node", "发给选中节点的命令")),
     (
         "7003> CLUSTER FAILOVER",
-        localized("send a command to a node, by its port or name", "按端口或名字发给某个节点的命令"),
+        localized(
+            "send a command to a node, by its port or name",
+            "按端口或名字发给某个节点的命令",
+        ),
     ),
     (
         "redis-cli --cluster check {n1}",
-        localized("run redis-cli; {n1} is the address of n1", "运行 redis-cli；{n1} 代表 n1 的地址"),
+        localized(
+            "run redis-cli; {n1} is the address of n1",
+            "运行 redis-cli；{n1} 代表 n1 的地址",
+        ),
     ),
     ("kill n1   pause n2   cut n3   heal", localized("inject faults", "注入故障")),
     ("help", localized("list all commands", "列出全部命令")),
@@ -51,7 +59,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let room = usize::from(area.width).saturating_sub(2);
         let about = wrap(m.say(ABOUT), room).into_iter().map(|l| format!(" {l}"));
         let width = FORMS.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
-        let form = |(form, what): &(&str, Localized)| format!("   {form:<width$}  {}", m.say(*what));
+        let form =
+            |(form, what): &(&str, Localized)| format!("   {form:<width$}  {}", m.say(*what));
         let forms = FORMS.iter().flat_map(|each| fold(&form(each), room));
         let all = about.chain([String::new()]).chain(forms);
         lines.extend(all.map(|text| t.line(text, Ink::Text)));

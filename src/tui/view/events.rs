@@ -27,10 +27,12 @@ pub fn filter_text(m: &Model) -> String {
     more
 }
 
-/// Returns the position in the list, such as `12/340`, preceded by the active filter unless the title already shows it.
+/// Returns the position in the list, such as `12/340`, preceded by the active filter unless the
+/// title already shows it.
 pub fn count(m: &Model) -> Span<'static> {
     let at = if m.listed.is_empty() { 0 } else { m.current_row() + 1 };
-    let what = if m.panel == Panel::Events { format!("{} ", filter_text(m)) } else { String::new() };
+    let what =
+        if m.panel == Panel::Events { format!("{} ", filter_text(m)) } else { String::new() };
     m.theme.span(format!("{what}{at}/{}", m.listed.len()), Ink::Faint)
 }
 
@@ -79,14 +81,19 @@ pub fn ink_of(fact: &Fact) -> Ink {
     match fact {
         Fact::Killed | Fact::Crashed | Fact::Exited { .. } | Fact::LinkCut { .. } => Ink::Bad,
         Fact::FailQuorum { .. } | Fact::StateChanged { ok: false } => Ink::Bad,
-        Fact::Pfail { .. } | Fact::Busy { .. } | Fact::VoteDenied { .. } | Fact::CantFailover { .. } => {
-            Ink::Warn
-        }
+        Fact::Pfail { .. }
+        | Fact::Busy { .. }
+        | Fact::VoteDenied { .. }
+        | Fact::CantFailover { .. } => Ink::Warn,
         Fact::Paused => Ink::Paused,
-        Fact::Promoted { .. } | Fact::ElectionWon { .. } | Fact::StateChanged { ok: true } => Ink::Good,
-        Fact::Started { .. } | Fact::Resumed | Fact::LinkHealed { .. } | Fact::Formed | Fact::Begun => {
+        Fact::Promoted { .. } | Fact::ElectionWon { .. } | Fact::StateChanged { ok: true } => {
             Ink::Good
         }
+        Fact::Started { .. }
+        | Fact::Resumed
+        | Fact::LinkHealed { .. }
+        | Fact::Formed
+        | Fact::Begun => Ink::Good,
         Fact::ElectionStarted { .. } | Fact::Command { .. } => Ink::Accent,
         Fact::Say { .. } => Ink::Voice,
         f if f.level() > Level::Headline && !is_landmark(f) => Ink::Faint,
@@ -101,7 +108,8 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     let e = &m.record()[i];
     let width = usize::from(area.width).saturating_sub(2);
     let causes = because(m, i);
-    let why = if causes.is_empty() { String::new() } else { format!("  ⟵ {}", causes.join("  ⟵ ")) };
+    let why =
+        if causes.is_empty() { String::new() } else { format!("  ⟵ {}", causes.join("  ⟵ ")) };
     let what = format!("{} {}", m.who(e), m.words(e));
     if area.height == 1 {
         let line = t.line(format!(" {}", shorten(&format!("{what}{why}"), width)), Ink::Text);
@@ -116,8 +124,8 @@ pub fn inspector(m: &Model, frame: &mut Frame<'_>, area: Rect, current: Option<u
     put_line(frame, area, 1, t.line(shorten(&text, width), Ink::Faint));
 }
 
-/// Returns a label that attributes the event to the user or the scenario, if either acted at that time, or else an empty
-/// string.
+/// Returns a label that attributes the event to the user or the scenario, if either acted at that
+/// time, or else an empty string.
 pub fn origin(m: &Model, e: &Event) -> &'static str {
     let timeline = m.timeline();
     if timeline.actions().iter().any(|(at, _)| *at == e.at) {
@@ -137,7 +145,8 @@ fn because(m: &Model, i: usize) -> Vec<String> {
         let what = format!("{} {}", m.who(e), m.words(e));
         match at.since(e.at) {
             Dur::ZERO => what,
-            before => localized("{0} ({1} earlier)", "{0}（早 {1}）").with(m.lang, &[&what, &about(before)]),
+            before => localized("{0} ({1} earlier)", "{0}（早 {1}）")
+                .with(m.lang, &[&what, &about(before)]),
         }
     };
     causes(m, i).into_iter().map(describe).collect()

@@ -45,7 +45,12 @@ pub fn draw(l: &List, frame: &mut Frame<'_>) {
         }
     };
     put(frame, all, 0, " Slotscope ", t.style(Ink::Accent));
-    put_line(frame, Rect { x: all.x + 11, width: all.width.saturating_sub(11), ..all }, 0, Line::from(head));
+    put_line(
+        frame,
+        Rect { x: all.x + 11, width: all.width.saturating_sub(11), ..all },
+        0,
+        Line::from(head),
+    );
 
     let beside = all.width >= WIDE && l.banner.is_none();
     let left = if beside { all.width * 3 / 5 } else { all.width };
@@ -53,7 +58,12 @@ pub fn draw(l: &List, frame: &mut Frame<'_>) {
     let first = l.first_visible(all.height);
     let rows = Rect { y: all.y + 2, width: left, height: room as u16, ..all }.intersection(all);
     for (row, (i, line)) in l.rows.iter().enumerate().skip(first).take(room).enumerate() {
-        put_line(frame, rows, row as u16, Line::from(spans(l, *line, i == l.chosen, usize::from(left))));
+        put_line(
+            frame,
+            rows,
+            row as u16,
+            Line::from(spans(l, *line, i == l.chosen, usize::from(left))),
+        );
     }
     if let Some(e) = l.entry() {
         if beside {
@@ -72,10 +82,16 @@ pub fn draw(l: &List, frame: &mut Frame<'_>) {
         }
     }
     if l.rows.is_empty() {
-        let none = localized("   No name or title contains this.", "   没有名称或标题包含这段文字。");
+        let none =
+            localized("   No name or title contains this.", "   没有名称或标题包含这段文字。");
         put(frame, rows, 0, none.get(l.lang), t.style(Ink::Text));
     }
-    put_line(frame, all, all.height.saturating_sub(1), foot(l, l.rows.len().saturating_sub(first + room)));
+    put_line(
+        frame,
+        all,
+        all.height.saturating_sub(1),
+        foot(l, l.rows.len().saturating_sub(first + room)),
+    );
     if l.help {
         help(l, frame);
     }
@@ -108,7 +124,8 @@ fn spans(l: &List, row: Row, chosen: bool, room: usize) -> Vec<Span<'static>> {
                 Some(m) => ("…", Ink::Warn, format!("{}/{}", m.right, m.questions)),
                 None => (" ", Ink::Text, String::new()),
             };
-            // Lessons are labelled with their number, and scenarios with the name used on the command line.
+            // Lessons are labelled with their number, and scenarios with the name used on the
+            // command line.
             let (number, last) = match e.number {
                 Some(n) => (format!(" {n:>2}  "), score),
                 // There is no space for the name, but the description beside the list shows it.
@@ -184,7 +201,8 @@ fn help(l: &List, frame: &mut Frame<'_>) {
     let wide = keys.iter().map(|(_, what)| width(what)).max().unwrap_or(0) as u16 + 14;
     let inside = popup(t, frame, all, (wide, keys.len() as u16 + 2), name);
     for (row, (key, what)) in keys.into_iter().enumerate() {
-        let line = vec![t.span(format!(" {}", padded(key, 9)), Ink::Accent), t.span(what, Ink::Text)];
+        let line =
+            vec![t.span(format!(" {}", padded(key, 9)), Ink::Accent), t.span(what, Ink::Text)];
         put_line(frame, inside, row as u16, line);
     }
 }

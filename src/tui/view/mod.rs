@@ -45,8 +45,8 @@ pub fn view(m: &Model, frame: &mut Frame<'_>) {
     sanitize(frame.buffer_mut());
 }
 
-/// Removes bidirectional control characters, which would change the terminal's text direction. ratatui only strips ordinary
-/// control characters.
+/// Removes bidirectional control characters, which would change the terminal's text direction.
+/// ratatui only strips ordinary control characters.
 pub(super) fn sanitize(buffer: &mut Buffer) {
     for cell in buffer.content.iter_mut().filter(|cell| cell.symbol().len() > 1) {
         if cell.symbol().contains(acts) {
@@ -106,7 +106,13 @@ fn lower(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
         events::list(m, frame, a);
         tabs(m, frame, a, title_row, view_of(m));
         for y in panel.y..panel.bottom() {
-            put(frame, Rect { x: panel.x - 1, y, width: 1, height: 1 }, 0, "│", m.theme.style(Ink::Faint));
+            put(
+                frame,
+                Rect { x: panel.x - 1, y, width: 1, height: 1 },
+                0,
+                "│",
+                m.theme.style(Ink::Faint),
+            );
         }
     } else {
         tabs(m, frame, a, a.log_title, view_of(m));
@@ -128,7 +134,8 @@ fn lower(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     }
 }
 
-/// Returns a label that names the observing node. Empty if the screen shows the true state instead of a node's view.
+/// Returns a label that names the observing node. Empty if the screen shows the true state instead
+/// of a node's view.
 fn view_of(m: &Model) -> Vec<Span<'static>> {
     match m.observer {
         Observer::Truth => vec![],
@@ -144,7 +151,8 @@ fn tabs(m: &Model, frame: &mut Frame<'_>, a: &Areas, area: Rect, right: Vec<Span
         put(frame, area, 0, "‹", t.style(Ink::Accent));
     }
     for (p, r) in &a.tabs {
-        let style = if *p == m.panel { t.style(Ink::Accent).reversed() } else { t.style(Ink::Text) };
+        let style =
+            if *p == m.panel { t.style(Ink::Accent).reversed() } else { t.style(Ink::Text) };
         put(frame, *r, 0, &format!(" {} ", m.say(p.title())), style);
     }
     if let Some((_, r)) = a.tabs.last().filter(|(p, _)| Panel::of(m).last() != Some(p)) {
@@ -171,7 +179,8 @@ fn lines(m: &Model, frame: &mut Frame<'_>, area: Rect, lines: Vec<Line<'_>>) {
     frame.render_widget(Text::from(shown), area);
     if hidden > skip {
         let w = width(&more) as u16;
-        let at = Rect { x: area.right().saturating_sub(w), y: area.bottom() - 1, width: w, height: 1 };
+        let at =
+            Rect { x: area.right().saturating_sub(w), y: area.bottom() - 1, width: w, height: 1 };
         put(frame, at, 0, &more, m.theme.style(Ink::Accent).add_modifier(Modifier::REVERSED));
     }
 }
@@ -186,12 +195,22 @@ fn head<'a>(m: &Model, name: &str, more: &str) -> Line<'a> {
 
 /// Returns a progress bar `cells` wide, filled to `part / whole`.
 fn bar(m: &Model, part: u64, whole: u64, cells: u16, ink: Ink) -> Vec<Span<'static>> {
-    let full = if whole == 0 { 0 } else { (part.min(whole) * u64::from(cells)).div_ceil(whole) as usize };
-    vec![m.theme.span("█".repeat(full), ink), m.theme.span("░".repeat(usize::from(cells) - full), Ink::Faint)]
+    let full =
+        if whole == 0 { 0 } else { (part.min(whole) * u64::from(cells)).div_ceil(whole) as usize };
+    vec![
+        m.theme.span("█".repeat(full), ink),
+        m.theme.span("░".repeat(usize::from(cells) - full), Ink::Faint),
+    ]
 }
 
 /// Draws a message asking the user to enlarge the terminal.
-pub(super) fn too_small(m: &Model, frame: &mut Frame<'_>, all: Rect, needs: Localized, least: (u16, u16)) {
+pub(super) fn too_small(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    all: Rect,
+    needs: Localized,
+    least: (u16, u16),
+) {
     let lines = [
         words::SMALL_IS.with(m.lang, &[&all.width, &all.height]),
         needs.with(m.lang, &[&least.0, &least.1]),
@@ -218,7 +237,14 @@ fn put_line<'a>(frame: &mut Frame<'_>, area: Rect, row: u16, line: impl Into<Lin
 }
 
 /// Draws a title such as `─ Nodes as n2 sees it ────── note ─`.
-fn title(m: &Model, frame: &mut Frame<'_>, area: Rect, name: &str, more: &str, right: Vec<Span<'_>>) {
+fn title(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    area: Rect,
+    name: &str,
+    more: &str,
+    right: Vec<Span<'_>>,
+) {
     let faint = m.theme.style(Ink::Faint);
     put(frame, area, 0, &"─".repeat(usize::from(area.width)), faint);
     let mut left = Vec::new();
@@ -235,7 +261,13 @@ fn title(m: &Model, frame: &mut Frame<'_>, area: Rect, name: &str, more: &str, r
     let width = line.width() as u16;
     if width > 0 && used + width + 4 < area.width {
         let x = area.right() - width - 3;
-        put(frame, Rect { x, width: width + 2, ..area }, 0, &" ".repeat(usize::from(width) + 2), faint);
+        put(
+            frame,
+            Rect { x, width: width + 2, ..area },
+            0,
+            &" ".repeat(usize::from(width) + 2),
+            faint,
+        );
         put_line(frame, Rect { x: x + 1, width, ..area }, 0, line);
     }
 }
@@ -256,7 +288,8 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         (_, false) => "‖ ",
     };
     let h = &m.shot.health;
-    // Nodes take a while to notice a partition, so show it even if they still report a healthy cluster.
+    // Nodes take a while to notice a partition, so show it even if they still report a healthy
+    // cluster.
     let ((ink, dot), health) = match m.is_split() && h.level == HealthLevel::Healthy {
         true => ((Ink::Warn, '◐'), localized("partitioned", "网络分区")),
         false => (health_ink(h.level), words::health(h.level)),
@@ -267,13 +300,18 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     ];
     if area.width >= 110 && !m.shot.slots.is_empty() {
         let state = if h.state_ok { "ok" } else { "fail" };
-        // When showing the true state, make clear that this is what the nodes report, which may differ from reality.
+        // When showing the true state, make clear that this is what the nodes report, which may
+        // differ from reality.
         let said = match m.observer {
             Observer::Truth if h.level == HealthLevel::Healthy => {
                 localized("  slots {1}/16384", "  槽 {1}/16384")
             }
-            Observer::Truth => localized("  nodes say {0}  slots {1}/16384", "  节点报告 {0}  槽 {1}/16384"),
-            Observer::Node(_) => localized("  state {0}  slots {1}/16384", "  状态 {0}  槽 {1}/16384"),
+            Observer::Truth => {
+                localized("  nodes say {0}  slots {1}/16384", "  节点报告 {0}  槽 {1}/16384")
+            }
+            Observer::Node(_) => {
+                localized("  state {0}  slots {1}/16384", "  状态 {0}  槽 {1}/16384")
+            }
         };
         let state = said.with(m.lang, &[&state, &h.slots_assigned]);
         right.insert(1, t.span(state, Ink::Text));
@@ -282,8 +320,10 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let right = Line::from(right);
     let width = right.width() as u16;
     let clock = format!("{} s", seconds(m.relative(m.now()), if area.width < 100 { 3 } else { 6 }));
-    let mut middle =
-        vec![t.span(format!("  {clock}"), Ink::Strong), t.span(format!("  {}", m.speed_text()), Ink::Accent)];
+    let mut middle = vec![
+        t.span(format!("  {clock}"), Ink::Strong),
+        t.span(format!("  {}", m.speed_text()), Ink::Accent),
+    ];
     let branch = (m.futures.len() > 1 && area.width >= 100).then(|| m.future_name(m.future));
     if branch.is_none() {
         // The name of a branch is more important than the seed, which all branches share.
@@ -340,7 +380,11 @@ fn footer(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let shown: String = line.chars().skip(from).collect();
         // Show the longest help text that fits.
         let left = usize::from(area.width).saturating_sub(width(&question) + width(&shown) + 1);
-        let help = helps.into_iter().map(|help| m.say(help)).find(|help| width(help) <= left).unwrap_or("");
+        let help = helps
+            .into_iter()
+            .map(|help| m.say(help))
+            .find(|help| width(help) <= left)
+            .unwrap_or("");
         let spans = vec![
             t.span(question, Ink::Accent),
             t.span(format!("{shown}▏"), Ink::Strong),
@@ -388,9 +432,8 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
             Action::KillOrStart if is_down => m.say(localized("start", "启动")).to_string(),
             Action::Picture if has_picture => m.say(localized("tables", "表格")).to_string(),
             Action::Proceed => match m.offer() {
-                Some(o) => {
-                    localized("lesson {0}", "第 {0} 课").with(m.lang, &[&o.lesson.number.unwrap_or(0)])
-                }
+                Some(o) => localized("lesson {0}", "第 {0} 课")
+                    .with(m.lang, &[&o.lesson.number.unwrap_or(0)]),
                 None => continue,
             },
             Action::Lessons if m.offers.finished.0 > 0 => {
@@ -399,7 +442,8 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
             }
             _ => m.say(name).to_string(),
         };
-        let key = if b.action == Action::NodeDown { "↑ ↓".into() } else { b.keys[0].name(m.lang) };
+        let key =
+            if b.action == Action::NodeDown { "↑ ↓".into() } else { b.keys[0].name(m.lang) };
         let w = width(&key) + width(&name) + 3;
         if used + w > room {
             break;

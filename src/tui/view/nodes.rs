@@ -53,9 +53,18 @@ fn node(m: &Model, frame: &mut Frame<'_>, a: &Areas, area: Rect, i: usize) {
     }
 }
 
-fn cell(frame: &mut Frame<'_>, area: Rect, x: u16, width: u16, text: &str, right: bool, style: Style) {
+fn cell(
+    frame: &mut Frame<'_>,
+    area: Rect,
+    x: u16,
+    width: u16,
+    text: &str,
+    right: bool,
+    style: Style,
+) {
     let text = shorten(text, usize::from(width));
-    let pad = if right { usize::from(width).saturating_sub(Span::raw(text.as_str()).width()) } else { 0 };
+    let pad =
+        if right { usize::from(width).saturating_sub(Span::raw(text.as_str()).width()) } else { 0 };
     let at = Rect { x: x + pad as u16, width: width.saturating_sub(pad as u16), ..area };
     put(frame, at, 0, &text, style);
 }
@@ -86,7 +95,9 @@ fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
             _ => dash(),
         },
         Column::Link => match n.link {
-            Some(true) if m.is_cut_from_master(i) => (m.say(localized("cut", "切断")).to_string(), Ink::Bad),
+            Some(true) if m.is_cut_from_master(i) => {
+                (m.say(localized("cut", "切断")).to_string(), Ink::Bad)
+            }
             Some(true) => (m.say(localized("up", "正常")).to_string(), Ink::Text),
             Some(false) => (m.say(localized("down", "断开")).to_string(), Ink::Warn),
             None => dash(),
@@ -101,12 +112,16 @@ fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
     }
 }
 
-/// Returns a node's status as the observer sees it, or its actual status when the true state is shown.
+/// Returns a node's status as the observer sees it, or its actual status when the true state is
+/// shown.
 fn status(m: &Model, n: &NodeView) -> (String, Ink) {
-    let by = |word: &str| if n.doubts > 0 { format!("{word} {}", n.doubts) } else { word.to_string() };
+    let by =
+        |word: &str| if n.doubts > 0 { format!("{word} {}", n.doubts) } else { word.to_string() };
     if m.observer == Observer::Truth {
         let ink = match n.process {
-            Process::Up if n.state_ok == Some(false) => return (m.say(words::UP_FAIL).to_string(), Ink::Bad),
+            Process::Up if n.state_ok == Some(false) => {
+                return (m.say(words::UP_FAIL).to_string(), Ink::Bad);
+            }
             Process::Up => Ink::Good,
             Process::Busy | Process::Starting => Ink::Warn,
             Process::Paused => Ink::Paused,

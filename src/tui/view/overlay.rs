@@ -35,7 +35,8 @@ pub fn glossary(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     frame.render_widget(Text::from_iter(lines.into_iter().skip(usize::from(skip))), inside);
 }
 
-/// Returns the glossary's lines: first the terms used in the current lesson, then all others in lesson order.
+/// Returns the glossary's lines: first the terms used in the current lesson, then all others in
+/// lesson order.
 fn glossary_lines(m: &Model) -> Vec<Line<'static>> {
     let (t, room) = (m.theme, glossary_width(m));
     let is_here = |term: &&Term| m.lesson.as_ref().is_some_and(|lesson| lesson.uses(term));
@@ -67,7 +68,11 @@ pub fn help_height(m: &Model) -> u16 {
 
 /// Returns the width of the help popup and the width of each of its columns.
 fn help_columns(screen: u16) -> (u16, usize) {
-    if screen >= WIDE { (108, 52) } else { (screen.min(78), usize::from(screen.min(78)).saturating_sub(2)) }
+    if screen >= WIDE {
+        (108, 52)
+    } else {
+        (screen.min(78), usize::from(screen.min(78)).saturating_sub(2))
+    }
 }
 
 /// Returns the number of rows needed to lay out the keys and then the symbols in two columns.
@@ -94,7 +99,8 @@ pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     }
 }
 
-/// Returns the keyboard shortcuts, by group. If the picture of the cluster is visible, the most useful shortcuts come first.
+/// Returns the keyboard shortcuts, by group. If the picture of the cluster is visible, the most
+/// useful shortcuts come first.
 fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
     let first = PICTURE_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a));
     let first = m.has_picture().then(|| (words::FIRST_KEYS, first.collect::<Vec<_>>()));
@@ -126,11 +132,23 @@ fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
 
 const LANE_SIGNS: [(&str, Localized); 8] = [
     ("━ ─", localized("master, replica", "正常的主节点、从节点")),
-    ("▁ ▆", localized("PFAIL: suspected by few or many nodes", "疑似下线（PFAIL）：被少数、多数节点怀疑")),
+    (
+        "▁ ▆",
+        localized(
+            "PFAIL: suspected by few or many nodes",
+            "疑似下线（PFAIL）：被少数、多数节点怀疑",
+        ),
+    ),
     ("█", localized("FAIL: a majority of masters agreed", "已下线（FAIL）：多数主节点已认定")),
     ("×", localized("reports cluster_state:fail", "它报告 cluster_state:fail")),
     ("·", localized("not running", "没有运行")),
-    ("∘ ↓", localized("loading its data; full sync from its master", "启动并加载数据；接收主节点的全部数据")),
+    (
+        "∘ ↓",
+        localized(
+            "loading its data; full sync from its master",
+            "启动并加载数据；接收主节点的全部数据",
+        ),
+    ),
     (
         "▄",
         localized(
@@ -195,7 +213,10 @@ pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     for (i, (key, what, _)) in ACTS.iter().enumerate() {
         let (column, row) = (i / rows, i % rows);
         let area = Rect { x: inside.x + column as u16 * 36, width: inside.width.min(36), ..inside };
-        let line = vec![m.theme.span(format!(" {key} "), Ink::Accent), m.theme.span(m.say(*what), Ink::Text)];
+        let line = vec![
+            m.theme.span(format!(" {key} "), Ink::Accent),
+            m.theme.span(m.say(*what), Ink::Text),
+        ];
         put_line(frame, area, row as u16, line);
     }
 }

@@ -1,4 +1,5 @@
-//! Draws a sequence diagram of the cluster bus, with a column per node, a row per packet, and time running downwards.
+//! Draws a sequence diagram of the cluster bus, with a column per node, a row per packet, and time
+//! running downwards.
 
 use ratatui::{Frame, layout::Rect, style::Modifier, text::Span};
 
@@ -36,7 +37,13 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         if h.index() == m.node {
             style = style.add_modifier(Modifier::UNDERLINED | Modifier::BOLD);
         }
-        put(frame, at, 0, &m.host_name(h).chars().take(usize::from(step) - 1).collect::<String>(), style);
+        put(
+            frame,
+            at,
+            0,
+            &m.host_name(h).chars().take(usize::from(step) - 1).collect::<String>(),
+            style,
+        );
     }
     let now_row = all.partition_point(|f| f.begins() <= m.now());
     let mut y = 1;
@@ -59,7 +66,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Returns the nodes to show. If not all fit, only the selected node and nodes with packets are shown.
+/// Returns the nodes to show. If not all fit, only the selected node and nodes with packets are
+/// shown.
 fn columns(m: &Model, all: &[Flight], area: Rect) -> Vec<HostId> {
     let most = usize::from(area.width.saturating_sub(TIME + TOOK) / 4);
     if m.nodes() <= most {
@@ -104,11 +112,24 @@ fn ink_of(kind: u16) -> Ink {
 }
 
 /// Draws a packet. `ends` are the columns of its sender and its receiver, if both are shown.
-fn flight(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, f: &Flight, ends: Option<(u16, u16)>) {
+fn flight(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    area: Rect,
+    y: u16,
+    f: &Flight,
+    ends: Option<(u16, u16)>,
+) {
     let t = m.theme;
     let is_future = f.begins() > m.now();
     let style = t.style(if is_future { Ink::Faint } else { ink_of(f.kind) });
-    put(frame, area, y, &format!("{:>12}", seconds(m.relative(f.begins()), 6)), t.style(Ink::Faint));
+    put(
+        frame,
+        area,
+        y,
+        &format!("{:>12}", seconds(m.relative(f.begins()), 6)),
+        t.style(Ink::Faint),
+    );
     let name = packet_kind(f.kind).to_string();
     let Some((from, to)) = ends else {
         let at = Rect { x: area.x + TIME + 3, width: area.width.saturating_sub(TIME + 3), ..area };
@@ -137,6 +158,12 @@ fn flight(m: &Model, frame: &mut Frame<'_>, area: Rect, y: u16, f: &Flight, ends
     let label = if inner < name.len() + 4 { format!("{name} {took}") } else { took };
     let at = area.right().saturating_sub(Span::raw(label.as_str()).width() as u16 + 1);
     if at > right + 1 {
-        put(frame, Rect { x: at, width: area.right() - at, ..area }, y, &label, t.style(Ink::Faint));
+        put(
+            frame,
+            Rect { x: at, width: area.right() - at, ..area },
+            y,
+            &label,
+            t.style(Ink::Faint),
+        );
     }
 }

@@ -38,7 +38,8 @@ pub fn draw(f: &Palette, t: Theme, frame: &mut Frame<'_>) {
         ]);
         put_line(frame, Rect { y: inside.y + 1, ..inside }, row as u16, line);
     }
-    let count = localized("   {0} of {1}", "   {1} 项中的 {0} 项").with(f.lang, &[&f.found.len(), &f.of()]);
+    let count =
+        localized("   {0} of {1}", "   {1} 项中的 {0} 项").with(f.lang, &[&f.found.len(), &f.of()]);
     let foot = Line::from(vec![
         t.span(" enter", Ink::Accent),
         t.span(localized(" run  ", " 执行  ").get(f.lang), Ink::Text),

@@ -1,5 +1,5 @@
-//! Draws the cluster picture: each master above its replicas, the write rate, messages in flight, the steps of a failover, and
-//! an explanation of the situation.
+//! Draws the cluster picture: each master above its replicas, the write rate, messages in flight,
+//! the steps of a failover, and an explanation of the situation.
 
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, BorderType};
@@ -24,7 +24,13 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas, p: &Picture) {
     let room = usize::from(a.voice.width).saturating_sub(2);
     for (row, (text, ink)) in (0..a.voice.height).zip(guide(m, room)) {
         put(frame, a.voice, row, "┃", t.style(Ink::Voice));
-        put(frame, Rect { x: a.voice.x + 2, width: a.voice.width - 2, ..a.voice }, row, &text, t.style(ink));
+        put(
+            frame,
+            Rect { x: a.voice.x + 2, width: a.voice.width - 2, ..a.voice },
+            row,
+            &text,
+            t.style(ink),
+        );
     }
     let count = p.columns.first().map_or(0, |(.., bars)| usize::from(bars.width));
     let writes: Vec<Vec<u32>> = m.shards.iter().map(|s| m.writes(s, INTERVAL, count)).collect();
@@ -45,10 +51,12 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas, p: &Picture) {
     if m.is_split() {
         put(frame, p.label, 0, &partition(m), t.style(Ink::Warn));
     } else if m.shards.iter().any(|s| has_writes(m, s)) {
-        let label = localized("acknowledged writes per half second", "每半秒成功的写入数").get(m.lang);
+        let label =
+            localized("acknowledged writes per half second", "每半秒成功的写入数").get(m.lang);
         put(frame, p.label, 0, label, t.style(Ink::Faint));
     }
-    // Draw the labels on top of the messages' trails. Leave out labels that would overlap an earlier one.
+    // Draw the labels on top of the messages' trails. Leave out labels that would overlap an
+    // earlier one.
     let labels: Vec<(Rect, String, Ink)> =
         m.messages().iter().filter_map(|message| fly(m, frame, p, message)).collect();
     for (i, (r, text, ink)) in labels.iter().enumerate() {
@@ -74,7 +82,8 @@ fn has_writes(m: &Model, shard: &Shard) -> bool {
     shard.owner.is_some() && m.has_writers()
 }
 
-/// Returns the narration or, if there is none, lines that explain the situation and suggest what to do or watch for.
+/// Returns the narration or, if there is none, lines that explain the situation and suggest what to
+/// do or watch for.
 fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
     if let Some(said) = m.narration() {
         return wrap(said, room).into_iter().map(|line| (line, Ink::Voice)).collect();
@@ -156,28 +165,36 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
     }
     let more = hint(m).into_iter().chain(lesson(m, scene)).map(|text| (text, Ink::Voice));
     let all = [(now, Ink::Text)].into_iter().chain(more);
-    let lines = |(text, ink): (String, Ink)| wrap(&text, room).into_iter().map(move |line| (line, ink));
+    let lines =
+        |(text, ink): (String, Ink)| wrap(&text, room).into_iter().map(move |line| (line, ink));
     all.flat_map(lines).collect()
 }
 
-/// Returns the end of a sentence about a completed failover, giving its total duration and, if known, that of each phase.
+/// Returns the end of a sentence about a completed failover, giving its total duration and, if
+/// known, that of each phase.
 fn where_time_went(m: &Model, took: Dur) -> String {
     let of = |what| m.failover.as_ref().and_then(|f| f.took(what));
-    let phases = [StepKind::Suspected, StepKind::Failed, StepKind::Candidate, StepKind::Elected].map(of);
+    let phases =
+        [StepKind::Suspected, StepKind::Failed, StepKind::Candidate, StepKind::Elected].map(of);
     let [Some(silence), Some(agreement), Some(delay), Some(vote)] = phases else {
         return localized(" after {0}.", "，用了 {0}。").with(m.lang, &[&about(took)]);
     };
     let text = match m.failover.as_ref().is_some_and(|f| f.refuses) {
         true => localized(
-            " after {0}: {1} without a reply, {2} to agree, {3} in which all masters refused writes, and {4} to vote.",
+            " after {0}: {1} without a reply, {2} to agree, {3} in which all masters refused \
+             writes, and {4} to vote.",
             "，用了 {0}：{1} 没有回应，{2} 达成一致，{3} 所有主节点拒绝写入，投票只用 {4}。",
         ),
         false => localized(
-            " after {0}: {1} without a reply, {2} to agree, {3} until the replica asked for votes, and {4} to vote.",
+            " after {0}: {1} without a reply, {2} to agree, {3} until the replica asked for \
+             votes, and {4} to vote.",
             "，用了 {0}：{1} 没有回应，{2} 达成一致，从节点等了 {3}，投票只用 {4}。",
         ),
     };
-    text.with(m.lang, &[&about(took), &about(silence), &about(agreement), &about(delay), &about(vote)])
+    text.with(
+        m.lang,
+        &[&about(took), &about(silence), &about(agreement), &about(delay), &about(vote)],
+    )
 }
 
 /// Suggests what to do or watch for next.
@@ -185,25 +202,29 @@ fn hint(m: &Model) -> Option<String> {
     let text = match m.scene {
         Scene::Healthy => localized("Press K to kill a master.", "按 K 杀死一个主节点。"),
         Scene::Silent(victim) => {
-            let timeout = Dur::ms(m.timeline().world().plan.nodes[victim].conf.cluster_node_timeout);
+            let timeout =
+                Dur::ms(m.timeline().world().plan.nodes[victim].conf.cluster_node_timeout);
             let text = localized(
                 "Watch: others wait {0} for a reply to their PING (cluster-node-timeout).",
                 "注意看：其他节点发出 PING，要等 {0} 没有回应才会怀疑（cluster-node-timeout）。",
             );
             return Some(text.with(m.lang, &[&about(timeout)]));
         }
-        Scene::Suspected(_) => {
-            localized("Watch: a majority of the masters must agree.", "注意看：多数主节点要达成一致。")
-        }
+        Scene::Suspected(_) => localized(
+            "Watch: a majority of the masters must agree.",
+            "注意看：多数主节点要达成一致。",
+        ),
         Scene::Failed(master) if let Some(replica) = m.stale_replica(master) => {
             let text = localized(
-                "{0} does not take over, because its data is too old. Press K on {1} to start it again.",
+                "{0} does not take over, because its data is too old. Press K on {1} to start it \
+                 again.",
                 "{0} 不会接管，因为它的数据太旧。选中 {1}，按 K 重新启动它。",
             );
             return Some(text.with(m.lang, &[&replica, &m.node_name(master)]));
         }
         Scene::Failed(_) if m.failover.as_ref().is_some_and(|f| f.refuses) => localized(
-            "Watch: all masters refuse writes now, and a replica waits a moment before it asks for votes.",
+            "Watch: all masters refuse writes now, and a replica waits a moment before it asks \
+             for votes.",
             "注意看：现在所有主节点都拒绝写入，而从节点要等片刻才请求投票。",
         ),
         Scene::Failed(_) => localized(
@@ -224,13 +245,15 @@ fn hint(m: &Model) -> Option<String> {
             "Press K on a node that is down to start it again.",
             "选中宕机的节点，按 K 重新启动它。",
         ),
-        Scene::Forming | Scene::CutOff(_) | Scene::Recovered { .. } | Scene::Returned { .. } => return None,
+        Scene::Forming | Scene::CutOff(_) | Scene::Recovered { .. } | Scene::Returned { .. } => {
+            return None;
+        }
     };
     Some(text.get(m.lang).into())
 }
 
-/// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such lesson, or while the cluster
-/// is forming or has a failure that needs the user's attention.
+/// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such
+/// lesson, or while the cluster is forming or has a failure that needs the user's attention.
 fn lesson(m: &Model, scene: &Scene) -> Option<String> {
     let o = m.offer()?;
     let text = match scene {
@@ -267,11 +290,19 @@ fn heading(m: &Model, frame: &mut Frame<'_>, area: Rect, shard: &Shard) {
 }
 
 /// Draws the replication stream between the node in row `row` of a shard and the node below it.
-fn replication(m: &Model, frame: &mut Frame<'_>, shard: &Shard, row: usize, (above, below): (Rect, Rect)) {
-    let Some(master) = shard.owner.and_then(|owner| shard.nodes.iter().position(|i| *i == owner)) else {
+fn replication(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    shard: &Shard,
+    row: usize,
+    (above, below): (Rect, Rect),
+) {
+    let Some(master) = shard.owner.and_then(|owner| shard.nodes.iter().position(|i| *i == owner))
+    else {
         return;
     };
-    // Show writes crossing this gap only if a replica on the far side from the master is receiving them.
+    // Show writes crossing this gap only if a replica on the far side from the master is receiving
+    // them.
     let (upper, lower) = shard.nodes.split_at(row + 1);
     let down = master <= row;
     let receives = |i: &usize| {
@@ -294,7 +325,13 @@ fn replication(m: &Model, frame: &mut Frame<'_>, shard: &Shard, row: usize, (abo
 }
 
 /// Draws a node, in a box if there is space.
-fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, node): (usize, usize)) {
+fn node_box(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    boxed: bool,
+    r: Rect,
+    (column, node): (usize, usize),
+) {
     let (t, lang) = (m.theme, m.lang);
     let Some(n) = m.shot.nodes.get(node) else { return };
     let (answers, master, chosen) = (m.answers(node), m.is_master(node), m.node == node);
@@ -329,7 +366,8 @@ fn node_box(m: &Model, frame: &mut Frame<'_>, boxed: bool, r: Rect, (column, nod
         (false, _) if n.process == Process::Stopped => ("✗", localized("down", "宕机")),
         (false, _) => ("✗", words::process(n.process)),
     };
-    let name = if chosen && !boxed { t.style(Ink::Strong).underlined() } else { t.style(Ink::Strong) };
+    let name =
+        if chosen && !boxed { t.style(Ink::Strong).underlined() } else { t.style(Ink::Strong) };
     let mut head = vec![t.span(format!(" {sign} "), ink), Span::styled(n.name.clone(), name)];
     let (more, ink) = detail(m, node);
     let room = usize::from(inside.width);
@@ -362,7 +400,9 @@ fn detail(m: &Model, node: usize) -> (String, Ink) {
     let with = |text: Localized, what: &dyn std::fmt::Display, ink| (text.with(lang, &[what]), ink);
     if !m.answers(node) {
         return match (m.successor(node), n.opinion) {
-            (Some(by), _) => with(localized("replaced by {0}", "由 {0} 接替"), &m.node_name(by), Ink::Faint),
+            (Some(by), _) => {
+                with(localized("replaced by {0}", "由 {0} 接替"), &m.node_name(by), Ink::Faint)
+            }
             (_, Opinion::Failed) => say(localized("declared failed", "已认定下线"), Ink::Bad),
             (_, Opinion::Suspected) => {
                 with(localized("suspected by {0}", "被 {0} 个节点怀疑"), &n.doubts, Ink::Warn)
@@ -394,7 +434,10 @@ fn detail(m: &Model, node: usize) -> (String, Ink) {
         return with(localized("voted for {0}", "投给了 {0}"), &m.node_name(candidate), Ink::Good);
     }
     if let Some((kind, to)) = m.redirection(node) {
-        return (localized("answers {0}: {1}", "回答 {0}：{1}").with(lang, &[&kind, &to]), Ink::Accent);
+        return (
+            localized("answers {0}: {1}", "回答 {0}：{1}").with(lang, &[&kind, &to]),
+            Ink::Accent,
+        );
     }
     let shard = m.shards.iter().find(|s| s.nodes.contains(&node)).filter(|s| s.owner == Some(node));
     match shard {
@@ -441,10 +484,10 @@ fn bars(m: &Model, frame: &mut Frame<'_>, r: Rect, writes: &[u32], peak: u32, in
     }
 }
 
-// ---- messages -----------------------------------------------------------------------------------------
+// ---- messages -----------------------------------------------------------------------------------
 
-/// Returns the cells along a message's path between two nodes. The path runs through the gaps between rows of nodes and
-/// alongside the receiver's column.
+/// Returns the cells along a message's path between two nodes. The path runs through the gaps
+/// between rows of nodes and alongside the receiver's column.
 fn route(m: &Model, p: &Picture, from: usize, to: usize) -> Option<Vec<(u16, u16)>> {
     let place = |node: usize| {
         m.shards.iter().enumerate().find_map(|(column, s)| {
@@ -468,21 +511,34 @@ fn route(m: &Model, p: &Picture, from: usize, to: usize) -> Option<Vec<(u16, u16
     let toward = |a: u16, b: u16| if a < b { a + 1 } else { a - u16::from(a > b) };
     for corner in corners {
         while let Some(&(x, y)) = cells.last().filter(|last| **last != corner) {
-            cells.push(if x == corner.0 { (x, toward(y, corner.1)) } else { (toward(x, corner.0), y) });
+            cells.push(if x == corner.0 {
+                (x, toward(y, corner.1))
+            } else {
+                (toward(x, corner.0), y)
+            });
         }
     }
     Some(cells)
 }
 
 /// Draws a message's trail, and returns its label and where to put it.
-fn fly(m: &Model, frame: &mut Frame<'_>, p: &Picture, message: &Message) -> Option<(Rect, String, Ink)> {
+fn fly(
+    m: &Model,
+    frame: &mut Frame<'_>,
+    p: &Picture,
+    message: &Message,
+) -> Option<(Rect, String, Ink)> {
     let cells = route(m, p, message.from, message.to)?;
     let (text, ink) = match message.kind {
         MessageKind::Ping => ("PING".to_string(), Ink::Warn),
         MessageKind::Fail => ("FAIL".to_string(), Ink::Bad),
-        MessageKind::VoteRequest => (localized("vote?", "投我？").get(m.lang).to_string(), Ink::Accent),
+        MessageKind::VoteRequest => {
+            (localized("vote?", "投我？").get(m.lang).to_string(), Ink::Accent)
+        }
         MessageKind::Vote => (localized("yes", "同意").get(m.lang).to_string(), Ink::Good),
-        MessageKind::Slot(slot) => (localized("slot {0}", "槽 {0}").with(m.lang, &[&slot]), Ink::Accent),
+        MessageKind::Slot(slot) => {
+            (localized("slot {0}", "槽 {0}").with(m.lang, &[&slot]), Ink::Accent)
+        }
     };
     // An unanswered PING stops just short of its target.
     let head = match message.kind {
@@ -501,19 +557,26 @@ fn fly(m: &Model, frame: &mut Frame<'_>, p: &Picture, message: &Message) -> Opti
     Some((Rect { x, y, width: wide, height: 1 }, text, ink))
 }
 
-// ---- steps of a failover ------------------------------------------------------------------------------
+// ---- steps of a failover ------------------------------------------------------------------------
 
-/// Draws the steps of the current scene's failover with their times, or a legend if the scene has no failover.
+/// Draws the steps of the current scene's failover with their times, or a legend if the scene has
+/// no failover.
 fn steps(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let (t, lang) = (m.theme, m.lang);
     let Some(failover) = &m.failover else {
         let signs = [
             ("●", localized("master, responsible for a part of the slots", "主节点，负责一部分槽")),
-            ("○", localized("replica, receives a copy of every write", "从节点，收到每次写入的副本")),
+            (
+                "○",
+                localized("replica, receives a copy of every write", "从节点，收到每次写入的副本"),
+            ),
             ("▇", localized("acknowledged writes of a client", "客户端的成功写入")),
         ];
         for (row, (sign, what)) in signs.into_iter().enumerate() {
-            let line = vec![t.span(sign, Ink::Accent), t.span(format!("  {}", what.get(lang)), Ink::Faint)];
+            let line = vec![
+                t.span(sign, Ink::Accent),
+                t.span(format!("  {}", what.get(lang)), Ink::Faint),
+            ];
             put_line(frame, area, row as u16, line);
         }
         return;
@@ -535,15 +598,17 @@ fn steps(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     }
 }
 
-/// Describes a failover step and why it takes as long as it does, in Redis Cluster or Sentinel terms.
+/// Describes a failover step and why it takes as long as it does, in Redis Cluster or Sentinel
+/// terms.
 fn step(m: &Model, failover: &Failover, what: StepKind) -> Localized {
     let is_cluster = !m.shot.slots.is_empty();
     match what {
         StepKind::Fault if failover.is_down => localized("{0} goes down", "{0} 宕机"),
         StepKind::Fault => localized("{0} becomes unreachable", "{0} 失去联系"),
-        StepKind::Suspected if is_cluster => {
-            localized("no reply, so others suspect {0} (PFAIL)", "没有回应，其他节点怀疑 {0}（PFAIL）")
-        }
+        StepKind::Suspected if is_cluster => localized(
+            "no reply, so others suspect {0} (PFAIL)",
+            "没有回应，其他节点怀疑 {0}（PFAIL）",
+        ),
         StepKind::Suspected => {
             localized("no reply: {0} is subjectively down", "没有回应：一个哨兵认为 {0} 主观下线")
         }
@@ -563,11 +628,15 @@ fn step(m: &Model, failover: &Failover, what: StepKind) -> Localized {
         StepKind::Candidate => {
             localized("a Sentinel asks for votes, to be leader", "一个哨兵请求投票，要当领头哨兵")
         }
-        StepKind::Elected if is_cluster => localized("the other masters elect it", "其他主节点选它当主节点"),
+        StepKind::Elected if is_cluster => {
+            localized("the other masters elect it", "其他主节点选它当主节点")
+        }
         StepKind::Elected => {
             localized("as the leader, it promotes a replica", "它当选，把一个从节点升为主节点")
         }
-        StepKind::Writes if is_cluster => localized("writes to its slots succeed again", "它的槽恢复写入"),
+        StepKind::Writes if is_cluster => {
+            localized("writes to its slots succeed again", "它的槽恢复写入")
+        }
         StepKind::Writes => localized("writes succeed again", "恢复写入"),
     }
 }

@@ -56,7 +56,8 @@ fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'
         (_, true) => ("S_DOWN", Ink::Warn),
         _ => ("ok", Ink::Good),
     };
-    let master = localized("  {0} is {1} ", "  {0} 是 {1} ").with(m.lang, &[&g.name, &g.master.name]);
+    let master =
+        localized("  {0} is {1} ", "  {0} 是 {1} ").with(m.lang, &[&g.name, &g.master.name]);
     let agree = localized("  {0} agree, quorum {1}", "  {0} 个同意，quorum {1}");
     out.push(Line::from(vec![
         t.span(master, Ink::Text),

@@ -40,7 +40,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             t.span(format!("   {who:<9}"), Ink::Text),
             t.span(padded(owner, 9), ink),
             t.span(format!("{} {:<4}", m.say(words::EPOCH), b.epoch), Ink::Faint),
-            t.span(localized("{0} keys", "{0} 个键").with(m.lang, &[&format!("{:>5}", b.keys)]), Ink::Text),
+            t.span(
+                localized("{0} keys", "{0} 个键").with(m.lang, &[&format!("{:>5}", b.keys)]),
+                Ink::Text,
+            ),
         ];
         let migrating = localized("  migrating to {0}", "  正在迁往 {0}");
         let importing = localized("  importing from {0}", "  正从 {0} 导入");
@@ -71,7 +74,10 @@ fn zoom(m: &Model, width: u16) -> Line<'static> {
             Some(run) => slots::run_style(m, run),
             None => (' ', m.theme.style(Ink::Faint)),
         };
-        spans.push(Span::styled(glyph.to_string(), if slot == m.slot { style.reversed() } else { style }));
+        spans.push(Span::styled(
+            glyph.to_string(),
+            if slot == m.slot { style.reversed() } else { style },
+        ));
     }
     spans.push(m.theme.span(format!(" {}", first + cells - 1), Ink::Faint));
     Line::from(spans)

@@ -1,4 +1,5 @@
-//! Draws the map of all 16,384 slots. Each cell covers a few dozen slots and uses their owner's colour and glyph.
+//! Draws the map of all 16,384 slots. Each cell covers a few dozen slots and uses their owner's
+//! colour and glyph.
 
 use ratatui::{Frame, style::Modifier, text::Span};
 
@@ -27,8 +28,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
             run += 1;
         }
         let r = widest(&m.shot.slots[run..], first, last);
-        let (x, y) =
-            (a.slots.x + 1 + (i % u32::from(width)) as u16, a.slots.y + (i / u32::from(width)) as u16);
+        let (x, y) = (
+            a.slots.x + 1 + (i % u32::from(width)) as u16,
+            a.slots.y + (i / u32::from(width)) as u16,
+        );
         let (glyph, style) = run_style(m, &r);
         let style = style.add_modifier(key_density(m, i as usize, total));
         frame.buffer_mut()[(x, y)].set_char(glyph).set_style(style);
@@ -36,7 +39,8 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     labels(m, frame, a, cells, u32::from(width));
 }
 
-/// Returns the style for a cell's key density: dim if it has no keys, bold if it has more than twice the average.
+/// Returns the style for a cell's key density: dim if it has no keys, bold if it has more than
+/// twice the average.
 fn key_density(m: &Model, cell: usize, total: u64) -> Modifier {
     let keys = m.keys_by_cell.get(cell).copied().unwrap_or(0);
     match keys * m.keys_by_cell.len() as u64 {

@@ -24,7 +24,10 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let left = Rect { width: area.width - matrix - 2, ..area };
         lines(m, frame, left, shards);
         let right = Rect { x: left.right() + 1, width: matrix, ..area };
-        frame.render_widget(Text::from_iter(links(m).into_iter().skip(usize::from(m.scroll))), right);
+        frame.render_widget(
+            Text::from_iter(links(m).into_iter().skip(usize::from(m.scroll))),
+            right,
+        );
     } else {
         let mut all = shards;
         all.push(Line::default());
@@ -46,11 +49,14 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
         n.role == Role::Master
             || (n.role == Role::Unknown && nodes.iter().any(|r| r.master.as_ref() == Some(&n.name)))
     };
-    for (i, master) in nodes.iter().enumerate().filter(|(i, n)| leads(n) && replaced(m, *i).is_none()) {
+    for (i, master) in
+        nodes.iter().enumerate().filter(|(i, n)| leads(n) && replaced(m, *i).is_none())
+    {
         shown[i] = true;
         out.push(row(m, i, master, "┏ "));
-        let follows =
-            |j: usize| nodes[j].role == Role::Replica && nodes[j].master.as_ref() == Some(&master.name);
+        let follows = |j: usize| {
+            nodes[j].role == Role::Replica && nodes[j].master.as_ref() == Some(&master.name)
+        };
         let replicas: Vec<usize> =
             (0..nodes.len()).filter(|&j| follows(j) || replaced(m, j) == Some(i)).collect();
         for (k, &j) in replicas.iter().enumerate() {
@@ -68,7 +74,8 @@ fn shards(m: &Model) -> Vec<Line<'static>> {
     let rest: Vec<usize> = (0..nodes.len()).filter(|&i| !shown[i]).collect();
     if !rest.is_empty() {
         if !m.shot.slots.is_empty() {
-            let what = localized("not running, or without a known master", "没有运行，或不知道主节点");
+            let what =
+                localized("not running, or without a known master", "没有运行，或不知道主节点");
             out.push(head(m, m.say(localized("Without a shard", "不属于任何分片")), m.say(what)));
         }
         out.extend(rest.into_iter().map(|i| row(m, i, &nodes[i], "· ")));
@@ -101,8 +108,8 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
         t.span(format!("{glyph} {:<8}", n.name), name_ink),
     ];
     if let Some(by) = replaced(m, i) {
-        let text =
-            localized("down, replaced by {0}", "已宕机，由 {0} 接替").with(m.lang, &[&m.node_name(by)]);
+        let text = localized("down, replaced by {0}", "已宕机，由 {0} 接替")
+            .with(m.lang, &[&m.node_name(by)]);
         spans.push(t.span(text, Ink::Faint));
         return Line::from(spans);
     }
@@ -115,12 +122,14 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
         }
         Role::Sentinel => spans.push(t.span(m.say(words::SENTINEL), Ink::Paused)),
         Role::Master if m.shot.slots.is_empty() => {
-            let text = localized("master  offset {0}", "主节点  偏移量 {0}").with(m.lang, &[&n.offset]);
+            let text =
+                localized("master  offset {0}", "主节点  偏移量 {0}").with(m.lang, &[&n.offset]);
             spans.push(t.span(text, Ink::Text));
         }
         Role::Master => {
             let ranges = ranges(m, i);
-            let slots = localized("{0} slots ", "{0} 个槽 ").with(m.lang, &[&format!("{:>5}", n.slots)]);
+            let slots =
+                localized("{0} slots ", "{0} 个槽 ").with(m.lang, &[&format!("{:>5}", n.slots)]);
             spans.push(t.span(slots, Ink::Text));
             let epoch = format!("{ranges:<13} {} {:<3}", m.say(words::EPOCH), n.epoch);
             spans.push(t.span(epoch, Ink::Text));
@@ -130,12 +139,15 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
         _ => {
             let lag = n.lag.map_or("-".into(), |l| l.to_string());
             let (link, ink) = match n.link {
-                Some(true) if m.is_cut_from_master(i) => (m.say(localized("link cut", "链路切断")), Ink::Bad),
+                Some(true) if m.is_cut_from_master(i) => {
+                    (m.say(localized("link cut", "链路切断")), Ink::Bad)
+                }
                 Some(true) => (m.say(localized("link up", "链路正常")), Ink::Good),
                 Some(false) => (m.say(localized("link down", "链路断开")), Ink::Bad),
                 None => ("", Ink::Faint),
             };
-            let offset = localized("offset {0}", "偏移量 {0}").with(m.lang, &[&format!("{:<9}", n.offset)]);
+            let offset =
+                localized("offset {0}", "偏移量 {0}").with(m.lang, &[&format!("{:<9}", n.offset)]);
             spans.push(t.span(offset, Ink::Faint));
             let lag_ink = if n.lag.is_some_and(|l| l > 0) { Ink::Warn } else { Ink::Text };
             let lag = localized(" lag {0} ", " 落后 {0} ").with(m.lang, &[&format!("{lag:<6}")]);
@@ -144,8 +156,11 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
         }
     }
     if let Some(place) = n.host.map(|h| &m.timeline().world().hosts[h].place) {
-        let parts: Vec<&str> =
-            [&place.zone, &place.rack, &place.host].into_iter().flatten().map(String::as_str).collect();
+        let parts: Vec<&str> = [&place.zone, &place.rack, &place.host]
+            .into_iter()
+            .flatten()
+            .map(String::as_str)
+            .collect();
         if !parts.is_empty() {
             spans.push(t.span(format!("  {}", parts.join("/")), Ink::Faint));
         }
@@ -159,8 +174,8 @@ fn owned(m: &Model, i: usize) -> u32 {
     mine.map(|r| u32::from(r.last - r.first) + 1).sum()
 }
 
-/// Formats a node's slots compactly. For [`Observer::Truth`], these are the slots that the node itself claims, because two
-/// masters may claim the same slots until they hear from each other.
+/// Formats a node's slots compactly. For [`Observer::Truth`], these are the slots that the node
+/// itself claims, because two masters may claim the same slots until they hear from each other.
 fn ranges(m: &Model, i: usize) -> String {
     let claimed = match (m.observer, m.shot.nodes[i].host) {
         (Observer::Truth, Some(host)) => m.timeline().world().claimed(host),
@@ -168,7 +183,9 @@ fn ranges(m: &Model, i: usize) -> String {
     };
     let mine: Vec<(u16, u16)> = match claimed {
         Some(slots) => slots.ranges().iter().map(|r| (*r.start(), *r.end())).collect(),
-        None => m.shot.slots.iter().filter(|r| r.owner == Some(i)).map(|r| (r.first, r.last)).collect(),
+        None => {
+            m.shot.slots.iter().filter(|r| r.owner == Some(i)).map(|r| (r.first, r.last)).collect()
+        }
     };
     match mine.as_slice() {
         [] => String::new(),
@@ -225,7 +242,9 @@ fn link(m: &Model, a: usize, b: usize) -> (char, Ink) {
     }
     let at = |l: &LinkView| (l.a.index(), l.b.index());
     let (low, high) = (a.min(b), a.max(b));
-    let Ok(i) = all.binary_search_by(|l| at(l).cmp(&(low, high))) else { return ('·', Ink::Faint) };
+    let Ok(i) = all.binary_search_by(|l| at(l).cmp(&(low, high))) else {
+        return ('·', Ink::Faint);
+    };
     let l = &all[i];
     let flip = usize::from(a > b);
     match (l.cut[flip] || l.cut[1 - flip], l.moving[flip], l.moving[1 - flip], l.bus) {

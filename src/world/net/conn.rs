@@ -17,32 +17,40 @@ pub(super) struct Acks {
     /// When all the sender's data will have been acknowledged, or `MAX` if that is not known yet.
     pub(super) acked_at: SimTime,
     pub(super) last_received: SimTime,
-    /// Microseconds from `last_received` to the delayed acknowledgement. Zero if there is nothing to acknowledge.
+    /// Microseconds from `last_received` to the delayed acknowledgement. Zero if there is nothing
+    /// to acknowledge.
     pub(super) delay: u16,
     /// Size of the in-flight segment in bytes, or zero once it has been received.
     pub(super) on_way: u16,
-    /// The receiver's estimate of the full segment size in bytes, usually the size of the largest segment so far.
+    /// The receiver's estimate of the full segment size in bytes, usually the size of the largest
+    /// segment so far.
     pub(super) full: u16,
     /// Length of the last segment, if it was shorter than a full segment.
     pub(super) short: u16,
 }
 
-const FRESH: Acks =
-    Acks { acked_at: SimTime::ZERO, last_received: SimTime::ZERO, delay: 0, on_way: 0, full: 0, short: 0 };
+const FRESH: Acks = Acks {
+    acked_at: SimTime::ZERO,
+    last_received: SimTime::ZERO,
+    delay: 0,
+    on_way: 0,
+    full: 0,
+    short: 0,
+};
 
 /// linux: TCP_MAX_QUICKACKS
 const QUICK_ACKS: u32 = 16;
 /// The receive window. `ss` shows 94 to 107 KiB for bus links.
 const WINDOW: u32 = 100 << 10;
-/// Latency of a TCP acknowledgement between two processes on one machine, measured in packet captures. It is short because
-/// no process has to wake up.
+/// Latency of a TCP acknowledgement between two processes on one machine, measured in packet
+/// captures. It is short because no process has to wake up.
 pub(super) const LOCAL_ACK: Dur = Dur::us(4);
 
 impl Acks {
-    /// Updates the estimate of the full segment length when a segment arrives. A longer segment raises it. Two consecutive
-    /// shorter segments of equal length lower it to that length, and the second is then not acknowledged on read, because more
-    /// data may follow.
-    /// linux: tcp_measure_rcv_mss
+    /// Updates the estimate of the full segment length when a segment arrives. A longer segment
+    /// raises it. Two consecutive shorter segments of equal length lower it to that length, and the
+    /// second is then not acknowledged on read, because more data may follow. linux:
+    /// tcp_measure_rcv_mss
     pub(super) fn measure(&mut self) {
         let len = std::mem::take(&mut self.on_way);
         if len >= self.full {
@@ -52,14 +60,14 @@ impl Acks {
         }
     }
 
-    /// Returns whether the receiver acknowledges the last segment as soon as the process reads it. Does not apply in
-    /// interactive mode.
+    /// Returns whether the receiver acknowledges the last segment as soon as the process reads it.
+    /// Does not apply in interactive mode.
     pub(super) fn is_pushed(&self) -> bool {
         self.short != self.full
     }
 
-    /// Returns how many segments the receiver acknowledges immediately after a long pause, because the sender may be in slow
-    /// start. linux: tcp_event_data_recv, tcp_incr_quickack
+    /// Returns how many segments the receiver acknowledges immediately after a long pause, because
+    /// the sender may be in slow start. linux: tcp_event_data_recv, tcp_incr_quickack
     pub(super) fn quick(&self) -> u16 {
         (WINDOW / (2 * u32::from(self.full).max(1))).clamp(2, QUICK_ACKS) as u16
     }
@@ -77,7 +85,8 @@ pub struct Conn {
     pub tags: [u32; 2],
     /// Arrival time of the last message sent by each side.
     pub last_arrival: [SimTime; 2],
-    /// For each side, the time at which it finishes transmitting everything sent so far. Only relevant if bandwidth is limited.
+    /// For each side, the time at which it finishes transmitting everything sent so far. Only
+    /// relevant if bandwidth is limited.
     pub(super) wire_busy: [SimTime; 2],
     pub(super) acks: Acks,
     pub(super) rng: Counter,
@@ -110,19 +119,21 @@ pub(super) mod bit {
     pub const BUS: u16 = 1 << 2;
     /// The two ends are in different zones.
     pub const ZONES: u16 = 1 << 3;
-    /// Interactive mode: the server end replies quickly, so its kernel delays ACKs to piggyback them on data.
-    /// linux: inet_csk_in_pingpong_mode
+    /// Interactive mode: the server end replies quickly, so its kernel delays ACKs to piggyback
+    /// them on data. linux: inet_csk_in_pingpong_mode
     pub const INTERACTIVE: u16 = 1 << 4;
-    /// The client is a real program outside the simulation. Shares its bit with `INTERACTIVE`, which only bus links use.
+    /// The client is a real program outside the simulation. Shares its bit with `INTERACTIVE`,
+    /// which only bus links use.
     pub const REAL: u16 = 1 << 4;
-    /// This side has not closed the connection. This flag and the next two take two bits each, one per side.
+    /// This side has not closed the connection. This flag and the next two take two bits each, one
+    /// per side.
     pub const OPEN: u16 = 1 << 5;
     /// Data that this side sent was lost and has to be retransmitted.
     pub const STUCK: u16 = 1 << 7;
     /// This side has messages waiting to be sent or retransmitted.
     pub const WAITING: u16 = 1 << 9;
-    /// The lowest bit of a 5-bit counter. While connecting, it counts SYN retransmissions. After that, it holds the number of
-    /// quick ACKs that the server's kernel has left.
+    /// The lowest bit of a 5-bit counter. While connecting, it counts SYN retransmissions. After
+    /// that, it holds the number of quick ACKs that the server's kernel has left.
     pub const COUNT: u16 = 1 << 11;
 }
 
@@ -184,12 +195,13 @@ impl Conn {
     pub fn side_of(&self, host: HostId) -> usize {
         usize::from(self.hosts[CLIENT] != host)
     }
-    /// Returns whether Nagle's algorithm applies to `side`, which is true only for the client end of a bus link.
+    /// Returns whether Nagle's algorithm applies to `side`, which is true only for the client end
+    /// of a bus link.
     pub fn has_nagle(&self, side: usize) -> bool {
         side == CLIENT && self.is_bus()
     }
-    /// Returns whether `side` can send now: the connection is established, and neither earlier messages nor Nagle's
-    /// algorithm hold data back.
+    /// Returns whether `side` can send now: the connection is established, and neither earlier
+    /// messages nor Nagle's algorithm hold data back.
     pub fn flows(&self, side: usize, now: SimTime) -> bool {
         let held = (bit::STUCK | bit::WAITING) << side;
         self.bits & (bit::ESTABLISHED | held) == bit::ESTABLISHED && !self.holds(side, now)
@@ -198,7 +210,8 @@ impl Conn {
     pub fn holds(&self, side: usize, now: SimTime) -> bool {
         self.has_nagle(side) && self.acks.acked_at > now
     }
-    /// Returns the time at which all the client end's data will have been acknowledged, or `MAX` if that is not known yet.
+    /// Returns the time at which all the client end's data will have been acknowledged, or `MAX` if
+    /// that is not known yet.
     pub fn acked_at(&self) -> SimTime {
         self.acks.acked_at
     }
@@ -208,12 +221,13 @@ impl Conn {
         self.last_arrival[side] = arrival;
         if self.has_nagle(side) {
             self.acks.acked_at = SimTime::MAX;
-            self.acks.on_way = self.acks.on_way.saturating_add(bytes.min(u32::from(u16::MAX)) as u16);
+            self.acks.on_way =
+                self.acks.on_way.saturating_add(bytes.min(u32::from(u16::MAX)) as u16);
             self.write = write;
         }
     }
-    /// Records that the server end sent data, which arrives at `arrival` and piggybacks an ACK for the client's data.
-    /// linux: tcp_event_data_sent
+    /// Records that the server end sent data, which arrives at `arrival` and piggybacks an ACK for
+    /// the client's data. linux: tcp_event_data_sent
     pub(super) fn piggyback(&mut self, now: SimTime, arrival: SimTime) {
         self.see_delayed_ack(now);
         if now.since(self.acks.last_received) < DELAYED_ACK {
@@ -225,7 +239,8 @@ impl Conn {
             self.set_count(self.count().saturating_sub(1));
         }
     }
-    /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind earlier data.
+    /// Returns the time needed to transmit `bytes` bytes, including the time spent queued behind
+    /// earlier data.
     #[inline(always)] // on the hot path of `Network::carry`
     pub(super) fn queueing(&mut self, side: usize, bytes: u32, bandwidth: u64, at: SimTime) -> Dur {
         let size = u64::from(bytes) * 1_000_000;

@@ -10,8 +10,8 @@ pub struct NetModel {
     pub latency: Quantiles,
     /// One-way latency between hosts in different zones.
     pub latency_zones: Quantiles,
-    /// Whether latency is dominated by waking the reader, so that messages arrive sooner if it was only briefly idle. Does not
-    /// apply to the cluster bus, where packet processing dominates.
+    /// Whether latency is dominated by waking the reader, so that messages arrive sooner if it was
+    /// only briefly idle. Does not apply to the cluster bus, where packet processing dominates.
     pub wakes: bool,
     /// Lost packets per million.
     pub loss_ppm: u32,
@@ -19,7 +19,8 @@ pub struct NetModel {
     pub bandwidth: u64,
     /// Maximum segment size, in bytes of payload.
     pub mss: u16,
-    /// If set, host names do not resolve while their node is down, as in Kubernetes. A failed lookup takes this long.
+    /// If set, host names do not resolve while their node is down, as in Kubernetes. A failed
+    /// lookup takes this long.
     pub lost_names: Option<Dur>,
 }
 
@@ -27,7 +28,8 @@ pub struct NetModel {
 const ETHERNET_MSS: u16 = 1448;
 
 impl NetModel {
-    /// All processes on one machine. Latency is from one process's write to the end of the other's read.
+    /// All processes on one machine. Latency is from one process's write to the end of the other's
+    /// read.
     pub const LOOPBACK: NetModel = NetModel {
         preset: "loopback",
         latency: Quantiles::new(30, 95, 260, 800, 2500),
@@ -65,5 +67,6 @@ impl NetModel {
         bandwidth: 25_000_000,
         ..NetModel::LAN
     };
-    pub const PRESETS: [NetModel; 4] = [NetModel::LOOPBACK, NetModel::LAN, NetModel::MULTI_AZ, NetModel::WAN];
+    pub const PRESETS: [NetModel; 4] =
+        [NetModel::LOOPBACK, NetModel::LAN, NetModel::MULTI_AZ, NetModel::WAN];
 }

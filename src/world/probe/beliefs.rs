@@ -25,7 +25,8 @@ pub struct Belief {
 /// What every node believes about every other, in plan order.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Beliefs {
-    /// One row per node, with its beliefs about all nodes. `None` if the node is down or not a cluster node.
+    /// One row per node, with its beliefs about all nodes. `None` if the node is down or not a
+    /// cluster node.
     pub rows: Vec<Option<Vec<Option<Belief>>>>,
 }
 
@@ -46,11 +47,14 @@ impl Beliefs {
     pub fn get(&self, believer: usize, about: usize) -> Option<Belief> {
         *self.rows.get(believer)?.as_ref()?.get(about)?
     }
-    /// Returns whether running nodes disagree about the failure state, role or master of the node at index `about`.
+    /// Returns whether running nodes disagree about the failure state, role or master of the node
+    /// at index `about`.
     pub fn differ_about(&self, about: usize) -> bool {
         let all = || (0..self.rows.len()).filter_map(|i| self.get(i, about));
         let Some(a) = all().find(|b| !b.is_self) else { return false };
-        all().any(|b| (b.role, b.master) != (a.role, a.master) || (!b.is_self && b.opinion != a.opinion))
+        all().any(|b| {
+            (b.role, b.master) != (a.role, a.master) || (!b.is_self && b.opinion != a.opinion)
+        })
     }
 }
 
@@ -108,7 +112,8 @@ impl World {
         keys.iter().take(at_most).map(|k| String::from_utf8_lossy(&k[..]).into_owned()).collect()
     }
 
-    /// Divides the slots into `cells` equal ranges, and returns the number of keys in each, as stored on the slots' owners.
+    /// Divides the slots into `cells` equal ranges, and returns the number of keys in each, as
+    /// stored on the slots' owners.
     pub fn keys_by_part(&self, owners: &[super::view::SlotRun], cells: usize) -> Vec<u64> {
         let mut out = vec![0; cells];
         for (host, server) in self.servers() {

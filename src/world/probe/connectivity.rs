@@ -10,7 +10,8 @@ impl World {
         let repl = &self.server(replica)?.repl;
         let (at, why) = (repl.masterhost?, repl.last_error.as_deref()?);
         let master = self.host_at(at);
-        let who = master.map_or_else(|| at.to_string(), |h| format!("{} at {at}", self.hosts[h].name));
+        let who =
+            master.map_or_else(|| at.to_string(), |h| format!("{} at {at}", self.hosts[h].name));
         Some(match self.closed_to(at, replica) {
             Some(closed) => format!("no connection to {who}, which {closed}"),
             None => format!("no sync with {who}: {why}"),

@@ -1,12 +1,14 @@
 //! The health of a cluster as simple monitors judge it, from the CLUSTER INFO of one node.
 //!
-//! Most tutorials use this rule: a cluster is unhealthy if its state is not ok or if a failed node owns slots, and degraded if a slot has
-//! no owner. The rule has blind spots:
+//! Most tutorials use this rule: a cluster is unhealthy if its state is not ok or if a failed node
+//! owns slots, and degraded if a slot has no owner. The rule has blind spots:
 //!
-//! - It queries only one node. An isolated node reports `ok` for up to one node timeout, then `fail` although the others work.
-//! - Slots of a suspected node (PFAIL) are not counted as failed, so a dead master looks healthy for a node timeout.
-//! - The check for unassigned slots overrides the check of the state. A cluster that refuses all commands because a slot has
-//!   no owner counts as degraded: see [`Health::hides_a_failure`].
+//! - It queries only one node. An isolated node reports `ok` for up to one node timeout, then
+//!   `fail` although the others work.
+//! - Slots of a suspected node (PFAIL) are not counted as failed, so a dead master looks healthy
+//!   for a node timeout.
+//! - The check for unassigned slots overrides the check of the state. A cluster that refuses all
+//!   commands because a slot has no owner counts as degraded: see [`Health::hides_a_failure`].
 //! - Replicas do not count. A cluster without any is healthy, although the next failure loses data.
 //! - Open slots, and slots with several owners, count as assigned.
 //! - A restarted node reports `fail` for two seconds, although the cluster works.
@@ -49,14 +51,14 @@ impl Overall {
 pub struct Health {
     pub overall: Overall,
     pub issues: Vec<String>,
-    /// Whether the node is refusing commands (its `cluster_state` is not ok) even though `overall` is not
-    /// [`Overall::Unhealthy`].
+    /// Whether the node is refusing commands (its `cluster_state` is not ok) even though `overall`
+    /// is not [`Overall::Unhealthy`].
     pub hides_a_failure: bool,
 }
 
 impl Health {
-    /// Assesses cluster health from CLUSTER INFO, using the rule in the module documentation. If several checks find a problem,
-    /// the last one determines the result.
+    /// Assesses cluster health from CLUSTER INFO, using the rule in the module documentation. If
+    /// several checks find a problem, the last one determines the result.
     pub fn of(info: &ClusterInfo) -> Health {
         Health::described_in(info, Lang::En)
     }
@@ -66,7 +68,9 @@ impl Health {
         let mut issues = Vec::new();
         if !info.state_ok {
             overall = Overall::Unhealthy;
-            issues.push(localized("cluster_state is not ok", "cluster_state 不是 ok").get(lang).to_string());
+            issues.push(
+                localized("cluster_state is not ok", "cluster_state 不是 ok").get(lang).to_string(),
+            );
         }
         if info.slots_assigned != u32::from(SLOTS) {
             overall = Overall::Degraded;
@@ -75,7 +79,8 @@ impl Health {
         }
         if info.slots_fail > 0 {
             overall = Overall::Unhealthy;
-            let text = localized("{0} slots belong to failed nodes", "{0} 个槽由已下线（FAIL）的节点负责");
+            let text =
+                localized("{0} slots belong to failed nodes", "{0} 个槽由已下线（FAIL）的节点负责");
             issues.push(text.with(lang, &[&info.slots_fail]));
         }
         Health { overall, issues, hides_a_failure: !info.state_ok && overall != Overall::Unhealthy }
@@ -89,7 +94,8 @@ impl Health {
             text += &localized(": {0}", "：{0}").with(lang, &[&issues]);
         }
         if self.hides_a_failure {
-            let hidden = localized(" (although the node refuses commands)", "（尽管这个节点拒绝执行命令）");
+            let hidden =
+                localized(" (although the node refuses commands)", "（尽管这个节点拒绝执行命令）");
             text += hidden.get(lang);
         }
         text
@@ -103,7 +109,8 @@ impl fmt::Display for Health {
 }
 
 impl World {
-    /// Returns the health that a monitor would report after querying this node, or `None` if the node does not reply.
+    /// Returns the health that a monitor would report after querying this node, or `None` if the
+    /// node does not reply.
     pub fn health(&self, host: HostId) -> Option<Health> {
         self.health_in(host, Lang::En)
     }
@@ -138,8 +145,8 @@ mod tests {
         assert_eq!((hidden.overall, hidden.hides_a_failure), (Overall::Degraded, true));
         assert_eq!(
             hidden.to_string(),
-            "degraded: cluster_state is not ok, not all slots are assigned: 16383/16384 (although the node refuses \
-             commands)"
+            "degraded: cluster_state is not ok, not all slots are assigned: 16383/16384 (although \
+             the node refuses commands)"
         );
     }
 }

@@ -117,7 +117,8 @@ impl World {
         let mut out = Entries { lang, all: Vec::new() };
         out.heading(localized("process", "进程"));
         let process = self.process(host);
-        let level = if process == Process::Up { HealthLevel::Healthy } else { HealthLevel::Unhealthy };
+        let level =
+            if process == Process::Up { HealthLevel::Healthy } else { HealthLevel::Unhealthy };
         out.judged(level, localized("state", "状态").get(lang), process.text().get(lang));
         out.add(localized("address", "地址"), spec.addr());
         if spec.conf.cluster_enabled {
@@ -133,7 +134,11 @@ impl World {
             }
         }
         out.field("pid", if h.boots > 0 { h.pid.to_string() } else { "-".into() });
-        let times = if h.boots == 1 { localized("once", "1 次") } else { localized("{0} times", "{0} 次") };
+        let times = if h.boots == 1 {
+            localized("once", "1 次")
+        } else {
+            localized("{0} times", "{0} 次")
+        };
         out.add(localized("started", "启动次数"), times.with(lang, &[&h.boots]));
         let clock = h.clock.read(self.now()).0 as i64 - (self.plan.epoch_us + self.now().0) as i64;
         if clock != 0 {
@@ -154,7 +159,10 @@ impl World {
             self.inspect_server(host, server, &mut out);
         }
         if self.sentinel(host).is_some() {
-            let text = localized("redis-sentinel: see the Sentinels panel", "redis-sentinel：见“哨兵”面板");
+            let text = localized(
+                "redis-sentinel: see the Sentinels panel",
+                "redis-sentinel：见“哨兵”面板",
+            );
             out.add(localized("program", "程序"), text.get(lang));
         }
         out.all
@@ -183,12 +191,16 @@ impl World {
             out.add(localized("master", "主节点"), master);
             let is_up = s.repl.state == LinkState::Connected;
             let level = if is_up { HealthLevel::Healthy } else { HealthLevel::Unhealthy };
-            out.judged(level, localized("link", "链路").get(lang), link_state(s.repl.state).get(lang));
+            out.judged(
+                level,
+                localized("link", "链路").get(lang),
+                link_state(s.repl.state).get(lang),
+            );
         }
         for r in &s.repl.replicas {
             let lag = (s.repl.announced_offset() - r.ack_offset).max(0);
-            let who =
-                localized("replica {0}:{1}", "从节点 {0}:{1}").with(lang, &[&address::shown(r.ip), &r.port]);
+            let who = localized("replica {0}:{1}", "从节点 {0}:{1}")
+                .with(lang, &[&address::shown(r.ip), &r.port]);
             let state = localized("{0}, {1} bytes behind", "{0}，落后 {1} 字节");
             out.field(&who, state.with(lang, &[&r.state.text(), &lag]));
         }
@@ -233,13 +245,17 @@ impl World {
                 false => localized("{0}, rank {1}, votes {2}", "{0}，排名 {1}，得票 {2}"),
             };
             let when = when.with(lang, &[&left.unsigned_abs()]);
-            out.warn(localized("election", "选举"), value.with(lang, &[&when, &e.rank, &e.count, &e.epoch]));
+            out.warn(
+                localized("election", "选举"),
+                value.with(lang, &[&when, &e.rank, &e.count, &e.epoch]),
+            );
             if let Some(why) = e.cant {
                 out.warn(localized("cannot take over", "不能接管"), cannot_said(why).get(lang));
             }
         }
         if bus.manual.end > now_ms {
-            let (text, left) = (localized("expires in {0} ms", "{0} ms 之后超时"), bus.manual.end - now_ms);
+            let (text, left) =
+                (localized("expires in {0} ms", "{0} ms 之后超时"), bus.manual.end - now_ms);
             out.warn(localized("manual failover", "手动故障转移"), text.with(lang, &[&left]));
         }
         let slot = localized("slot {0}", "槽 {0}");

@@ -56,12 +56,13 @@ pub struct Lane {
     /// The node's states, each with its start time.
     pub states: Vec<(SimTime, LaneState)>,
     pub marks: Vec<Mark>,
-    /// Changes in other nodes' opinions of this one, as (time, other node, opinion). The opinion is `Some(true)` for FAIL,
-    /// `Some(false)` for PFAIL and `None` for neither.
+    /// Changes in other nodes' opinions of this one, as (time, other node, opinion). The opinion is
+    /// `Some(true)` for FAIL, `Some(false)` for PFAIL and `None` for neither.
     pub opinions: Vec<(SimTime, HostId, Option<bool>)>,
 }
 
-/// The timestamps of one failover's phases. Each is `None` if the phase has not been reached or was not observed.
+/// The timestamps of one failover's phases. Each is `None` if the phase has not been reached or was
+/// not observed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FailoverPhases {
     pub victim: HostId,
@@ -72,10 +73,12 @@ pub struct FailoverPhases {
     pub suspected: Option<SimTime>,
     /// When a node first considered the failed master FAIL.
     pub failed: Option<SimTime>,
-    /// When the winner's election began. With sentinels, when the latest election began, even if nobody has won yet.
+    /// When the winner's election began. With sentinels, when the latest election began, even if
+    /// nobody has won yet.
     pub election: Option<SimTime>,
     pub won: Option<SimTime>,
-    /// The last time a node or sentinel learned of the new master, or a node's cluster state returned to ok.
+    /// The last time a node or sentinel learned of the new master, or a node's cluster state
+    /// returned to ok.
     pub spread: Option<SimTime>,
 }
 
@@ -115,9 +118,11 @@ pub struct Lanes {
     pub lanes: Vec<Lane>,
     pub failovers: Vec<FailoverPhases>,
     addresses: Vec<Addr>,
-    /// For each node, true if it has no cluster state because it is a sentinel or has cluster mode disabled.
+    /// For each node, true if it has no cluster state because it is a sentinel or has cluster mode
+    /// disabled.
     bare: Vec<bool>,
-    /// Events that started a disagreement between nodes about a failure, the owner of slots, or the cluster state.
+    /// Events that started a disagreement between nodes about a failure, the owner of slots, or the
+    /// cluster state.
     pub disagreements: Vec<FactId>,
     /// Nodes about which the others currently disagree.
     split: BTreeSet<HostId>,
@@ -147,7 +152,11 @@ impl Lanes {
         Lanes {
             lanes: vec![lane; nodes],
             addresses: plan.nodes.iter().map(NodeSpec::addr).collect(),
-            bare: plan.nodes.iter().map(|n| !n.conf.cluster_enabled || n.sentinel.is_some()).collect(),
+            bare: plan
+                .nodes
+                .iter()
+                .map(|n| !n.conf.cluster_enabled || n.sentinel.is_some())
+                .collect(),
             ..Lanes::default()
         }
     }
@@ -168,10 +177,11 @@ impl Lanes {
         states[states.partition_point(|(at, _)| *at <= t).saturating_sub(1)].1
     }
 
-    /// Returns the history of `node` as seen by `by`, except for the role, which is always the actual one.
+    /// Returns the history of `node` as seen by `by`, except for the role, which is always the
+    /// actual one.
     ///
-    /// The process is shown as up while `by` is running, and as off otherwise. `suspected_by` and `failed_by` are 1 if `by`
-    /// considers the node PFAIL or FAIL, respectively.
+    /// The process is shown as up while `by` is running, and as off otherwise. `suspected_by` and
+    /// `failed_by` are 1 if `by` considers the node PFAIL or FAIL, respectively.
     pub fn as_seen(&self, node: usize, by: usize) -> Vec<(SimTime, LaneState)> {
         let lane = &self.lanes[node];
         if node == by {
@@ -208,7 +218,8 @@ impl Lanes {
         out
     }
 
-    /// Reads all events up to the formation of the deployment, then sets the nodes' initial roles, which are not in the trace.
+    /// Reads all events up to the formation of the deployment, then sets the nodes' initial roles,
+    /// which are not in the trace.
     pub fn begin(&mut self, run: &Timeline, formed: SimTime, roles: &[Role]) {
         let upto = run.record().partition_point(|e| e.at <= formed);
         self.read(&run.record()[..upto], run.names());
@@ -233,8 +244,8 @@ impl Lanes {
 
     fn change(&mut self, host: HostId, at: SimTime, f: impl Fn(&mut LaneState)) {
         let Some(lane) = self.lanes.get_mut(host.index()) else { return };
-        // The end of a slow command is recorded in advance, so there may already be later states. Apply the change to those
-        // too.
+        // The end of a slow command is recorded in advance, so there may already be later states.
+        // Apply the change to those too.
         let later = lane.states.partition_point(|(since, _)| *since <= at);
         lane.states[later..].iter_mut().for_each(|(_, state)| f(state));
         let (last_at, last) = lane.states[later - 1];
@@ -268,15 +279,19 @@ impl Lanes {
     fn trust(&mut self, about: HostId, holder: HostId, at: SimTime) {
         self.set_opinion(about, holder, at, None);
         if !self.opinions.keys().any(|(a, _)| *a == about) {
-            // Nobody suspects the node any more. If no node considered it FAIL, this was a false alarm.
+            // Nobody suspects the node any more. If no node considered it FAIL, this was a false
+            // alarm.
             self.failovers.retain(|f| f.victim != about || f.is_over() || f.failed.is_some());
         }
     }
 
     fn recount(&mut self, about: HostId, at: SimTime) {
-        let runs = |h: HostId| self.lanes.get(h.index()).is_some_and(|_| self.now(h).process.runs());
+        let runs =
+            |h: HostId| self.lanes.get(h.index()).is_some_and(|_| self.now(h).process.runs());
         let held = self.opinions.range((about, HostId(0))..=(about, HostId(u32::MAX)));
-        let count = |fail: bool| held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16;
+        let count = |fail: bool| {
+            held.clone().filter(|((_, by), f)| **f == fail && runs(*by)).count() as u16
+        };
         let counts = (count(false), count(true));
         self.change(about, at, |s| (s.suspected_by, s.failed_by) = counts);
     }
@@ -288,8 +303,12 @@ impl Lanes {
     fn process(&mut self, host: HostId, at: SimTime, process: Process) {
         self.change(host, at, |s| s.process = process);
         // A node's opinions only count while it is running.
-        let about: Vec<HostId> =
-            self.opinions.keys().filter(|(_, holder)| *holder == host).map(|(about, _)| *about).collect();
+        let about: Vec<HostId> = self
+            .opinions
+            .keys()
+            .filter(|(_, holder)| *holder == host)
+            .map(|(about, _)| *about)
+            .collect();
         about.into_iter().for_each(|a| self.recount(a, at));
     }
 
@@ -306,8 +325,8 @@ impl Lanes {
             Fact::Killed | Fact::Exited { .. } => self.down(host, at, id, Process::Stopped),
             Fact::Crashed => self.down(host, at, id, Process::Off),
             Fact::Started { .. } => {
-                // Redis saves nodes.conf when it marks a node as FAIL, but not when it marks a node as PFAIL. So normally,
-                // only FAIL survives a restart.
+                // Redis saves nodes.conf when it marks a node as FAIL, but not when it marks a node
+                // as PFAIL. So normally, only FAIL survives a restart.
                 self.opinions.retain(|(_, holder), failed| *holder != host || *failed);
                 self.process(host, at, Process::Starting);
                 self.change(host, at, |s| (s.state_ok, s.syncing) = (false, false));
@@ -355,7 +374,9 @@ impl Lanes {
                     self.failover(who(*node), Lanes::fault).suspected.get_or_insert(at);
                 }
             }
-            Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => self.trust(who(*node), host, at),
+            Fact::PfailCleared { node } | Fact::FailCleared { node, .. } => {
+                self.trust(who(*node), host, at)
+            }
             Fact::FailQuorum { node, .. } | Fact::FailMessage { node, .. } => {
                 self.set_opinion(who(*node), host, at, Some(true));
                 if self.is_master(who(*node)) {
@@ -382,11 +403,16 @@ impl Lanes {
                 self.faults.remove(&who(*from));
             }
             Fact::FullResync { .. } => self.change(host, at, |s| s.syncing = true),
-            Fact::SyncDone | Fact::MasterLinkLost | Fact::SyncTimedOut { .. } | Fact::SyncBroken { .. } => {
+            Fact::SyncDone
+            | Fact::MasterLinkLost
+            | Fact::SyncTimedOut { .. }
+            | Fact::SyncBroken { .. } => {
                 self.change(host, at, |s| s.syncing = false);
             }
             Fact::MasterModeEnabled { .. } => self.change(host, at, |s| s.role = Role::Master),
-            Fact::Reconfigured { .. } | Fact::MigratingTo { .. } | Fact::ReplicaofEnabled { .. } => {
+            Fact::Reconfigured { .. }
+            | Fact::MigratingTo { .. }
+            | Fact::ReplicaofEnabled { .. } => {
                 if self.lanes.get(host.index()).is_some() && self.now(host).role == Role::Master {
                     self.mark(host, at, MarkKind::Demoted, id);
                 }
@@ -405,8 +431,8 @@ impl Lanes {
         }
     }
 
-    /// Returns when the node last stopped responding, or when its messages stopped reaching most other nodes, whichever is
-    /// later.
+    /// Returns when the node last stopped responding, or when its messages stopped reaching most
+    /// other nodes, whichever is later.
     fn fault(&self, host: HostId) -> Option<SimTime> {
         let links = || self.cuts.range((host, HostId(0))..=(host, HostId(u32::MAX)));
         let is_cut_off = links().count() * 2 > self.lanes.len() - 1;
@@ -416,10 +442,13 @@ impl Lanes {
 
     /// Returns whether the node is a master that has not been replaced.
     fn is_master(&self, host: HostId) -> bool {
-        host.index() < self.lanes.len() && self.now(host).role == Role::Master && !self.is_replaced(host)
+        host.index() < self.lanes.len()
+            && self.now(host).role == Role::Master
+            && !self.is_replaced(host)
     }
 
-    /// Returns whether another node has replaced this one, in which case a late failure report does not start a new failover.
+    /// Returns whether another node has replaced this one, in which case a late failure report does
+    /// not start a new failover.
     fn is_replaced(&self, host: HostId) -> bool {
         let last = self.failovers.iter().rfind(|f| f.victim == host || f.winner == Some(host));
         last.is_some_and(|f| f.victim == host && f.is_over())
@@ -432,7 +461,8 @@ impl Lanes {
 
     /// Processes a sentinel event, treating S_DOWN as PFAIL and O_DOWN as FAIL.
     fn sentinel(&mut self, host: HostId, at: SimTime, id: FactId, e: &SentinelEvent) {
-        let about = e.about.as_ref().and_then(|s| Some((self.host_at(s.at)?, s.kind == Watched::Master)));
+        let about =
+            e.about.as_ref().and_then(|s| Some((self.host_at(s.at)?, s.kind == Watched::Master)));
         match (e.event, about) {
             (Kind::Sdown, Some((about, master))) => {
                 self.set_opinion(about, host, at, Some(false));
@@ -446,7 +476,9 @@ impl Lanes {
                     self.failover(about, |_, _| None).failed.get_or_insert(at);
                 }
             }
-            (Kind::OdownCleared, Some((about, _))) => self.set_opinion(about, host, at, Some(false)),
+            (Kind::OdownCleared, Some((about, _))) => {
+                self.set_opinion(about, host, at, Some(false))
+            }
             (Kind::SdownCleared, Some((about, _))) => self.trust(about, host, at),
             (Kind::TryFailover, Some((about, _))) => {
                 self.mark(host, at, MarkKind::ElectionStarted, id);
@@ -483,7 +515,8 @@ impl Lanes {
     fn compare(&mut self, id: FactId, fact: &Fact, names: &Registry) {
         let begins = match fact {
             Fact::Sentinel(e) if e.event == Kind::Sdown => {
-                // Sentinels detect failures independently, so the first one to do so disagrees with the rest.
+                // Sentinels detect failures independently, so the first one to do so disagrees with
+                // the rest.
                 let about = e.about.as_ref().and_then(|s| self.host_at(s.at));
                 about.is_some_and(|h| self.now(h).suspected_by == 1)
             }
@@ -492,10 +525,14 @@ impl Lanes {
             | Fact::FailCleared { node, .. }
             | Fact::FailQuorum { node, .. }
             | Fact::FailMessage { node, .. } => {
-                let Some(about) = names.owner(*node).filter(|h| h.index() < self.lanes.len()) else { return };
+                let Some(about) = names.owner(*node).filter(|h| h.index() < self.lanes.len())
+                else {
+                    return;
+                };
                 let state = self.now(about);
                 let others = self.running().filter(|&h| h != about).count();
-                let (suspected, failed) = (usize::from(state.suspected_by), usize::from(state.failed_by));
+                let (suspected, failed) =
+                    (usize::from(state.suspected_by), usize::from(state.failed_by));
                 let differ = [suspected, failed, others.saturating_sub(suspected + failed)];
                 if differ.iter().filter(|n| **n > 0).count() > 1 {
                     self.split.insert(about)
@@ -522,11 +559,12 @@ impl Lanes {
         (0..self.lanes.len()).map(HostId::new).filter(|&h| self.now(h).process == Process::Up)
     }
 
-    /// Called when a node's cluster state returns to ok at `at`. If all running nodes now report ok, extends recent failovers to
-    /// that time.
+    /// Called when a node's cluster state returns to ok at `at`. If all running nodes now report
+    /// ok, extends recent failovers to that time.
     fn spread(&mut self, at: SimTime) {
-        let all =
-            (0..self.lanes.len()).map(|i| self.now(HostId::new(i))).all(|s| s.state_ok || !s.process.runs());
+        let all = (0..self.lanes.len())
+            .map(|i| self.now(HostId::new(i)))
+            .all(|s| s.state_ok || !s.process.runs());
         for f in self.failovers.iter_mut().rev() {
             if f.won.is_some_and(|won| at.since(won) < crate::base::Dur::secs(2)) && all {
                 f.spread = Some(at);
@@ -534,7 +572,8 @@ impl Lanes {
         }
     }
 
-    /// Returns the unfinished failover of `victim`, or adds a new one. `fault` determines when the victim failed.
+    /// Returns the unfinished failover of `victim`, or adds a new one. `fault` determines when the
+    /// victim failed.
     fn failover(
         &mut self,
         victim: HostId,

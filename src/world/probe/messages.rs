@@ -1,7 +1,7 @@
 //! The cluster bus packets in a short time window, for a space-time diagram.
 //!
-//! There are too many packets to record them all, so a copy of the world replays the window. Sends are matched to receives in
-//! order, for each combination of node pair, type and length.
+//! There are too many packets to record them all, so a copy of the world replays the window. Sends
+//! are matched to receives in order, for each combination of node pair, type and length.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -50,10 +50,13 @@ impl Search {
         Search(timeline.replay(from, to, Level::Packet))
     }
 
-    /// Replays at most `events` events. Once the replay is complete, returns all packets in chronological order.
+    /// Replays at most `events` events. Once the replay is complete, returns all packets in
+    /// chronological order.
     pub fn go_on(&mut self, events: u64) -> Option<Vec<Flight>> {
         let step = |w: &mut World| _ = w.step();
-        self.0.go_on(events, step).then(|| recorded(&self.0.world().trace.events, &self.0.world().names))
+        self.0
+            .go_on(events, step)
+            .then(|| recorded(&self.0.world().trace.events, &self.0.world().names))
     }
 }
 
@@ -73,7 +76,14 @@ pub fn recorded(events: &[Event], names: &Registry) -> Vec<Flight> {
                 if let Some(to) = to {
                     open.entry((e.host, to, kind, len)).or_default().push_back(out.len());
                 }
-                out.push(Flight { from: e.host, to, kind, bytes: len, sent: Some(e.at), read: None });
+                out.push(Flight {
+                    from: e.host,
+                    to,
+                    kind,
+                    bytes: len,
+                    sent: Some(e.at),
+                    read: None,
+                });
             }
             Fact::PacketReceived { from, kind, len } => {
                 let Some(from) = names.owner(from) else { continue };

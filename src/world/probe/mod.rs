@@ -1,7 +1,8 @@
 //! Read-only queries for screens, checks and experiments.
 //!
-//! [`view`] shows the deployment at one moment, and [`lanes`] its history. [`beliefs`] and [`sentinels`] show what each
-//! process knows, [`messages`] the packets of a short period, and [`inspect`] all details of one node or link.
+//! [`view`] shows the deployment at one moment, and [`lanes`] its history. [`beliefs`] and
+//! [`sentinels`] show what each process knows, [`messages`] the packets of a short period, and
+//! [`inspect`] all details of one node or link.
 
 pub mod beliefs;
 mod connectivity;
@@ -36,7 +37,10 @@ use crate::trace::{HostId, NodeId};
 impl World {
     /// Returns the running servers, in plan order.
     pub fn servers(&self) -> impl Iterator<Item = (HostId, &Server)> {
-        self.hosts.enumerate().filter(|(_, h)| h.is_up()).filter_map(|(id, h)| Some((id, h.server()?)))
+        self.hosts
+            .enumerate()
+            .filter(|(_, h)| h.is_up())
+            .filter_map(|(id, h)| Some((id, h.server()?)))
     }
     pub fn server(&self, host: HostId) -> Option<&Server> {
         self.hosts.get(host)?.server().filter(|_| self.hosts[host].is_up())
@@ -52,16 +56,20 @@ impl World {
         let me = self.bus(host)?.me();
         me.is_master().then(|| &**self.names.slots(me.slots))
     }
-    /// Returns the cluster node id of a host. If the node is down, returns the id in its nodes.conf.
+    /// Returns the cluster node id of a host. If the node is down, returns the id in its
+    /// nodes.conf.
     pub fn node_id(&self, host: HostId) -> Option<NodeId> {
         if let Some(bus) = self.bus(host) {
             return Some(bus.me().id);
         }
         self.hosts.get(host)?.disk.nodes_conf.as_ref()?.myself().map(|(id, _)| id)
     }
-    /// Returns the plan node that currently has this id. After a reset, other nodes may still know a node by its old id.
+    /// Returns the plan node that currently has this id. After a reset, other nodes may still know
+    /// a node by its old id.
     fn node_with_id(&self, id: NodeId) -> Option<HostId> {
-        self.names.owner(id).filter(|&h| h.index() < self.plan.nodes.len() && self.node_id(h) == Some(id))
+        self.names
+            .owner(id)
+            .filter(|&h| h.index() < self.plan.nodes.len() && self.node_id(h) == Some(id))
     }
 
     pub fn client(&self, host: HostId) -> Option<&Client> {
@@ -92,9 +100,10 @@ impl World {
 
 /// Returns whether the deployment is formed, by the same rule as `cluster_recorder.py`.
 ///
-/// All nodes must be running, report cluster_state:ok, see no failures, and agree on roles and slots. All replicas must be in
-/// sync. Sentinels must know the whole deployment, except with [`Formation::Replicas`], which does not wait for them. Nodes
-/// that are started later by a step are ignored.
+/// All nodes must be running, report cluster_state:ok, see no failures, and agree on roles and
+/// slots. All replicas must be in sync. Sentinels must know the whole deployment, except with
+/// [`Formation::Replicas`], which does not wait for them. Nodes that are started later by a step
+/// are ignored.
 pub fn is_stable(w: &World) -> bool {
     unsettled(w, None).is_none() && sentinels_are_ready(w)
 }
@@ -103,8 +112,8 @@ pub(super) fn sentinels_are_ready(w: &World) -> bool {
     w.plan.formation == Formation::Replicas || w.sentinels_lack().next().is_none()
 }
 
-/// Returns a server that is not ready yet, if any. Checks `before` (the previous result) first, since it is often still not
-/// ready.
+/// Returns a server that is not ready yet, if any. Checks `before` (the previous result) first,
+/// since it is often still not ready.
 pub(super) fn unsettled(w: &World, before: Option<HostId>) -> Option<HostId> {
     let count = w.forming_servers().count();
     let first = w.forming_servers().next().and_then(|h| w.bus(h));
@@ -112,8 +121,8 @@ pub(super) fn unsettled(w: &World, before: Option<HostId>) -> Option<HostId> {
     before.filter(lags).or_else(|| w.forming_servers().find(lags))
 }
 
-/// Returns whether a server is in sync with its master, knows `count` nodes, sees no failures, and agrees with `first` about every node's
-/// slots and master.
+/// Returns whether a server is in sync with its master, knows `count` nodes, sees no failures, and
+/// agrees with `first` about every node's slots and master.
 fn is_settled(s: &Server, count: usize, first: Option<&Bus>) -> bool {
     let synced = !s.repl.is_replica() || s.repl.state == LinkState::Connected;
     let (Some(bus), true) = (&s.bus, synced) else { return synced && first.is_none() };
@@ -124,15 +133,16 @@ fn is_settled(s: &Server, count: usize, first: Option<&Bus>) -> bool {
             other.slots == row.slots && first.master_of(other) == bus.master_of(row)
         })
     };
-    let is_fine = |row: &Row| !row.is(bad) && (row.link.is_some() || row.is(flag::MYSELF)) && agrees(row);
+    let is_fine =
+        |row: &Row| !row.is(bad) && (row.link.is_some() || row.is(flag::MYSELF)) && agrees(row);
     bus.state_ok
         && bus.nodes.len() == count
         && (bus.me().is_master() || s.repl.is_replica())
         && bus.in_order().all(is_fine)
 }
 
-/// Lays out `n` nodes: the first `masters` split the slots as redis-cli would, and the rest are assigned round-robin as
-/// replicas.
+/// Lays out `n` nodes: the first `masters` split the slots as redis-cli would, and the rest are
+/// assigned round-robin as replicas.
 pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
     let masters = masters.clamp(1, n.max(1));
     let node_layout = |i: u32| match i.checked_sub(masters) {
@@ -145,14 +155,18 @@ pub fn even_layout(masters: u32, n: u32) -> Vec<NodeLayout> {
     (0..n).map(node_layout).collect()
 }
 
-/// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config epochs begin at 1.
+/// Writes a formed cluster's nodes.conf to the disk of each node that starts automatically. Config
+/// epochs begin at 1.
 pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
     let plan = w.plan.clone();
-    let hosts: Vec<HostId> = w.node_hosts().filter(|h| plan.nodes[h.index()].start.is_by_itself()).collect();
+    let hosts: Vec<HostId> =
+        w.node_hosts().filter(|h| plan.nodes[h.index()].start.is_by_itself()).collect();
     let mut nodes = Vec::new();
     for (node_layout, &host) in layout.iter().zip(&hosts) {
         let node = &plan.nodes[host.index()];
-        let id = w.names.node(NodeName::random(&mut Rng::named(w.key, &format!("{} node id", node.name))));
+        let id = w
+            .names
+            .node(NodeName::random(&mut Rng::named(w.key, &format!("{} node id", node.name))));
         w.names.set_owner(id, host);
         let endpoint = Endpoint { ip: Some(node.ip), port: node.conf.port, cport: node.cport() };
         nodes.push(NodeLine {
@@ -169,7 +183,8 @@ pub fn write_nodes_conf(w: &mut World, layout: &[NodeLayout]) {
     for i in 0..nodes.len() {
         nodes[i].master = layout[i].master.map_or(NodeId::NONE, |m| nodes[m as usize].id);
     }
-    let image = Arc::new(NodesImage { current_epoch: nodes.len() as u64, nodes, ..NodesImage::default() });
+    let image =
+        Arc::new(NodesImage { current_epoch: nodes.len() as u64, nodes, ..NodesImage::default() });
     for (i, &host) in hosts.iter().enumerate().take(layout.len()) {
         w.hosts[host].disk.nodes_conf = Some(NodesFile::Shared(image.clone(), i));
     }

@@ -1,6 +1,9 @@
-//! The view of a non-cluster deployment of masters, replicas and sentinels. Shows either the true state or what one node knows.
+//! The view of a non-cluster deployment of masters, replicas and sentinels. Shows either the true
+//! state or what one node knows.
 
-use super::view::{ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags};
+use super::view::{
+    ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags,
+};
 use crate::base::{Id, Lang, localized};
 use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
 use crate::redis::sentinel::state::{Instance, InstanceId, Role as ReportedRole};
@@ -16,8 +19,11 @@ impl World {
 
     /// Returns the node in the plan that has this address.
     pub fn host_at(&self, addr: Addr) -> Option<HostId> {
-        let known = self.machines.get(&addr.number()).and_then(|&(host, is_bus)| (!is_bus).then_some(host));
-        known.or_else(|| self.plan.nodes.iter().position(|n| n.is_at(addr.ip, addr.port)).map(HostId::new))
+        let known =
+            self.machines.get(&addr.number()).and_then(|&(host, is_bus)| (!is_bus).then_some(host));
+        known.or_else(|| {
+            self.plan.nodes.iter().position(|n| n.is_at(addr.ip, addr.port)).map(HostId::new)
+        })
     }
 
     /// Returns the node at an address, falling back to the last node that moved away from it.
@@ -61,7 +67,14 @@ impl World {
             }
         }
         let health = self.watched_health(observer, runs, &nodes, lang);
-        ClusterView { at: self.now(), observer, observer_runs: runs, nodes, slots: Vec::new(), health }
+        ClusterView {
+            at: self.now(),
+            observer,
+            observer_runs: runs,
+            nodes,
+            slots: Vec::new(),
+            health,
+        }
     }
 
     pub(super) fn sentinels(&self) -> impl Iterator<Item = (HostId, &Sentinel)> {
@@ -94,7 +107,9 @@ impl World {
             let master = self.name_of(s.instances[g.me].addr);
             for &i in [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels) {
                 let x = &s.instances[i];
-                let Some(node) = self.host_at(x.addr).map(|h| &mut nodes[h.index()]) else { continue };
+                let Some(node) = self.host_at(x.addr).map(|h| &mut nodes[h.index()]) else {
+                    continue;
+                };
                 node.opinion = opinion(x);
                 node.link = Some(!s.link(i).disconnected);
                 if g.sentinels.contains(&i) {
@@ -103,7 +118,8 @@ impl World {
                     node.role = Role::Master;
                     node.epoch = g.config_epoch;
                 } else {
-                    node.role = if x.role == ReportedRole::Master { Role::Master } else { Role::Replica };
+                    node.role =
+                        if x.role == ReportedRole::Master { Role::Master } else { Role::Replica };
                     node.master = (x.role != ReportedRole::Master).then(|| master.clone());
                     node.offset = x.slave.repl_offset as i64;
                 }
@@ -128,7 +144,13 @@ impl World {
     }
 
     /// Assesses the health of the deployment, which should have exactly one running master.
-    fn watched_health(&self, observer: Observer, runs: bool, nodes: &[NodeView], lang: Lang) -> Health {
+    fn watched_health(
+        &self,
+        observer: Observer,
+        runs: bool,
+        nodes: &[NodeView],
+        lang: Lang,
+    ) -> Health {
         use HealthLevel::{Degraded, Healthy, Unhealthy};
         let is_up = |n: &&NodeView| match observer {
             Observer::Truth => n.process == Process::Up,
@@ -136,15 +158,19 @@ impl World {
         };
         let masters = nodes.iter().filter(|n| n.role == Role::Master).filter(is_up).count();
         let (mut level, issue) = match masters {
-            _ if !runs => {
-                (Unhealthy, Some(localized("it is not running and cannot be asked", "它没有运行，无法询问")))
-            }
+            _ if !runs => (
+                Unhealthy,
+                Some(localized("it is not running and cannot be asked", "它没有运行，无法询问")),
+            ),
             0 => (Unhealthy, Some(localized("no master is available", "没有可用的主节点"))),
             1 => (Healthy, None),
             _ => (Degraded, Some(localized("{0} nodes are masters", "有 {0} 个主节点"))),
         };
         let mut issues = Vec::from_iter(issue.map(|text| text.with(lang, &[&masters])));
-        let down = nodes.iter().filter(|n| matches!(n.opinion, Opinion::Suspected | Opinion::Failed)).count();
+        let down = nodes
+            .iter()
+            .filter(|n| matches!(n.opinion, Opinion::Suspected | Opinion::Failed))
+            .count();
         if down > 0 {
             level = level.max(Degraded);
             let text = match down {
@@ -164,7 +190,8 @@ pub(super) fn instances(s: &Sentinel) -> impl Iterator<Item = InstanceId> {
     groups.flat_map(|g| [&g.me].into_iter().chain(&g.replicas).chain(&g.sentinels)).copied()
 }
 
-/// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to FAIL.
+/// Maps S_DOWN (the opinion of one sentinel) to PFAIL, and O_DOWN (the opinion of a quorum) to
+/// FAIL.
 fn opinion(x: &Instance) -> Opinion {
     if x.is(O_DOWN) {
         Opinion::Failed

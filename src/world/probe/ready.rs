@@ -1,7 +1,8 @@
-//! Checks whether the sentinels are ready, meaning that they have discovered all the running processes relevant to them.
+//! Checks whether the sentinels are ready, meaning that they have discovered all the running
+//! processes relevant to them.
 //!
-//! Stale entries in their configuration are ignored: real sentinels run for years with entries for replicas or sentinels that no longer
-//! exist.
+//! Stale entries in their configuration are ignored: real sentinels run for years with entries for
+//! replicas or sentinels that no longer exist.
 
 use std::sync::Arc;
 
@@ -21,17 +22,20 @@ pub(crate) enum Lack {
     Info(Addr),
     /// The sentinel cannot reach this process.
     Connection { group: Arc<str>, to: Addr },
-    /// The sentinel does not know all sentinels that monitor this master. `known` and `of` include the sentinel itself.
+    /// The sentinel does not know all sentinels that monitor this master. `known` and `of` include
+    /// the sentinel itself.
     Sentinels { group: Arc<str>, known: usize, of: usize },
-    /// The sentinel's replica count for this master differs from the master's actual number of replicas.
+    /// The sentinel's replica count for this master differs from the master's actual number of
+    /// replicas.
     Replicas { master: Addr, known: usize, of: usize },
-    /// The sentinel `with` monitors a different address under the same name, or knows a different number of replicas.
+    /// The sentinel `with` monitors a different address under the same name, or knows a different
+    /// number of replicas.
     Agreement { group: Arc<str>, with: HostId },
 }
 
 impl World {
-    /// Returns whether the node is expected to be running. False only if it needs a step to start it and is currently
-    /// [`Power::Stopped`].
+    /// Returns whether the node is expected to be running. False only if it needs a step to start
+    /// it and is currently [`Power::Stopped`].
     pub(super) fn takes_part(&self, h: HostId) -> bool {
         self.plan.nodes[h.index()].start.is_by_itself() || self.hosts[h].power != Power::Stopped
     }
@@ -59,13 +63,15 @@ impl World {
             .filter_map(|(h, other)| Some((h, other, other.group(&group.name)?)))
             .collect();
         let mut out = Vec::new();
-        let with_id =
-            |id: &Option<Arc<str>>| others.iter().filter(|(_, o, _)| Some(&o.myid) == id.as_ref()).count();
+        let with_id = |id: &Option<Arc<str>>| {
+            others.iter().filter(|(_, o, _)| Some(&o.myid) == id.as_ref()).count()
+        };
         let sentinels = group.sentinels.iter().copied();
         let sentinels = sentinels.filter(|&x| match with_id(&s.instances[x].runid) {
             0 => self.exists(s, x),
             1 => true,
-            // Sentinels that share an id keep replacing each other, so connections to them are unstable.
+            // Sentinels that share an id keep replacing each other, so connections to them are
+            // unstable.
             _ => false,
         });
         let replicas = || group.replicas.iter().copied().filter(|&x| self.exists(s, x));
@@ -77,7 +83,8 @@ impl World {
             }
         }
         let knows = |id: &Arc<str>| {
-            *id == s.myid || group.sentinels.iter().any(|&x| s.instances[x].runid.as_ref() == Some(id))
+            *id == s.myid
+                || group.sentinels.iter().any(|&x| s.instances[x].runid.as_ref() == Some(id))
         };
         let of = 1 + others.len();
         let known = 1 + others.iter().filter(|(_, o, _)| knows(&o.myid)).count();
@@ -92,7 +99,8 @@ impl World {
         }
         let agrees = |(_, o, g): &&(HostId, &Sentinel, GroupId)| {
             let theirs = &o.groups[*g].replicas;
-            o.master(*g).addr == at && theirs.iter().filter(|&&x| self.exists(o, x)).count() == known
+            o.master(*g).addr == at
+                && theirs.iter().filter(|&&x| self.exists(o, x)).count() == known
         };
         let other = others.iter().find(|other| !agrees(other));
         out.extend(other.map(|&(with, ..)| Lack::Agreement { group: name(), with }));

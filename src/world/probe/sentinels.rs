@@ -26,9 +26,9 @@ pub struct WatchedView {
     pub agrees: bool,
     /// If this is another sentinel, the sentinel it voted for.
     pub voted_for: Option<String>,
-    /// How long the instance has been silent, as compared against `down-after-milliseconds`. Measured from the oldest
-    /// unanswered PING. With no PING outstanding, it is measured from the last reply if the link is down, and is zero if the
-    /// link is up.
+    /// How long the instance has been silent, as compared against `down-after-milliseconds`.
+    /// Measured from the oldest unanswered PING. With no PING outstanding, it is measured from the
+    /// last reply if the link is down, and is zero if the link is up.
     pub silent: Dur,
     /// The replication offset, if this is a replica.
     pub offset: u64,
@@ -76,8 +76,9 @@ impl World {
         let view = |host: HostId| {
             let s = self.sentinel(host);
             let now = self.hosts[host].clock.read(self.now()).ms() as i64;
-            let groups =
-                |s: &Sentinel| s.order.iter().map(|&g| self.group_view(s, &s.groups[g], now)).collect();
+            let groups = |s: &Sentinel| {
+                s.order.iter().map(|&g| self.group_view(s, &s.groups[g], now)).collect()
+            };
             SentinelView {
                 host,
                 name: self.hosts[host].name.clone(),
@@ -90,7 +91,8 @@ impl World {
         hosts.map(view).collect()
     }
 
-    /// Returns the name of the sentinel with this run id, falling back to the first eight characters of the id.
+    /// Returns the name of the sentinel with this run id, falling back to the first eight
+    /// characters of the id.
     fn sentinel_name(&self, id: &str) -> String {
         let found = self.sentinels().find(|(_, s)| &*s.myid == id);
         found.map_or_else(|| id.chars().take(8).collect(), |(h, _)| self.hosts[h].name.clone())
@@ -99,7 +101,8 @@ impl World {
     fn watched(&self, s: &Sentinel, id: InstanceId, now: i64) -> WatchedView {
         let x = &s.instances[id];
         let link = s.link(id);
-        // How long the instance has been silent, which sentinels compare with down-after-milliseconds.
+        // How long the instance has been silent, which sentinels compare with
+        // down-after-milliseconds.
         let silent = match link.act_ping {
             0 if link.disconnected => now - link.last_avail,
             0 => 0,

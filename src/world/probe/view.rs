@@ -48,7 +48,8 @@ impl Process {
             Process::Off => localized("off", "断电"),
         }
     }
-    /// Returns whether the process has finished starting and is still alive. It may be busy or paused.
+    /// Returns whether the process has finished starting and is still alive. It may be busy or
+    /// paused.
     pub fn runs(self) -> bool {
         matches!(self, Process::Up | Process::Busy | Process::Paused)
     }
@@ -104,10 +105,11 @@ pub struct NodeView {
     pub master: Option<String>,
     /// The true state of the node's process, regardless of what the observer believes.
     pub process: Process,
-    /// The observer's opinion. For [`Observer::Truth`], the most severe opinion of any running node.
+    /// The observer's opinion. For [`Observer::Truth`], the most severe opinion of any running
+    /// node.
     pub opinion: Opinion,
-    /// Number of failure reports that the observer has. For [`Observer::Truth`], number of running nodes that consider the
-    /// node PFAIL or FAIL.
+    /// Number of failure reports that the observer has. For [`Observer::Truth`], number of running
+    /// nodes that consider the node PFAIL or FAIL.
     pub doubts: u32,
     pub is_observer: bool,
     /// Flags as CLUSTER NODES prints them.
@@ -119,9 +121,11 @@ pub struct NodeView {
     /// For a replica, its replication lag in bytes.
     pub lag: Option<i64>,
     pub slots: u16,
-    /// Whether the observer has a link to the node. For [`Observer::Truth`], whether a replica is in sync with its master.
+    /// Whether the observer has a link to the node. For [`Observer::Truth`], whether a replica is
+    /// in sync with its master.
     pub link: Option<bool>,
-    /// Time since the node was last known to be alive, from its PONG to the observer or from gossip.
+    /// Time since the node was last known to be alive, from its PONG to the observer or from
+    /// gossip.
     pub pong_age: Option<Dur>,
     /// The cluster state that the node itself reports.
     pub state_ok: Option<bool>,
@@ -152,10 +156,11 @@ pub struct SlotRun {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HealthLevel {
     Healthy,
-    /// Not all slots are assigned. Without cluster mode: there are several masters, or a sentinel considers a node down.
+    /// Not all slots are assigned. Without cluster mode: there are several masters, or a sentinel
+    /// considers a node down.
     Degraded,
-    /// The cluster state is fail, or some slots have no available owner. Without cluster mode: no master is available. Also
-    /// used when the observing node is not running.
+    /// The cluster state is fail, or some slots have no available owner. Without cluster mode: no
+    /// master is available. Also used when the observing node is not running.
     Unhealthy,
 }
 
@@ -171,8 +176,8 @@ impl HealthLevel {
 
 /// The health of a cluster, with the CLUSTER INFO figures that it is based on.
 ///
-/// For [`Observer::Truth`], slots whose owner does not respond count as failed, and the state is ok if all running nodes report
-/// ok.
+/// For [`Observer::Truth`], slots whose owner does not respond count as failed, and the state is ok
+/// if all running nodes report ok.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Health {
     pub level: HealthLevel,
@@ -187,9 +192,21 @@ pub struct Health {
 
 impl Health {
     /// Returns the health of a deployment that has no known slots.
-    pub(super) fn without_slots(level: HealthLevel, current_epoch: u64, issues: Vec<String>) -> Health {
+    pub(super) fn without_slots(
+        level: HealthLevel,
+        current_epoch: u64,
+        issues: Vec<String>,
+    ) -> Health {
         let state_ok = level != HealthLevel::Unhealthy;
-        Health { level, state_ok, slots_assigned: 0, slots_pfail: 0, slots_fail: 0, current_epoch, issues }
+        Health {
+            level,
+            state_ok,
+            slots_assigned: 0,
+            slots_pfail: 0,
+            slots_fail: 0,
+            current_epoch,
+            issues,
+        }
     }
 }
 
@@ -281,7 +298,12 @@ impl World {
             observer: Observer::Node(host),
             observer_runs: false,
             nodes: self.node_hosts().map(|h| self.blank(h)).collect(),
-            slots: vec![SlotRun { first: 0, last: SLOTS - 1, owner: None, state: SlotState::Unassigned }],
+            slots: vec![SlotRun {
+                first: 0,
+                last: SLOTS - 1,
+                owner: None,
+                state: SlotState::Unassigned,
+            }],
             health: Health::without_slots(HealthLevel::Unhealthy, 0, issues),
         }
     }
@@ -314,7 +336,8 @@ impl World {
             SlotRun { first: *run.start(), last: *run.end(), owner, state }
         };
         let slots: Vec<SlotRun> = bus.owners.runs().map(slot_run).collect();
-        let fail = localized("cluster_state is fail", "cluster_state 是 fail").get(lang).to_string();
+        let fail =
+            localized("cluster_state is fail", "cluster_state 是 fail").get(lang).to_string();
         let health = health(&slots, bus.state_ok, bus.current_epoch, fail, lang);
         let observer = Observer::Node(me);
         ClusterView { at: self.now(), observer, observer_runs: true, nodes, slots, health }
@@ -326,7 +349,10 @@ impl World {
         let myself = row.is(flag::MYSELF);
         let master = bus.master_row(row);
         let offset = if myself {
-            self.names.owner(row.id).and_then(|h| self.server(h)).map_or(0, |s| s.repl.announced_offset())
+            self.names
+                .owner(row.id)
+                .and_then(|h| self.server(h))
+                .map_or(0, |s| s.repl.announced_offset())
         } else {
             row.repl_offset
         };
@@ -345,7 +371,8 @@ impl World {
             lag: master.filter(|m| m.repl_offset > 0).map(|m| (m.repl_offset - offset).max(0)),
             slots: row.numslots,
             link: (!myself).then(|| row.link.is_some()),
-            pong_age: (!myself && pong_received > 0).then(|| Dur::ms(now_ms.saturating_sub(pong_received))),
+            pong_age: (!myself && pong_received > 0)
+                .then(|| Dur::ms(now_ms.saturating_sub(pong_received))),
             state_ok: None,
         }
     }
@@ -374,11 +401,21 @@ impl World {
         let ok = failing == 0 && up > 0;
         let not_ok = match up {
             0 => localized("no node is running", "没有节点在运行").get(lang).to_string(),
-            _ => localized("{0} of {1} running nodes report fail", "{1} 个运行中的节点里有 {0} 个报告 fail")
-                .with(lang, &[&failing, &up]),
+            _ => localized(
+                "{0} of {1} running nodes report fail",
+                "{1} 个运行中的节点里有 {0} 个报告 fail",
+            )
+            .with(lang, &[&failing, &up]),
         };
         let health = health(&slots, ok, epoch, not_ok, lang);
-        ClusterView { at: self.now(), observer: Observer::Truth, observer_runs: true, nodes, slots, health }
+        ClusterView {
+            at: self.now(),
+            observer: Observer::Truth,
+            observer_runs: true,
+            nodes,
+            slots,
+            health,
+        }
     }
 
     fn true_node(&self, host: HostId) -> NodeView {
@@ -404,8 +441,9 @@ impl World {
         node
     }
 
-    /// Returns the owner of each slot according to the running node with the highest `currentEpoch`. A running master that
-    /// claims the slot takes precedence if its `configEpoch` is higher, or if that node knows no owner.
+    /// Returns the owner of each slot according to the running node with the highest
+    /// `currentEpoch`. A running master that claims the slot takes precedence if its `configEpoch`
+    /// is higher, or if that node knows no owner.
     fn true_owners(&self) -> Vec<Option<HostId>> {
         let mut owners = vec![None; usize::from(SLOTS)];
         let mut epochs = vec![0; usize::from(SLOTS)];
@@ -436,7 +474,8 @@ impl World {
 pub(super) fn fill_lags(nodes: &mut [NodeView]) {
     for i in 0..nodes.len() {
         let master = nodes[i].master.as_ref().and_then(|m| nodes.iter().find(|n| n.name == *m));
-        nodes[i].lag = master.filter(|m| m.process.runs()).map(|m| (m.offset - nodes[i].offset).max(0));
+        nodes[i].lag =
+            master.filter(|m| m.process.runs()).map(|m| (m.offset - nodes[i].offset).max(0));
     }
 }
 
@@ -475,14 +514,25 @@ fn runs(owner_of: impl Fn(u16) -> (Option<usize>, SlotState)) -> Vec<SlotRun> {
     out
 }
 
-fn health(slots: &[SlotRun], state_ok: bool, current_epoch: u64, not_ok: String, lang: Lang) -> Health {
-    let count = |state| slots.iter().filter(|r| r.state == state).map(|r| r.last - r.first + 1).sum::<u16>();
+fn health(
+    slots: &[SlotRun],
+    state_ok: bool,
+    current_epoch: u64,
+    not_ok: String,
+    lang: Lang,
+) -> Health {
+    let count = |state| {
+        slots.iter().filter(|r| r.state == state).map(|r| r.last - r.first + 1).sum::<u16>()
+    };
     let (slots_pfail, slots_fail) = (count(SlotState::Suspected), count(SlotState::Failed));
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
     let counts = [
         (slots_fail, localized("{0} slots have no available owner", "{0} 个槽没有可用的负责节点")),
         (SLOTS - slots_assigned, localized("{0} slots have no owner", "{0} 个槽没有负责节点")),
-        (slots_pfail, localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线")),
+        (
+            slots_pfail,
+            localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线"),
+        ),
     ];
     let mut issues = Vec::from_iter((!state_ok).then_some(not_ok));
     issues.extend(counts.iter().filter(|(n, _)| *n > 0).map(|(n, text)| text.with(lang, &[n])));

@@ -2,8 +2,8 @@
 
 use super::strings::{MAX_LEN, set_string, zero_padded};
 use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error, granted, int,
-    integer, refuse, signal_modified, typed,
+    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error,
+    granted, int, integer, refuse, signal_modified, typed,
 };
 
 #[derive(Clone, Copy, Debug)]
@@ -32,17 +32,20 @@ enum Op {
 impl Field {
     /// redis: getBitfieldTypeFromArgument, getBitOffsetFromArgument @7.0.15
     fn parse(kind: &[u8], offset: &[u8]) -> Result<Field, Value> {
-        let wrong =
-            "Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.";
+        let wrong = "Invalid bitfield type. Use something like i16 u8. Note that u64 is not \
+                     supported but i64 is.";
         let (signed, max) = match kind.first() {
             Some(b'i') => (true, 64),
             Some(b'u') => (false, 63),
             _ => return Err(error(wrong)),
         };
-        let bits = integer(&kind[1..]).filter(|bits| (1..=max).contains(bits)).ok_or_else(|| error(wrong))?;
+        let bits = integer(&kind[1..])
+            .filter(|bits| (1..=max).contains(bits))
+            .ok_or_else(|| error(wrong))?;
         // An offset of the form `#N` is in multiples of the field width, not in bits.
         let (unit, digits) = offset.strip_prefix(b"#").map_or((1, offset), |digits| (bits, digits));
-        let at = integer(digits).and_then(|n| n.checked_mul(unit)).and_then(|n| usize::try_from(n).ok());
+        let at =
+            integer(digits).and_then(|n| n.checked_mul(unit)).and_then(|n| usize::try_from(n).ok());
         let at = at.filter(|at| at >> 3 < MAX_LEN);
         let at = at.ok_or_else(|| error("bit offset is not an integer or out of range"))?;
         Ok(Field { signed, bits: bits as u32, at })
@@ -55,8 +58,10 @@ impl Field {
 
     /// redis: getSignedBitfield, getUnsignedBitfield @7.0.15
     fn get(self, bytes: &[u8]) -> i64 {
-        let bit = |at: usize| u64::from(bytes.get(at >> 3).map_or(0, |byte| byte >> (7 - (at & 7)) & 1));
-        let value = (self.at..self.at + self.bits as usize).fold(0, |value, at| value << 1 | bit(at));
+        let bit =
+            |at: usize| u64::from(bytes.get(at >> 3).map_or(0, |byte| byte >> (7 - (at & 7)) & 1));
+        let value =
+            (self.at..self.at + self.bits as usize).fold(0, |value, at| value << 1 | bit(at));
         self.wrap(value.into())
     }
 
@@ -72,11 +77,15 @@ impl Field {
     /// Truncates a value to the width of the field.
     fn wrap(self, value: i128) -> i64 {
         let rest = 128 - self.bits;
-        (if self.signed { value << rest >> rest } else { ((value as u128) << rest >> rest) as i128 }) as i64
+        (if self.signed {
+            value << rest >> rest
+        } else {
+            ((value as u128) << rest >> rest) as i128
+        }) as i64
     }
 
-    /// Returns the value to store under the given overflow policy, or `None` if it does not fit and the field must stay
-    /// unchanged.
+    /// Returns the value to store under the given overflow policy, or `None` if it does not fit and
+    /// the field must stay unchanged.
     ///
     /// redis: checkSignedBitfieldOverflow, checkUnsignedBitfieldOverflow @7.0.15
     fn fit(self, value: i128, overflow: Overflow) -> Option<i64> {
@@ -120,7 +129,8 @@ fn parse_ops(mut words: &[Bytes]) -> Result<Vec<(Field, Op)>, Value> {
     Ok(ops)
 }
 
-/// BITFIELD key [GET type offset | [OVERFLOW WRAP | SAT | FAIL] SET type offset value | INCRBY type offset increment ...]
+/// BITFIELD key [GET type offset | [OVERFLOW WRAP | SAT | FAIL] SET type offset value | INCRBY type
+/// offset increment ...]
 ///
 /// redis: bitfieldCommand, bitfieldGeneric @7.0.15
 pub fn bitfield(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {

@@ -2,11 +2,12 @@
 
 use super::strings::{MAX_LEN, set_string, zero_padded};
 use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error, granted, int,
-    integer, refuse, signal_modified, typed,
+    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error,
+    granted, int, integer, refuse, signal_modified, typed,
 };
 
-/// Parses a bit offset into a byte index and a shift within that byte. redis: getBitOffsetFromArgument @7.0.15
+/// Parses a bit offset into a byte index and a shift within that byte. redis:
+/// getBitOffsetFromArgument @7.0.15
 fn bit_offset(word: &[u8]) -> Result<(usize, u8), Value> {
     let offset = integer(word).and_then(|n| usize::try_from(n).ok()).filter(|n| n >> 3 < MAX_LEN);
     let offset = offset.ok_or_else(|| error("bit offset is not an integer or out of range"))?;
@@ -39,8 +40,8 @@ pub fn setbit(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     Some(Value::Int(before.into()))
 }
 
-/// Converts a command's start and end arguments, given in bits or bytes, to inclusive bit offsets. Negative arguments count
-/// from the end. Returns `None` for an empty range.
+/// Converts a command's start and end arguments, given in bits or bytes, to inclusive bit offsets.
+/// Negative arguments count from the end. Returns `None` for an empty range.
 fn bit_range(len: usize, by_bit: bool, from: i64, to: i64) -> Option<(usize, usize)> {
     let unit = if by_bit { 1 } else { 8 };
     let count = len as i64 * 8 / unit;
@@ -71,7 +72,9 @@ pub fn bitcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
         return Some(Value::Int(0));
     }
     let by_bit = granted!(is_by_bit(args.get(4)));
-    let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else { return Some(Value::Int(0)) };
+    let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else {
+        return Some(Value::Int(0));
+    };
     let part = &value[from >> 3..=to >> 3];
     // Some bits of the first and last byte may be out of range.
     let before = part[0] & !(0xff >> (from & 7));
@@ -94,7 +97,9 @@ pub fn bitpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     let from = granted!(args.get(3).map_or(Ok(0), |w| int(w)));
     let by_bit = granted!(is_by_bit(args.get(5)));
     let to = granted!(args.get(4).map_or(Ok(-1), |w| int(w)));
-    let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else { return Some(Value::Int(-1)) };
+    let Some((from, to)) = bit_range(value.len(), by_bit, from, to) else {
+        return Some(Value::Int(-1));
+    };
     for at in from >> 3..=to >> 3 {
         // When looking for a zero, invert the byte so that the search is always for a one.
         let mut byte = if on { value[at] } else { !value[at] };
@@ -118,7 +123,9 @@ pub fn bitop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         b"and" => |a, b| a & b,
         b"or" => |a, b| a | b,
         b"xor" => |a, b| a ^ b,
-        b"not" if args.len() != 4 => return refuse("BITOP NOT must be called with a single source key."),
+        b"not" if args.len() != 4 => {
+            return refuse("BITOP NOT must be called with a single source key.");
+        }
         b"not" => |a, _| a,
         _ => return refuse(SYNTAX),
     };

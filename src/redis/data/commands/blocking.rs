@@ -1,17 +1,19 @@
-//! Commands that pop from the first non-empty key among several: LMPOP, ZMPOP, and blocking commands such as BLPOP.
+//! Commands that pop from the first non-empty key among several: LMPOP, ZMPOP, and blocking
+//! commands such as BLPOP.
 
 use super::lists::{is_left, move_element, pop_elements};
 use super::zsets::{double, pop_members};
 use super::{
-    Bytes, Caller, Command, Cx, Kind, Reply, SYNTAX, Score, Server, Value, error, granted, positive, refuse,
-    variants, wrong_type,
+    Bytes, Caller, Command, Cx, Kind, Reply, SYNTAX, Score, Server, Value, error, granted,
+    positive, refuse, variants, wrong_type,
 };
 
 /// Describes what to pop and where it goes.
 #[derive(Clone, Debug)]
 pub struct Pop {
     pub kind: Kind,
-    /// Whether to pop from the head of a list (or the lowest scores of a sorted set) rather than the other end.
+    /// Whether to pop from the head of a list (or the lowest scores of a sorted set) rather than
+    /// the other end.
     first: bool,
     pub target: Target,
 }
@@ -24,14 +26,22 @@ pub enum Target {
     Several(usize),
     /// Move one element to another list: to its head if the flag is true, otherwise to its tail.
     Move(Bytes, bool),
-    /// Move one element from the tail of the source list to the head of the named list, for BRPOPLPUSH.
+    /// Move one element from the tail of the source list to the head of the named list, for
+    /// BRPOPLPUSH.
     RPopLPush(Bytes),
 }
 
-/// Pops from a key, which must exist and have the right type. Propagated as the non-blocking command, such as LPOP for BLPOP.
+/// Pops from a key, which must exist and have the right type. Propagated as the non-blocking
+/// command, such as LPOP for BLPOP.
 ///
 /// redis: serveClientBlockedOnList, listPopRangeAndReplyWithKey, genericZpopCommand @7.0.15
-pub fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &Bytes, pop: &Pop) -> Result<Value, Value> {
+pub fn pop(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    key: &Bytes,
+    pop: &Pop,
+) -> Result<Value, Value> {
     let word = |text: &str| Bytes::from(text);
     let end = |left: bool| word(if left { "left" } else { "right" });
     let count = match &pop.target {
@@ -59,7 +69,8 @@ pub fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &Bytes, pop: &Pop) 
     } else {
         let members = pop_members(s, cx, caller, key, pop.first, count)?;
         let popped = members.len();
-        let pairs = members.into_iter().map(|(score, member)| vec![Value::bulk(member), double(score)]);
+        let pairs =
+            members.into_iter().map(|(score, member)| vec![Value::bulk(member), double(score)]);
         let reply = if one {
             pairs.flatten().collect()
         } else {
@@ -73,10 +84,11 @@ pub fn pop(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &Bytes, pop: &Pop) 
     Ok(Value::Array(std::iter::once(Value::bulk(key)).chain(reply).collect()))
 }
 
-/// Pops from the first key that exists, or else blocks the client until the deadline. Returns null instead of blocking if
-/// `deadline_ms` is `None`, or inside a transaction or script.
+/// Pops from the first key that exists, or else blocks the client until the deadline. Returns null
+/// instead of blocking if `deadline_ms` is `None`, or inside a transaction or script.
 ///
-/// redis: blockingPopGenericCommand, blockingGenericZpopCommand, blmoveGenericCommand, mpopGenericCommand @7.0.15
+/// redis: blockingPopGenericCommand, blockingGenericZpopCommand, blmoveGenericCommand,
+/// mpopGenericCommand @7.0.15
 fn pop_or_block(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -115,7 +127,14 @@ fn deadline(cx: &Cx<'_>, seconds: &[u8]) -> Result<u64, Value> {
 }
 
 /// `key [key ...] timeout`
-fn pop_one(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, kind: Kind, first: bool) -> Reply {
+fn pop_one(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    kind: Kind,
+    first: bool,
+) -> Reply {
     let (timeout, keys) = args[1..].split_last().expect("its arity");
     let deadline_ms = granted!(deadline(cx, timeout));
     pop_or_block(s, cx, caller, keys, Some(deadline_ms), Pop { kind, first, target: Target::One })
@@ -143,11 +162,18 @@ pub fn brpoplpush(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comman
     pop_or_block(s, cx, caller, &args[1..2], Some(deadline_ms), wanted)
 }
 
-/// `numkeys key [key ...] LEFT | RIGHT [COUNT count]`, with MIN | MAX for sorted sets. The blocking variants take a timeout
-/// first.
+/// `numkeys key [key ...] LEFT | RIGHT [COUNT count]`, with MIN | MAX for sorted sets. The blocking
+/// variants take a timeout first.
 ///
 /// redis: lmpopGenericCommand, zmpopGenericCommand @7.0.15
-fn mpop(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, kind: Kind, blocks: bool) -> Reply {
+fn mpop(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    kind: Kind,
+    blocks: bool,
+) -> Reply {
     let words = &args[1 + usize::from(blocks)..];
     let number = granted!(positive(&words[0], "numkeys should be greater than 0"));
     let Some((keys, [end, options @ ..])) = words[1..].split_at_checked(number) else {
@@ -170,7 +196,14 @@ fn mpop(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, kind: Kind,
         return refuse(SYNTAX);
     }
     let deadline_ms = granted!(blocks.then(|| deadline(cx, &args[1])).transpose());
-    pop_or_block(s, cx, caller, keys, deadline_ms, Pop { kind, first, target: Target::Several(count) })
+    pop_or_block(
+        s,
+        cx,
+        caller,
+        keys,
+        deadline_ms,
+        Pop { kind, first, target: Target::Several(count) },
+    )
 }
 
 variants! {

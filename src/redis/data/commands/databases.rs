@@ -2,7 +2,9 @@
 
 use super::super::keyspace::Keyspace;
 use super::keys::add_key;
-use super::{Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value, error, granted, int, refuse};
+use super::{
+    Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value, error, granted, int, refuse,
+};
 use crate::params::CLUSTER_DATABASES;
 
 const SAME: &str = "source and destination objects are the same";
@@ -18,7 +20,8 @@ impl Server {
     pub(crate) fn database(&self, word: &[u8]) -> Result<u32, Value> {
         self.check_database(number(word)?)
     }
-    /// Returns the number of databases. Redis allocates all of them even in cluster mode, where only database 0 is usable.
+    /// Returns the number of databases. Redis allocates all of them even in cluster mode, where
+    /// only database 0 is usable.
     ///
     /// valkey: server.c initServer @9.0.0
     pub(crate) fn databases(&self) -> u32 {
@@ -50,8 +53,8 @@ pub fn select(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
     Some(Value::ok())
 }
 
-/// Copies a value and its expiry to a key in database `db`. Returns false if the source is missing, or if the target exists
-/// and `replace` is false.
+/// Copies a value and its expiry to a key in database `db`. Returns false if the source is missing,
+/// or if the target exists and `replace` is false.
 fn copy_to(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -144,7 +147,9 @@ pub fn swapdb(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
 fn check_flush_options(args: &Command) -> Result<(), Value> {
     match &args[1..] {
         [] => Ok(()),
-        [word] if word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async") => Ok(()),
+        [word] if word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async") => {
+            Ok(())
+        }
         _ => Err(error(SYNTAX)),
     }
 }

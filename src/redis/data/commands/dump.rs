@@ -7,10 +7,14 @@ use super::{
 
 /// redis: dumpCommand @7.0.15
 pub fn dump(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Some(s.lookup_read(cx, caller, &args[1]).map_or(Value::Nil, |object| Value::Bulk(rdb::dump(object))))
+    Some(
+        s.lookup_read(cx, caller, &args[1])
+            .map_or(Value::Nil, |object| Value::Bulk(rdb::dump(object))),
+    )
 }
 
-/// RESTORE key ttl payload \[REPLACE\] \[ABSTTL\] \[IDLETIME seconds\] \[FREQ frequency\]. redis: restoreCommand @7.0.15
+/// RESTORE key ttl payload \[REPLACE\] \[ABSTTL\] \[IDLETIME seconds\] \[FREQ frequency\]. redis:
+/// restoreCommand @7.0.15
 pub fn restore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (mut replace, mut absolute) = (false, false);
     let (mut idle, mut frequency) = (None, None);

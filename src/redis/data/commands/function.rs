@@ -1,5 +1,5 @@
-//! The FUNCTION subcommands that redis-cli uses to copy the cluster's functions to a node it is adding. The simulator does not
-//! support functions, so the copy is always empty.
+//! The FUNCTION subcommands that redis-cli uses to copy the cluster's functions to a node it is
+//! adding. The simulator does not support functions, so the copy is always empty.
 
 use super::super::keyspace::rdb::{seal, verify};
 use super::{Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, refuse, shown, sub};
@@ -49,7 +49,9 @@ fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     while let Some(word) = rest.split_off_first() {
         match (word.to_ascii_lowercase().as_slice(), rest) {
             (b"withcode", _) if !code => code = true,
-            (b"libraryname", []) if !pattern => return refuse("library name argument was not given"),
+            (b"libraryname", []) if !pattern => {
+                return refuse("library name argument was not given");
+            }
             (b"libraryname", [_, more @ ..]) if !pattern => (pattern, rest) = (true, more),
             _ => return refuse(format!("Unknown argument {}", shown(word))),
         }
@@ -60,12 +62,15 @@ fn list(_: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 /// redis: functionRestoreCommand @7.0.15
 /// deviates: a payload with libraries is refused.
 fn restore(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is_policy = |w: &Bytes| matches!(&*w.to_ascii_lowercase(), b"append" | b"replace" | b"flush");
+    let is_policy =
+        |w: &Bytes| matches!(&*w.to_ascii_lowercase(), b"append" | b"replace" | b"flush");
     if args.len() > 4 {
         return too_many_words(args);
     }
     if args.get(3).is_some_and(|w| !is_policy(w)) {
-        return refuse("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+        return refuse(
+            "Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
+        );
     }
     match verify(&args[2]) {
         Some([]) => {}

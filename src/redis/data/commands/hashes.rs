@@ -3,9 +3,9 @@
 use super::super::keyspace::{Hash, LongDouble};
 use super::strings::{float_sum, long_double};
 use super::{
-    Bytes, Caller, Command, Cx, Kind, Object, Reply, Server, Value, View, change, error, granted, int,
-    integer, parse_random_options, reads, refuse, remove_elements, shown, signal_modified, typed,
-    wrong_arity,
+    Bytes, Caller, Command, Cx, Kind, Object, Reply, Server, Value, View, change, error, granted,
+    int, integer, parse_random_options, reads, refuse, remove_elements, shown, signal_modified,
+    typed, wrong_arity,
 };
 
 const HASH: View<Hash> = (Kind::Hash, Object::hash_mut);
@@ -26,12 +26,17 @@ pub fn hset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         pairs.chunks_exact(2).filter(set).count()
     }));
     signal_modified(s, &args[1], (pairs.len() / 2) as u64);
-    Some(if args[0].eq_ignore_ascii_case(b"hmset") { Value::ok() } else { Value::Int(created as i64) })
+    Some(if args[0].eq_ignore_ascii_case(b"hmset") {
+        Value::ok()
+    } else {
+        Value::Int(created as i64)
+    })
 }
 
 pub fn hsetnx(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let created = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
-        hash.get(&args[2]).is_none() && hash.set(Bytes::from(&args[2][..]), Bytes::from(&args[3][..]))
+        hash.get(&args[2]).is_none()
+            && hash.set(Bytes::from(&args[2][..]), Bytes::from(&args[3][..]))
     }));
     signal_modified(s, &args[1], u64::from(created));
     Some(Value::Int(i64::from(created)))
@@ -56,10 +61,12 @@ reads! { Object::hash;
 /// HGETALL key
 ///
 /// redis: genericHgetallCommand @7.0.15
-/// deviates: fields of a large hash are ordered by a fixed hash function; Redis seeds its hash function randomly.
+/// deviates: fields of a large hash are ordered by a fixed hash function; Redis seeds its hash
+/// function randomly.
 pub fn hgetall(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let hash = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::hash));
-    let pairs = hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (Value::bulk(&**k), Value::bulk(&**v)));
+    let pairs =
+        hash.into_iter().flat_map(Hash::iter).map(|(k, v)| (Value::bulk(&**k), Value::bulk(&**v)));
     Some(Value::Map(pairs.collect()))
 }
 
@@ -67,7 +74,10 @@ pub fn hgetall(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
 pub fn hincrby(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let by = granted!(int(&args[3]));
     let sum = granted!(change(s, cx, caller, &args[1], HASH, |hash| {
-        let old = hash.get(&args[2]).map_or(Some(0), |v| integer(v)).ok_or("hash value is not an integer")?;
+        let old = hash
+            .get(&args[2])
+            .map_or(Some(0), |v| integer(v))
+            .ok_or("hash value is not an integer")?;
         let new = old.checked_add(by).ok_or("increment or decrement would overflow")?;
         hash.set(Bytes::from(&args[2][..]), Bytes::from(new.to_string().as_bytes()));
         Ok(new)

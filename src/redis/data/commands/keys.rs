@@ -2,8 +2,8 @@
 
 use super::strings::{EX, EXAT, PX, PXAT, Unit, bad_expiry};
 use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, Server, Spec, StringEncoding, Value, granted, help_sub, int,
-    refuse, shown, signal_modified, sub, variants,
+    Bytes, Caller, Command, Cx, Object, Reply, Server, Spec, StringEncoding, Value, granted,
+    help_sub, int, refuse, shown, signal_modified, sub, variants,
 };
 use crate::redis::server::command::keys::key;
 use crate::redis::server::command::prop::*;
@@ -46,8 +46,15 @@ pub fn refcount(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
 /// OBJECT FREQ key, OBJECT IDLETIME key
 ///
 /// redis: objectCommand @7.0.15
-/// deviates: frequencies are not counted, so FREQ always fails. Loading a simulated dump does not reset idle times.
-fn last_use(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command, frequency: bool) -> Reply {
+/// deviates: frequencies are not counted, so FREQ always fails. Loading a simulated dump does not
+/// reset idle times.
+fn last_use(
+    s: &mut Server,
+    cx: &mut Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    frequency: bool,
+) -> Reply {
     if s.peek(cx, caller, &args[2]).is_none() {
         return Some(Value::Nil);
     }
@@ -59,8 +66,8 @@ fn last_use(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command, fre
     }
     let (is, what) = if frequency { ("is not", "access frequency") } else { ("is", "idle time") };
     refuse(format!(
-        "An LFU maxmemory policy {is} selected, {what} not tracked. Please note that when switching between policies at \
-         runtime LRU and LFU data will take some time to adjust."
+        "An LFU maxmemory policy {is} selected, {what} not tracked. Please note that when \
+         switching between policies at runtime LRU and LFU data will take some time to adjust."
     ))
 }
 
@@ -91,13 +98,21 @@ pub fn exists(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 
 /// TYPE key
 pub fn kind(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    Some(Value::status(s.read_key(cx, caller, &args[1], false).map_or("none", |object| object.kind().name())))
+    Some(Value::status(
+        s.read_key(cx, caller, &args[1], false).map_or("none", |object| object.kind().name()),
+    ))
 }
 
 // ---- expiry -------------------------------------------------------------------------------------
 
 /// redis: expireGenericCommand, parseExtendedExpireArgumentsOrReply @7.0.15
-fn expire_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, unit: Unit) -> Reply {
+fn expire_generic(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    unit: Unit,
+) -> Reply {
     let (mut nx, mut xx, mut gt, mut lt) = (false, false, false, false);
     for option in &args[3..] {
         let flag = match option.to_ascii_lowercase().as_slice() {
@@ -154,10 +169,17 @@ pexpireat = expire_generic(PXAT);
 /// Computes a reply from a key's expiry time and the current time, both in ms.
 type Format = fn(u64, u64) -> u64;
 
-/// Implements TTL and its variants. `format` computes the reply from the expiry and the current time, both as Unix times in ms.
+/// Implements TTL and its variants. `format` computes the reply from the expiry and the current
+/// time, both as Unix times in ms.
 ///
 /// redis: ttlGenericCommand @7.0.15
-fn ttl_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, format: Format) -> Reply {
+fn ttl_generic(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    format: Format,
+) -> Reply {
     let exists = s.read_key(cx, caller, &args[1], false).is_some();
     Some(Value::Int(match s.db.expire_at(&args[1]) {
         _ if !exists => -2,
@@ -188,18 +210,21 @@ pub fn persist(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
 /// KEYS pattern
 ///
 /// redis: keysCommand @7.0.15
-/// deviates: keys are ordered by slot, then by a fixed hash; Redis seeds its hash function randomly.
+/// deviates: keys are ordered by slot, then by a fixed hash; Redis seeds its hash function
+/// randomly.
 pub fn keys(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let now = cx.now.ms();
-    let matches =
-        |key: &&Bytes| glob_match(&args[1], key, false) && !s.has_expired(key, now) && !s.db.hides(key);
+    let matches = |key: &&Bytes| {
+        glob_match(&args[1], key, false) && !s.has_expired(key, now) && !s.db.hides(key)
+    };
     Some(Value::bulks(s.db.iter().map(|(key, _)| key).filter(matches)))
 }
 
 /// redis: randomkeyCommand, dbRandomKey @7.0.15
 /// deviates: every key is equally likely; Redis picks a random bucket first.
 pub fn randomkey(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
-    // A replica cannot delete expired keys and may have no live ones, so after 100 tries it returns an expired key.
+    // A replica cannot delete expired keys and may have no live ones, so after 100 tries it returns
+    // an expired key.
     for tries in 0.. {
         if s.visible_keys(&s.db).0 == 0 {
             break;
@@ -237,7 +262,9 @@ pub(super) fn add_key(
 /// redis: renameGenericCommand @7.0.15
 fn rename_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, nx: bool) -> Reply {
     let (from, to) = (&args[1], &args[2]);
-    let Some(object) = s.lookup_write(cx, caller, from).cloned() else { return refuse("no such key") };
+    let Some(object) = s.lookup_write(cx, caller, from).cloned() else {
+        return refuse("no such key");
+    };
     let done = |done: bool| Some(if nx { Value::Int(done.into()) } else { Value::ok() });
     if from == to {
         return done(false);

@@ -15,15 +15,18 @@ impl Table {
         let mut table = Table { cells: vec![0; (a.len() + 1) * width], width };
         for (i, x) in a.iter().enumerate() {
             for (j, y) in b.iter().enumerate() {
-                let longest =
-                    if x == y { table.at(i, j) + 1 } else { table.at(i, j + 1).max(table.at(i + 1, j)) };
+                let longest = if x == y {
+                    table.at(i, j) + 1
+                } else {
+                    table.at(i, j + 1).max(table.at(i + 1, j))
+                };
                 table.cells[(i + 1) * width + j + 1] = longest;
             }
         }
         table
     }
-    /// Returns the length of the longest common subsequence of the first `i` bytes of one string and the first `j` bytes of
-    /// the other.
+    /// Returns the length of the longest common subsequence of the first `i` bytes of one string
+    /// and the first `j` bytes of the other.
     fn at(&self, i: usize, j: usize) -> u32 {
         self.cells[i * self.width + j]
     }
@@ -61,18 +64,22 @@ fn subsequence(a: &[u8], b: &[u8], table: &Table) -> (Vec<u8>, Vec<Match>) {
 /// LCS key key \[LEN\] \[IDX\] \[MINMATCHLEN length\] \[WITHMATCHLEN\]. redis: lcsCommand @7.0.15
 pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let found = [1, 2].map(|i| s.lookup_read(cx, caller, &args[i]).cloned());
-    let [Some(a), Some(b)] = found.map(|object| object.map_or(Some(Bytes::EMPTY), |o| o.string().cloned()))
+    let [Some(a), Some(b)] =
+        found.map(|object| object.map_or(Some(Bytes::EMPTY), |o| o.string().cloned()))
     else {
         return refuse("The specified keys must contain string values");
     };
-    let (mut with_indexes, mut length_only, mut with_length, mut min_len) = (false, false, false, 0);
+    let (mut with_indexes, mut length_only, mut with_length, mut min_len) =
+        (false, false, false, 0);
     let mut rest = &args[3..];
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"idx", _) => with_indexes = true,
             (b"len", _) => length_only = true,
             (b"withmatchlen", _) => with_length = true,
-            (b"minmatchlen", [length, more @ ..]) => (min_len, rest) = (granted!(int(length)).max(0), more),
+            (b"minmatchlen", [length, more @ ..]) => {
+                (min_len, rest) = (granted!(int(length)).max(0), more)
+            }
             _ => return refuse(SYNTAX),
         }
     }
@@ -91,8 +98,9 @@ pub fn lcs(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> R
     if !with_indexes {
         return Some(Value::Bulk(text));
     }
-    let span =
-        |from: usize, len: usize| Value::Array([from as i64, (from + len) as i64 - 1].map(Value::Int).into());
+    let span = |from: usize, len: usize| {
+        Value::Array([from as i64, (from + len) as i64 - 1].map(Value::Int).into())
+    };
     let rows = matches.iter().filter(|m| m.len as i64 >= min_len).map(|m| {
         let mut row = vec![span(m.a, m.len), span(m.b, m.len)];
         row.extend(with_length.then_some(Value::Int(m.len as i64)));

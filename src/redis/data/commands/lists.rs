@@ -2,15 +2,22 @@
 
 use super::super::keyspace::List;
 use super::{
-    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Server, Value, View, change,
-    change_existing, error, granted, int, not_negative, range, refuse, remove_elements, shown,
-    signal_modified, typed, variants, wrong_arity,
+    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Server, Value, View,
+    change, change_existing, error, granted, int, not_negative, range, refuse, remove_elements,
+    shown, signal_modified, typed, variants, wrong_arity,
 };
 
 const LIST: View<List> = (Kind::List, Object::list_mut);
 
 /// redis: pushGenericCommand @7.0.15
-fn push(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, front: bool, only: bool) -> Reply {
+fn push(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    front: bool,
+    only: bool,
+) -> Reply {
     if only && granted!(typed(s.lookup_write(cx, caller, &args[1]), Object::list)).is_none() {
         return Some(Value::Int(0));
     }
@@ -103,7 +110,8 @@ pub fn lset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     let Some(at) = at.and_then(|i| usize::try_from(i).ok()).filter(|&i| i < len) else {
         return refuse("index out of range");
     };
-    granted!(change_existing(s, cx, caller, &args[1], LIST, |list| list.set(at, Bytes::from(&args[3][..]))));
+    granted!(change_existing(s, cx, caller, &args[1], LIST, |list| list
+        .set(at, Bytes::from(&args[3][..]))));
     signal_modified(s, &args[1], 1);
     Some(Value::ok())
 }
@@ -129,8 +137,11 @@ pub fn ltrim(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
 /// LREM key count element. redis: lremCommand @7.0.15
 pub fn lrem(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let count = granted!(int(&args[2]));
-    let max =
-        if count == 0 { usize::MAX } else { usize::try_from(count.unsigned_abs()).unwrap_or(usize::MAX) };
+    let max = if count == 0 {
+        usize::MAX
+    } else {
+        usize::try_from(count.unsigned_abs()).unwrap_or(usize::MAX)
+    };
     remove_elements(s, cx, caller, &args[1], LIST, |list| {
         let equal = list.iter().enumerate().filter(|(_, item)| ***item == *args[3]).map(|(i, _)| i);
         let mut indexes: Vec<usize> =
@@ -168,8 +179,8 @@ pub(super) fn is_left(word: &[u8]) -> Result<bool, Value> {
     }
 }
 
-/// Moves an element between two lists. `left` gives the end to use for the source and for the destination: true for the head,
-/// false for the tail.
+/// Moves an element between two lists. `left` gives the end to use for the source and for the
+/// destination: true for the head, false for the tail.
 ///
 /// redis: lmoveGenericCommand @7.0.15
 pub(super) fn move_element(
@@ -184,7 +195,8 @@ pub(super) fn move_element(
     }
     typed(s.lookup_write(cx, caller, to), Object::list)?;
     let item = if from == to {
-        // Rotate in place, so that a single-element list is not deleted between the pop and the push.
+        // Rotate in place, so that a single-element list is not deleted between the pop and the
+        // push.
         change_existing(s, cx, caller, from, LIST, |list| {
             let item = list.pop(left[0])?;
             list.push(item.clone(), left[1]);
@@ -222,8 +234,8 @@ pub fn lpos(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
                 rank = granted!(int(value));
                 if rank == 0 {
                     return refuse(
-                        "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use \
-                         negative to start from the end of the list",
+                        "RANK can't be zero: use 1 to start from the first match, 2 from the \
+                         second ... or use negative to start from the end of the list",
                     );
                 }
             }

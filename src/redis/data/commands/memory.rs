@@ -2,8 +2,8 @@
 
 use super::super::keyspace::rdb::{Listpack, intset_width};
 use super::{
-    Caller, Command, Cx, Object, Reply, SYNTAX, Server, Spec, StringEncoding, Value, granted, help_sub, int,
-    refuse, sub,
+    Caller, Command, Cx, Object, Reply, SYNTAX, Server, Spec, StringEncoding, Value, granted,
+    help_sub, int, refuse, sub,
 };
 use crate::redis::server::command::prop::*;
 use crate::redis::{repl::stream::usable, server::command::keys::key};
@@ -39,16 +39,19 @@ const MIN_EXAMINED: u64 = 5 << 20;
 pub fn doctor(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (_, data) = s.db.total();
     Some(Value::text(if data < MIN_EXAMINED {
-        "Hi Sam, this instance is empty or is using very little memory, my issues detector can't be used in these \
-         conditions. Please, leave for your mission on Earth and fill it with some data. The new Sam and I will be back \
-         to our programming as soon as I finished rebooting.\n"
+        "Hi Sam, this instance is empty or is using very little memory, my issues detector can't \
+         be used in these conditions. Please, leave for your mission on Earth and fill it with \
+         some data. The new Sam and I will be back to our programming as soon as I finished \
+         rebooting.\n"
     } else {
-        "Hi Sam, I can't find any memory issue in your instance. I can only account for what occurs on this base.\n"
+        "Hi Sam, I can't find any memory issue in your instance. I can only account for what \
+         occurs on this base.\n"
     }))
 }
 
 /// redis: getMemoryOverheadData @7.0.15
-/// deviates: only the dataset, the replication backlog and the AOF buffer use memory, and there is no allocator overhead.
+/// deviates: only the dataset, the replication backlog and the AOF buffer use memory, and there is
+/// no allocator overhead.
 pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (keys, data) = s.db.total();
     let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.histlen(s.repl.offset).max(0) as u64);
@@ -87,7 +90,8 @@ pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
         Some("percentage" | "ratio" | "fragmentation") => Value::Double(n.to_string()),
         _ => Value::Int(n as i64),
     };
-    let mut fields: Vec<_> = numbers.iter().map(|&(name, n)| (Value::bulk(name), value(name, n))).collect();
+    let mut fields: Vec<_> =
+        numbers.iter().map(|&(name, n)| (Value::bulk(name), value(name, n))).collect();
     for (number, db) in s.db.each().filter(|(_, db)| !db.is_empty()) {
         let table = |entries: u64| if entries == 0 { 0 } else { dict(entries as usize) - DICT };
         let sizes = [
@@ -109,24 +113,28 @@ pub fn usage(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
         }
     }
     let key = &args[2];
-    let size = s.db.get(key).map(|object| sds(key) + ENTRY + object_size(object, s.db.string_encoding(key)));
+    let size =
+        s.db.get(key)
+            .map(|object| sds(key) + ENTRY + object_size(object, s.db.string_encoding(key)));
     Some(size.map_or(Value::Nil, |bytes| Value::Int(bytes as i64)))
 }
 
-// Sizes in bytes of Redis's dictEntry, robj, dict, quicklist and quicklistNode. `SKIPLIST` is the sum of zset, zskiplist and
-// the header node.
+// Sizes in bytes of Redis's dictEntry, robj, dict, quicklist and quicklistNode. `SKIPLIST` is the
+// sum of zset, zskiplist and the header node.
 const ENTRY: u64 = 24;
 const OBJECT: u64 = 16;
 const DICT: u64 = 56;
 const LIST: u64 = 40;
 const LIST_NODE: u64 = 40;
 const SKIPLIST: u64 = 16 + 32 + 640;
-/// Average size of a skiplist node in bytes. The size varies, because each node has a random number of levels.
+/// Average size of a skiplist node in bytes. The size varies, because each node has a random number
+/// of levels.
 const SKIPLIST_NODE: u64 = 53;
 /// The maximum size of a list node, for `list-max-listpack-size -2`.
 const LIST_NODE_BYTES: u64 = 8192;
 
-/// Returns the size of an SDS string, including its header. redis: sds.c sdsReqType, sdsHdrSize @7.0.15
+/// Returns the size of an SDS string, including its header. redis: sds.c sdsReqType,
+/// sdsHdrSize @7.0.15
 fn sds(text: &[u8]) -> u64 {
     let header = match text.len() {
         1..32 => 1,
@@ -167,12 +175,18 @@ fn object_size(object: &Object, encoding: StringEncoding) -> u64 {
                 dict(h.len()) + h.iter().map(|(field, value)| sds(field) + sds(value)).sum::<u64>()
             }
             Object::Set(set) => match set.integers() {
-                Some(numbers) => usable(8 + u64::from(intset_width(numbers)) * numbers.len() as u64),
+                Some(numbers) => {
+                    usable(8 + u64::from(intset_width(numbers)) * numbers.len() as u64)
+                }
                 None => dict(set.len()) + set.iter().map(|member| sds(&member)).sum::<u64>(),
             },
             Object::ZSet(z) if z.is_listpack() => {
                 let scores: Vec<String> = z.iter().map(|(score, _)| score.text()).collect();
-                listpack(z.iter().zip(&scores).flat_map(|((_, member), score)| [&**member, score.as_bytes()]))
+                listpack(
+                    z.iter()
+                        .zip(&scores)
+                        .flat_map(|((_, member), score)| [&**member, score.as_bytes()]),
+                )
             }
             Object::ZSet(z) => {
                 let nodes: u64 = z.iter().map(|(_, member)| sds(member) + SKIPLIST_NODE).sum();

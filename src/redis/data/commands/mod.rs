@@ -40,8 +40,8 @@ macro_rules! variants {
 }
 use variants;
 
-/// Defines commands that only read the value of their first key: `name = |value, args| reply`. `value` is `None` if there is no
-/// such key.
+/// Defines commands that only read the value of their first key: `name = |value, args| reply`.
+/// `value` is `None` if there is no such key.
 macro_rules! reads {
     ($type:path; $($name:ident = |$value:ident, $args:ident| $reply:expr;)+) => {$(
         pub fn $name(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, $args: &Command) -> Reply {
@@ -69,23 +69,31 @@ pub(super) fn positive(word: &[u8], why: &str) -> Result<usize, Value> {
 /// redis: getRangeLongFromObjectOrReply @7.0.15
 pub(super) fn parse_random_count(word: &[u8]) -> Result<i64, Value> {
     match int(word)? {
-        i64::MIN => {
-            Err(error(&format!("value is out of range, value must between {} and {}", -i64::MAX, i64::MAX)))
-        }
+        i64::MIN => Err(error(&format!(
+            "value is out of range, value must between {} and {}",
+            -i64::MAX,
+            i64::MAX
+        ))),
         count => Ok(count),
     }
 }
 
-/// Parses `[count [WITHVALUES]]`, or `WITHSCORES` for sorted sets. redis: hrandfieldCommand, zrandmemberCommand @7.0.15
-pub(super) fn parse_random_options(words: &[Bytes], with: &[u8]) -> Result<(Option<i64>, bool), Value> {
+/// Parses `[count [WITHVALUES]]`, or `WITHSCORES` for sorted sets. redis: hrandfieldCommand,
+/// zrandmemberCommand @7.0.15
+pub(super) fn parse_random_options(
+    words: &[Bytes],
+    with: &[u8],
+) -> Result<(Option<i64>, bool), Value> {
     let Some((count, rest)) = words.split_first() else { return Ok((None, false)) };
     let count = parse_random_count(count)?;
     match rest {
         [] => Ok((Some(count), false)),
-        [word] if word.eq_ignore_ascii_case(with) => match count.unsigned_abs() > i64::MAX as u64 / 2 {
-            true => Err(error("value is out of range")),
-            false => Ok((Some(count), true)),
-        },
+        [word] if word.eq_ignore_ascii_case(with) => {
+            match count.unsigned_abs() > i64::MAX as u64 / 2 {
+                true => Err(error("value is out of range")),
+                false => Ok((Some(count), true)),
+            }
+        }
         _ => Err(error(SYNTAX)),
     }
 }
@@ -97,8 +105,8 @@ impl Server {
         self.client(caller.conn).is_some_and(|c| c.protocol == Protocol::Resp3)
     }
 
-    /// Returns up to `count` distinct random indexes below `len`, in ascending order. If `count` is negative, returns `-count`
-    /// indexes, which may repeat.
+    /// Returns up to `count` distinct random indexes below `len`, in ascending order. If `count` is
+    /// negative, returns `-count` indexes, which may repeat.
     ///
     /// redis: srandmemberWithCountCommand, hrandfieldWithCountCommand @7.0.15
     /// deviates: a negative count yields at most 1,048,576 elements.
@@ -123,7 +131,8 @@ impl Server {
     }
 }
 
-/// Downcasts a value to the type that the command expects, or fails with WRONGTYPE. redis: checkType @7.0.15
+/// Downcasts a value to the type that the command expects, or fails with WRONGTYPE. redis:
+/// checkType @7.0.15
 pub(super) fn typed<'a, T: ?Sized>(
     found: Option<&'a Object>,
     view: fn(&'a Object) -> Option<&'a T>,
@@ -155,7 +164,8 @@ pub(super) fn change<T, R>(
     Ok(done.expect("it is there"))
 }
 
-/// Modifies the collection stored at `key`, and deletes the key if it ends up empty. Returns `None` if the key is missing.
+/// Modifies the collection stored at `key`, and deletes the key if it ends up empty. Returns `None`
+/// if the key is missing.
 pub(super) fn change_existing<T, R>(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -199,10 +209,17 @@ fn remove_elements<T>(
     Some(Value::Int(removed as i64))
 }
 
-/// Replaces the value of a key, or deletes the key if the new value is empty. Returns the number of elements.
+/// Replaces the value of a key, or deletes the key if the new value is empty. Returns the number of
+/// elements.
 ///
 /// redis: setKey, dbDelete @7.0.15
-pub(super) fn store(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &[u8], value: Object) -> usize {
+pub(super) fn store(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    key: &[u8],
+    value: Object,
+) -> usize {
     let len = value.len();
     if len > 0 {
         s.lookup_write(cx, caller, key);
@@ -215,7 +232,8 @@ pub(super) fn store(s: &mut Server, cx: &Cx<'_>, caller: Caller, key: &[u8], val
     len
 }
 
-/// Converts the start and stop arguments of a command to a range. Negative arguments count from the end.
+/// Converts the start and stop arguments of a command to a range. Negative arguments count from the
+/// end.
 pub(super) fn range(len: usize, from: i64, to: i64) -> std::ops::Range<usize> {
     let len = len as i64;
     let at = |i: i64| if i < 0 { len.saturating_add(i) } else { i };

@@ -1,8 +1,8 @@
 //! SCAN, HSCAN, SSCAN and ZSCAN.
 
 use super::{
-    Bytes, Caller, Command, Cx, Kind, Object, Reply, SYNTAX, Server, Value, error, granted, int, variants,
-    wrong_type,
+    Bytes, Caller, Command, Cx, Kind, Object, Reply, SYNTAX, Server, Value, error, granted, int,
+    variants, wrong_type,
 };
 use crate::resp::glob_match;
 
@@ -51,7 +51,8 @@ fn reply(next: u64, found: Vec<Value>) -> Reply {
 /// SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
 ///
 /// redis: scanGenericCommand @7.0.15
-/// deviates: each call returns COUNT keys, ordered by slot and then by a fixed hash; Redis returns whole buckets.
+/// deviates: each call returns COUNT keys, ordered by slot and then by a fixed hash; Redis returns
+/// whole buckets.
 pub fn scan(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let from = granted!(cursor(&args[1]));
     let options = granted!(Options::parse(&args[2..], true));

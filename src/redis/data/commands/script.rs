@@ -2,8 +2,8 @@
 
 use super::super::script::{Request, parse_sha1, sha1};
 use super::{
-    Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, error, granted, help_sub, int, refuse, sub,
-    variants,
+    Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, error, granted, help_sub, int, refuse,
+    sub, variants,
 };
 use crate::base::Hex;
 use crate::redis::server::command::prop;
@@ -43,7 +43,8 @@ variants! {
     evalsha_ro = run(true, true);
 }
 
-/// `script numkeys key... arg...`. If `by_sha` is true, the first argument is the SHA-1 of the script.
+/// `script numkeys key... arg...`. If `by_sha` is true, the first argument is the SHA-1 of the
+/// script.
 ///
 /// redis: evalCommand, evalShaCommand, evalGenericCommand @7.0.15
 fn run(
@@ -67,14 +68,18 @@ fn run(
     }
     let keys = match granted!(int(&args[2])) {
         ..0 => return refuse("Number of keys can't be negative"),
-        n if n > rest.len() as i64 => return refuse("Number of keys can't be greater than number of args"),
+        n if n > rest.len() as i64 => {
+            return refuse("Number of keys can't be greater than number of args");
+        }
         n => n as usize,
     };
     let sha = if by_sha { parse_sha1(&args[1]) } else { Some(sha1(&args[1])) };
     let cached = sha.and_then(|sha| Some((sha, s.scripts.get(&sha)?.clone())));
     let (sha, script) = match (cached, sha) {
         (Some(cached), _) => cached,
-        (None, Some(sha)) if !by_sha => (sha, granted!(s.scripts.add(sha, &args[1]).map_err(|e| error(&e)))),
+        (None, Some(sha)) if !by_sha => {
+            (sha, granted!(s.scripts.add(sha, &args[1]).map_err(|e| error(&e))))
+        }
         _ => return Some(Value::error(NOSCRIPT)),
     };
     let (keys, args) = rest.split_at(keys);
@@ -85,7 +90,8 @@ fn run(
 /// SCRIPT DEBUG YES | SYNC | NO
 ///
 /// redis: scriptCommand @7.0.15
-/// deviates: the debugger is not implemented, so the client's scripts fail until it turns debugging off.
+/// deviates: the debugger is not implemented, so the client's scripts fail until it turns debugging
+/// off.
 fn debug(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     s.client_mut(caller.conn)?.debugs_scripts = match args[2].to_ascii_lowercase().as_slice() {
         b"no" => false,
@@ -103,7 +109,8 @@ fn exists(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
 
 /// SCRIPT FLUSH \[ASYNC | SYNC\]
 fn flush(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is_mode = |word: &[u8]| word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async");
+    let is_mode =
+        |word: &[u8]| word.eq_ignore_ascii_case(b"sync") || word.eq_ignore_ascii_case(b"async");
     match &args[2..] {
         [] => {}
         [word] if is_mode(word) => {}

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    super::keyspace::Set, Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value, granted,
-    not_negative, positive, refuse, typed, variants,
+    super::keyspace::Set, Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, Value,
+    granted, not_negative, positive, refuse, typed, variants,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,7 +15,12 @@ pub(super) enum Op {
 }
 
 /// Returns the set stored at each key, or `None` for a missing key.
-fn sets(s: &mut Server, cx: &Cx<'_>, caller: Caller, keys: &[Bytes]) -> Result<Vec<Option<Object>>, Value> {
+fn sets(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    keys: &[Bytes],
+) -> Result<Vec<Option<Object>>, Value> {
     let set = |key: &Bytes| {
         let object = s.lookup_read(cx, caller, key);
         typed(object, Object::set).map(|_| object.cloned())
@@ -24,9 +29,11 @@ fn sets(s: &mut Server, cx: &Cx<'_>, caller: Caller, keys: &[Bytes]) -> Result<V
 }
 
 /// redis: sinterGenericCommand, sunionDiffGenericCommand @7.0.15
-/// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its hash function randomly.
+/// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its
+/// hash function randomly.
 fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
-    let set_or_empty = |o: &Option<Object>| o.as_ref().and_then(Object::set).cloned().unwrap_or_default();
+    let set_or_empty =
+        |o: &Option<Object>| o.as_ref().and_then(Object::set).cloned().unwrap_or_default();
     let mut all: Vec<Set> = sets.iter().map(set_or_empty).collect();
     let mut out = Set::default();
     if op == Op::Inter {
@@ -42,8 +49,9 @@ fn combine(keys: &[Bytes], sets: &[Option<Object>], op: Op) -> Set {
             if first.len() * existing / 2 <= all.iter().map(Set::len).sum() {
                 out.add_all(first.iter().filter(|m| !rest.iter().any(|set| set.contains(m))));
             } else {
-                // This yields the same members as the other branch, but possibly a different encoding: the result starts as a
-                // copy of the first set, and removing members never changes the encoding.
+                // This yields the same members as the other branch, but possibly a different
+                // encoding: the result starts as a copy of the first set, and removing members
+                // never changes the encoding.
                 out.add_all(first.iter());
                 rest.iter().flat_map(Set::iter).for_each(|m| _ = out.remove(&m));
             }

@@ -2,9 +2,9 @@
 
 use super::super::keyspace::Set;
 use super::{
-    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Server, Value, View, change,
-    change_existing, granted, not_negative, parse_random_count, reads, refuse, remove_elements,
-    signal_modified, typed,
+    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Server, Value, View,
+    change, change_existing, granted, not_negative, parse_random_count, reads, refuse,
+    remove_elements, signal_modified, typed,
 };
 
 const SET: View<Set> = (Kind::Set, Object::set_mut);
@@ -35,7 +35,8 @@ reads! { Object::set;
 /// SMEMBERS key
 ///
 /// redis: sinterCommand @7.0.15
-/// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its hash function randomly.
+/// deviates: unless all members are integers, they are ordered by a fixed hash; Redis seeds its
+/// hash function randomly.
 pub fn smembers(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::set));
     Some(Value::Set(set.into_iter().flat_map(Set::iter).map(Value::Bulk).collect()))
@@ -46,7 +47,9 @@ pub fn smove(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     let (from, to, member) = (&args[1], &args[2], &args[3]);
     let found = s.lookup_write(cx, caller, from).cloned();
     let target = s.lookup_write(cx, caller, to).cloned();
-    let Some(set) = granted!(typed(found.as_ref(), Object::set)) else { return Some(Value::Int(0)) };
+    let Some(set) = granted!(typed(found.as_ref(), Object::set)) else {
+        return Some(Value::Int(0));
+    };
     granted!(typed(target.as_ref(), Object::set));
     if from == to || !set.contains(member) {
         return Some(Value::Int(set.contains(member).into()));
@@ -76,12 +79,17 @@ pub fn spop(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     }
     let chosen = s.random_indexes(members.len(), count.map_or(-1, |n| n.min(members.len()) as i64));
     let chosen: Vec<&Vec<u8>> = chosen.into_iter().map(|i| &members[i]).collect();
-    granted!(change_existing(s, cx, caller, key, SET, |set| chosen.iter().for_each(|m| _ = set.remove(m))));
+    granted!(change_existing(s, cx, caller, key, SET, |set| chosen
+        .iter()
+        .for_each(|m| _ = set.remove(m))));
     signal_modified(s, key, chosen.len() as u64);
     let mut replicated: Vec<Command> = if count.is_some() && chosen.len() == members.len() {
         vec![[Bytes::from(b"DEL"), key.clone()].into()]
     } else {
-        chosen.iter().map(|m| [Bytes::from(b"SREM"), key.clone(), Bytes::from(&m[..])].into()).collect()
+        chosen
+            .iter()
+            .map(|m| [Bytes::from(b"SREM"), key.clone(), Bytes::from(&m[..])].into())
+            .collect()
     };
     s.rewritten = replicated.pop();
     replicated.into_iter().for_each(|command| s.propagate(command));

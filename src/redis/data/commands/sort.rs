@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    super::keyspace::List, Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, error,
-    granted, int, refuse, store, variants, wrong_type,
+    super::keyspace::List, Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value,
+    error, granted, int, refuse, store, variants, wrong_type,
 };
 
 #[derive(Debug, Default)]
@@ -19,7 +19,11 @@ struct Options<'a> {
 }
 
 /// redis: sortCommandGeneric @7.0.15
-fn parse_options<'a>(s: &Server, mut rest: &'a [Bytes], can_store: bool) -> Result<Options<'a>, Value> {
+fn parse_options<'a>(
+    s: &Server,
+    mut rest: &'a [Bytes],
+    can_store: bool,
+) -> Result<Options<'a>, Value> {
     let mut o = Options::default();
     let denied = |what: &str| Err(error(&format!("{what} option of SORT denied in Cluster mode.")));
     while let Some(option) = rest.split_off_first() {
@@ -32,7 +36,9 @@ fn parse_options<'a>(s: &Server, mut rest: &'a [Bytes], can_store: bool) -> Resu
                 rest = more;
             }
             (b"store", [key, more @ ..]) if can_store => (o.store, rest) = (Some(key), more),
-            (b"by", [pattern, ..]) if s.cluster_enabled && pattern.contains(&b'*') => return denied("BY"),
+            (b"by", [pattern, ..]) if s.cluster_enabled && pattern.contains(&b'*') => {
+                return denied("BY");
+            }
             (b"by", [pattern, more @ ..]) => (o.by, rest) = (Some(pattern), more),
             (b"get", [_, ..]) if s.cluster_enabled => return denied("GET"),
             (b"get", [pattern, more @ ..]) => {
@@ -45,8 +51,9 @@ fn parse_options<'a>(s: &Server, mut rest: &'a [Bytes], can_store: bool) -> Resu
     Ok(o)
 }
 
-/// Looks up the value for an element by substituting it for the first `*` in the pattern and reading that key. A pattern ending
-/// in `->field` reads that field of the hash instead. The pattern `#` returns the element itself.
+/// Looks up the value for an element by substituting it for the first `*` in the pattern and
+/// reading that key. A pattern ending in `->field` reads that field of the hash instead. The
+/// pattern `#` returns the element itself.
 /// redis: lookupKeyByPattern @7.0.15
 fn lookup_by_pattern(
     s: &mut Server,
@@ -74,11 +81,18 @@ fn weight(text: &[u8]) -> Option<Score> {
     if text.is_empty() { Some(Score::ZERO) } else { Score::parse(text.trim_ascii_start()) }
 }
 
-/// `key [BY pattern] [LIMIT offset count] [GET pattern...] [ASC | DESC] [ALPHA] [STORE destination]`
+/// `key [BY pattern] [LIMIT offset count] [GET pattern...] [ASC | DESC] [ALPHA] [STORE
+/// destination]`
 ///
 /// redis: sortCommandGeneric, sortCompare @7.0.15
 /// deviates: the sort is stable; ALPHA compares bytes, as in the C locale.
-fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can_store: bool) -> Reply {
+fn sort_generic(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+    can_store: bool,
+) -> Reply {
     let mut o = granted!(parse_options(s, &args[2..], can_store));
     let mut sorts = o.by.is_none_or(|pattern| pattern.contains(&b'*'));
     let found = s.lookup_read(cx, caller, &args[1]);
@@ -89,7 +103,8 @@ fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can
         Some(Object::ZSet(set)) => set.iter().map(|(_, member)| member.clone()).collect(),
         Some(Object::Set(set)) => {
             if !sorts && o.store.is_some() {
-                // Set iteration order differs between master and replica, so force a sort to make both store the same list.
+                // Set iteration order differs between master and replica, so force a sort to make
+                // both store the same list.
                 (sorts, o.alpha, o.by) = (true, true, None);
             }
             set.iter().map(Bytes::from).collect()
@@ -109,7 +124,8 @@ fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can
             weighted.sort_by(|a, b| a.0.cmp(&b.0));
         } else {
             for (text, score, _) in &mut weighted {
-                let Some(number) = text.as_ref().map_or(Some(Score::ZERO), |text| weight(text)) else {
+                let Some(number) = text.as_ref().map_or(Some(Score::ZERO), |text| weight(text))
+                else {
                     return refuse("One or more scores can't be converted into double");
                 };
                 *score = number;
@@ -130,7 +146,9 @@ fn sort_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, can
         }
     }
     let Some(to) = o.store else {
-        return Some(Value::Array(out.into_iter().map(|v| v.map_or(Value::Nil, Value::bulk)).collect()));
+        return Some(Value::Array(
+            out.into_iter().map(|v| v.map_or(Value::Nil, Value::bulk)).collect(),
+        ));
     };
     let mut list = List::default();
     out.into_iter().for_each(|value| list.push(value.unwrap_or(Bytes::EMPTY), false));
@@ -145,7 +163,8 @@ variants! {
     sort_ro = sort_generic(false);
 }
 
-/// Returns the argument positions of the source key and of the last STORE destination. redis: sortGetKeys @7.0.15
+/// Returns the argument positions of the source key and of the last STORE destination. redis:
+/// sortGetKeys @7.0.15
 pub fn find_keys(args: &[Bytes]) -> Vec<usize> {
     let mut keys = vec![1];
     let mut i = 2;

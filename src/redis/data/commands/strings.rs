@@ -2,8 +2,8 @@
 
 use super::super::keyspace::LongDouble;
 use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error, granted, int,
-    refuse, shown, signal_modified, typed, variants, wrong_arity, wrong_type,
+    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Server, StringEncoding, Value, error,
+    granted, int, refuse, shown, signal_modified, typed, variants, wrong_arity, wrong_type,
 };
 
 /// The maximum length of a string, in bytes. redis: proto_max_bulk_len @7.0.15
@@ -73,7 +73,9 @@ fn parse_options(mut rest: &[Bytes], set: bool) -> Result<Options<'_>, Value> {
             (b"keepttl", ..) if set && !timed => o.keep_ttl = true,
             (b"persist", ..) if !set && !timed => o.persist = true,
             (_, Some(unit), [time, more @ ..])
-                if !o.keep_ttl && !o.persist && o.expire.is_none_or(|(before, _)| before == unit) =>
+                if !o.keep_ttl
+                    && !o.persist
+                    && o.expire.is_none_or(|(before, _)| before == unit) =>
             {
                 o.expire = Some((unit, time));
                 rest = more;
@@ -126,11 +128,13 @@ fn set_generic(
     s.dirty += 1;
     if let Some(at) = at {
         s.db.set_expire(key, at);
-        let words = ["SET".into(), key.clone(), value.clone(), "PXAT".into(), at.to_string().into()];
+        let words =
+            ["SET".into(), key.clone(), value.clone(), "PXAT".into(), at.to_string().into()];
         s.rewritten = Some(words.into());
     } else if o.get {
         let is_get = |(i, w): &(usize, &Bytes)| *i >= 3 && w.eq_ignore_ascii_case(b"get");
-        let words: Vec<_> = args.iter().enumerate().filter(|w| !is_get(w)).map(|(_, w)| w.clone()).collect();
+        let words: Vec<_> =
+            args.iter().enumerate().filter(|w| !is_get(w)).map(|(_, w)| w.clone()).collect();
         s.rewritten = Some(words.into());
     }
     Some(old.unwrap_or(done))
@@ -180,7 +184,8 @@ pub fn getex(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
             s.rewritten = Some([Bytes::from("DEL"), key.clone()].into());
         } else {
             db.set_expire(key, at);
-            s.rewritten = Some([Bytes::from("PEXPIREAT"), key.clone(), Bytes::from(at.to_string())].into());
+            s.rewritten =
+                Some([Bytes::from("PEXPIREAT"), key.clone(), Bytes::from(at.to_string())].into());
         }
         signal_modified(s, key, 1);
     } else if o.persist && s.db.persist(key) {
@@ -210,8 +215,9 @@ pub fn getset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -
 }
 
 pub fn mget(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
-    let value =
-        |key: &Bytes| s.lookup_read(cx, caller, key).and_then(Object::string).map_or(Value::Nil, Value::bulk);
+    let value = |key: &Bytes| {
+        s.lookup_read(cx, caller, key).and_then(Object::string).map_or(Value::Nil, Value::bulk)
+    };
     Some(Value::Array(args[1..].iter().map(value).collect()))
 }
 
@@ -262,8 +268,8 @@ pub fn getrange(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     let (from, to) = (granted!(int(&args[2])), granted!(int(&args[3])));
     let found = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::string));
     let Some(value) = found else { return Some(Value::bulk("")) };
-    // redis: getrangeCommand: unlike LRANGE, this clamps an end index that falls before the start of the string to the first
-    // byte.
+    // redis: getrangeCommand: unlike LRANGE, this clamps an end index that falls before the start
+    // of the string to the first byte.
     let len = value.len() as i64;
     if from < 0 && to < 0 && from > to {
         return Some(Value::bulk(""));
@@ -282,7 +288,9 @@ fn add(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: i64) -> 
         Some(Object::String(v)) => granted!(int(v)),
         Some(_) => return Some(wrong_type()),
     };
-    let Some(new) = old.checked_add(by) else { return refuse("increment or decrement would overflow") };
+    let Some(new) = old.checked_add(by) else {
+        return refuse("increment or decrement would overflow");
+    };
     s.db.set(key, Object::String(Bytes::from(new.to_string().as_bytes())));
     signal_modified(s, key, 1);
     Some(Value::Int(new))

@@ -1,10 +1,11 @@
-//! Intersection, union and difference of sorted sets. Members of plain sets are treated as having a score of 1.
+//! Intersection, union and difference of sorted sets. Members of plain sets are treated as having a
+//! score of 1.
 
 use std::sync::Arc;
 
 use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, ZSet, error, granted, int,
-    not_negative, set_algebra::Op, variants, wrong_type, zsets::members_reply,
+    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, ZSet, error, granted,
+    int, not_negative, set_algebra::Op, variants, wrong_type, zsets::members_reply,
 };
 use crate::redis::server::command::lookup;
 
@@ -73,8 +74,9 @@ enum Purpose {
     Count,
 }
 
-/// Parses `numkeys key [key ...]` and the options that the command accepts:
-/// `[WEIGHTS weight...] [AGGREGATE SUM | MIN | MAX] [WITHSCORES] [LIMIT limit]`. redis: zunionInterDiffGenericCommand @7.0.15
+/// Parses `numkeys key [key ...]` and the options that the command accepts: `[WEIGHTS weight...]
+/// [AGGREGATE SUM | MIN | MAX] [WITHSCORES] [LIMIT limit]`. redis:
+/// zunionInterDiffGenericCommand @7.0.15
 fn parse(
     s: &mut Server,
     cx: &Cx<'_>,
@@ -142,14 +144,17 @@ fn combine(mut request: Request, op: Op) -> ZSet {
     match op {
         Op::Union => {
             for (score, member) in request.sources.iter().flat_map(Source::members) {
-                let score = result.score(&member).map_or(score, |before| aggregate.apply(before, score));
+                let score =
+                    result.score(&member).map_or(score, |before| aggregate.apply(before, score));
                 result.set(&member, score);
             }
         }
         Op::Inter => {
             for (score, member) in first.members() {
                 let mut all = rest.iter().map(|source| source.score(&member));
-                if let Some(score) = all.try_fold(score, |sum, score| Some(aggregate.apply(sum, score?))) {
+                if let Some(score) =
+                    all.try_fold(score, |sum, score| Some(aggregate.apply(sum, score?)))
+                {
                     result.set(&member, score);
                 }
             }
@@ -168,7 +173,11 @@ fn reply(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) ->
     let request = granted!(parse(s, cx, caller, (&args[0], &args[1..]), op, Purpose::Reply));
     let (with_scores, nested) = (request.with_scores, s.speaks_resp3(caller));
     let result = combine(request, op);
-    Some(members_reply(result.iter().map(|(score, member)| (*score, &**member)), with_scores, nested))
+    Some(members_reply(
+        result.iter().map(|(score, member)| (*score, &**member)),
+        with_scores,
+        nested,
+    ))
 }
 
 fn store(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, op: Op) -> Reply {

@@ -4,8 +4,8 @@ use std::{ops::Bound, sync::Arc};
 
 use super::zsets::{ZSET, members_reply};
 use super::{
-    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, ZSet, error, granted, int,
-    range, remove_elements, store, typed, variants,
+    Bytes, Caller, Command, Cx, Object, Reply, SYNTAX, Score, Server, Value, ZSet, error, granted,
+    int, range, remove_elements, store, typed, variants,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,8 +80,11 @@ impl<'a> LexBound<'a> {
 
 impl<'a> Range<'a> {
     fn parse(by: By, min: &'a [u8], max: &'a [u8]) -> Result<Range<'a>, Value> {
-        let score = |word| ScoreBound::parse(word).ok_or_else(|| error("min or max is not a float"));
-        let lex = |word| LexBound::parse(word).ok_or_else(|| error("min or max not valid string range item"));
+        let score =
+            |word| ScoreBound::parse(word).ok_or_else(|| error("min or max is not a float"));
+        let lex = |word| {
+            LexBound::parse(word).ok_or_else(|| error("min or max not valid string range item"))
+        };
         Ok(match by {
             By::Rank => Range::Rank(int(min)?, int(max)?),
             By::Score => Range::Score(score(min)?, score(max)?),
@@ -89,8 +92,15 @@ impl<'a> Range<'a> {
         })
     }
 
-    /// Returns up to `take` members in this range, after skipping the first `skip`. Rank ranges ignore `skip` and `take`.
-    fn select<'z>(&self, set: &'z ZSet, reverse: bool, skip: usize, take: usize) -> Vec<&'z (Score, Bytes)> {
+    /// Returns up to `take` members in this range, after skipping the first `skip`. Rank ranges
+    /// ignore `skip` and `take`.
+    fn select<'z>(
+        &self,
+        set: &'z ZSet,
+        reverse: bool,
+        skip: usize,
+        take: usize,
+    ) -> Vec<&'z (Score, Bytes)> {
         let part = |from, to| {
             let all = set.between(from, to);
             match reverse {
@@ -101,17 +111,20 @@ impl<'a> Range<'a> {
         match *self {
             Range::Rank(from, to) => by_rank(set, range(set.len(), from, to), reverse),
             Range::Score(min, max) => {
-                // The set is ordered by score, then by member, and the empty string sorts first. So `(score, "")` is a bound
-                // just before all members with that score.
+                // The set is ordered by score, then by member, and the empty string sorts first. So
+                // `(score, "")` is a bound just before all members with that score.
                 let from = if min.exclusive { min.score.next_up() } else { Some(min.score) };
                 let below = if max.exclusive { Some(max.score) } else { max.score.next_up() };
                 let Some(from) = from else { return Vec::new() };
-                let below = below.map_or(Bound::Unbounded, |score| Bound::Excluded((score, Bytes::EMPTY)));
+                let below =
+                    below.map_or(Bound::Unbounded, |score| Bound::Excluded((score, Bytes::EMPTY)));
                 part(Bound::Included((from, Bytes::EMPTY)), below)
             }
             Range::Lex(min, max) => {
                 let ends = (set.iter().next(), set.iter().next_back());
-                let (Some((lowest, first)), Some((highest, last))) = ends else { return Vec::new() };
+                let (Some((lowest, first)), Some((highest, last))) = ends else {
+                    return Vec::new();
+                };
                 if !min.is_below(last) || !max.is_above(first) {
                     return Vec::new();
                 }
@@ -129,7 +142,8 @@ impl<'a> Range<'a> {
     }
 }
 
-/// Returns the members at `ranks`, counted from the end if `reverse` is set. Iterates from whichever end is closer.
+/// Returns the members at `ranks`, counted from the end if `reverse` is set. Iterates from
+/// whichever end is closer.
 fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Score, Bytes)> {
     let (before, after) = (ranks.start, set.len() - ranks.end);
     let take = ranks.len();
@@ -144,8 +158,9 @@ fn by_rank(set: &ZSet, ranks: std::ops::Range<usize>, reverse: bool) -> Vec<&(Sc
     chosen
 }
 
-/// Selects a lexicographical range when the members' scores differ, a case that Redis documents as unspecified. Like Redis, it
-/// starts at the first member that satisfies one bound and stops at the first that violates the other.
+/// Selects a lexicographical range when the members' scores differ, a case that Redis documents as
+/// unspecified. Like Redis, it starts at the first member that satisfies one bound and stops at the
+/// first that violates the other.
 ///
 /// redis: zzlFirstInLexRange, zzlLastInLexRange, genericZrangebylexCommand @7.0.15
 fn lex_with_different_scores<'z>(
@@ -172,8 +187,8 @@ struct Query<'a> {
     take: usize,
 }
 
-/// Parses `min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`. Commands like ZREVRANGE imply `by` and
-/// `reverse`. redis: zrangeGenericCommand @7.0.15
+/// Parses `min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]`. Commands like
+/// ZREVRANGE imply `by` and `reverse`. redis: zrangeGenericCommand @7.0.15
 fn parse(
     words: &[Bytes],
     mut by: Option<By>,
@@ -185,7 +200,9 @@ fn parse(
     while let Some(option) = rest.split_off_first() {
         match (option.to_ascii_lowercase().as_slice(), rest) {
             (b"withscores", _) if !stores => with_scores = true,
-            (b"limit", [first, count, more @ ..]) => (offset, limit, rest) = (int(first)?, int(count)?, more),
+            (b"limit", [first, count, more @ ..]) => {
+                (offset, limit, rest) = (int(first)?, int(count)?, more)
+            }
             (b"rev", _) if reverse.is_none() => reverse = Some(true),
             (b"bylex", _) if by.is_none() => by = Some(By::Lex),
             (b"byscore", _) if by.is_none() => by = Some(By::Score),
@@ -219,7 +236,11 @@ fn reply(
     let nested = s.speaks_resp3(caller);
     let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::zset));
     let chosen = set.map_or(Vec::new(), |set| q.range.select(set, q.reverse, q.skip, q.take));
-    Some(members_reply(chosen.into_iter().map(|(score, member)| (*score, &**member)), q.with_scores, nested))
+    Some(members_reply(
+        chosen.into_iter().map(|(score, member)| (*score, &**member)),
+        q.with_scores,
+        nested,
+    ))
 }
 
 variants! {
@@ -236,7 +257,9 @@ pub fn zrangestore(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
     let q = granted!(parse(&args[3..], None, None, true));
     let set = granted!(typed(s.lookup_read(cx, caller, &args[2]), Object::zset));
     let mut result = ZSet::default();
-    for (score, member) in set.map_or(Vec::new(), |set| q.range.select(set, q.reverse, q.skip, q.take)) {
+    for (score, member) in
+        set.map_or(Vec::new(), |set| q.range.select(set, q.reverse, q.skip, q.take))
+    {
         result.set(member, *score);
     }
     Some(Value::Int(store(s, cx, caller, &args[1], Object::ZSet(Arc::new(result))) as i64))
@@ -257,7 +280,8 @@ variants! {
 fn remove(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, by: By) -> Reply {
     let range = granted!(Range::parse(by, &args[2], &args[3]));
     remove_elements(s, cx, caller, &args[1], ZSET, |set| {
-        let chosen = range.select(set, false, 0, usize::MAX).into_iter().map(|(_, member)| member.clone());
+        let chosen =
+            range.select(set, false, 0, usize::MAX).into_iter().map(|(_, member)| member.clone());
         let chosen: Vec<Bytes> = chosen.collect();
         chosen.iter().filter(|member| set.remove(member)).count()
     })

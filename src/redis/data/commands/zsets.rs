@@ -1,9 +1,9 @@
 //! Sorted set commands.
 
 use super::{
-    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Score, Server, Value, View, ZSet,
-    change, change_existing, error, granted, not_negative, parse_random_options, reads, refuse,
-    remove_elements, shown, signal_modified, typed, variants, wrong_arity,
+    Bytes, Caller, Command, Cx, Kind, NOT_POSITIVE, Object, Reply, SYNTAX, Score, Server, Value,
+    View, ZSet, change, change_existing, error, granted, not_negative, parse_random_options, reads,
+    refuse, remove_elements, shown, signal_modified, typed, variants, wrong_arity,
 };
 
 pub(super) const ZSET: View<ZSet> = (Kind::ZSet, Object::zset_mut);
@@ -12,8 +12,8 @@ pub(super) fn double(score: Score) -> Value {
     Value::Double(score.text())
 }
 
-/// Builds a reply listing members, optionally with their scores. If `nested` is set (RESP3), each member and its score form a
-/// separate array.
+/// Builds a reply listing members, optionally with their scores. If `nested` is set (RESP3), each
+/// member and its score form a separate array.
 pub(super) fn members_reply<'a>(
     members: impl Iterator<Item = (Score, &'a [u8])>,
     with_scores: bool,
@@ -52,7 +52,12 @@ enum Added {
 }
 
 /// redis: zsetAdd @7.0.15
-fn add_member(set: &mut ZSet, member: &[u8], score: Score, f: Flags) -> Result<Added, &'static str> {
+fn add_member(
+    set: &mut ZSet,
+    member: &[u8],
+    score: Score,
+    f: Flags,
+) -> Result<Added, &'static str> {
     let Some(old) = set.score(member) else {
         if f.xx {
             return Ok(Added::Refused);
@@ -63,7 +68,11 @@ fn add_member(set: &mut ZSet, member: &[u8], score: Score, f: Flags) -> Result<A
     if f.nx {
         return Ok(Added::Refused);
     }
-    let score = if f.incr { score.plus(old).ok_or("resulting score is not a number (NaN)")? } else { score };
+    let score = if f.incr {
+        score.plus(old).ok_or("resulting score is not a number (NaN)")?
+    } else {
+        score
+    };
     if (f.lt && score >= old) || (f.gt && score <= old) {
         return Ok(Added::Refused);
     }
@@ -74,7 +83,8 @@ fn add_member(set: &mut ZSet, member: &[u8], score: Score, f: Flags) -> Result<A
     Ok(Added::Updated(score))
 }
 
-/// ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member...], and ZINCRBY. redis: zaddGenericCommand @7.0.15
+/// ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member...], and ZINCRBY. redis:
+/// zaddGenericCommand @7.0.15
 fn add_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, mut f: Flags) -> Reply {
     let (mut count_updates, mut at) = (false, 2);
     while let Some(word) = args.get(at) {
@@ -118,7 +128,9 @@ fn add_generic(s: &mut Server, cx: &Cx<'_>, caller: Caller, args: &Command, mut 
     let updated = done.iter().filter(|a| matches!(a, Added::Updated(_))).count();
     signal_modified(s, &args[1], (added + updated) as u64);
     Some(match (f.incr, done.first()) {
-        (true, Some(Added::New(score) | Added::Updated(score) | Added::Unchanged(score))) => double(*score),
+        (true, Some(Added::New(score) | Added::Updated(score) | Added::Unchanged(score))) => {
+            double(*score)
+        }
         (true, _) => Value::Nil,
         (false, _) => Value::Int(if count_updates { added + updated } else { added } as i64),
     })
@@ -168,7 +180,9 @@ fn rank(
     Some(match found {
         None if with_score => Value::NilArray,
         None => Value::Nil,
-        Some((rank, score)) if with_score => Value::Array(vec![Value::Int(rank as i64), double(score)]),
+        Some((rank, score)) if with_score => {
+            Value::Array(vec![Value::Int(rank as i64), double(score)])
+        }
         Some((rank, _)) => Value::Int(rank as i64),
     })
 }
@@ -219,7 +233,8 @@ pub fn zrandmember(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
     let (count, with_scores) = granted!(parse_random_options(&args[2..], b"withscores"));
     let nested = s.speaks_resp3(caller);
     let set = granted!(typed(s.lookup_read(cx, caller, &args[1]), Object::zset));
-    let members: Vec<(Score, Bytes)> = set.into_iter().flat_map(|z| z.iter().rev()).cloned().collect();
+    let members: Vec<(Score, Bytes)> =
+        set.into_iter().flat_map(|z| z.iter().rev()).cloned().collect();
     let chosen = s.random_indexes(members.len(), count.unwrap_or(-1));
     let mut chosen = chosen.into_iter().map(|i| (members[i].0, &*members[i].1));
     Some(match count {

@@ -22,7 +22,8 @@ impl<'a> AofReader<'a> {
         AofReader { file, at }
     }
 
-    /// Reads the next command, or returns `None` at the end. Skips timestamps. redis: loadSingleAppendOnlyFile @7.0.15
+    /// Reads the next command, or returns `None` at the end. Skips timestamps. redis:
+    /// loadSingleAppendOnlyFile @7.0.15
     pub fn next_command(&mut self) -> Result<Option<Command>, FileError> {
         let mut at = self.at;
         while self.file.get(at) == Some(&b'#') {
@@ -37,7 +38,11 @@ impl<'a> AofReader<'a> {
         // Don't preallocate, because the count may be corrupt.
         let mut words = Vec::new();
         for _ in 0..count {
-            let len = self.number(&mut at, b'$', "expected a word, which begins with '$' and its length")?;
+            let len = self.number(
+                &mut at,
+                b'$',
+                "expected a word, which begins with '$' and its length",
+            )?;
             let word = self.file.get(at..).and_then(|rest| rest.get(..len.checked_add(2)?));
             let word = word.ok_or_else(|| self.truncated())?;
             words.push(Bytes::from(&word[..len]));
@@ -87,8 +92,8 @@ pub struct AofWriter {
 }
 
 impl AofWriter {
-    /// Appends a command for database `db` to `out`, preceded by a SELECT if needed. If `now` (Unix seconds) is given, also
-    /// writes timestamp annotations.
+    /// Appends a command for database `db` to `out`, preceded by a SELECT if needed. If `now` (Unix
+    /// seconds) is given, also writes timestamp annotations.
     ///
     /// redis: feedAppendOnlyFile, genAofTimestampAnnotationIfNeeded @7.0.15
     pub fn push(&mut self, out: &mut Vec<u8>, db: u32, command: &[Bytes], now: Option<u64>) {

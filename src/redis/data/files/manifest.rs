@@ -35,8 +35,10 @@ impl Manifest {
     /// redis: getNewBaseFileNameAndMarkPreAsHistory, getNewIncrAofName @7.0.15
     pub fn of(appendfilename: &str, image: &AofImage) -> Manifest {
         let part = |number, end| Part { file: format!("{appendfilename}.{number}.{end}"), number };
-        let commands =
-            (image.incremental > 0).then(|| part(image.incremental, "incr.aof")).into_iter().collect();
+        let commands = (image.incremental > 0)
+            .then(|| part(image.incremental, "incr.aof"))
+            .into_iter()
+            .collect();
         Manifest { base: Some(part(image.sequence, "base.rdb")), history: Vec::new(), commands }
     }
 
@@ -44,13 +46,18 @@ impl Manifest {
     ///
     /// redis: aofUpgradePrepare @7.0.15
     pub fn of_single(appendfilename: &str) -> Manifest {
-        Manifest { base: Some(Part { file: appendfilename.into(), number: 1 }), ..Manifest::default() }
+        Manifest {
+            base: Some(Part { file: appendfilename.into(), number: 1 }),
+            ..Manifest::default()
+        }
     }
 
     /// redis: getAofManifestAsString, aofInfoFormat @7.0.15
     pub fn text(&self) -> String {
         let parts = |parts: &[Part], kind: char| -> String {
-            let line = |p: &Part| format!("file {} seq {} type {kind}\n", quote_if_needed(&p.file), p.number);
+            let line = |p: &Part| {
+                format!("file {} seq {} type {kind}\n", quote_if_needed(&p.file), p.number)
+            };
             parts.iter().map(line).collect()
         };
         parts(self.base.as_slice(), 'b') + &parts(&self.history, 'h') + &parts(&self.commands, 'i')
@@ -59,8 +66,9 @@ impl Manifest {
     /// redis: aofLoadManifestFromFile @7.0.15
     pub fn read(text: &[u8]) -> Result<Manifest, FileError> {
         let mut found = Manifest::default();
-        let fail =
-            |line, text: &str| Err(FileError { position: Position::Line(line), ..FileError::at(0, text) });
+        let fail = |line, text: &str| {
+            Err(FileError { position: Position::Line(line), ..FileError::at(0, text) })
+        };
         if text.is_empty() {
             return fail(1, "the manifest is empty");
         }

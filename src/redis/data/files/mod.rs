@@ -1,9 +1,11 @@
 //! The RDB and append-only file formats.
 //!
-//! Redis keeps its append-only files in one folder: a base file in RDB format ([`rdb`]), incremental files containing commands
-//! ([`aof`]), and a manifest that lists them ([`manifest`]). [`replay`] restores the data from these files.
+//! Redis keeps its append-only files in one folder: a base file in RDB format ([`rdb`]),
+//! incremental files containing commands ([`aof`]), and a manifest that lists them ([`manifest`]).
+//! [`replay`] restores the data from these files.
 //!
-//! This module only encodes and decodes bytes. The caller does the file I/O and supplies the current time.
+//! This module only encodes and decodes bytes. The caller does the file I/O and supplies the
+//! current time.
 
 pub mod aof;
 pub mod manifest;
@@ -35,7 +37,12 @@ pub enum Position {
 
 impl FileError {
     fn at(byte: u64, text: impl Into<String>) -> FileError {
-        FileError { file: String::new(), position: Position::Byte(byte), text: text.into(), truncated: false }
+        FileError {
+            file: String::new(),
+            position: Position::Byte(byte),
+            text: text.into(),
+            truncated: false,
+        }
     }
     fn truncated(byte: u64, text: impl Into<String>) -> FileError {
         FileError { truncated: true, ..FileError::at(byte, text) }

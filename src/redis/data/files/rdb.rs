@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use super::{FileError, quoted};
 use crate::base::{Bytes, Hex, Release};
-use crate::redis::data::keyspace::rdb::{Input, Output, Reason, TRUNCATED, VERSION, checksum, kind, kind_of};
+use crate::redis::data::keyspace::rdb::{
+    Input, Output, Reason, TRUNCATED, VERSION, checksum, kind, kind_of,
+};
 use crate::redis::{Databases, Keyspace, Rdb, ReplId, registry::NodeName};
 
 /// The RDB versions that can be read, as written by Redis 3.2 to 7.2.
@@ -30,7 +32,8 @@ mod opcode {
 #[derive(Clone, Debug)]
 pub struct RdbFile {
     pub rdb: Rdb,
-    /// The source code of each function library. The simulator does not use it, but preserves it when writing.
+    /// The source code of each function library. The simulator does not use it, but preserves it
+    /// when writing.
     pub libraries: Vec<Bytes>,
     /// When the file was written, in Unix seconds.
     pub written: u64,
@@ -101,7 +104,8 @@ impl RdbFile {
         RdbFile::read_front(file).map(|(rdb, _)| rdb)
     }
 
-    /// Reads the RDB data at the start of a file, and returns it with its length in bytes. Commands may follow the RDB data.
+    /// Reads the RDB data at the start of a file, and returns it with its length in bytes. Commands
+    /// may follow the RDB data.
     ///
     /// redis: rdbLoadRio, rdbLoadRioWithLoadingCtx @7.0.15
     pub fn read_front(file: &[u8]) -> Result<(RdbFile, usize), FileError> {
@@ -119,7 +123,8 @@ impl RdbFile {
                 Item::Library(code) => found.libraries.push(Bytes::from(code)),
                 Item::Module(name) => {
                     let text = format!(
-                        "the file has data of the module {name}, but the simulator does not support modules"
+                        "the file has data of the module {name}, but the simulator does not \
+                         support modules"
                     );
                     return Err(FileError::at(reader.at, text));
                 }
@@ -133,8 +138,9 @@ impl RdbFile {
         // Zero means that checksums are disabled.
         let (sum, expected) = (u64::from_le_bytes(*sum), checksum(&file[..end]));
         if sum != 0 && sum != expected {
-            let text =
-                format!("the checksum is {sum:016x}, but should be {expected:016x}: the file is corrupt");
+            let text = format!(
+                "the checksum is {sum:016x}, but should be {expected:016x}: the file is corrupt"
+            );
             return Err(FileError::at(end as u64, text));
         }
         databases.select(0);
@@ -157,7 +163,9 @@ impl RdbFile {
             b"aof-base" => self.is_base = number != 0,
             b"repl-stream-db" => self.history().2 = number as u32,
             b"repl-offset" => self.history().1 = number as i64,
-            b"repl-id" => NodeName::from_hex(text).into_iter().for_each(|id| self.history().0 = id.0),
+            b"repl-id" => {
+                NodeName::from_hex(text).into_iter().for_each(|id| self.history().0 = id.0)
+            }
             _ => {}
         }
     }
@@ -190,7 +198,8 @@ pub struct Entry<'a> {
 impl Entry<'_> {
     /// redis: dbAddRDBLoad, setExpire @7.0.15
     fn insert_into(&self, keys: &mut Keyspace) -> Result<(), FileError> {
-        let wrong = |text: String| Err(FileError::at(self.at, format!("key {} {text}", self.name())));
+        let wrong =
+            |text: String| Err(FileError::at(self.at, format!("key {} {text}", self.name())));
         let unsupported = match self.kind {
             kind::STREAM | kind::STREAM_2 | kind::STREAM_3 => Some("a stream"),
             kind::MODULE_2 => Some("a module type"),
@@ -224,7 +233,8 @@ impl Entry<'_> {
     }
 }
 
-/// A streaming RDB parser that reads one item at a time. If an error has `truncated` set, the caller can retry with more bytes.
+/// A streaming RDB parser that reads one item at a time. If an error has `truncated` set, the
+/// caller can retry with more bytes.
 #[derive(Clone, Debug)]
 pub struct RdbReader {
     /// The number of bytes read.
@@ -238,19 +248,23 @@ impl RdbReader {
         let Some((head, more)) = rest.split_first_chunk::<9>() else {
             return Err(FileError::truncated(0, "the file is too short for an RDB file"));
         };
-        let version = head.strip_prefix(MAGIC).and_then(|v| std::str::from_utf8(v).ok()?.parse::<u16>().ok());
+        let version =
+            head.strip_prefix(MAGIC).and_then(|v| std::str::from_utf8(v).ok()?.parse::<u16>().ok());
         match version {
             None if head.starts_with(b"VALKEY") => Err(FileError::at(
                 0,
-                "this is an RDB file of Valkey 9 or later, but only the format of Redis 3.2 to 7.2 is supported",
+                "this is an RDB file of Valkey 9 or later, but only the format of Redis 3.2 to \
+                 7.2 is supported",
             )),
-            None => {
-                Err(FileError::at(0, "not an RDB file, because it does not begin with REDIS and a version"))
-            }
+            None => Err(FileError::at(
+                0,
+                "not an RDB file, because it does not begin with REDIS and a version",
+            )),
             Some(version) if !SUPPORTED.contains(&version) => {
                 let (first, last) = (SUPPORTED.start(), SUPPORTED.end());
                 let text = format!(
-                    "the RDB version is {version}, but only {first} to {last} are supported (Redis 3.2 to 7.2)"
+                    "the RDB version is {version}, but only {first} to {last} are supported \
+                     (Redis 3.2 to 7.2)"
                 );
                 Err(FileError::at(MAGIC.len() as u64, text))
             }
@@ -261,7 +275,8 @@ impl RdbReader {
         }
     }
 
-    /// Reads the next item. If `reader` is `None`, instead reads the header, initialises `reader` and returns `None`.
+    /// Reads the next item. If `reader` is `None`, instead reads the header, initialises `reader`
+    /// and returns `None`.
     pub fn step<'a>(
         reader: &mut Option<RdbReader>,
         rest: &mut &'a [u8],
@@ -279,7 +294,8 @@ impl RdbReader {
         let (mut input, mut db) = (Input(rest), self.db);
         let (before, len) = (self.at, rest.len());
         let offset = |input: &Input<'_>| before + (len - input.0.len()) as u64;
-        let mut item = next_item(&mut input, &mut db).map_err(|reason| (reason, "an entry".to_string()));
+        let mut item =
+            next_item(&mut input, &mut db).map_err(|reason| (reason, "an entry".to_string()));
         if let Ok(Item::Key(entry)) = &mut item {
             entry.at = offset(&input);
             match input.skip_value(entry.kind) {
@@ -311,7 +327,8 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
             opcode::IDLE => drop(input.count()?),
             opcode::FREQUENCY => drop(input.byte()?),
             opcode::SELECT => {
-                *db = u32::try_from(input.count()?).map_err(|_| "its database number is too large")?;
+                *db = u32::try_from(input.count()?)
+                    .map_err(|_| "its database number is too large")?;
             }
             opcode::RESIZE => drop((input.count()?, input.count()?)),
             opcode::FIELD => return Ok(Item::Field(input.string()?, input.string()?)),
@@ -333,7 +350,8 @@ fn next_item<'a>(input: &mut Input<'a>, db: &mut u32) -> Result<Item<'a>, Reason
     }
 }
 
-/// Decodes a module's name from its ID, which packs nine 6-bit characters and a version. See `moduleTypeNameByID`.
+/// Decodes a module's name from its ID, which packs nine 6-bit characters and a version. See
+/// `moduleTypeNameByID`.
 fn module_name(id: u64) -> String {
     const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     (0..9).rev().map(|i| char::from(LETTERS[(id >> (10 + 6 * i)) as usize & 63])).collect()

@@ -8,17 +8,18 @@ use crate::base::{Dur, NodeTime, Quantiles, SimTime};
 use crate::params::Config;
 use crate::redis::server::command::{arity_ok, find};
 use crate::redis::{
-    AofImage, ConnIds, Cx, Databases, Disk, Held, machine::Machine, registry::Registry, request::Command,
-    rules::Rules, server::Server,
+    AofImage, ConnIds, Cx, Databases, Disk, Held, machine::Machine, registry::Registry,
+    request::Command, rules::Rules, server::Server,
 };
 use crate::trace::{FactId, HostId, Level, Trace};
 
-/// The name of a truncated file and the length of its valid prefix. The caller must truncate the file to this length, because
-/// the server will append to it.
+/// The name of a truncated file and the length of its valid prefix. The caller must truncate the
+/// file to this length, because the server will append to it.
 pub type Truncation = (String, u64);
 
-/// Loads the files listed in a manifest. `open` returns a file's contents. `allow_truncated` is the `aof-load-truncated`
-/// setting, which applies only to the last file. redis: loadAppendOnlyFiles @7.0.15
+/// Loads the files listed in a manifest. `open` returns a file's contents. `allow_truncated` is the
+/// `aof-load-truncated` setting, which applies only to the last file. redis:
+/// loadAppendOnlyFiles @7.0.15
 pub fn load(
     manifest: &Manifest,
     allow_truncated: bool,
@@ -28,12 +29,14 @@ pub fn load(
     let (mut base_bytes, mut bytes, mut truncation) = (0, 0, None);
     let parts: Vec<_> = manifest.base.iter().chain(&manifest.commands).collect();
     for (i, part) in parts.iter().enumerate() {
-        let missing =
-            || FileError::at(0, "the manifest lists this file, but it is missing").in_file(&part.file);
+        let missing = || {
+            FileError::at(0, "the manifest lists this file, but it is missing").in_file(&part.file)
+        };
         let file = open(&part.file).ok_or_else(missing)?;
         let is_last = i + 1 == parts.len();
-        let valid =
-            replay.file(&file, allow_truncated && is_last).map_err(|error| error.in_file(&part.file))?;
+        let valid = replay
+            .file(&file, allow_truncated && is_last)
+            .map_err(|error| error.in_file(&part.file))?;
         if valid < file.len() {
             truncation = Some((part.file.clone(), valid as u64));
         }
@@ -63,7 +66,8 @@ pub struct Replay {
     env: Env,
 }
 
-/// Owns the values that a [`Cx`] borrows. The server is the only process, so there are no other hosts.
+/// Owns the values that a [`Cx`] borrows. The server is the only process, so there are no other
+/// hosts.
 struct Env {
     names: Registry,
     trace: Trace,
@@ -74,7 +78,8 @@ struct Env {
 }
 
 impl Env {
-    /// Calls `f` with the clock at 0, so that no key expires during loading. Any effects are discarded.
+    /// Calls `f` with the clock at 0, so that no key expires during loading. Any effects are
+    /// discarded.
     fn run<T>(&mut self, f: impl FnOnce(&mut Cx<'_>) -> T) -> T {
         f(&mut Cx {
             now: NodeTime(0),
@@ -112,7 +117,8 @@ impl Default for Replay {
             rewrite: Quantiles::default(),
         };
         env.names.add_host("files", Ipv4Addr::LOCALHOST);
-        // Allow any number of databases here. The server that receives the data enforces its own limit.
+        // Allow any number of databases here. The server that receives the data enforces its own
+        // limit.
         let mut conf = Config::default();
         conf.databases = u32::MAX;
         let mut server = env.run(|cx| Server::boot(cx, Arc::new(conf), &Disk::default(), 1));
@@ -122,12 +128,13 @@ impl Default for Replay {
 }
 
 impl Replay {
-    /// Replays an append-only file, which may begin with an RDB preamble. Returns the length of its valid prefix, which is the
-    /// whole file unless the file is truncated and `allow_truncated` is set.
+    /// Replays an append-only file, which may begin with an RDB preamble. Returns the length of its
+    /// valid prefix, which is the whole file unless the file is truncated and `allow_truncated` is
+    /// set.
     ///
     /// redis: loadSingleAppendOnlyFile @7.0.15
-    /// deviates: ignores an incomplete transaction. If the file ends mid-command, Redis leaves the start of the transaction in
-    /// the file and treats commands appended later as part of it.
+    /// deviates: ignores an incomplete transaction. If the file ends mid-command, Redis leaves the
+    /// start of the transaction in the file and treats commands appended later as part of it.
     pub fn file(&mut self, file: &[u8], allow_truncated: bool) -> Result<usize, FileError> {
         let mut reader = AofReader::new(file, 0);
         // Every file starts in database 0.
@@ -158,7 +165,9 @@ impl Replay {
         };
         let (at, error) = match (transaction, error) {
             (None, None) => return Ok(file.len()),
-            (Some((at, _)), None) => (at, FileError::truncated(at as u64, "this transaction has no EXEC")),
+            (Some((at, _)), None) => {
+                (at, FileError::truncated(at as u64, "this transaction has no EXEC"))
+            }
             (Some((at, _)), Some(error)) => (at, error),
             (None, Some(error)) => (reader.at, error),
         };
@@ -170,7 +179,8 @@ impl Replay {
         self.server.db
     }
 
-    /// Runs a command. Fails if the simulator does not support it, because skipping it could leave the data incomplete.
+    /// Runs a command. Fails if the simulator does not support it, because skipping it could leave
+    /// the data incomplete.
     fn run(&mut self, at: usize, command: &Command) -> Result<(), FileError> {
         let wrong = |text: &str| {
             let words: Vec<String> = command.iter().take(2).map(|word| quoted(word)).collect();

@@ -1,4 +1,5 @@
-//! Writes RDB files and append-only files and reads them back, including truncated and corrupt ones.
+//! Writes RDB files and append-only files and reads them back, including truncated and corrupt
+//! ones.
 
 use std::sync::Arc;
 
@@ -17,14 +18,16 @@ fn entries(databases: &Databases) -> Vec<(u32, Bytes, Object, Option<u64>)> {
     let mut all = Vec::new();
     for (number, keys) in databases.each() {
         all.extend(
-            keys.iter().map(|(key, object)| (number, key.clone(), object.clone(), keys.expire_at(key))),
+            keys.iter()
+                .map(|(key, object)| (number, key.clone(), object.clone(), keys.expire_at(key))),
         );
     }
     all
 }
 
 fn any_databases() -> impl Strategy<Value = Databases> {
-    let key = (0..3u32, "[a-z]{1,3}|[0-9]{1,5}", any_object(), prop::option::of(1..2_000_000_000_000u64));
+    let key =
+        (0..3u32, "[a-z]{1,3}|[0-9]{1,5}", any_object(), prop::option::of(1..2_000_000_000_000u64));
     prop::collection::vec(key, 0..20).prop_map(|all| {
         let mut databases = Databases::default();
         for (number, key, object, expire_at) in all {
@@ -42,7 +45,9 @@ fn any_databases() -> impl Strategy<Value = Databases> {
 fn sample_rdb(databases: Databases) -> RdbFile {
     RdbFile {
         rdb: Rdb { data: Arc::new(databases), repl: Some(([7; 20], 1234, 2)) },
-        libraries: vec![Bytes::from("#!lua name=x\nredis.register_function('f', function() return 1 end)")],
+        libraries: vec![Bytes::from(
+            "#!lua name=x\nredis.register_function('f', function() return 1 end)",
+        )],
         written: 1_700_000_000,
         used_memory: 1_000_000,
         is_base: true,
@@ -71,7 +76,8 @@ fn sample_aof() -> Vec<u8> {
 }
 
 fn keys(databases: &Databases) -> String {
-    let shown = |(db, key, ..): &(u32, Bytes, Object, Option<u64>)| format!("{db}:{}", key.escape_ascii());
+    let shown =
+        |(db, key, ..): &(u32, Bytes, Object, Option<u64>)| format!("{db}:{}", key.escape_ascii());
     let mut all: Vec<String> = entries(databases).iter().map(shown).collect();
     all.sort();
     all.join(" ")
@@ -80,10 +86,9 @@ fn keys(databases: &Databases) -> String {
 #[test]
 fn loads_a_folder_of_append_only_files() {
     let base = sample_rdb(Databases::default()).write();
-    let text = "file appendonly.aof.2.base.rdb seq 2 type b\n\
-                file appendonly.aof.1.incr.aof seq 1 type h\n\
-                file appendonly.aof.2.incr.aof seq 2 type i\n\
-                file \"append only.aof.3.incr.aof\" seq 3 type i\n";
+    let text = "file appendonly.aof.2.base.rdb seq 2 type b\nfile appendonly.aof.1.incr.aof seq 1 \
+                type h\nfile appendonly.aof.2.incr.aof seq 2 type i\nfile \"append \
+                only.aof.3.incr.aof\" seq 3 type i\n";
     let manifest = Manifest::read(text.as_bytes()).unwrap();
     assert_eq!(manifest.text(), text);
     let log = sample_aof();
@@ -116,7 +121,8 @@ fn loads_a_folder_of_append_only_files() {
     let says = "append only.aof.3.incr.aof, byte 27: the file ends in the middle of this command";
     assert_eq!(error.to_string(), says);
     let error =
-        load(&manifest, true, &mut |name| open(last, name).filter(|_| !name.contains("2.incr"))).unwrap_err();
+        load(&manifest, true, &mut |name| open(last, name).filter(|_| !name.contains("2.incr")))
+            .unwrap_err();
     assert_eq!(
         error.to_string(),
         "appendonly.aof.2.incr.aof, byte 0: the manifest lists this file, but it is missing"
@@ -139,7 +145,8 @@ fn loads_a_truncated_aof() {
         let valid = replay.file(&log[..len], true).unwrap();
         let open = (end(b"MULTI")..end(b"EXEC")).contains(&len);
         let last = ends.iter().map(|(_, end)| *end).filter(|&end| end <= len).max().unwrap_or(0);
-        // The valid prefix may extend past the last command, because a timestamp annotation can follow it.
+        // The valid prefix may extend past the last command, because a timestamp annotation can
+        // follow it.
         assert!(
             if open { valid == begin(b"MULTI") } else { valid >= last && valid <= len },
             "{len}: {valid}"
@@ -157,26 +164,43 @@ fn reports_the_position_of_errors() {
         log("SET a 1\r\n"),
         "byte 0: expected a command, which begins with '*' and the number of its words"
     );
-    assert_eq!(log("*1\r\n:1\r\n"), "byte 4: expected a word, which begins with '$' and its length");
-    assert_eq!(log("*1\r\n$4\r\nNOPE\r\n"), "byte 0: command 'NOPE' is not supported by the simulator");
-    assert_eq!(log("*1\r\n$3\r\nSET\r\n"), "byte 0: command 'SET' has the wrong number of arguments");
+    assert_eq!(
+        log("*1\r\n:1\r\n"),
+        "byte 4: expected a word, which begins with '$' and its length"
+    );
+    assert_eq!(
+        log("*1\r\n$4\r\nNOPE\r\n"),
+        "byte 0: command 'NOPE' is not supported by the simulator"
+    );
+    assert_eq!(
+        log("*1\r\n$3\r\nSET\r\n"),
+        "byte 0: command 'SET' has the wrong number of arguments"
+    );
 
     let list = |text: &str| Manifest::read(text.as_bytes()).unwrap_err().to_string();
     assert_eq!(list(""), "line 1: the manifest is empty");
-    assert!(list("file a seq 1 type b\nfile a seq 0 type i\n").starts_with("line 2: expected a line like"));
-    assert!(list("file a seq 2 type i\nfile b seq 2 type i\n").contains("in ascending order of seq"));
+    assert!(
+        list("file a seq 1 type b\nfile a seq 0 type i\n")
+            .starts_with("line 2: expected a line like")
+    );
+    assert!(
+        list("file a seq 2 type i\nfile b seq 2 type i\n").contains("in ascending order of seq")
+    );
 
     let dump = |file: &[u8]| RdbFile::read(file).unwrap_err().to_string();
     assert!(
-        dump(b"REDIS0012\xff").starts_with("byte 5: the RDB version is 12, but only 7 to 11 are supported")
+        dump(b"REDIS0012\xff")
+            .starts_with("byte 5: the RDB version is 12, but only 7 to 11 are supported")
     );
     assert!(dump(b"PK\x03\x04 and more").starts_with("byte 0: not an RDB file"));
     assert!(dump(b"VALKEY080\xff").starts_with("byte 0: this is an RDB file of Valkey 9 or later"));
     let stream = b"REDIS0010\x0f\x01s\0\0\0\0\0\xff\0\0\0\0\0\0\0\0";
-    let says = "byte 12: key 's' in database 0 is a stream, but the simulator supports strings, lists, sets, hashes and sorted sets";
+    let says = "byte 12: key 's' in database 0 is a stream, but the simulator supports strings, \
+                lists, sets, hashes and sorted sets";
     assert_eq!(dump(stream), says);
     assert!(
-        dump(&stream[..14]).contains("the file ends in the middle of the value of key 's' in database 0")
+        dump(&stream[..14])
+            .contains("the file ends in the middle of the value of key 's' in database 0")
     );
     let twice = b"REDIS0010\0\x01a\x01b\0\x01a\x01c\xff\0\0\0\0\0\0\0\0";
     assert!(dump(twice).contains("key 'a' in database 0 is a duplicate"));
@@ -244,7 +268,8 @@ proptest! {
     fn reads_or_rejects_mutated_manifests(changes in fuzz::changes()) {
         let text = b"file a.1.base.rdb seq 1 type b\nfile a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type i\n";
         let read = Manifest::read(&fuzz::mutate(text, &changes));
-        // A manifest containing only comments serialises to an empty file, which the parser rejects.
+        // A manifest containing only comments serialises to an empty file, which the parser
+        // rejects.
         if let Some(manifest) = read.ok().filter(|manifest| *manifest != Manifest::default()) {
             prop_assert_eq!(Manifest::read(manifest.text().as_bytes()), Ok(manifest));
         }

@@ -76,7 +76,9 @@ impl Listpack {
         let start = out.len();
         match integer(word) {
             Some(n @ 0..=127) => out.push(n as u8),
-            Some(n @ -4096..=4095) => out.extend_from_slice(&[(n >> 8) as u8 & 0x1f | 0xc0, n as u8]),
+            Some(n @ -4096..=4095) => {
+                out.extend_from_slice(&[(n >> 8) as u8 & 0x1f | 0xc0, n as u8])
+            }
             Some(n) => {
                 let (code, width) = match n {
                     -0x8000..=0x7fff => (0xf1, 2),
@@ -113,7 +115,8 @@ impl Listpack {
     }
 }
 
-/// Returns the size in bytes of the `backlen` field after an entry of `len` bytes. redis: lpEncodeBacklen @7.0.15
+/// Returns the size in bytes of the `backlen` field after an entry of `len` bytes. redis:
+/// lpEncodeBacklen @7.0.15
 fn backlen_size(len: usize) -> usize {
     match len {
         0..=127 => 1,
@@ -157,7 +160,8 @@ pub fn from_listpack(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
 
 // ---- ziplists -----------------------------------------------------------------------------------
 
-/// Parses a ziplist, which listpacks replaced in Redis 7. redis: ziplistPairsConvertAndValidateIntegrity @7.0.15
+/// Parses a ziplist, which listpacks replaced in Redis 7. redis:
+/// ziplistPairsConvertAndValidateIntegrity @7.0.15
 pub fn from_ziplist(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
     let mut input = Input(blob);
     input.check_len()?;
@@ -193,9 +197,11 @@ pub fn from_ziplist(blob: &[u8]) -> Result<Vec<Bytes>, Reason> {
 
 // ---- intsets ------------------------------------------------------------------------------------
 
-/// Returns the number of bytes per element in an intset of these integers. redis: intset.c _intsetValueEncoding @7.0.15
+/// Returns the number of bytes per element in an intset of these integers. redis: intset.c
+/// _intsetValueEncoding @7.0.15
 pub fn intset_width(numbers: &[i64]) -> u32 {
-    let fits = |bits: u32| numbers.iter().all(|&n| n >= -(1i64 << (bits - 1)) && n < 1i64 << (bits - 1));
+    let fits =
+        |bits: u32| numbers.iter().all(|&n| n >= -(1i64 << (bits - 1)) && n < 1i64 << (bits - 1));
     [2, 4].into_iter().find(|bytes| fits(8 * bytes)).unwrap_or(8)
 }
 

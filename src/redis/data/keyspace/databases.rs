@@ -7,15 +7,16 @@ use super::Keyspace;
 use crate::redis::ReplId;
 use crate::slot::{SlotSet, key_slot};
 
-/// All databases of a server. Dereferences to the selected one, which is database 0 except while a command runs for a
-/// client or master that has selected another.
+/// All databases of a server. Dereferences to the selected one, which is database 0 except while a
+/// command runs for a client or master that has selected another.
 #[derive(Clone, Debug, Default)]
 pub struct Databases {
     pub(super) selected: Keyspace,
     number: u32,
     /// All databases except the selected one. A database with no entry is empty.
     others: BTreeMap<u32, Keyspace>,
-    /// The id and slots of each migration being imported. Clients cannot see keys in these slots yet.
+    /// The id and slots of each migration being imported. Clients cannot see keys in these slots
+    /// yet.
     pub(crate) arrivals: Vec<(ReplId, Arc<SlotSet>)>,
 }
 
@@ -56,7 +57,8 @@ impl Databases {
         }
     }
 
-    /// Swaps the contents of the selected database with those of database `other`. redis: dbSwapDatabases @7.0.15
+    /// Swaps the contents of the selected database with those of database `other`. redis:
+    /// dbSwapDatabases @7.0.15
     pub fn swap(&mut self, other: u32) {
         if other != self.number {
             self.exchange(other, other);
@@ -64,8 +66,8 @@ impl Databases {
         }
     }
 
-    /// Selects database `next` and stores the previously selected one under `last`. The journal is carried over
-    /// to the newly selected database.
+    /// Selects database `next` and stores the previously selected one under `last`. The journal is
+    /// carried over to the newly selected database.
     #[cold]
     fn exchange(&mut self, next: u32, last: u32) {
         let next = self.others.remove(&next).unwrap_or_default();
@@ -130,17 +132,19 @@ impl Databases {
         self.each().map(|(_, db)| db.count_in_slot(slot)).sum()
     }
 
-    /// Iterates over the slots that have keys in any database: first the selected database's slots, then the rest, each in
-    /// ascending order.
+    /// Iterates over the slots that have keys in any database: first the selected database's slots,
+    /// then the rest, each in ascending order.
     pub fn used_slots(&self) -> impl Iterator<Item = u16> + '_ {
         let others = self.others().flat_map(|(_, db)| db.used_slots());
-        let mut rest: Vec<u16> = others.filter(|&slot| self.selected.count_in_slot(slot) == 0).collect();
+        let mut rest: Vec<u16> =
+            others.filter(|&slot| self.selected.count_in_slot(slot) == 0).collect();
         rest.sort_unstable();
         rest.dedup();
         self.selected.used_slots().chain(rest)
     }
 
-    /// Removes a slot's keys from every database and returns how many were removed. redis: delKeysInSlot @7.0.15
+    /// Removes a slot's keys from every database and returns how many were removed. redis:
+    /// delKeysInSlot @7.0.15
     pub fn clear_slot(&mut self, slot: u16) -> u64 {
         let (here, mut removed) = (self.number, 0);
         for number in self.each().map(|(number, _)| number).collect::<Vec<_>>() {
@@ -151,7 +155,8 @@ impl Databases {
         removed
     }
 
-    /// Returns the number of keys in all databases, and the approximate size of their RDB file in bytes.
+    /// Returns the number of keys in all databases, and the approximate size of their RDB file in
+    /// bytes.
     pub fn total(&self) -> (u64, u64) {
         self.each().fold((0, 0), |(keys, bytes), (_, db)| (keys + db.len(), bytes + db.bytes()))
     }
@@ -173,6 +178,7 @@ impl Databases {
     }
     /// Returns whether the key is hidden from clients because its slot is still being imported.
     pub(crate) fn hides(&self, key: &[u8]) -> bool {
-        !self.arrivals.is_empty() && self.arrivals.iter().any(|(_, slots)| slots.contains(key_slot(key)))
+        !self.arrivals.is_empty()
+            && self.arrivals.iter().any(|(_, slots)| slots.contains(key_slot(key)))
     }
 }

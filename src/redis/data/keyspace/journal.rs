@@ -1,8 +1,8 @@
-//! An undo journal for restoring earlier states of a dataset. The simulator uses it to reconstruct the contents of an
-//! append-only file, which are only needed when the process restarts.
+//! An undo journal for restoring earlier states of a dataset. The simulator uses it to reconstruct
+//! the contents of an append-only file, which are only needed when the process restarts.
 //!
-//! A snapshot after each AOF write would be simpler, but every write would then copy [`Trie`] nodes. That raised the
-//! instruction count by a third in a scenario with `appendonly yes`.
+//! A snapshot after each AOF write would be simpler, but every write would then copy [`Trie`]
+//! nodes. That raised the instruction count by a third in a scenario with `appendonly yes`.
 
 use std::collections::VecDeque;
 
@@ -73,7 +73,8 @@ impl Keyspace {
     /// Discards the journal entries from before `moment`.
     pub fn forget_before(&mut self, moment: Moment) {
         let Some(journal) = self.journal.as_mut().map(Arc::make_mut) else { return };
-        let outdated = (moment.0.saturating_sub(journal.dropped) as usize).min(journal.changes.len());
+        let outdated =
+            (moment.0.saturating_sub(journal.dropped) as usize).min(journal.changes.len());
         journal.changes.drain(..outdated);
         journal.dropped += outdated as u64;
     }
@@ -113,7 +114,12 @@ impl Keyspace {
     }
     pub(super) fn record_at(&mut self, place: u64, key: &[u8]) {
         if self.journal.is_some() {
-            record(&mut self.journal, &self.expires, &Bytes::from(key), self.keys.get_at(place, key));
+            record(
+                &mut self.journal,
+                &self.expires,
+                &Bytes::from(key),
+                self.keys.get_at(place, key),
+            );
         }
     }
 
@@ -153,15 +159,16 @@ impl Keyspace {
 }
 
 impl Databases {
-    /// Starts the journal if needed, and returns a marker from which [`at`](Self::at) can restore the current state.
+    /// Starts the journal if needed, and returns a marker from which [`at`](Self::at) can restore
+    /// the current state.
     pub fn remember(&mut self) -> Moment {
         let number = self.number();
         let new = || Arc::new(Journal { selected: number, latest: number, ..Journal::default() });
         self.selected.journal.get_or_insert_with(new).now()
     }
 
-    /// Reconstructs the dataset as of `moment`, with database 0 selected. If the journal no longer reaches back that far,
-    /// returns the earliest state available.
+    /// Reconstructs the dataset as of `moment`, with database 0 selected. If the journal no longer
+    /// reaches back that far, returns the earliest state available.
     pub fn at(&self, moment: Moment) -> Databases {
         let mut then = self.snapshot();
         let Some(journal) = &self.journal else { return then };

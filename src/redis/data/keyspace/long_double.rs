@@ -1,4 +1,5 @@
-//! C's `long double` on x86, which Redis uses for INCRBYFLOAT. It is emulated, so every machine prints the same digits.
+//! C's `long double` on x86, which Redis uses for INCRBYFLOAT. It is emulated, so every machine
+//! prints the same digits.
 
 use rustc_apfloat::{Float, Round, Status, ieee::X87DoubleExtended};
 
@@ -23,8 +24,10 @@ impl LongDouble {
         if unsigned == "inf" || unsigned == "infinity" {
             return Some(LongDouble(X87DoubleExtended::INFINITY));
         }
-        // The parser below would also accept hexadecimal numbers, `nan`, and an exponent without digits.
-        let is_decimal = unsigned.bytes().all(|b| matches!(b, b'0'..=b'9' | b'.' | b'e' | b'-' | b'+'));
+        // The parser below would also accept hexadecimal numbers, `nan`, and an exponent without
+        // digits.
+        let is_decimal =
+            unsigned.bytes().all(|b| matches!(b, b'0'..=b'9' | b'.' | b'e' | b'-' | b'+'));
         if !is_decimal || !unsigned.ends_with(|last: char| last == '.' || last.is_ascii_digit()) {
             return None;
         }
@@ -41,7 +44,8 @@ impl LongDouble {
         LongDouble((self.0 + other.0).value)
     }
 
-    /// Prints a finite number like `%.17Lf`, without trailing zeros. redis: util.c ld2string @7.0.15
+    /// Prints a finite number like `%.17Lf`, without trailing zeros. redis: util.c
+    /// ld2string @7.0.15
     pub fn text(self) -> String {
         // 64 bits of mantissa, 15 of exponent, and the sign.
         let bits = self.0.to_bits();
@@ -103,8 +107,9 @@ mod tests {
 
     #[test]
     fn rejects_what_strtold_rejects() {
-        for wrong in ["", " 1", "1 ", "x", "1.5.5", ".", "-", "1e", "1e+", "nan", "1e5000", "1e-5000", "0x10"]
-        {
+        for wrong in [
+            "", " 1", "1 ", "x", "1.5.5", ".", "-", "1e", "1e+", "nan", "1e5000", "1e-5000", "0x10",
+        ] {
             assert_eq!(LongDouble::parse(wrong.as_bytes()), None, "{wrong}");
         }
         assert!(!number("-inf").is_finite());
@@ -115,7 +120,10 @@ mod tests {
     fn prints_all_digits_of_large_numbers() {
         assert_eq!(number("18446744073709551616").text(), "18446744073709551616");
         let text = number("1e4000").text();
-        assert!(text.starts_with("999999999999999999996546387309962378493249258350695763130150"), "{text}");
+        assert!(
+            text.starts_with("999999999999999999996546387309962378493249258350695763130150"),
+            "{text}"
+        );
         assert_eq!(text.len(), 4000);
     }
 }

@@ -1,8 +1,10 @@
-//! LZF compression, used for long strings in the RDB format. Unlike any existing crate, this matches Redis's output byte for
-//! byte. Compressed data consists of literal runs and back-references.
+//! LZF compression, used for long strings in the RDB format. Unlike any existing crate, this
+//! matches Redis's output byte for byte. Compressed data consists of literal runs and
+//! back-references.
 //!
 //! redis: lzf_compress, lzf_decompress @7.0.15
-//! deviates: the hash table starts empty; Redis leaves it uninitialised, which occasionally changes the output.
+//! deviates: the hash table starts empty; Redis leaves it uninitialised, which occasionally changes
+//! the output.
 
 /// The maximum distance of a back-reference.
 const MAX_DISTANCE: usize = 1 << 13;
@@ -39,11 +41,12 @@ fn push_literal(out: &mut Vec<u8>, literals: &mut usize, byte: u8) {
     }
 }
 
-/// Compresses strings. The hash table is reused, because clearing it takes longer than compressing a short string.
+/// Compresses strings. The hash table is reused, because clearing it takes longer than compressing
+/// a short string.
 #[derive(Default)]
 pub struct Compressor {
-    /// The most recent offset of each three-byte sequence. Offsets keep growing from one string to the next, so those below
-    /// `begin` belong to earlier strings.
+    /// The most recent offset of each three-byte sequence. Offsets keep growing from one string to
+    /// the next, so those below `begin` belong to earlier strings.
     table: Vec<u32>,
     begin: u32,
 }
@@ -69,8 +72,9 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
         let earlier = std::mem::replace(&mut table[slot(text, at)], begin + at as u32);
         let earlier = earlier.saturating_sub(begin) as usize;
         // Offset 0 is never referenced, because 0 marks an empty entry of the hash table.
-        let found =
-            earlier > 0 && at - earlier - 1 < MAX_DISTANCE && text[earlier..earlier + 3] == text[at..at + 3];
+        let found = earlier > 0
+            && at - earlier - 1 < MAX_DISTANCE
+            && text[earlier..earlier + 3] == text[at..at + 3];
         if !found {
             if out.len() >= room {
                 return None;
@@ -107,7 +111,8 @@ fn compress(text: &[u8], table: &mut [u32], begin: u32) -> Option<Vec<u8>> {
     Some(out)
 }
 
-/// Returns the length of the match between two offsets whose first three bytes are equal. Stops where `lzf_compress` does.
+/// Returns the length of the match between two offsets whose first three bytes are equal. Stops
+/// where `lzf_compress` does.
 fn match_len(text: &[u8], earlier: usize, at: usize) -> usize {
     let equal = |len: usize| text[earlier + len] == text[at + len];
     let most = (text.len() - at - 2).min(MAX_MATCH);

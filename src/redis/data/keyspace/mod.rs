@@ -1,7 +1,8 @@
 //! A server's dataset: keys, values, expiries, and how Redis encodes them.
 //!
-//! A [`Keyspace`] is one database, ordered by slot. Cloning is cheap, because clones share their keys and a write copies only a
-//! few dozen of them. [`Databases`] holds all of a server's databases.
+//! A [`Keyspace`] is one database, ordered by slot. Cloning is cheap, because clones share their
+//! keys and a write copies only a few dozen of them. [`Databases`] holds all of a server's
+//! databases.
 //!
 //! This module never checks expiry times, so expired keys remain until the server deletes them.
 
@@ -44,17 +45,20 @@ pub struct Keyspace {
     bytes: u64,
     /// The undo journal, present only while an earlier state may be needed.
     journal: Option<Arc<Journal>>,
-    /// The current command's time in Unix seconds, stored as the last access time of any key that it reads or writes.
+    /// The current command's time in Unix seconds, stored as the last access time of any key that
+    /// it reads or writes.
     pub(crate) now: u32,
 }
 
 #[derive(Clone, Debug)]
 struct Entry {
     object: Object,
-    /// The insertion sequence number (from `Keyspace::inserted`), which orders the keys within a slot.
+    /// The insertion sequence number (from `Keyspace::inserted`), which orders the keys within a
+    /// slot.
     number: u64,
     encoding: StringEncoding,
-    /// The last access time in Unix seconds. Zero if the key was loaded from a real file and has not been accessed since.
+    /// The last access time in Unix seconds. Zero if the key was loaded from a real file and has
+    /// not been accessed since.
     used: u32,
 }
 
@@ -107,7 +111,8 @@ impl Keyspace {
     pub fn string_encoding(&self, key: &[u8]) -> StringEncoding {
         self.entry(key).map_or(StringEncoding::default(), |e| e.encoding)
     }
-    /// Sets the encoding of the string stored at `key`. The encoding is reset when the value changes.
+    /// Sets the encoding of the string stored at `key`. The encoding is reset when the value
+    /// changes.
     pub fn set_string_encoding(&mut self, key: &[u8], encoding: StringEncoding) {
         if encoding == self.string_encoding(key) {
             return;
@@ -142,7 +147,8 @@ impl Keyspace {
         if let Some(entry) = self.keys.get_mut_at(place, key) {
             journal::record(&mut self.journal, &self.expires, key, Some(&*entry));
             self.bytes = self.bytes - entry.object.bytes() + object.bytes();
-            (entry.object, entry.encoding, entry.used) = (object, StringEncoding::default(), self.now);
+            (entry.object, entry.encoding, entry.used) =
+                (object, StringEncoding::default(), self.now);
             return;
         }
         journal::record(&mut self.journal, &self.expires, key, None);
@@ -209,8 +215,8 @@ impl Keyspace {
         self.bytes -= EXPIRY_BYTES;
         true
     }
-    /// Iterates over the keys that have an expiry, in keyspace order, starting at position `place`. Yields the position, the
-    /// key, and its expiry as a Unix time in ms.
+    /// Iterates over the keys that have an expiry, in keyspace order, starting at position `place`.
+    /// Yields the position, the key, and its expiry as a Unix time in ms.
     pub fn expires_from(&self, place: u64) -> impl Iterator<Item = (u64, &Bytes, u64)> {
         self.expires.from_place(place).map(|(h, k, at)| (h, k, *at))
     }
@@ -224,7 +230,8 @@ impl Keyspace {
 
     fn slot_entries(&self, slot: u16) -> impl Iterator<Item = (&Bytes, &Entry)> {
         let from = self.keys.from_place(first_place(slot));
-        from.take_while(move |&(place, ..)| slot_of(place) == slot).map(|(_, key, entry)| (key, entry))
+        from.take_while(move |&(place, ..)| slot_of(place) == slot)
+            .map(|(_, key, entry)| (key, entry))
     }
     /// redis: countKeysInSlot @7.0.15
     pub fn count_in_slot(&self, slot: u16) -> u64 {
@@ -251,7 +258,8 @@ impl Keyspace {
     pub fn used_slots(&self) -> impl Iterator<Item = u16> + '_ {
         let mut next = 0;
         std::iter::from_fn(move || {
-            let (place, ..) = self.keys.from_place(first_place(next)).next().filter(|_| next < SLOTS)?;
+            let (place, ..) =
+                self.keys.from_place(first_place(next)).next().filter(|_| next < SLOTS)?;
             let slot = slot_of(place);
             next = slot + 1;
             Some(slot)
@@ -272,7 +280,8 @@ impl Keyspace {
     pub fn nth_key(&self, n: u64) -> Option<&Bytes> {
         self.keys.iter().nth(n as usize).map(|(key, _)| key)
     }
-    /// Returns the approximate size of an RDB file with these keys. Transfer and load times depend on it.
+    /// Returns the approximate size of an RDB file with these keys. Transfer and load times depend
+    /// on it.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
@@ -281,7 +290,8 @@ impl Keyspace {
 const SLOT_BITS: u32 = 14;
 const HASH_BITS: u32 = 64 - SLOT_BITS;
 
-/// Returns a key's sort position in the keyspace: its slot in the top bits, followed by the high bits of its hash.
+/// Returns a key's sort position in the keyspace: its slot in the top bits, followed by the high
+/// bits of its hash.
 pub fn place(key: &[u8]) -> u64 {
     first_place(key_slot(key)) | trie::hash(key) >> SLOT_BITS
 }

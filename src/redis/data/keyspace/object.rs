@@ -1,7 +1,7 @@
 //! Value types: strings, lists, hashes, sets and sorted sets.
 //!
-//! Small hashes and small integer sets iterate in the same order as in Redis. Other hashes and sets are ordered by a fixed hash
-//! function, since Redis's own order depends on a random seed.
+//! Small hashes and small integer sets iterate in the same order as in Redis. Other hashes and sets
+//! are ordered by a fixed hash function, since Redis's own order depends on a random seed.
 
 #![allow(clippy::len_without_is_empty)] // keys are deleted with their last element
 
@@ -11,7 +11,8 @@ use super::{score::Score, trie::Trie, zset::ZSet};
 use crate::base::Bytes;
 use crate::resp::integer;
 
-/// Limits for a listpack-encoded hash: the number of fields, and the size in bytes of a field or value.
+/// Limits for a listpack-encoded hash: the number of fields, and the size in bytes of a field or
+/// value.
 /// redis: server.h hash_max_listpack_entries, hash_max_listpack_value @7.0.15
 /// deviates: the limits are fixed at their default values.
 pub const HASH_LISTPACK_ENTRIES: usize = 512;
@@ -24,7 +25,8 @@ pub const ZSET_LISTPACK_ENTRIES: usize = 128;
 /// redis: object.c OBJ_ENCODING_EMBSTR_SIZE_LIMIT @7.0.15
 const MAX_EMBSTR: usize = 44;
 
-/// Declares the collection types (every value type except strings): `Type "name" accessor mutable_accessor;`
+/// Declares the collection types (every value type except strings):
+/// `Type "name" accessor mutable_accessor;`
 macro_rules! collections {
     ($($type:ident $name:literal $get:ident $get_mut:ident;)*) => {
         /// The value of a key. Cloning only copies a pointer.
@@ -100,7 +102,8 @@ pub enum StringEncoding {
     Raw,
 }
 
-/// A collection's elements, each paired with its value (for a hash) or its score (for a sorted set).
+/// A collection's elements, each paired with its value (for a hash) or its score (for a sorted
+/// set).
 type Elements = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
 impl Object {
@@ -114,7 +117,9 @@ impl Object {
     /// Returns the encoding that OBJECT ENCODING prints.
     pub fn encoding(&self, string: StringEncoding) -> &'static str {
         match self {
-            Object::String(s) if string == StringEncoding::Shortest && integer(s).is_some() => "int",
+            Object::String(s) if string == StringEncoding::Shortest && integer(s).is_some() => {
+                "int"
+            }
             Object::String(s) if string != StringEncoding::Raw && s.len() <= MAX_EMBSTR => "embstr",
             Object::String(_) => "raw",
             Object::List(_) => "quicklist",
@@ -125,7 +130,8 @@ impl Object {
             Object::ZSet(_) => "skiplist",
         }
     }
-    /// Returns the next cursor and a batch of elements, like [`Trie::scan`]. Small collections are returned in a single batch.
+    /// Returns the next cursor and a batch of elements, like [`Trie::scan`]. Small collections are
+    /// returned in a single batch.
     ///
     /// redis: db.c scanGenericCommand @7.0.15
     pub fn scan(&self, cursor: u64, count: usize) -> (u64, Elements) {
@@ -140,7 +146,9 @@ impl Object {
                 Members::Intset(_) => (0, set.iter().map(|m| (m, None)).collect()),
                 Members::Table(table) => table.scan(cursor, count, |(m, ())| (m.to_vec(), None)),
             },
-            Object::ZSet(set) if set.is_listpack() => (0, set.iter().map(|(s, m)| scored((m, s))).collect()),
+            Object::ZSet(set) if set.is_listpack() => {
+                (0, set.iter().map(|(s, m)| scored((m, s))).collect())
+            }
             Object::ZSet(set) => set.scores.scan(cursor, count, scored),
             Object::String(_) | Object::List(_) => (0, Vec::new()),
         }
@@ -157,8 +165,8 @@ impl Object {
     }
 }
 
-/// Returns the size of a string in an RDB file, including its length prefix. Does not account for integer packing or
-/// compression. redis: rdbSaveLen @7.0.15
+/// Returns the size of a string in an RDB file, including its length prefix. Does not account for
+/// integer packing or compression. redis: rdbSaveLen @7.0.15
 pub fn stored(len: usize) -> u64 {
     let prefix = match len {
         0..64 => 1,
@@ -249,7 +257,8 @@ impl Hash {
     pub fn is_listpack(&self) -> bool {
         matches!(self.fields, Fields::Listpack(_))
     }
-    /// Converts to a hash table if any of `words` is too long for a listpack. redis: hashTypeTryConversion @7.0.15
+    /// Converts to a hash table if any of `words` is too long for a listpack. redis:
+    /// hashTypeTryConversion @7.0.15
     pub fn convert_for<'a>(&mut self, mut words: impl Iterator<Item = &'a [u8]>) {
         if self.is_listpack() && words.any(|w| w.len() > LISTPACK_VALUE) {
             self.convert();
@@ -345,8 +354,9 @@ impl Set {
     }
     fn convert(&mut self) {
         if let Members::Intset(v) = &self.members {
-            self.members =
-                Members::Table(v.iter().map(|n| (Bytes::from(n.to_string().as_bytes()), ())).collect());
+            self.members = Members::Table(
+                v.iter().map(|n| (Bytes::from(n.to_string().as_bytes()), ())).collect(),
+            );
         }
     }
     /// Adds a member. Returns true if it is new. redis: setTypeAdd @7.0.15
@@ -465,7 +475,10 @@ mod tests {
         let all: Vec<_> = z.iter().map(|(_, m)| m.clone()).collect();
         assert_eq!(all, [b("a"), b("b"), b("c")]);
         let end = |score, member| Bound::Excluded((Score::from_int(score), b(member)));
-        assert_eq!(z.between(end(2, "a"), end(3, "c")).map(|(_, m)| m.clone()).collect::<Vec<_>>(), [b("b")]);
+        assert_eq!(
+            z.between(end(2, "a"), end(3, "c")).map(|(_, m)| m.clone()).collect::<Vec<_>>(),
+            [b("b")]
+        );
         assert_eq!(z.between(end(3, "c"), end(2, "a")).count(), 0);
         for m in ["a", "b", "c"] {
             assert!(z.remove(m.as_bytes()));

@@ -1,7 +1,9 @@
-//! RDB serialisation of values, as used in RDB files. DUMP, RESTORE and MIGRATE payloads add a version and a checksum.
+//! RDB serialisation of values, as used in RDB files. DUMP, RESTORE and MIGRATE payloads add a
+//! version and a checksum.
 //!
 //! redis: createDumpPayload, rdbSaveObject, rdbLoadObject @7.0.15
-//! deviates: a list is split into nodes starting from its head, regardless of its previous node boundaries.
+//! deviates: a list is split into nodes starting from its head, regardless of its previous node
+//! boundaries.
 
 use std::sync::Arc;
 
@@ -42,7 +44,8 @@ const PLAIN: u64 = 1;
 const PACKED: u64 = 2;
 /// The maximum size of a list node, for `list-max-listpack-size -2`.
 const MAX_NODE_BYTES: usize = 8192;
-/// Estimated overhead of a list element, in bytes. redis: quicklist.c SIZE_ESTIMATE_OVERHEAD @7.0.15
+/// Estimated overhead of a list element, in bytes. redis: quicklist.c
+/// SIZE_ESTIMATE_OVERHEAD @7.0.15
 const ELEMENT_OVERHEAD: usize = 8;
 /// The maximum length of a string, in bytes.
 const MAX_LEN: u64 = 512 << 20;
@@ -111,7 +114,8 @@ pub fn verify(payload: &[u8]) -> Option<&[u8]> {
     (version <= VERSION && (sum == 0 || sum == checksum(signed))).then_some(body)
 }
 
-/// Parses the body of a payload that [`verify`] has checked. Returns `None` if it is corrupt or its type is unsupported.
+/// Parses the body of a payload that [`verify`] has checked. Returns `None` if it is corrupt or its
+/// type is unsupported.
 pub fn restore(body: &[u8]) -> Option<Object> {
     let (&kind, rest) = body.split_first().filter(|(kind, _)| **kind < kind::SET_LISTPACK)?;
     let object = Input(rest).value(kind).ok()?;
@@ -164,7 +168,8 @@ impl Output {
             Some(n) if i16::try_from(n).is_ok() => self.coded(0xc1, &(n as i16).to_le_bytes()),
             Some(n) if i32::try_from(n).is_ok() => self.coded(0xc2, &(n as i32).to_le_bytes()),
             _ => {
-                let compressed = if text.len() > 20 { self.compressor.compress(text) } else { None };
+                let compressed =
+                    if text.len() > 20 { self.compressor.compress(text) } else { None };
                 if let Some(compressed) = &compressed {
                     self.bytes.push(0xc3);
                     self.length(compressed.len() as u64);
@@ -279,7 +284,8 @@ impl Input<'_> {
             Len::Encoded(code @ 0..3) => self.integer(1 << code)?.to_string().into_bytes(),
             Len::Encoded(3) => {
                 let (compressed, full) = (self.length()?, self.length()?);
-                lzf::decompress(self.take(compressed)?, full).ok_or("a compressed string in it is corrupt")?
+                lzf::decompress(self.take(compressed)?, full)
+                    .ok_or("a compressed string in it is corrupt")?
             }
             Len::Encoded(_) => return Err("a string in it has an unknown encoding"),
         })
@@ -299,7 +305,8 @@ impl Input<'_> {
         }
     }
 
-    /// Reads a value of type `kind`. The result may be an empty collection. redis: rdbLoadObject @7.0.15
+    /// Reads a value of type `kind`. The result may be an empty collection. redis:
+    /// rdbLoadObject @7.0.15
     pub fn value(&mut self, kind: u8) -> Result<Object, Reason> {
         match kind {
             kind::STRING => Ok(Object::String(Bytes::from(self.string()?))),
@@ -308,7 +315,8 @@ impl Input<'_> {
             kind::LIST_QUICKLIST | kind::LIST_QUICKLIST_2 => {
                 let mut all = Vec::new();
                 for _ in 0..self.length()? {
-                    let container = if kind == kind::LIST_QUICKLIST { None } else { Some(self.count()?) };
+                    let container =
+                        if kind == kind::LIST_QUICKLIST { None } else { Some(self.count()?) };
                     let node = self.string()?;
                     match container {
                         None => all.extend(from_ziplist(&node)?),
@@ -331,7 +339,8 @@ impl Input<'_> {
                     let member = self.string()?;
                     let score = match kind {
                         kind::ZSET => self.score()?,
-                        _ => Score::from_bits(u64::from_le_bytes(self.array()?)).ok_or(INVALID_SCORE)?,
+                        _ => Score::from_bits(u64::from_le_bytes(self.array()?))
+                            .ok_or(INVALID_SCORE)?,
                     };
                     if !set.set(&member, score) {
                         return Err(DUPLICATE);
@@ -354,7 +363,11 @@ fn list_of(words: Vec<Bytes>) -> Object {
 
 fn set_of(words: &[Bytes]) -> Result<Object, Reason> {
     let mut set = Set::default();
-    if words.iter().all(|word| set.add(word)) { Ok(Object::Set(Arc::new(set))) } else { Err(DUPLICATE) }
+    if words.iter().all(|word| set.add(word)) {
+        Ok(Object::Set(Arc::new(set)))
+    } else {
+        Err(DUPLICATE)
+    }
 }
 
 fn pairs(words: &[Bytes]) -> Result<&[[Bytes; 2]], Reason> {
@@ -442,7 +455,8 @@ pub(crate) mod tests {
     /// Generates a value of any type. Collections have at least one element.
     pub fn any_object() -> impl Strategy<Value = Object> {
         (prop::collection::vec(word(), 1..40), 0..5usize).prop_map(|(words, which)| {
-            let mut object = [Kind::String, Kind::List, Kind::Hash, Kind::Set, Kind::ZSet][which].empty();
+            let mut object =
+                [Kind::String, Kind::List, Kind::Hash, Kind::Set, Kind::ZSet][which].empty();
             for (i, w) in words.iter().enumerate() {
                 let bytes: Bytes = Bytes::from(&w[..]);
                 match &mut object {

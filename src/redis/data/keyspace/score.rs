@@ -1,7 +1,8 @@
 //! Sorted set scores.
 //!
-//! Scores and scripts are the only places where the simulation uses floating point. The operations here are bit-identical on
-//! every machine, because IEEE 754 and the standard library specify them exactly.
+//! Scores and scripts are the only places where the simulation uses floating point. The operations
+//! here are bit-identical on every machine, because IEEE 754 and the standard library specify them
+//! exactly.
 #![allow(clippy::disallowed_types)]
 
 use std::cmp::Ordering;
@@ -28,7 +29,8 @@ impl Score {
         (!value.is_nan() && !overflowed).then_some(Score(value))
     }
 
-    /// Returns the score multiplied by 1000 and rounded up, or `None` if the result does not fit in an `i64`.
+    /// Returns the score multiplied by 1000 and rounded up, or `None` if the result does not fit in
+    /// an `i64`.
     pub fn thousandths(self) -> Option<i64> {
         let n = (self.0 * 1000.0).ceil();
         (n.abs() < i64::MAX as f64).then_some(n as i64)
@@ -76,7 +78,8 @@ impl Score {
             return self.0.to_string();
         }
         let scientific = format!("{:.*e}", places - 1, self.0);
-        let (digits, exponent) = scientific.split_once('e').expect("a number in scientific notation");
+        let (digits, exponent) =
+            scientific.split_once('e').expect("a number in scientific notation");
         let exponent: i32 = exponent.parse().expect("an exponent");
         let sign = if digits.starts_with('-') { "-" } else { "" };
         let digits: String = digits.chars().filter(char::is_ascii_digit).collect();

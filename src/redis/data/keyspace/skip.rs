@@ -1,4 +1,5 @@
-//! Finds the end of a value in an RDB file without decoding it. This also works for unsupported types such as streams.
+//! Finds the end of a value in an RDB file without decoding it. This also works for unsupported
+//! types such as streams.
 
 use super::rdb::{Input, Len, Reason, check_len, kind};
 
@@ -29,7 +30,9 @@ impl<'a> Input<'a> {
                 let len = input.byte()?;
                 input.skip(if len < 253 { u64::from(len) } else { 0 })
             })?,
-            kind::ZSET_2 => self.skip_each(|input| input.skip_string().and_then(|()| input.skip(8)))?,
+            kind::ZSET_2 => {
+                self.skip_each(|input| input.skip_string().and_then(|()| input.skip(8)))?
+            }
             kind::LIST_QUICKLIST_2 => {
                 self.skip_each(|input| input.count().and_then(|_| input.skip_string()))?
             }

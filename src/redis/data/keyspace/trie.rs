@@ -1,8 +1,8 @@
-//! A copy-on-write map keyed by byte strings. Clones share their nodes, and a write copies only the nodes on the path to its
-//! key.
+//! A copy-on-write map keyed by byte strings. Clones share their nodes, and a write copies only the
+//! nodes on the path to its key.
 //!
-//! Items are ordered by their `place`, which is either a sort key chosen by the caller or a fixed hash of the key. The order is
-//! therefore the same in every run.
+//! Items are ordered by their `place`, which is either a sort key chosen by the caller or a fixed
+//! hash of the key. The order is therefore the same in every run.
 
 use triomphe::Arc;
 
@@ -102,7 +102,8 @@ impl<T> Trie<T> {
         self.from_place(0).map(|(_, key, value)| (key, value))
     }
 
-    /// Iterates in order over the items whose place (their sort key) is at least `from`. Yields place, key and value.
+    /// Iterates in order over the items whose place (their sort key) is at least `from`. Yields
+    /// place, key and value.
     pub fn from_place(&self, from: u64) -> impl Iterator<Item = (u64, &Bytes, &T)> {
         let mut iter = Iter { stack: Vec::new() };
         let mut next = self.root.as_deref();
@@ -124,11 +125,11 @@ impl<T> Trie<T> {
         iter.map(|item| (item.place, &item.key, &item.value))
     }
 
-    /// Returns the next cursor (0 at the end) and at least `count` items starting at `cursor`, or all that remain if there are
-    /// fewer.
+    /// Returns the next cursor (0 at the end) and at least `count` items starting at `cursor`, or
+    /// all that remain if there are fewer.
     ///
-    /// An item that exists throughout the scan is returned at least once. Cursors are limited to 48 bits, because some clients
-    /// parse them as doubles.
+    /// An item that exists throughout the scan is returned at least once. Cursors are limited to 48
+    /// bits, because some clients parse them as doubles.
     ///
     /// redis: dict.c dictScan @7.0.15
     /// deviates: scans in `place` order; Redis increments the bit-reversed bucket index.
@@ -167,7 +168,9 @@ impl<T: Clone> Trie<T> {
         loop {
             match node {
                 Node::Leaf(leaf) => return Some(leaf),
-                Node::Branch(children) => node = Arc::make_mut(children[child(place, depth)].as_mut()?),
+                Node::Branch(children) => {
+                    node = Arc::make_mut(children[child(place, depth)].as_mut()?)
+                }
             }
             depth += 1;
         }
@@ -228,7 +231,8 @@ impl<T: Clone> FromIterator<(Bytes, T)> for Trie<T> {
 
 impl<T: PartialEq> PartialEq for Trie<T> {
     fn eq(&self, other: &Self) -> bool {
-        let is_shared = self.root.as_ref().zip(other.root.as_ref()).is_some_and(|(a, b)| Arc::ptr_eq(a, b));
+        let is_shared =
+            self.root.as_ref().zip(other.root.as_ref()).is_some_and(|(a, b)| Arc::ptr_eq(a, b));
         is_shared || (self.len == other.len && self.iter().eq(other.iter()))
     }
 }

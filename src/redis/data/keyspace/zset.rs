@@ -31,7 +31,8 @@ impl ZSet {
     pub fn set(&mut self, member: &[u8], score: Score) -> bool {
         if let Some(old) = self.scores.get_mut(member) {
             let before = std::mem::replace(old, score);
-            let shared = self.order.take(&(before, Bytes::from(member))).expect("both have each member");
+            let shared =
+                self.order.take(&(before, Bytes::from(member))).expect("both have each member");
             self.order.insert((score, shared.1));
             return false;
         }
@@ -61,9 +62,10 @@ impl ZSet {
         let inverted = match (&from, &to) {
             (Bound::Unbounded, _) | (_, Bound::Unbounded) => false,
             (Bound::Included(from), Bound::Included(to)) => from > to,
-            (Bound::Included(from) | Bound::Excluded(from), Bound::Included(to) | Bound::Excluded(to)) => {
-                from >= to
-            }
+            (
+                Bound::Included(from) | Bound::Excluded(from),
+                Bound::Included(to) | Bound::Excluded(to),
+            ) => from >= to,
         };
         if inverted { Default::default() } else { self.order.range((from, to)) }
     }

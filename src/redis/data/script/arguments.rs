@@ -1,4 +1,5 @@
-//! The arguments of a library function. They are checked and converted as in Lua's `lauxlib.c`, with the same error messages.
+//! The arguments of a library function. They are checked and converted as in Lua's `lauxlib.c`,
+//! with the same error messages.
 
 use mlua::{Error, IntoLuaMulti, Lua, LuaString, MultiValue, Result, Table, Value};
 

@@ -15,7 +15,8 @@ use crate::redis::{Cx, request::Command, users::Denial};
 
 /// The cost charged for running a Redis command, measured in Lua instructions.
 const COMMAND_COST: u64 = 20;
-/// The cost of TIME, in Lua instructions. Set high so that a script that busy-waits on the clock is quick to simulate.
+/// The cost of TIME, in Lua instructions. Set high so that a script that busy-waits on the clock is
+/// quick to simulate.
 const TIME_COST: u64 = 10_000;
 
 /// The context of a running script. redis: script.h scriptRunCtx @7.0.15
@@ -26,17 +27,21 @@ pub struct RunCtx<'a, 'b> {
     pub read_only: bool,
     /// Whether the script may access keys in multiple slots, provided this node serves them all.
     pub cross_slot: bool,
-    /// The slot of the keys that the script has declared or used so far, or `None` if there are none.
+    /// The slot of the keys that the script has declared or used so far, or `None` if there are
+    /// none.
     pub slot: Option<u16>,
-    /// Whether the script has written anything. Later writes then skip `check_write`, which could abort the script halfway.
+    /// Whether the script has written anything. Later writes then skip `check_write`, which could
+    /// abort the script halfway.
     pub has_written: bool,
-    /// The most recent command error, not yet counted in INFO's error statistics. If the script returns this error, it is
-    /// counted along with the script's reply. Otherwise it is counted when the next command fails or the script ends.
+    /// The most recent command error, not yet counted in INFO's error statistics. If the script
+    /// returns this error, it is counted along with the script's reply. Otherwise it is counted
+    /// when the next command fails or the script ends.
     pub last_error: Option<String>,
 }
 
 impl RunCtx<'_, '_> {
-    /// Runs a command and returns its reply. Fails with a message if the script is not allowed to run it.
+    /// Runs a command and returns its reply. Fails with a message if the script is not allowed to
+    /// run it.
     ///
     /// redis: scriptCall @7.0.15
     /// deviates: MIGRATE is refused, because it would have to block.
@@ -78,7 +83,8 @@ impl RunCtx<'_, '_> {
         Ok(reply.unwrap_or(resp::Value::Nil))
     }
 
-    /// Returns the error if ACL rules forbid the script's user to run this command. redis: scriptVerifyACL @7.0.15
+    /// Returns the error if ACL rules forbid the script's user to run this command. redis:
+    /// scriptVerifyACL @7.0.15
     fn denial(&self, found: &Found, words: &Command) -> Option<String> {
         self.server.denial(self.cx, self.caller.conn, found, words, Denial::in_script)
     }
@@ -92,8 +98,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         why.map_or(Ok(()), |why| Err(why.to_string()))
     }
 
-    /// Fails if this node does not serve the command's keys, or if they are in a different slot from the script's earlier keys
-    /// and cross-slot access is not allowed.
+    /// Fails if this node does not serve the command's keys, or if they are in a different slot
+    /// from the script's earlier keys and cross-slot access is not allowed.
     ///
     /// redis: scriptVerifyClusterState @7.0.15
     fn check_slots(&mut self, spec: &Spec, words: &Command) -> std::result::Result<(), String> {
@@ -122,7 +128,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         }
     }
 
-    /// Implements `redis.call`, and `redis.pcall` if `catch` is true. redis: luaRedisGenericCommand @7.0.15
+    /// Implements `redis.call`, and `redis.pcall` if `catch` is true. redis:
+    /// luaRedisGenericCommand @7.0.15
     pub fn call(&mut self, lua: &Lua, values: MultiValue, catch: bool) -> Result<Value> {
         spend(lua, COMMAND_COST)?;
         let args = Args { lua, values };
@@ -141,7 +148,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         let before = self.server.also_propagate.len();
         let start = self.cx.now;
         if words[0].eq_ignore_ascii_case(b"time") {
-            // Only TIME sees the clock advance. All other commands use the time at which the script started.
+            // Only TIME sees the clock advance. All other commands use the time at which the script
+            // started.
             spend(lua, TIME_COST)?;
             self.cx.now += with(lua, |s| s.time());
         }
@@ -170,7 +178,8 @@ let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         allowed.map_err(|why| redis_error(lua, why, false))
     }
 
-    /// Adds the pending command error to INFO's error statistics, since the script continued instead of returning it.
+    /// Adds the pending command error to INFO's error statistics, since the script continued
+    /// instead of returning it.
     pub fn count_last_error(&mut self) {
         if let Some(error) = self.last_error.take() {
             self.server.stats.error(&error);

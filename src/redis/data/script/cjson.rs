@@ -1,5 +1,6 @@
-//! The Lua `cjson` library. `serde_json` cannot be used here, because cjson is not strict JSON: it escapes `/`, parses NaN,
-//! infinity and hexadecimal numbers, and accepts strings that are not UTF-8.
+//! The Lua `cjson` library. `serde_json` cannot be used here, because cjson is not strict JSON: it
+//! escapes `/`, parses NaN, infinity and hexadecimal numbers, and accepts strings that are not
+//! UTF-8.
 
 use mlua::{Function, Lua, MultiValue, Result, Table, Value};
 
@@ -9,7 +10,8 @@ use super::state::{spend, with};
 use crate::redis::data::keyspace::Score;
 
 /// redis: lua_cjson.c lua_cjson_new @7.0.15
-/// deviates: options last only until the script ends, not for the life of the process; `new` is not implemented.
+/// deviates: options last only until the script ends, not for the life of the process; `new` is not
+/// implemented.
 pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("decode", decode),
     ("decode_invalid_numbers", |args| args.results(enum_option(args, 1, |o| &mut o.decode_invalid, &["off", "on"])?)),
@@ -153,8 +155,8 @@ impl Encoder<'_> {
         Err(lua_error(self.lua, format!("Cannot serialise {}: {why}", type_name(value))))
     }
 
-    /// Advances to a table's next element, writing the separator and, for an object, the key. Returns the element's value, or
-    /// `None` at the end.
+    /// Advances to a table's next element, writing the separator and, for an object, the key.
+    /// Returns the element's value, or `None` at the end.
     ///
     /// redis: lua_cjson.c json_append_array, json_append_object @7.0.15
     fn element(&mut self, open: &mut Open) -> Result<Option<Value>> {
@@ -190,7 +192,8 @@ impl Encoder<'_> {
         Ok(Some(value))
     }
 
-    /// Returns the length of a non-empty array, or `None` for other tables. redis: lua_cjson.c lua_array_length @7.0.15
+    /// Returns the length of a non-empty array, or `None` for other tables. redis: lua_cjson.c
+    /// lua_array_length @7.0.15
     fn array_len(&self, table: &Table) -> Result<Option<i64>> {
 let (mut max, mut items) = (0, 0);
 for pair in table.pairs::<Value, Value>() {
@@ -374,8 +377,8 @@ Token::Number(value)
         Ok(Token::String(text))
     }
 
-    /// Decodes an escape such as `\u20ac`, or a surrogate pair of two escapes. Returns the character as UTF-8 and the number of
-    /// input bytes consumed.
+    /// Decodes an escape such as `\u20ac`, or a surrogate pair of two escapes. Returns the
+    /// character as UTF-8 and the number of input bytes consumed.
     ///
     /// redis: lua_cjson.c json_append_unicode_escape, codepoint_to_utf8 @7.0.15
     fn escape(&self) -> Option<(Vec<u8>, usize)> {
@@ -413,7 +416,8 @@ fn is_invalid_number(text: &[u8]) -> bool {
     }
 }
 
-/// Parses the number at the start of the input, like `strtod`. Also returns the length of the number.
+/// Parses the number at the start of the input, like `strtod`. Also returns the length of the
+/// number.
 fn strtod(text: &[u8]) -> Option<(f64, usize)> {
     let sign = usize::from(matches!(text.first(), Some(b'-' | b'+')));
     let rest = &text[sign..];

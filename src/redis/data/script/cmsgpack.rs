@@ -13,7 +13,8 @@ pub const FUNCTIONS: &[(&str, LibraryFn)] = &[
     ("unpack_one", |args| unpack(args, 1, args.integer_or(2, 0)?)),
 ];
 
-/// Tables nested deeper than this are encoded as nil. redis: lua_cmsgpack.c LUACMSGPACK_MAX_NESTING @7.0.15
+/// Tables nested deeper than this are encoded as nil. redis: lua_cmsgpack.c
+/// LUACMSGPACK_MAX_NESTING @7.0.15
 const MAX_PACK_DEPTH: usize = 16;
 /// Maximum nesting depth of the tables that `cmsgpack.unpack` decodes.
 const MAX_UNPACK_DEPTH: usize = 200;
@@ -65,8 +66,8 @@ Value::Number(n) => out.extend([0xcb].into_iter().chain(n.to_be_bytes())),
     Ok(())
 }
 
-/// Writes a type byte and a length. A length up to `max` is packed into the type byte `short`. `long` holds the type bytes for
-/// 8-, 16- and 32-bit lengths.
+/// Writes a type byte and a length. A length up to `max` is packed into the type byte `short`.
+/// `long` holds the type bytes for 8-, 16- and 32-bit lengths.
 fn encode_len(out: &mut Vec<u8>, len: usize, (short, max): (u8, usize), long: [Option<u8>; 3]) {
     match (len, long) {
         _ if len <= max => out.push(short | len as u8),

@@ -1,4 +1,5 @@
-//! The global environment of a script: the parts of Lua's standard libraries that Redis allows, and Redis's own libraries.
+//! The global environment of a script: the parts of Lua's standard libraries that Redis allows, and
+//! Redis's own libraries.
 
 use mlua::chunk::ChunkMode;
 use mlua::{Function, IntoLuaMulti, Lua, LuaOptions, LuaString, MultiValue, Result, StdLib, Table, Value};
@@ -21,11 +22,12 @@ const LAZY_LIBRARIES: [(&str, &[(&str, LibraryFn)]); 4] = [
     ("struct", cstruct::FUNCTIONS),
 ];
 
-/// Lua functions that Redis removes. Upstream 7.0.15 still has `getfenv`, `setfenv` and `newproxy`, but distributions ship the
-/// 2025 security fixes that remove them.
+/// Lua functions that Redis removes. Upstream 7.0.15 still has `getfenv`, `setfenv` and `newproxy`,
+/// but distributions ship the 2025 security fixes that remove them.
 const REMOVED: [&str; 6] = ["dofile", "getfenv", "loadfile", "newproxy", "print", "setfenv"];
 
-/// Creates an interpreter with everything except `redis.call`, `redis.pcall` and `redis.acl_check_cmd`.
+/// Creates an interpreter with everything except `redis.call`, `redis.pcall` and
+/// `redis.acl_check_cmd`.
 ///
 /// redis: luaRegisterRedisAPI, luaSetTableProtectionRecursively @7.0.15
 /// deviates: `pairs` yields nothing for built-in tables such as `string`.
@@ -56,7 +58,8 @@ pub fn interpreter(random: Rand48, limit_ms: u64, rules: &Rules) -> Result<Lua> 
     Ok(lua)
 }
 
-/// Sets KEYS and ARGV, then makes all globals read-only. redis: luaSetErrorMetatable, luaProtectedTableError @7.0.15
+/// Sets KEYS and ARGV, then makes all globals read-only. redis: luaSetErrorMetatable,
+/// luaProtectedTableError @7.0.15
 pub fn protect_globals(lua: &Lua, keys: Table, args: Table) -> Result<()> {
     let globals = lua.globals();
     globals.raw_set("KEYS", keys)?;
@@ -70,8 +73,8 @@ pub fn protect_globals(lua: &Lua, keys: Table, args: Table) -> Result<()> {
     lua.set_globals(read_only_proxy(lua, globals)?)
 }
 
-/// Returns a read-only proxy for `table`. The proxy itself is empty, so every assignment goes through `__newindex` and is
-/// rejected.
+/// Returns a read-only proxy for `table`. The proxy itself is empty, so every assignment goes
+/// through `__newindex` and is rejected.
 fn read_only_proxy(lua: &Lua, table: Table) -> Result<Table> {
     let proxy = lua.create_table()?;
     make_read_only(lua, &proxy, Value::Table(table))?;
@@ -91,7 +94,8 @@ fn make_read_only(lua: &Lua, table: &Table, index: Value) -> Result<()> {
 
 const READ_ONLY: &str = "Attempt to modify a readonly table";
 
-/// Handles access to an undefined global: loads a lazy library, or raises an error for any other name.
+/// Handles access to an undefined global: loads a lazy library, or raises an error for any other
+/// name.
 fn missing_global(lua: &Lua, (globals, name): (Table, Value)) -> Result<Value> {
     let Some(name) = lua.coerce_string(name)? else {
         return Err(lua_error(lua, "Second argument to luaProtectedTableError must be a string or number"));

@@ -5,12 +5,14 @@ use mlua::{Error, Lua, Result, Table, Value};
 use super::environment::PRELUDE;
 use crate::resp;
 
-/// Wraps a Lua value that a library function raises as an error, since mlua can only raise its own error type.
+/// Wraps a Lua value that a library function raises as an error, since mlua can only raise its own
+/// error type.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("an error raised by a script")]
 struct Raised(Value);
 
-/// The error for a script that exceeds its time limit, which the simulator aborts as if by SCRIPT KILL.
+/// The error for a script that exceeds its time limit, which the simulator aborts as if by SCRIPT
+/// KILL.
 pub const KILLED: &str = "ERR Script killed by user with SCRIPT KILL...";
 
 pub fn raise(value: Value) -> Error {
@@ -22,8 +24,8 @@ pub fn redis_error(lua: &Lua, text: &str, counted: bool) -> Error {
     error_table(lua, text, counted).map_or_else(|e| e, |table| raise(Value::Table(table)))
 }
 
-/// Creates an error whose message is prefixed with the caller's script name and line number. redis: lauxlib.c luaL_error,
-/// luaL_where @7.0.15
+/// Creates an error whose message is prefixed with the caller's script name and line number. redis:
+/// lauxlib.c luaL_error, luaL_where @7.0.15
 pub fn lua_error(lua: &Lua, text: impl AsRef<str>) -> Error {
     let position = lua.inspect_stack(1, |caller| {
         let line = caller.current_line().filter(|&line| line > 0)?;
@@ -33,7 +35,8 @@ pub fn lua_error(lua: &Lua, text: impl AsRef<str>) -> Error {
     lua.create_string(text).map_or_else(|e| e, |text| raise(Value::String(text)))
 }
 
-/// Creates the error table that `redis.pcall` returns. `counted` is true if the error has already been counted in INFO.
+/// Creates the error table that `redis.pcall` returns. `counted` is true if the error has already
+/// been counted in INFO.
 ///
 /// redis: luaPushErrorBuff @7.0.15
 pub fn error_table(lua: &Lua, text: &str, counted: bool) -> Result<Table> {
@@ -77,7 +80,8 @@ pub fn message(error: &Error) -> String {
     }
 }
 
-/// Handles an error that the script did not catch. Returns an error table that also contains the source and line.
+/// Handles an error that the script did not catch. Returns an error table that also contains the
+/// source and line.
 ///
 /// redis: eval.c scriptingInit @7.0.15
 pub fn handle_uncaught(lua: &Lua, error: Value) -> Result<Table> {
@@ -97,7 +101,8 @@ pub fn handle_uncaught(lua: &Lua, error: Value) -> Result<Table> {
     Ok(error)
 }
 
-/// Returns the source name and line at which an error was raised. For a C function, returns its caller's position.
+/// Returns the source name and line at which an error was raised. For a C function, returns its
+/// caller's position.
 fn position(lua: &Lua) -> Option<(String, i64)> {
     let frame = |level| {
         lua.inspect_stack(level, |f| {

@@ -1,18 +1,19 @@
 //! Lua scripts: how EVAL runs them, and the libraries that they can use.
 //!
-//! Each run gets a new interpreter, which is dropped afterwards. The server keeps only the sources of its scripts, so a
-//! checkpoint of the world is plain data.
+//! Each run gets a new interpreter, which is dropped afterwards. The server keeps only the sources
+//! of its scripts, so a checkpoint of the world is plain data.
 //!
 //! Start with [`run`], then [`environment`]. Each library that Redis adds to Lua has its own file.
 //!
-//! Scripts are deterministic, because Lua's floating-point numbers give the same bits on every machine. There are two
-//! exceptions. `math.sin` and similar functions come from the machine's C library, and `pairs` visits keys that are
-//! tables or functions in the order of their addresses.
+//! Scripts are deterministic, because Lua's floating-point numbers give the same bits on every
+//! machine. There are two exceptions. `math.sin` and similar functions come from the machine's C
+//! library, and `pairs` visits keys that are tables or functions in the order of their addresses.
 #![allow(clippy::disallowed_types)]
 
 mod shebang;
 
-// The interpreter is written in C and is not available in the browser, where `no_lua` rejects scripts instead.
+// The interpreter is written in C and is not available in the browser, where `no_lua` rejects
+// scripts instead.
 macro_rules! interpreter {
     ($($name:ident)*) => { $(#[cfg(not(target_family = "wasm"))] mod $name;)* };
 }
@@ -43,7 +44,8 @@ pub fn parse_sha1(digits: &[u8]) -> Option<Sha1> {
     pairs.iter().map(byte).collect::<Option<Vec<u8>>>()?.try_into().ok()
 }
 
-/// A server's script cache, keyed by the SHA-1 of the source. redis: eval.c luaCtx, server.h luaScript @7.0.15
+/// A server's script cache, keyed by the SHA-1 of the source. redis: eval.c luaCtx, server.h
+/// luaScript @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Scripts {
     cache: Arc<BTreeMap<Sha1, Script>>,
@@ -98,7 +100,8 @@ impl Scripts {
         self.cache = Arc::default();
     }
 
-    /// Returns the effective command flags for an EVAL or EVALSHA call, which depend on the flags that the script declares.
+    /// Returns the effective command flags for an EVAL or EVALSHA call, which depend on the flags
+    /// that the script declares.
     ///
     /// redis: evalGetCommandFlags @7.0.15
     pub fn props_of(&self, spec: &Spec, args: &[Bytes]) -> u32 {
@@ -111,13 +114,15 @@ impl Scripts {
         flags.unwrap_or(Flags::NONE).props(spec.props)
     }
 
-    /// Compiles a script and caches it. On failure, returns the error message for the client. redis: luaCreateFunction @7.0.15
+    /// Compiles a script and caches it. On failure, returns the error message for the client.
+    /// redis: luaCreateFunction @7.0.15
     pub fn add(&mut self, sha1: Sha1, source: &Bytes) -> Result<Script, String> {
         if let Some(cached) = self.cache.get(&sha1) {
             return Ok(cached.clone());
         }
         let (flags, _) = shebang::parse(source)?;
-        run::check(source).map_err(|why| format!("Error compiling script (new function): {why}"))?;
+        run::check(source)
+            .map_err(|why| format!("Error compiling script (new function): {why}"))?;
         let script = Script { source: source.clone(), flags };
         Arc::make_mut(&mut self.cache).insert(sha1, script.clone());
         Ok(script)
@@ -139,10 +144,15 @@ mod tests {
         let mut scripts = Scripts::default();
         let source = Bytes::from("return 1");
         assert!(scripts.add(sha1(&source), &source).is_ok_and(|s| s.flags == Flags::NONE));
-        assert!(scripts.get(&sha1(b"return 1")).is_some() && scripts.get(&sha1(b"return 2")).is_none());
+        assert!(
+            scripts.get(&sha1(b"return 1")).is_some() && scripts.get(&sha1(b"return 2")).is_none()
+        );
         let wrong = Bytes::from("return +");
         let why = scripts.add(sha1(&wrong), &wrong).expect_err("an expression is missing");
-        assert_eq!(why, "Error compiling script (new function): user_script:1: unexpected symbol near '+'");
+        assert_eq!(
+            why,
+            "Error compiling script (new function): user_script:1: unexpected symbol near '+'"
+        );
         assert!(scripts.add(sha1(b"\x1bLua"), &Bytes::from(b"\x1bLua")).is_err());
     }
 }

@@ -9,11 +9,12 @@ use super::{arguments::to_i64, state::spend};
 
 /// Maximum nesting depth of a script's result.
 const MAX_DEPTH: usize = 256;
-/// The cost of each element of a result, in Lua instructions. Without this charge, a table that contains itself twice would
-/// expand until memory ran out.
+/// The cost of each element of a result, in Lua instructions. Without this charge, a table that
+/// contains itself twice would expand until memory ran out.
 const ELEMENT_COST: u64 = 32;
 
-/// Converts a command's reply to the Lua value returned to the script. redis: redisProtocolToLuaType @7.0.15
+/// Converts a command's reply to the Lua value returned to the script. redis:
+/// redisProtocolToLuaType @7.0.15
 pub fn from_reply(lua: &Lua, reply: &resp::Value, resp3: bool) -> Result<Value> {
     use resp::Value::*;
     let table = || lua.create_table();
@@ -62,11 +63,12 @@ pub fn from_reply(lua: &Lua, reply: &resp::Value, resp3: bool) -> Result<Value> 
     }
 }
 
-/// Converts a script's result to a reply. `resp3` is true if the script selected RESP3; the client's own protocol is irrelevant
-/// here.
+/// Converts a script's result to a reply. `resp3` is true if the script selected RESP3; the
+/// client's own protocol is irrelevant here.
 ///
 /// redis: luaReplyToRedisReply @7.0.15
-/// deviates: nesting is limited to 256 levels instead of a few thousand; a large number is returned as a string.
+/// deviates: nesting is limited to 256 levels instead of a few thousand; a large number is returned
+/// as a string.
 pub fn to_reply(lua: &Lua, value: &Value, resp3: bool, depth: usize) -> Result<resp::Value> {
     spend(lua, ELEMENT_COST)?;
     if depth > MAX_DEPTH {
@@ -126,7 +128,8 @@ fn table_to_reply(lua: &Lua, table: &Table, resp3: bool, depth: usize) -> Result
     }
 }
 
-/// Returns whether a result is, or is a list containing, an error already counted in INFO's error statistics.
+/// Returns whether a result is, or is a list containing, an error already counted in INFO's error
+/// statistics.
 pub fn has_counted_error(value: &Value) -> bool {
     let counted = |value: &Value| matches!(value, Value::Table(table) if is_counted(table));
     let Value::Table(table) = value else { return false };

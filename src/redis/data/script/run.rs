@@ -1,4 +1,5 @@
-//! Runs a Lua script: performs the preliminary checks, executes it and converts the result to a reply.
+//! Runs a Lua script: performs the preliminary checks, executes it and converts the result to a
+//! reply.
 
 use std::sync::Mutex;
 
@@ -17,7 +18,8 @@ use super::{Flags, Rand48, Request, shebang, state, call::RunCtx};
 /// The first byte of Lua bytecode, which Redis rejects.
 const BYTECODE: u8 = 0x1b;
 
-/// Compiles a script with its shebang stripped. The line break is kept so that errors report the right line numbers.
+/// Compiles a script with its shebang stripped. The line break is kept so that errors report the
+/// right line numbers.
 fn compile(lua: &Lua, source: &[u8]) -> mlua::Result<Function> {
     let code = &source[shebang::parse(source).map_or(0, |(_, len)| len)..];
     if code.first() == Some(&BYTECODE) {
@@ -41,8 +43,8 @@ struct Outcome {
 }
 
 impl Server {
-    /// Returns an error message if the script is not allowed to run. The dispatcher has already performed the checks common to
-    /// all commands.
+    /// Returns an error message if the script is not allowed to run. The dispatcher has already
+    /// performed the checks common to all commands.
     ///
     /// redis: scriptPrepareForRun @7.0.15
     fn script_refusal(&self, flags: Flags, read_only: bool) -> Option<&'static str> {
@@ -59,12 +61,12 @@ impl Server {
 
     /// Runs a script to completion, then restores the client's database and protocol.
     ///
-    /// Time is measured in Lua instructions, so a single call to a string function, such as a pattern match with exponential
-    /// backtracking, can hang the simulator just as it hangs Redis.
+    /// Time is measured in Lua instructions, so a single call to a string function, such as a
+    /// pattern match with exponential backtracking, can hang the simulator just as it hangs Redis.
     ///
     /// redis: evalGenericCommand, luaCallFunction, scriptResetRun @7.0.15
-    /// deviates: clients never get BUSY, because a script that reaches busy-reply-threshold is aborted as if by SCRIPT KILL,
-    /// even if it has written data.
+    /// deviates: clients never get BUSY, because a script that reaches busy-reply-threshold is
+    /// aborted as if by SCRIPT KILL, even if it has written data.
     pub(crate) fn run_script(
         &mut self,
         cx: &mut Cx<'_>,

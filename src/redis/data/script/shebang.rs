@@ -3,7 +3,8 @@
 use crate::redis::server::command::prop;
 use crate::resp::split_args;
 
-/// The flags that a script declares. Without a shebang it has [`Flags::NONE`]. redis: script.h SCRIPT_FLAG_* @7.0.15
+/// The flags that a script declares. Without a shebang it has [`Flags::NONE`]. redis: script.h
+/// SCRIPT_FLAG_* @7.0.15
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Flags(u8);
 
@@ -30,8 +31,8 @@ impl Flags {
         self.0 & any.0 != 0
     }
 
-    /// Returns the effective command flags of EVAL or EVALSHA for a script with these flags. `own` holds the flags from the
-    /// command table.
+    /// Returns the effective command flags of EVAL or EVALSHA for a script with these flags. `own`
+    /// holds the flags from the command table.
     ///
     /// redis: scriptFlagsToCmdFlags @7.0.15
     pub fn props(self, own: u32) -> u32 {
@@ -48,7 +49,8 @@ impl Flags {
     }
 }
 
-/// Returns the flags of a script, and the length of its shebang without the line break. redis: evalExtractShebangFlags @7.0.15
+/// Returns the flags of a script, and the length of its shebang without the line break. redis:
+/// evalExtractShebangFlags @7.0.15
 pub fn parse(text: &[u8]) -> Result<(Flags, usize), String> {
     if !text.starts_with(b"#!") {
         return Ok((Flags::NONE, 0));
@@ -67,7 +69,8 @@ pub fn parse(text: &[u8]) -> Result<(Flags, usize), String> {
         };
         for name in names.split(',').filter(|_| !names.is_empty()) {
             let known = NAMES.iter().find(|(known, _)| *known == name);
-            let (_, flag) = known.ok_or_else(|| format!("Unexpected flag in script shebang: {name}"))?;
+            let (_, flag) =
+                known.ok_or_else(|| format!("Unexpected flag in script shebang: {name}"))?;
             flags.0 |= flag.0;
         }
     }

@@ -10,7 +10,8 @@ use super::{Rand48, cjson::Options};
 const HOOK_INTERVAL: u64 = 100_000;
 /// Number of instructions that a script runs per millisecond of simulated time.
 const PER_MS: u64 = 100_000;
-/// Hard limit on a script's run time in milliseconds. Applies even if `busy-reply-threshold` is higher or 0.
+/// Hard limit on a script's run time in milliseconds. Applies even if `busy-reply-threshold` is
+/// higher or 0.
 const MAX_MS: u64 = 5_000;
 /// Maximum memory that a script can use, in bytes.
 const MAX_MEMORY: usize = 256 << 20;
@@ -28,7 +29,8 @@ pub struct State {
     pub next: Function,
     /// Addresses of read-only tables.
     pub read_only: Vec<usize>,
-    /// The fake addresses that `tostring` has assigned to objects. Real addresses would differ from run to run.
+    /// The fake addresses that `tostring` has assigned to objects. Real addresses would differ from
+    /// run to run.
     addresses: Table,
     last_address: usize,
     /// Number of instructions that the script has run.

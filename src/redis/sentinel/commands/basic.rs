@@ -2,14 +2,16 @@
 
 use super::catalog::not_simulated;
 use super::{
-    Addr, ConnId, Cx, Protocol, Reply, Sentinel, Spec, Value, Words, cmd, granted, refuse, text, wrong_arity,
+    Addr, ConnId, Cx, Protocol, Reply, Sentinel, Spec, Value, Words, cmd, granted, refuse, text,
+    wrong_arity,
 };
 use crate::redis::server::commands::client::{asked_protocol, greeting, hello_options};
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
 use crate::redis::{pubsub::pong, sentinel::clients::Client, server::commands::help_of};
 
 /// redis: clientCommand @7.0.15
-/// deviates: CLIENT KILL has no LADDR; CLIENT PAUSE and the key-related subcommands are not supported.
+/// deviates: CLIENT KILL has no LADDR; CLIENT PAUSE and the key-related subcommands are not
+/// supported.
 pub const CLIENT: &[Spec] = &[
     cmd("caching", 3, not_simulated),
     cmd("getname", 2, |s, _, conn, _| {
@@ -19,7 +21,9 @@ pub const CLIENT: &[Spec] = &[
     cmd("getredir", 2, |_, _, _, _| Some(Value::Int(-1))),
     cmd("help", 2, |_, cx, _, words| help_of(&words[0], cx.rules.version)),
     cmd("id", 2, |s, _, conn, _| Some(Value::Int(s.clients.get(&conn)?.id as i64))),
-    cmd("info", 2, |s, cx, conn, _| Some(Value::bulk(line(s, cx.now.unix(), conn, s.clients.get(&conn)?)))),
+    cmd("info", 2, |s, cx, conn, _| {
+        Some(Value::bulk(line(s, cx.now.unix(), conn, s.clients.get(&conn)?)))
+    }),
     cmd("kill", -3, kill),
     cmd("list", -2, |s, cx, _, _| {
         let now = cx.now.unix();
@@ -51,15 +55,18 @@ fn line(s: &Sentinel, now: u64, conn: ConnId, c: &Client) -> String {
     let here = Addr { ip: s.ip, port: s.conf.port };
     let (id, peer, here, fd, name) = (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name);
     let (age, idle) = (now.saturating_sub(c.since), now.saturating_sub(c.last_io));
-    let (cmd, user) = (c.last_command.as_deref().unwrap_or("NULL"), c.user.as_deref().unwrap_or(DEFAULT));
+    let (cmd, user) =
+        (c.last_command.as_deref().unwrap_or("NULL"), c.user.as_deref().unwrap_or(DEFAULT));
     format!(
-        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} db=0 sub={sub} \
-         psub={psub} ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 \
-         tot-mem=0 events=r cmd={cmd} user={user} redir=-1 resp={resp}\n"
+        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} \
+         db=0 sub={sub} psub={psub} ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 \
+         rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd={cmd} user={user} redir=-1 \
+         resp={resp}\n"
     )
 }
 
-/// CLIENT KILL addr | \[TYPE type\] \[ID id\] \[ADDR addr\] \[USER user\] \[SKIPME yes|no\]. redis: clientCommand @7.0.15
+/// CLIENT KILL addr | \[TYPE type\] \[ID id\] \[ADDR addr\] \[USER user\] \[SKIPME yes|no\]. redis:
+/// clientCommand @7.0.15
 fn kill(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words) -> Reply {
     let (mut wanted, mut spare_me) = (Vec::new(), true);
     if let [_, _, addr] = words {
@@ -187,7 +194,8 @@ fn log_in(s: &mut Sentinel, conn: ConnId, words: &Words) -> Reply {
     let refusal = s.access.auth_error(&s.conf, words);
     if let (None, Some(client)) = (&refusal, s.clients.get_mut(&conn)) {
         client.authenticated = true;
-        client.user = words.first().filter(|_| words.len() > 1).and_then(|name| s.access.users.named(name));
+        client.user =
+            words.first().filter(|_| words.len() > 1).and_then(|name| s.access.users.named(name));
     }
     refusal
 }

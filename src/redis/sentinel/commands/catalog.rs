@@ -1,7 +1,8 @@
 //! COMMAND and ACL, and the error for subcommands that are not simulated.
 
 use super::{
-    COMMANDS, ConnId, Cx, Reply, Sentinel, Spec, Value, Words, basic::HELP, cmd, find, granted, refuse, text,
+    COMMANDS, ConnId, Cx, Reply, Sentinel, Spec, Value, Words, basic::HELP, cmd, find, granted,
+    refuse, text,
 };
 use crate::base::Release;
 use crate::redis::catalog::{Catalog, Entry, Metadata};
@@ -39,7 +40,10 @@ pub const ACL: &[Spec] = &[
     cmd("log", -2, not_simulated).metadata("server 6.0.0 O(N) | [operation(count#|RESET)]"),
     cmd("save", 2, not_simulated).metadata("server 6.0.0 O(N)"),
     cmd("setuser", -3, |s, _, _, words| {
-        s.access.users.set(&text(&words[2]), &words[3..]).map_or_else(refuse, |()| Some(Value::ok()))
+        s.access
+            .users
+            .set(&text(&words[2]), &words[3..])
+            .map_or_else(refuse, |()| Some(Value::ok()))
     }),
     cmd("users", 2, |s, _, _, _| Some(Value::bulks(s.access.users.names()))),
     cmd("whoami", 2, |s, _, conn, _| {
@@ -60,7 +64,8 @@ pub const CATALOG: Catalog = Catalog {
 };
 
 fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
-    let name = container.map_or_else(|| spec.name.to_string(), |c| format!("{}|{}", c.name, spec.name));
+    let name =
+        container.map_or_else(|| spec.name.to_string(), |c| format!("{}|{}", c.name, spec.name));
     // The server catalog already describes the commands that sentinels share with servers.
     let subs = spec.subs.iter().map(|sub| entry(Some(spec), sub)).collect();
     match catalog::CATALOG.named(name.as_bytes(), Release::default()) {
@@ -84,14 +89,22 @@ fn props(name: &str) -> u32 {
     }
 }
 
-/// Returns the summary of a command that is not in the server catalog. SENTINEL subcommands use their SENTINEL HELP text.
+/// Returns the summary of a command that is not in the server catalog. SENTINEL subcommands use
+/// their SENTINEL HELP text.
 fn summary(name: &str) -> String {
     let Some(("sentinel", sub)) = name.split_once('|') else {
-        let text =
-            if name == "sentinel" { "Masters, replicas and sentinels." } else { "Users and their rights." };
+        let text = if name == "sentinel" {
+            "Masters, replicas and sentinels."
+        } else {
+            "Users and their rights."
+        };
         return text.into();
     };
     let sub = if sub == "slaves" { "REPLICAS".to_string() } else { sub.to_uppercase() };
     let lines = HELP.iter().skip_while(|line| line.split(' ').next() != Some(sub.as_str())).skip(1);
-    lines.take_while(|line| line.starts_with(' ')).map(|line| line.trim()).collect::<Vec<_>>().join(" ")
+    lines
+        .take_while(|line| line.starts_with(' '))
+        .map(|line| line.trim())
+        .collect::<Vec<_>>()
+        .join(" ")
 }

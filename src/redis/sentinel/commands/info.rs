@@ -5,7 +5,8 @@ use crate::redis::sentinel::state::{Ms, flag};
 use crate::redis::server::commands::info::server::{Held, Process, write_clients};
 use crate::redis::{pubsub::Table, sentinel::HZ, server::commands::info::Fields};
 
-/// The sections of INFO, in the order in which they always appear. redis: sentinelInfoCommand @7.0.15
+/// The sections of INFO, in the order in which they always appear. redis:
+/// sentinelInfoCommand @7.0.15
 const SECTIONS: [(&str, &str); 5] = [
     ("server", "Server"),
     ("clients", "Clients"),
@@ -23,7 +24,9 @@ pub fn info(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Repl
     let every = ["default", "all", "everything"];
     let all = asked.is_empty() || asked.iter().any(|a| every.contains(&a.as_str()));
     let mut parts = Vec::new();
-    for (name, title) in SECTIONS.into_iter().filter(|(name, _)| all || asked.iter().any(|a| a == name)) {
+    for (name, title) in
+        SECTIONS.into_iter().filter(|(name, _)| all || asked.iter().any(|a| a == name))
+    {
         let mut out = Fields(format!("# {title}\r\n"));
         section(s, cx, name, &mut out);
         parts.push(out.0);
@@ -45,7 +48,9 @@ fn section(s: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut Fields) {
             config_file: "sentinel.conf",
         }
         .write(cx, out),
-        "clients" => write_clients(cx, out, s.clients.len(), 0, s.conf.maxclients, &Held::default()),
+        "clients" => {
+            write_clients(cx, out, s.clients.len(), 0, s.conf.maxclients, &Held::default())
+        }
         "stats" => {
             out.put("total_connections_received", s.connections);
             out.put("total_commands_processed", s.commands);
@@ -53,8 +58,14 @@ fn section(s: &Sentinel, cx: &Cx<'_>, name: &str, out: &mut Fields) {
             out.put("pubsub_patterns", s.pubsub.total(Table::Patterns));
         }
         "cpu" => {
-            for of in ["sys", "user", "sys_children", "user_children", "sys_main_thread", "user_main_thread"]
-            {
+            for of in [
+                "sys",
+                "user",
+                "sys_children",
+                "user_children",
+                "sys_main_thread",
+                "user_main_thread",
+            ] {
                 out.put(&format!("used_cpu_{of}"), "0.000000");
             }
         }
@@ -78,8 +89,11 @@ fn sentinel(s: &Sentinel, cx: &Cx<'_>, out: &mut Fields) {
             () if master.is(flag::S_DOWN) => "sdown",
             () => "ok",
         };
-        let (name, addr, slaves, voters) = (&group.name, master.addr, group.replicas.len(), group.voters());
-        let fields = format!("name={name},status={status},address={addr},slaves={slaves},sentinels={voters}");
+        let (name, addr, slaves, voters) =
+            (&group.name, master.addr, group.replicas.len(), group.voters());
+        let fields = format!(
+            "name={name},status={status},address={addr},slaves={slaves},sentinels={voters}"
+        );
         out.put(&format!("master{i}"), fields);
     }
 }

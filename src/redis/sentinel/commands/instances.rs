@@ -29,7 +29,8 @@ pub fn master(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Re
     Some(s.view(s.groups[g].me, cx.now.ms() as Ms))
 }
 
-/// SENTINEL REPLICAS name. Omits replicas with `replica-announced no`. redis: addReplyDictOfRedisInstances @7.0.15
+/// SENTINEL REPLICAS name. Omits replicas with `replica-announced no`. redis:
+/// addReplyDictOfRedisInstances @7.0.15
 pub fn replicas(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let g = granted!(named(s, words));
     let announced = |r: &InstanceId| s.instances[*r].slave.announced != 0;
@@ -69,7 +70,10 @@ pub fn info_cache(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -
         let entry = |x: InstanceId| {
             let x = &s.instances[x];
             let age = if known { now - x.info_refresh } else { 0 };
-            Value::Array(vec![Value::Int(age), x.info.as_ref().map_or(Value::Nil, |i| Value::bulk(&**i))])
+            Value::Array(vec![
+                Value::Int(age),
+                x.info.as_ref().map_or(Value::Nil, |i| Value::bulk(&**i)),
+            ])
         };
         let all = [group.me].into_iter().chain(group.replicas.iter().copied());
         out.push(Value::Array(all.map(entry).collect()));

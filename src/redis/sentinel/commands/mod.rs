@@ -31,7 +31,8 @@ type Run = fn(&mut Sentinel, &mut Cx<'_>, ConnId, &Words) -> Reply;
 
 pub(super) struct Spec {
     pub name: &'static str,
-    /// The number of arguments, including the command name. A negative value `-n` means at least `n`.
+    /// The number of arguments, including the command name. A negative value `-n` means at least
+    /// `n`.
     pub arity: i32,
     pub run: Run,
     pub subs: &'static [Spec],
@@ -59,7 +60,10 @@ const COMMANDS: &[Spec] = &[
     Spec { subs: catalog::ACL, ..cmd("acl", -2, basic::help) },
     cmd("auth", -2, basic::auth),
     Spec { subs: basic::CLIENT, ..cmd("client", -2, basic::help) },
-    Spec { subs: catalog::SUBS, ..cmd("command", -1, |_, cx, _, _| CATALOG.info(&[], cx.release())) },
+    Spec {
+        subs: catalog::SUBS,
+        ..cmd("command", -1, |_, cx, _, _| CATALOG.info(&[], cx.release()))
+    },
     cmd("hello", -1, basic::hello),
     cmd("info", -1, info::info),
     cmd("ping", -1, basic::ping),
@@ -80,12 +84,15 @@ const COMMANDS: &[Spec] = &[
 const SENTINEL: &[Spec] = &[
     cmd("ckquorum", 3, monitor::ckquorum).metadata("sentinel 2.8.4 | master-name"),
     cmd("config", -3, set::config).metadata(
-        "sentinel 6.2.0 O(1) | set_or_get(SET set_param_value{parameter value}...|GET parameter...)",
+        "sentinel 6.2.0 O(1) | set_or_get(SET set_param_value{parameter value}...|GET \
+         parameter...)",
     ),
     cmd("debug", -2, set::debug).metadata("sentinel 7.0.0 O(N) | {parameter value}..."),
     cmd("failover", 3, monitor::failover).metadata("sentinel 2.8.4 | master-name"),
-    cmd("flushconfig", 2, |s, cx, _, _| monitor::flush_and_reply(s, cx)).metadata("sentinel 2.8.4 O(1)"),
-    cmd("get-master-addr-by-name", 3, instances::address).metadata("sentinel 2.8.4 O(1) | master-name"),
+    cmd("flushconfig", 2, |s, cx, _, _| monitor::flush_and_reply(s, cx))
+        .metadata("sentinel 2.8.4 O(1)"),
+    cmd("get-master-addr-by-name", 3, instances::address)
+        .metadata("sentinel 2.8.4 O(1) | master-name"),
     cmd("help", 2, |_, _, _, _| {
         Some(Value::Array(basic::HELP.iter().map(|line| Value::status(*line)).collect()))
     })
@@ -97,7 +104,8 @@ const SENTINEL: &[Spec] = &[
     cmd("masters", 2, instances::masters).metadata("sentinel 2.8.4 O(N)"),
     cmd("monitor", 6, monitor::monitor).metadata("sentinel 2.8.4 O(1) | name ip port# quorum#"),
     cmd("myid", 2, |s, _, _, _| Some(Value::bulk(&*s.myid))).metadata("sentinel 6.2.0 O(1)"),
-    cmd("pending-scripts", 2, |_, _, _, _| Some(Value::Array(Vec::new()))).metadata("sentinel 2.8.4"),
+    cmd("pending-scripts", 2, |_, _, _, _| Some(Value::Array(Vec::new())))
+        .metadata("sentinel 2.8.4"),
     cmd("remove", 3, monitor::remove).metadata("sentinel 2.8.4 O(1) | master-name"),
     cmd("replicas", 3, instances::replicas).metadata("sentinel 5.0.0 O(N) | master-name"),
     cmd("reset", 3, monitor::reset).metadata("sentinel 2.8.4 O(N) | pattern"),
@@ -129,7 +137,8 @@ impl Sentinel {
                 }
             };
         // In some versions, SENTINEL FAILOVER accepts one more argument, COORDINATED.
-        let coordinated = spec.name == "failover" && words.len() == 4 && cx.rules.sentinel.coordinated;
+        let coordinated =
+            spec.name == "failover" && words.len() == 4 && cx.rules.sentinel.coordinated;
         if !coordinated && !arity_ok(spec.arity, words.len()) {
             return wrong_arity(&full_name);
         }
@@ -140,14 +149,21 @@ impl Sentinel {
             && let Some((refusal, ends)) =
                 self.access.rejection(&self.conf, self.ip, client.peer.ip, spec.name)
         {
-            return if ends { self.close_clients(cx, conn, &[conn], refusal) } else { Some(refusal) };
+            return if ends {
+                self.close_clients(cx, conn, &[conn], refusal)
+            } else {
+                Some(refusal)
+            };
         }
         let user = client.user.as_deref().unwrap_or(DEFAULT);
         if self.access.users.limited
             && !matches!(spec.name, "auth" | "hello" | "quit" | "reset")
             && let Some(denial) = self.access.users.denial(user, &full_name, words, &[])
         {
-            return Some(Value::error(format!("NOPERM {}", denial.text(user, &full_name, cx.release()))));
+            return Some(Value::error(format!(
+                "NOPERM {}",
+                denial.text(user, &full_name, cx.release())
+            )));
         }
         if subscribed
             && client.protocol == Protocol::Resp2
@@ -161,17 +177,30 @@ impl Sentinel {
     }
 }
 
-fn subscribe(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words, table: Table) -> Reply {
+fn subscribe(
+    s: &mut Sentinel,
+    cx: &mut Cx<'_>,
+    conn: ConnId,
+    words: &Words,
+    table: Table,
+) -> Reply {
     s.pubsub.subscribe(cx, conn, table, &words[1..]);
     None
 }
 
-fn unsubscribe(s: &mut Sentinel, cx: &mut Cx<'_>, conn: ConnId, words: &Words, table: Table) -> Reply {
+fn unsubscribe(
+    s: &mut Sentinel,
+    cx: &mut Cx<'_>,
+    conn: ConnId,
+    words: &Words,
+    table: Table,
+) -> Reply {
     s.pubsub.unsubscribe(cx, conn, table, &words[1..]);
     None
 }
 
-/// PUBLISH, which accepts only hello messages from other sentinels. redis: sentinelPublishCommand @7.0.15
+/// PUBLISH, which accepts only hello messages from other sentinels. redis:
+/// sentinelPublishCommand @7.0.15
 fn publish(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     if words[1] != HELLO_CHANNEL.as_bytes() {
         return refuse("Only HELLO messages are accepted by Sentinel instances.");

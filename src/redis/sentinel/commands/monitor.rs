@@ -1,16 +1,20 @@
 //! SENTINEL CKQUORUM, FAILOVER, FLUSHCONFIG, MONITOR, REMOVE, RESET and SIMULATE-FAILURE.
 
-use super::{ConnId, Cx, Reply, Sentinel, Value, Words, granted, instances::named, integer, refuse, text};
+use super::{
+    ConnId, Cx, Reply, Sentinel, Value, Words, granted, instances::named, integer, refuse, text,
+};
 use crate::redis::sentinel::state::{GroupId, Ms, flag};
 use crate::resp::glob_match;
 use crate::trace::sentinel::{Detail, Kind, SentinelNote};
 
 impl Sentinel {
-    /// Returns the number of reachable sentinels (including this one), whether they meet the quorum, and whether they form the
-    /// majority needed to authorise a failover. redis: sentinelIsQuorumReachable @7.0.15
+    /// Returns the number of reachable sentinels (including this one), whether they meet the
+    /// quorum, and whether they form the majority needed to authorise a failover. redis:
+    /// sentinelIsQuorumReachable @7.0.15
     pub fn quorum_reachable(&self, g: GroupId) -> (usize, bool, bool) {
         let group = &self.groups[g];
-        let up = group.sentinels.iter().filter(|&&s| !self.instances[s].is(flag::S_DOWN | flag::O_DOWN));
+        let up =
+            group.sentinels.iter().filter(|&&s| !self.instances[s].is(flag::S_DOWN | flag::O_DOWN));
         let usable = 1 + up.count();
         (usable, usable as i64 >= group.quorum, usable > group.voters() / 2)
     }
@@ -25,14 +29,18 @@ pub fn ckquorum(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> R
         )));
     }
     let reach = "Not enough available Sentinels to reach the";
-    let why = [(quorum, "specified quorum for this master"), (majority, "majority and authorize a failover")];
+    let why = [
+        (quorum, "specified quorum for this master"),
+        (majority, "majority and authorize a failover"),
+    ];
     let why: Vec<String> =
         why.iter().filter(|(met, _)| !met).map(|(_, what)| format!("{reach} {what}")).collect();
     Some(Value::error(format!("NOQUORUM {usable} usable Sentinels. {}", why.join(". "))))
 }
 
-/// SENTINEL FAILOVER name \[COORDINATED\]. Starts a failover without a quorum or votes. With COORDINATED, the sentinels
-/// first elect a leader, which makes the master hand over to a replica. redis: sentinelCommand @7.0.15
+/// SENTINEL FAILOVER name \[COORDINATED\]. Starts a failover without a quorum or votes. With
+/// COORDINATED, the sentinels first elect a leader, which makes the master hand over to a replica.
+/// redis: sentinelCommand @7.0.15
 pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     let g = granted!(named(s, words));
     let coordinated = words.get(3).is_some();
@@ -63,9 +71,14 @@ pub fn failover(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> 
     Some(Value::ok())
 }
 
-/// Saves the configuration and replies with OK or an error. redis: sentinelFlushConfigAndReply @7.0.15
+/// Saves the configuration and replies with OK or an error. redis:
+/// sentinelFlushConfigAndReply @7.0.15
 pub fn flush_and_reply(s: &mut Sentinel, cx: &mut Cx<'_>) -> Reply {
-    if s.flush(cx) { Some(Value::ok()) } else { refuse("Failed to save config file. Check server logs.") }
+    if s.flush(cx) {
+        Some(Value::ok())
+    } else {
+        refuse("Failed to save config file. Check server logs.")
+    }
 }
 
 /// SENTINEL MONITOR name ip port quorum. redis: sentinelCommand @7.0.15
@@ -103,7 +116,8 @@ pub fn reset(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Rep
     Some(Value::Int(chosen.len() as i64))
 }
 
-/// SENTINEL SIMULATE-FAILURE crash-after-election|crash-after-promotion|help... redis: sentinelCommand @7.0.15
+/// SENTINEL SIMULATE-FAILURE crash-after-election|crash-after-promotion|help... redis:
+/// sentinelCommand @7.0.15
 pub fn simulate_failure(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
     (s.crash_after_election, s.crash_after_promotion) = (false, false);
     for word in &words[2..] {

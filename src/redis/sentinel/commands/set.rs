@@ -9,10 +9,12 @@ use crate::redis::sentinel::state::{GroupId, Ms};
 use crate::resp::glob_match;
 use crate::trace::sentinel::{Detail, Kind};
 
-const SCRIPTS_DENIED: &str = "Reconfiguration of scripts path is denied for security reasons. Check the \
-                              deny-scripts-reconfig configuration directive in your Sentinel configuration";
+const SCRIPTS_DENIED: &str = "Reconfiguration of scripts path is denied for security reasons. \
+                              Check the deny-scripts-reconfig configuration directive in your \
+                              Sentinel configuration";
 
-/// SENTINEL SET name option value [option value...]. If an option is invalid, the earlier ones stay applied.
+/// SENTINEL SET name option value [option value...]. If an option is invalid, the earlier ones stay
+/// applied.
 ///
 /// redis: sentinelSetCommand @7.0.15
 pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply {
@@ -33,7 +35,8 @@ pub fn set(s: &mut Sentinel, cx: &mut Cx<'_>, _: ConnId, words: &Words) -> Reply
         };
         changes += 1;
         let values: Vec<String> = more[..taken].iter().map(|w| text(w)).collect();
-        let shown = if name.eq_ignore_ascii_case("auth-pass") { "******".into() } else { values.join(" ") };
+        let shown =
+            if name.eq_ignore_ascii_case("auth-pass") { "******".into() } else { values.join(" ") };
         s.event(cx, Kind::Set, Some(me), Detail::Words(format!("{name} {shown}").into()));
         rest = &more[taken..];
     }
@@ -50,7 +53,8 @@ fn set_one(
 ) -> Result<usize, String> {
     let unknown = || format!("Unknown option or number of arguments for SENTINEL SET '{option}'");
     let value = values.first().ok_or_else(unknown)?;
-    let bad = |word: &[u8]| format!("Invalid argument '{}' for SENTINEL SET '{option}'", text(word));
+    let bad =
+        |word: &[u8]| format!("Invalid argument '{}' for SENTINEL SET '{option}'", text(word));
     let number = |least: i64| integer(value).filter(|&n| n >= least).ok_or_else(|| bad(value));
     let some = || Some(text(value)).filter(|t| !t.is_empty());
     let me = s.groups[g].me;
@@ -164,17 +168,23 @@ pub fn debug(s: &mut Sentinel, _: &mut Cx<'_>, _: ConnId, words: &Words) -> Repl
     if words.len() == 2 {
         let value = |field: fn(&mut Periods) -> &mut Ms| field(&mut s.periods.clone()).to_string();
         let all = Periods::TABLE.iter();
-        let shown = all.map(|&(name, field)| (Value::bulk(name.to_uppercase()), Value::bulk(value(field))));
+        let shown =
+            all.map(|&(name, field)| (Value::bulk(name.to_uppercase()), Value::bulk(value(field))));
         return Some(Value::Map(shown.collect()));
     }
     for pair in words[2..].chunks(2) {
         let option = text(&pair[0]);
         let found = Periods::TABLE.iter().find(|(name, _)| name.eq_ignore_ascii_case(&option));
         let (Some((_, field)), Some(value)) = (found, pair.get(1)) else {
-            return refuse(format!("Unknown option or number of arguments for SENTINEL DEBUG '{option}'"));
+            return refuse(format!(
+                "Unknown option or number of arguments for SENTINEL DEBUG '{option}'"
+            ));
         };
         let Some(ms) = integer(value).filter(|&ms| ms > 0) else {
-            return refuse(format!("Invalid argument '{}' for SENTINEL DEBUG '{option}'", text(value)));
+            return refuse(format!(
+                "Invalid argument '{}' for SENTINEL DEBUG '{option}'",
+                text(value)
+            ));
         };
         *field(&mut s.periods) = ms;
     }

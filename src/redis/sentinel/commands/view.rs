@@ -55,7 +55,10 @@ impl Sentinel {
         f.put("flags", self.flags_text(x));
         f.put("link-pending-commands", link.pending);
         f.put("link-refcount", link.users);
-        f.put_some("failover-state", instance.is(flag::FAILOVER_IN_PROGRESS).then(|| group.state.name()));
+        f.put_some(
+            "failover-state",
+            instance.is(flag::FAILOVER_IN_PROGRESS).then(|| group.state.name()),
+        );
         f.put("last-ping-sent", if link.act_ping == 0 { 0 } else { now - link.act_ping });
         f.put("last-ok-ping-reply", now - link.last_avail);
         f.put("last-ping-reply", now - link.last_pong);
@@ -63,7 +66,10 @@ impl Sentinel {
         f.put_some("o-down-time", instance.is(flag::O_DOWN).then(|| now - instance.o_down_since));
         f.put("down-after-milliseconds", instance.down_after);
         if instance.kind != Watched::Sentinel {
-            f.put("info-refresh", if instance.info_refresh == 0 { 0 } else { now - instance.info_refresh });
+            f.put(
+                "info-refresh",
+                if instance.info_refresh == 0 { 0 } else { now - instance.info_refresh },
+            );
             f.put("role-reported", if instance.role == Role::Master { "master" } else { "slave" });
             f.put("role-reported-time", now - instance.role_since);
         }

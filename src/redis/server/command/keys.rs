@@ -5,7 +5,8 @@ use crate::base::Bytes;
 use crate::redis::catalog::actual_flags;
 use crate::resp::integer;
 
-/// The position of one or more keys in a request, with flags as listed in [`FLAGS`]. redis: server.h keySpec @7.0.15
+/// The position of one or more keys in a request, with flags as listed in [`FLAGS`]. redis:
+/// server.h keySpec @7.0.15
 #[derive(Clone, Copy, Debug)]
 pub struct KeySpec {
     pub begin: Begin,
@@ -17,7 +18,8 @@ pub struct KeySpec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begin {
     Index(i32),
-    /// After the given keyword, which is searched for backwards from the given position. Negative positions count from the end.
+    /// After the given keyword, which is searched for backwards from the given position. Negative
+    /// positions count from the end.
     Keyword(&'static str, i32),
     Unknown,
 }
@@ -25,13 +27,15 @@ pub enum Begin {
 /// Which arguments are keys, relative to the position found by [`Begin`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Find {
-    /// Every `step`th argument up to `last`, which is relative to the first key or, if negative, to the end of the request.
+    /// Every `step`th argument up to `last`, which is relative to the first key or, if negative, to
+    /// the end of the request.
     Range { last: i32, step: i32 },
     /// The first argument is `numkeys`, and the keys follow it.
     Counted,
 }
 
-/// Maps the letters in [`KeySpec::flags`] to their COMMAND INFO names. redis: server.c addReplyFlagsForKeyArgs @7.0.15
+/// Maps the letters in [`KeySpec::flags`] to their COMMAND INFO names. redis: server.c
+/// addReplyFlagsForKeyArgs @7.0.15
 pub const FLAGS: [(char, &str); 11] = [
     ('r', "RO"),
     ('w', "RW"),
@@ -56,8 +60,8 @@ pub(crate) const fn keys(index: i32, last: i32, step: i32, flags: &'static str) 
 pub(crate) const fn counted_keys(index: i32, flags: &'static str) -> KeySpec {
     KeySpec { begin: Begin::Index(index), find: Find::Counted, flags }
 }
-/// A key spec for all arguments after `word`, which is searched for backwards from position `from`. Negative positions count
-/// from the end.
+/// A key spec for all arguments after `word`, which is searched for backwards from position `from`.
+/// Negative positions count from the end.
 pub(crate) const fn keys_after(word: &'static str, from: i32, flags: &'static str) -> KeySpec {
     KeySpec { begin: Begin::Keyword(word, from), find: Find::Range { last: -1, step: 1 }, flags }
 }
@@ -69,11 +73,12 @@ pub(crate) const fn unknown_keys(flags: &'static str) -> KeySpec {
 impl KeySpec {
     /// Returns whether this key spec makes COMMAND INFO report the `movablekeys` flag.
     pub fn is_movable(&self) -> bool {
-        !matches!((self.begin, self.find), (Begin::Index(_), Find::Range { .. })) || self.flags.contains('X')
+        !matches!((self.begin, self.find), (Begin::Index(_), Find::Range { .. }))
+            || self.flags.contains('X')
     }
 
-    /// The positions of the keys. `None` if the request is malformed or lacks the keyword, or if only [`Spec::find_keys`]
-    /// can locate them.
+    /// The positions of the keys. `None` if the request is malformed or lacks the keyword, or if
+    /// only [`Spec::find_keys`] can locate them.
     fn positions(&self, words: &[Bytes]) -> Option<impl Iterator<Item = usize> + use<>> {
         let len = words.len() as i64;
         let mut first = match self.begin {
@@ -97,11 +102,13 @@ impl KeySpec {
             Find::Range { last: last @ ..0, step } => (len + i64::from(last), step),
             Find::Range { last, step } => (first + i64::from(last), step),
         };
-        (first <= last && last < len).then(|| (first as usize..=last as usize).step_by(step as usize))
+        (first <= last && last < len)
+            .then(|| (first as usize..=last as usize).step_by(step as usize))
     }
 }
 
-/// The positions of all keys and channels in a request, with their flags. Empty if the request is malformed.
+/// The positions of all keys and channels in a request, with their flags. Empty if the request is
+/// malformed.
 ///
 /// redis: getKeysFromCommandWithSpecs, getKeysUsingKeySpecs @7.0.15
 /// deviates: keys that only command-specific code can locate are left out.
@@ -111,7 +118,8 @@ pub fn key_positions(specs: &[KeySpec], words: &[Bytes]) -> Vec<(usize, &'static
         match spec.positions(words) {
             Some(positions) => {
                 if let Begin::Keyword(..) = spec.begin {
-                    // With KEYS, MIGRATE's single-key argument is an empty string, so only the keys after KEYS count.
+                    // With KEYS, MIGRATE's single-key argument is an empty string, so only the keys
+                    // after KEYS count.
                     all.clear();
                 }
                 all.extend(positions.map(|at| (at, spec.flags)));
@@ -139,7 +147,8 @@ impl Spec {
         keys
     }
 
-    /// Returns the keys and channels that decide which node serves a request. redis: getKeysFromCommand @7.0.15
+    /// Returns the keys and channels that decide which node serves a request. redis:
+    /// getKeysFromCommand @7.0.15
     pub fn keys_of<'a>(&self, words: &'a [Bytes]) -> impl Iterator<Item = &'a Bytes> + use<'a> {
         let positions = match self.find_keys {
             Some(find) => find(words),

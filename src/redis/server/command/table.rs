@@ -1,18 +1,20 @@
-//! The command table. To add a command, add a row here. To add a subcommand, add a row to its container's table.
+//! The command table. To add a command, add a row here. To add a subcommand, add a row to its
+//! container's table.
 //!
-//! Each row holds the command's name, arity, flags, handler and summary, plus the other details that COMMAND shows, in
-//! [`Metadata`](crate::redis::catalog::Metadata) notation. The key positions determine which node serves a request.
+//! Each row holds the command's name, arity, flags, handler and summary, plus the other details
+//! that COMMAND shows, in [`Metadata`](crate::redis::catalog::Metadata) notation. The key positions
+//! determine which node serves a request.
 
 use super::super::commands::{
-    acl, basic, catalog, client, cluster, config, debug, help, info, migrate, observe, persistence, pubsub,
-    replication, transaction, wait,
+    acl, basic, catalog, client, cluster, config, debug, help, info, migrate, observe, persistence,
+    pubsub, replication, transaction, wait,
 };
 use super::keys::{counted_keys, key, keys, keys_after, unknown_keys};
 use super::prop::*;
 use super::{Spec, cmd};
 use crate::redis::data::commands::{
-    bitfield, bits, blocking, databases, dump, function, hashes, keys as generic, lcs, lists, memory, scan,
-    script, set_algebra, sets, sort, strings, zset_algebra, zset_ranges, zsets,
+    bitfield, bits, blocking, databases, dump, function, hashes, keys as generic, lcs, lists,
+    memory, scan, script, set_algebra, sets, sort, strings, zset_algebra, zset_ranges, zsets,
 };
 use crate::resp::Value;
 

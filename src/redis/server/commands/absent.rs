@@ -2,15 +2,16 @@
 
 use crate::base::{Bytes, Release};
 
-/// Unsupported commands, grouped by the version that introduced them. Anything older than Redis 6.2 is listed under 6.2.
+/// Unsupported commands, grouped by the version that introduced them. Anything older than Redis 6.2
+/// is listed under 6.2.
 const NAMES: [(&str, &str); 15] = [
     (
         "Redis 6.2",
-        "acl|cat acl|genpass acl|list acl|load acl|log acl|save geoadd geodist geohash \
-         geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore \
-         latency|doctor latency|graph lolwut module pfadd pfcount pfdebug \
-         pfmerge pfselftest xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread \
-         xreadgroup xrevrange xsetid xtrim",
+        "acl|cat acl|genpass acl|list acl|load acl|log acl|save geoadd geodist geohash geopos \
+         georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore \
+         latency|doctor latency|graph lolwut module pfadd pfcount pfdebug pfmerge pfselftest xack \
+         xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange \
+         xsetid xtrim",
     ),
     ("Redis 7.0", "fcall fcall_ro function|delete function|kill function|load function|stats"),
     ("Redis 7.2", "waitaof"),
@@ -30,7 +31,8 @@ const NAMES: [(&str, &str); 15] = [
     ("Valkey 9.1", "clusterscan"),
     (
         "Redis 8.0",
-        "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim",
+        "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr \
+         vsim",
     ),
 ];
 
@@ -41,11 +43,16 @@ pub fn absent(words: &[Bytes], release: Release) -> Option<&'static str> {
         words.len() > name.matches('|').count()
             && parts.all(|(part, word)| word.eq_ignore_ascii_case(part.as_bytes()))
     };
-    let known = NAMES.iter().flat_map(|(since, names)| names.split(' ').map(move |name| (since, name)));
-    known.into_iter().find(|(since, name)| is_named(name) && release.has(since)).map(|(_, name)| name)
+    let known =
+        NAMES.iter().flat_map(|(since, names)| names.split(' ').map(move |name| (since, name)));
+    known
+        .into_iter()
+        .find(|(since, name)| is_named(name) && release.has(since))
+        .map(|(_, name)| name)
 }
 
-/// Returns whether a command or subcommand with this name exists in some release but is not simulated.
+/// Returns whether a command or subcommand with this name exists in some release but is not
+/// simulated.
 pub fn is_absent(name: &str) -> bool {
     let container = |name: &str| name.split('|').next().map(str::to_string);
     let is_meant = |known: &str| {
@@ -76,7 +83,10 @@ mod tests {
             [Version::REDIS_62, Version::REDIS_70].map(|v| absent(&["FCALL"], v)),
             [None, Some("fcall")]
         );
-        assert_eq!(absent(&["get"], Version::REDIS_70).or(absent(&["nonsense"], Version::REDIS_70)), None);
+        assert_eq!(
+            absent(&["get"], Version::REDIS_70).or(absent(&["nonsense"], Version::REDIS_70)),
+            None
+        );
         let flush = ["CLUSTER", "FlushSlot", "x"];
         assert_eq!(absent(&flush, Version::VALKEY_90), Some("cluster|flushslot"));
         assert_eq!(absent(&flush, Version::VALKEY_81), None);

@@ -3,7 +3,8 @@
 use super::super::command::{find, prop::*};
 use super::client::control::part_with;
 use super::{
-    Caller, Command, Cx, Reply, Server, Spec, Value, granted, help_sub, refuse, shown, sub, wrong_arity,
+    Caller, Command, Cx, Reply, Server, Spec, Value, granted, help_sub, refuse, shown, sub,
+    wrong_arity,
 };
 use crate::redis::users::{DEFAULT, Denial};
 
@@ -38,7 +39,11 @@ pub const SUBS: &[Spec] = &[
 
 /// ACL SETUSER name \[rule...\]
 fn setuser(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    s.sessions.access.users.set(&shown(&args[2]), &args[3..]).map_or_else(refuse, |()| Some(Value::ok()))
+    s.sessions
+        .access
+        .users
+        .set(&shown(&args[2]), &args[3..])
+        .map_or_else(refuse, |()| Some(Value::ok()))
 }
 
 /// ACL DRYRUN name command \[argument...\]
@@ -61,11 +66,13 @@ fn dryrun(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
         Some(Denial::Key(at)) => format!("access the '{}' key", shown(&words[at])),
         Some(Denial::Channel(at)) => format!("access the '{}' channel", shown(&words[at])),
     };
-    let who = if cx.release().has("Redis 7.2") { format!("User {user}") } else { "This user".into() };
+    let who =
+        if cx.release().has("Redis 7.2") { format!("User {user}") } else { "This user".into() };
     Some(Value::bulk(format!("{who} has no permissions to {what}")))
 }
 
-/// ACL DELUSER name... Also disconnects the deleted users' clients. redis: acl.c ACLFreeUserAndKillClients @7.0.15
+/// ACL DELUSER name... Also disconnects the deleted users' clients. redis: acl.c
+/// ACLFreeUserAndKillClients @7.0.15
 fn deluser(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let removed = granted!(s.sessions.access.users.remove(&args[2..]));
     let is_of = |user: &str| removed.iter().any(|name| name == user);

@@ -33,7 +33,8 @@ pub fn quit(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command) -> Repl
     Some(Value::ok())
 }
 
-/// Restores the initial state of the connection. redis: resetCommand, clearClientConnectionState @7.0.15
+/// Restores the initial state of the connection. redis: resetCommand,
+/// clearClientConnectionState @7.0.15
 pub fn reset(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: &Command) -> Reply {
     if s.repl.replicas.iter().any(|r| r.conn == caller.conn) {
         return refuse("can only reset normal client connections");

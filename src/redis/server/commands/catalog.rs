@@ -42,7 +42,8 @@ pub const CATALOG: Catalog = Catalog {
 
 fn entry(container: Option<&Spec>, spec: &Spec) -> Entry {
     Entry {
-        name: container.map_or_else(|| spec.name.to_string(), |c| format!("{}|{}", c.name, spec.name)),
+        name: container
+            .map_or_else(|| spec.name.to_string(), |c| format!("{}|{}", c.name, spec.name)),
         arity: spec.arity,
         props: spec.props,
         keys: spec.keys,

@@ -5,8 +5,8 @@ pub mod tracking;
 
 use super::super::command::prop::*;
 use super::{
-    super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, granted, help_sub,
-    integer, refuse, shown, sub,
+    super::Client, Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, granted,
+    help_sub, integer, refuse, shown, sub,
 };
 use crate::redis::Addr;
 use crate::redis::{access::HELLO_NOAUTH, users::DEFAULT};
@@ -90,7 +90,8 @@ pub fn setname(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -
     set_name(s, caller, &args[2]).or(Some(Value::ok()))
 }
 
-/// Sets the client name. Returns an error reply if the name is invalid. redis: clientSetNameOrReply @7.0.15
+/// Sets the client name. Returns an error reply if the name is invalid. redis:
+/// clientSetNameOrReply @7.0.15
 fn set_name(s: &mut Server, caller: Caller, name: &[u8]) -> Reply {
     if !name.iter().all(u8::is_ascii_graphic) {
         return refuse("Client names cannot contain spaces, newlines or special characters.");
@@ -152,7 +153,8 @@ pub fn list(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
             s.each_client().filter(|&(&c, _)| type_of(s, c) == kind).collect()
         }
         (Some(b"id"), 4..) => {
-            let Some(ids) = args[3..].iter().map(|w| integer(w)).collect::<Option<Vec<i64>>>() else {
+            let Some(ids) = args[3..].iter().map(|w| integer(w)).collect::<Option<Vec<i64>>>()
+            else {
                 return refuse("Invalid client ID");
             };
             let by_id = |id: &i64| s.each_client().find(|(_, c)| i64::try_from(c.id) == Ok(*id));
@@ -221,18 +223,23 @@ fn line(s: &Server, cx: &Cx<'_>, conn: ConnId, c: &Client) -> String {
     let flags = if flags.is_empty() { "N" } else { &flags };
     let resp = if c.protocol == Protocol::Resp3 { 3 } else { 2 };
     let here = Addr { ip: s.ip, port: s.conf.port };
-    let (id, peer, here, fd, name, db) = (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name, c.db);
+    let (id, peer, here, fd, name, db) =
+        (c.id, c.peer.bracketed(), here.bracketed(), conn.0, &c.name, c.db);
     let (age, idle) = (now.saturating_sub(c.since), now.saturating_sub(c.last_io));
     let multi = c.multi.as_ref().map_or(-1, |t| t.queue.len() as i64);
-    let watch = if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() };
+    let watch =
+        if texts.counts_watchers { format!(" watch={}", c.watched.len()) } else { String::new() };
     let cmd = c.last_command.map_or("NULL".into(), |f| f.full_name());
-    let (user, redir) = (c.user.as_deref().unwrap_or(DEFAULT), tracked.map_or(-1, |t| t.redirect as i64));
+    let (user, redir) =
+        (c.user.as_deref().unwrap_or(DEFAULT), tracked.map_or(-1, |t| t.redirect as i64));
     let [lib, ver] = &c.library;
-    let library = if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };
+    let library =
+        if texts.tells_library { format!(" lib-name={lib} lib-ver={ver}") } else { String::new() };
     format!(
-        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} db={db} sub={sub} \
-         psub={psub} ssub={ssub} multi={multi}{watch} qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 \
-         oll=0 omem=0 tot-mem=0 events=r cmd={cmd} user={user} redir={redir} resp={resp}{library}\n"
+        "id={id} addr={peer} laddr={here} fd={fd} name={name} age={age} idle={idle} flags={flags} \
+         db={db} sub={sub} psub={psub} ssub={ssub} multi={multi}{watch} qbuf=0 qbuf-free=0 \
+         argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd={cmd} \
+         user={user} redir={redir} resp={resp}{library}\n"
     )
 }
 
@@ -245,7 +252,9 @@ pub(crate) fn described(s: &Server, cx: &Cx<'_>, caller: Caller) -> std::sync::A
 /// `AUTH [user] password`. redis: authCommand @7.0.15
 pub fn auth(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let words = &args[1..];
-    s.authenticate_node(cx, caller.conn, words).or_else(|| log_in(s, caller, words)).or(Some(Value::ok()))
+    s.authenticate_node(cx, caller.conn, words)
+        .or_else(|| log_in(s, caller, words))
+        .or(Some(Value::ok()))
 }
 
 /// Authenticates the client. Returns an error reply on failure.
@@ -253,8 +262,10 @@ fn log_in(s: &mut Server, caller: Caller, words: &[Bytes]) -> Option<Value> {
     let refusal = s.sessions.access.auth_error(&s.conf, words);
     if let (None, Some(client)) = (&refusal, s.sessions.clients.get_mut(&caller.conn)) {
         client.authenticated = true;
-        client.user =
-            words.first().filter(|_| words.len() > 1).and_then(|name| s.sessions.access.users.named(name));
+        client.user = words
+            .first()
+            .filter(|_| words.len() > 1)
+            .and_then(|name| s.sessions.access.users.named(name));
     }
     refusal
 }
@@ -280,8 +291,8 @@ pub fn hello(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
     greeting(cx, client.protocol, client.id, mode, Some(role))
 }
 
-/// Calls `apply` with the arguments of each HELLO option: user and password for AUTH, or the name for SETNAME. Stops at the
-/// first error and returns it.
+/// Calls `apply` with the arguments of each HELLO option: user and password for AUTH, or the name
+/// for SETNAME. Stops at the first error and returns it.
 pub(crate) fn hello_options(args: &[Bytes], mut apply: impl FnMut(&[Bytes]) -> Reply) -> Reply {
     let mut rest = args.get(2..).unwrap_or_default();
     while let Some(option) = rest.split_off_first() {
@@ -309,7 +320,13 @@ pub(crate) fn asked_protocol(word: Option<&Bytes>) -> Result<Option<Protocol>, V
 }
 
 /// Builds the reply to HELLO. A sentinel's reply has no `role`.
-pub(crate) fn greeting(cx: &Cx<'_>, protocol: Protocol, id: u64, mode: &str, role: Option<&str>) -> Reply {
+pub(crate) fn greeting(
+    cx: &Cx<'_>,
+    protocol: Protocol,
+    id: u64,
+    mode: &str,
+    role: Option<&str>,
+) -> Reply {
     let release = cx.release();
     let mut fields = vec![
         ("server", Value::bulk(release.server())),
@@ -323,7 +340,8 @@ pub(crate) fn greeting(cx: &Cx<'_>, protocol: Protocol, id: u64, mode: &str, rol
     Some(Value::fields(fields))
 }
 
-/// Lists the loaded modules. Some versions have a single module, `lua`, which is always loaded. Others have none.
+/// Lists the loaded modules. Some versions have a single module, `lua`, which is always loaded.
+/// Others have none.
 pub(crate) fn modules(cx: &Cx<'_>) -> Vec<Value> {
     if !cx.rules.texts.lua_is_module {
         return Vec::new();

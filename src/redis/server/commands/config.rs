@@ -69,8 +69,10 @@ pub fn resetstat(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Repl
 /// deviates: every simulated server has a configuration file.
 pub fn rewrite(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let mut conf = (*s.conf).clone();
-    // Save the current master, which may differ from the configured one. redis: rewriteConfigReplicaOfOption @7.0.15
-    conf.replicaof = s.repl.masterhost.map(|m| ReplicaOf { host: address::shown(m.ip), port: m.port });
+    // Save the current master, which may differ from the configured one. redis:
+    // rewriteConfigReplicaOfOption @7.0.15
+    conf.replicaof =
+        s.repl.masterhost.map(|m| ReplicaOf { host: address::shown(m.ip), port: m.port });
     s.conf = Arc::new(conf);
     cx.persist(DiskWrite::Conf(s.conf.clone()));
     cx.emit(Fact::ConfigRewritten);

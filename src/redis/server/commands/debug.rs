@@ -1,8 +1,8 @@
 //! DEBUG.
 
 use super::{
-    Bytes, Caller, Command, Cx, Fact, NOT_POSITIVE, Reply, Server, Value, cluster::lookup_node, granted, int,
-    not_negative, refuse, shown, too_many_words,
+    Bytes, Caller, Command, Cx, Fact, NOT_POSITIVE, Reply, Server, Value, cluster::lookup_node,
+    granted, int, not_negative, refuse, shown, too_many_words,
 };
 use crate::base::Dur;
 use crate::redis::data::commands::keys::idle_time;
@@ -13,10 +13,12 @@ use crate::redis::{Effect, bus::packet, data::keyspace::Object};
 const LONGEST_SLEEP: Dur = Dur::secs(365 * 86_400);
 
 /// Redis 7.0 DEBUG subcommands that the simulator does not support.
-const ABSENT: &str = "aof-flush-sleep assert change-repl-id client-eviction config-rewrite-force-all crash-and-recover error \
-                      help htstats htstats-key leak listpack loadaof log mallctl mallctl-str oom panic pause-cron protocol \
-                      quicklist quicklist-packed-threshold replicate replybuffer restart sdslen segfault \
-                      set-disable-deny-scripts set-skip-checksum-validation stringmatch-test structsize";
+const ABSENT: &str = "aof-flush-sleep assert change-repl-id client-eviction \
+                      config-rewrite-force-all crash-and-recover error help htstats htstats-key \
+                      leak listpack loadaof log mallctl mallctl-str oom panic pause-cron protocol \
+                      quicklist quicklist-packed-threshold replicate replybuffer restart sdslen \
+                      segfault set-disable-deny-scripts set-skip-checksum-validation \
+                      stringmatch-test structsize";
 
 /// DEBUG subcommand \[argument...\]. redis: debugCommand @7.0.15
 pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -24,14 +26,20 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         (b"sleep", [seconds]) => sleep(cx, seconds),
         (b"digest", []) => return Some(Value::status(digest_of_all(&s.db))),
         (b"digest-value", keys) => {
-            return Some(Value::Array(keys.iter().map(|key| Value::status(digest(s.db.get(key)))).collect()));
+            return Some(Value::Array(
+                keys.iter().map(|key| Value::status(digest(s.db.get(key)))).collect(),
+            ));
         }
         (b"drop-cluster-packet-filter", [_]) => return drop_packets(s, args),
-        (b"clusterlink", [word, _, _]) if word.eq_ignore_ascii_case(b"kill") => return cut_link(s, cx, args),
+        (b"clusterlink", [word, _, _]) if word.eq_ignore_ascii_case(b"kill") => {
+            return cut_link(s, cx, args);
+        }
         (b"object", [key]) => return object(s, cx, key),
         (b"reload", []) if s.save(cx) => {}
         (b"reload", []) => return refuse("Error trying to load the RDB dump, check server logs."),
-        (b"reload", _) => return refuse("the simulator only supports DEBUG RELOAD without options"),
+        (b"reload", _) => {
+            return refuse("the simulator only supports DEBUG RELOAD without options");
+        }
         (b"set-active-expire", [on]) => s.keeps_expired = shown(on).parse().unwrap_or(0) == 0,
         (b"slotmigration", [phase, on])
             if s.hold_slot_migrations(cx, phase, shown(on).parse().unwrap_or(0) != 0) => {}
@@ -39,7 +47,10 @@ pub fn debug(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
             granted!(populate(s, cx, caller, count, rest))
         }
         (name, _) if ABSENT.split(' ').any(|known| known.as_bytes() == name) => {
-            return refuse(format!("the simulator does not support DEBUG {}", shown(name).to_uppercase()));
+            return refuse(format!(
+                "the simulator does not support DEBUG {}",
+                shown(name).to_uppercase()
+            ));
         }
         _ => return too_many_words(args),
     }
@@ -58,7 +69,8 @@ fn object(s: &Server, cx: &Cx<'_>, key: &[u8]) -> Reply {
     // Redis's LRU clock keeps only the low 24 bits of the time.
     let (length, lru) = (stored.bytes.len(), (cx.now.unix() - idle) % (1 << 24));
     Some(Value::status(format!(
-        "Value at:0x0 refcount:1 encoding:{encoding} serializedlength:{length} lru:{lru} lru_seconds_idle:{idle}"
+        "Value at:0x0 refcount:1 encoding:{encoding} serializedlength:{length} lru:{lru} \
+         lru_seconds_idle:{idle}"
     )))
 }
 
@@ -69,7 +81,8 @@ fn sleep(cx: &mut Cx<'_>, seconds: &[u8]) {
     cx.out.push(Effect::Busy(time));
 }
 
-/// DEBUG DROP-CLUSTER-PACKET-FILTER type. Drops incoming bus packets of this type, or none if the type is -1.
+/// DEBUG DROP-CLUSTER-PACKET-FILTER type. Drops incoming bus packets of this type, or none if the
+/// type is -1.
 fn drop_packets(s: &mut Server, args: &Command) -> Reply {
     let kind = granted!(int(&args[2]));
     if let Some(bus) = &mut s.bus {
@@ -97,7 +110,13 @@ fn cut_link(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
 }
 
 /// DEBUG POPULATE count \[prefix\] \[size\]. Creates numbered keys without replicating them.
-fn populate(s: &mut Server, cx: &Cx<'_>, caller: Caller, count: &[u8], rest: &[Bytes]) -> Result<(), Value> {
+fn populate(
+    s: &mut Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    count: &[u8],
+    rest: &[Bytes],
+) -> Result<(), Value> {
     let count = not_negative(count, NOT_POSITIVE)?;
     let size = rest.get(1).map_or(Ok(0), |word| not_negative(word, NOT_POSITIVE))?;
     let prefix = rest.first().map_or("key".into(), |word| shown(word));

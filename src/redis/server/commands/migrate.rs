@@ -1,13 +1,16 @@
 //! Argument parsing for MIGRATE. The exchange with the target server is in `server::migrate`.
 
 use super::super::migrate::Request;
-use super::{Bytes, Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse};
+use super::{
+    Bytes, Caller, Command, Cx, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse,
+};
 use crate::base::Dur;
 
 /// The timeout used if the `timeout` argument is 0 or negative.
 const DEFAULT_TIMEOUT: Dur = Dur::secs(1);
 
-/// Returns the key positions in a MIGRATE request. Empty if it has both a single key and the KEYS option.
+/// Returns the key positions in a MIGRATE request. Empty if it has both a single key and the KEYS
+/// option.
 ///
 /// redis: migrateGetKeys @7.0.15
 pub fn find_keys(args: &[Bytes]) -> Vec<usize> {
@@ -24,7 +27,8 @@ pub fn find_keys(args: &[Bytes]) -> Vec<usize> {
     vec![3]
 }
 
-/// MIGRATE host port key|"" db timeout \[COPY\] \[REPLACE\] \[AUTH password | AUTH2 user password\] \[KEYS key...\]
+/// MIGRATE host port key|"" db timeout \[COPY\] \[REPLACE\] \[AUTH password | AUTH2 user password\]
+/// \[KEYS key...\]
 ///
 /// redis: migrateCommand @7.0.15
 pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -46,7 +50,8 @@ pub fn migrate(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
             (b"keys", _) if args[3].is_empty() => keys = std::mem::take(&mut rest),
             (b"keys", _) => {
                 return refuse(
-                    "When using MIGRATE KEYS option, the key argument must be set to the empty string",
+                    "When using MIGRATE KEYS option, the key argument must be set to the empty \
+                     string",
                 );
             }
             _ => return refuse(SYNTAX),

@@ -1,4 +1,5 @@
-//! Commands that do not operate on data: connections, cluster, replication, persistence and administration.
+//! Commands that do not operate on data: connections, cluster, replication, persistence and
+//! administration.
 
 pub mod absent;
 pub mod acl;
@@ -43,7 +44,8 @@ pub(crate) fn refuse(text: impl AsRef<str>) -> Reply {
     Some(Value::Error(format!("ERR {text}")))
 }
 
-/// Returns the error for passing too many arguments to a subcommand whose arity only specifies a minimum.
+/// Returns the error for passing too many arguments to a subcommand whose arity only specifies a
+/// minimum.
 ///
 /// redis: addReplySubcommandSyntaxError @7.0.15
 pub(crate) fn too_many_words(args: &Command) -> Reply {
@@ -54,8 +56,8 @@ pub(crate) fn too_many_words(args: &Command) -> Reply {
     ))
 }
 
-/// Returns the wrong-number-of-arguments error, for commands such as MSET that need more than the arity check in the command
-/// table. `name` is the command's full name.
+/// Returns the wrong-number-of-arguments error, for commands such as MSET that need more than the
+/// arity check in the command table. `name` is the command's full name.
 ///
 /// redis: addReplyErrorArity @7.0.15
 pub(crate) fn wrong_arity(name: &str) -> Reply {
@@ -104,11 +106,13 @@ pub(crate) const fn help_sub(props: u32, metadata: &'static str) -> Spec {
     sub("help", 2, props, help, "HELP", "Prints this help.", metadata)
 }
 
-/// Returns the reply to the HELP subcommand of a container command such as CLIENT, for servers and sentinels.
+/// Returns the reply to the HELP subcommand of a container command such as CLIENT, for servers and
+/// sentinels.
 pub(crate) fn help_of(name: &[u8], version: Version) -> Reply {
     let container = lookup(name)?;
     let title = container.name.to_uppercase();
-    let mut lines = vec![format!("{title} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")];
+    let mut lines =
+        vec![format!("{title} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")];
     for sub in container.subs_in(version).filter(|s| !s.usage.is_empty()) {
         lines.extend(sub.usage.lines().map(String::from));
         lines.extend(sub.summary.lines().map(|line| format!("    {line}")));

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::super::command::{full_name, prop, prop::*};
 use super::{
-    Bytes, Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, integer, refuse, shown, sub,
-    too_many_words,
+    Bytes, Caller, Command, ConnId, Cx, Reply, Server, Spec, Value, help_sub, integer, refuse,
+    shown, sub, too_many_words,
 };
 use crate::params::directive;
 use crate::redis::{Effect, Message};
@@ -33,7 +33,8 @@ pub const SLOWLOG: &[Spec] = &[
     help_sub(ANY, "server 6.2.0 O(1)"),
 ];
 
-/// The subcommands, in the order of LATENCY HELP. DOCTOR and GRAPH are not supported. redis: latencyCommand @7.0.15
+/// The subcommands, in the order of LATENCY HELP. DOCTOR and GRAPH are not supported. redis:
+/// latencyCommand @7.0.15
 #[rustfmt::skip]
 pub const LATENCY: &[Spec] = &[
     sub("history", 3, ADMIN | ANY | NOSCRIPT, latency_history, "HISTORY <event>",
@@ -73,7 +74,8 @@ struct Slow {
 
 /// Latency samples, keyed by event name. redis: latency.h latencyTimeSeries @7.0.15
 pub type Latency = BTreeMap<&'static str, Samples>;
-/// Samples (Unix time in seconds, latency in ms) from oldest to newest, and the all-time maximum latency.
+/// Samples (Unix time in seconds, latency in ms) from oldest to newest, and the all-time maximum
+/// latency.
 type Samples = (VecDeque<(u64, u64)>, u64);
 
 /// redis: latency.h LATENCY_TS_LEN @7.0.15
@@ -81,7 +83,8 @@ const SAMPLES: usize = 160;
 /// redis: slowlog.h SLOWLOG_ENTRY_MAX_ARGC, SLOWLOG_ENTRY_MAX_STRING @7.0.15
 const MOST_WORDS: usize = 32;
 const LONGEST_WORD: usize = 128;
-/// An upper bound on the duration of ordinary commands, in µs. They are logged as slow only if the threshold is below this.
+/// An upper bound on the duration of ordinary commands, in µs. They are logged as slow only if the
+/// threshold is below this.
 const ORDINARY: i64 = 1000;
 
 impl Server {
@@ -93,10 +96,11 @@ impl Server {
             || (0..ORDINARY).contains(&self.conf.slowlog_log_slower_than)
     }
 
-    /// Feeds an executed command to the slow log, latency monitor, MONITOR and client tracking. `effects` is the number of
-    /// effects in `cx.out` before the command ran.
+    /// Feeds an executed command to the slow log, latency monitor, MONITOR and client tracking.
+    /// `effects` is the number of effects in `cx.out` before the command ran.
     ///
-    /// redis: server.c call, slowlogPushCurrentCommand; replication.c replicationFeedMonitors @7.0.15
+    /// redis: server.c call, slowlogPushCurrentCommand; replication.c
+    /// replicationFeedMonitors @7.0.15
     #[cold]
     pub(crate) fn observe(
         &mut self,
@@ -143,10 +147,12 @@ impl Server {
             }
         }
         if args.len() > MOST_WORDS {
-            words[MOST_WORDS - 1] = format!("... ({} more arguments)", args.len() - MOST_WORDS + 1).into();
+            words[MOST_WORDS - 1] =
+                format!("... ({} more arguments)", args.len() - MOST_WORDS + 1).into();
         }
         let client = self.client(caller.conn);
-        let (peer, name) = (self.peer_of(caller.conn), client.map_or(String::new(), |c| c.name.clone()));
+        let (peer, name) =
+            (self.peer_of(caller.conn), client.map_or(String::new(), |c| c.name.clone()));
         let log = &mut self.sessions.slow_log;
         log.entries.push_front(Slow { id: log.next_id, unix, us, words, peer, name });
         log.next_id += 1;
@@ -176,21 +182,30 @@ impl Server {
 
 /// Returns the arguments of a command, with passwords redacted.
 ///
-/// redis: redactClientCommandArgument in authCommand, helloCommand, migrateCommand, aclCommand, configSetCommand @7.0.15
+/// redis: redactClientCommandArgument in authCommand, helloCommand, migrateCommand, aclCommand,
+/// configSetCommand @7.0.15
 pub(in crate::redis::server) fn shown_words(args: &Command) -> Vec<Bytes> {
-    let is = |at: usize, name: &str| args.get(at).is_some_and(|w| w.eq_ignore_ascii_case(name.as_bytes()));
+    let is = |at: usize, name: &str| {
+        args.get(at).is_some_and(|w| w.eq_ignore_ascii_case(name.as_bytes()))
+    };
     let secret = |at: usize| {
         let (before, two_before) = (at - 1, at.wrapping_sub(2));
         match () {
             () if is(0, "auth") => true,
             () if is(0, "hello") => is(before, "auth") || is(two_before, "auth"),
-            () if is(0, "migrate") => is(before, "auth") || is(before, "auth2") || is(two_before, "auth2"),
+            () if is(0, "migrate") => {
+                is(before, "auth") || is(before, "auth2") || is(two_before, "auth2")
+            }
             () if is(0, "acl") => is(1, "setuser") && at > 1,
-            () if is(0, "config") => directive(&shown(&args[before])).is_some_and(|d| d.is_sensitive()),
+            () if is(0, "config") => {
+                directive(&shown(&args[before])).is_some_and(|d| d.is_sensitive())
+            }
             () => false,
         }
     };
-    let word = |(at, w): (usize, &Bytes)| if at > 0 && secret(at) { b"(redacted)".into() } else { w.clone() };
+    let word = |(at, w): (usize, &Bytes)| {
+        if at > 0 && secret(at) { b"(redacted)".into() } else { w.clone() }
+    };
     args.iter().enumerate().map(word).collect()
 }
 
@@ -227,8 +242,11 @@ fn slowlog_get(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
 
 fn latency_history(s: &mut Server, _: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let found = s.sessions.latency.iter().find(|(event, _)| args[2] == event.as_bytes());
-    let one = |&(unix, ms): &(u64, u64)| Value::Array([unix as i64, ms as i64].map(Value::Int).into());
-    Some(Value::Array(found.map_or(Vec::new(), |(_, (samples, _))| samples.iter().map(one).collect())))
+    let one =
+        |&(unix, ms): &(u64, u64)| Value::Array([unix as i64, ms as i64].map(Value::Int).into());
+    Some(Value::Array(
+        found.map_or(Vec::new(), |(_, (samples, _))| samples.iter().map(one).collect()),
+    ))
 }
 
 /// redis: latencyCommandReplyWithLatestEvents @7.0.15

@@ -24,8 +24,8 @@ pub fn bgsave(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
     match s.persist.job() {
         Some(Job::Disk | Job::Sockets) => refuse("Background save already in progress"),
         job if job.is_some() && !schedule && !s.in_exec => refuse(
-            "Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in \
-             order to schedule a BGSAVE whenever possible.",
+            "Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE \
+             in order to schedule a BGSAVE whenever possible.",
         ),
         job if job.is_some() || s.in_exec => {
             s.persist.scheduled = true;

@@ -1,7 +1,9 @@
 //! SUBSCRIBE, PUBLISH, PUBSUB and their variants for patterns and shard channels.
 
 use super::super::command::prop::*;
-use super::{Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, sub, too_many_words};
+use super::{
+    Bytes, Caller, Command, Cx, Reply, Server, Spec, Value, help_sub, sub, too_many_words,
+};
 use crate::redis::pubsub::Table;
 
 const ANY: u32 = STALE | LOADING;
@@ -41,8 +43,9 @@ pub fn unsubscribe(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Comma
     None
 }
 
-/// Returns the kind of subscription that a command uses. Commands that start with P use patterns, and commands that start
-/// with S use shard channels. The exceptions are PUBLISH and SUBSCRIBE, which use normal channels.
+/// Returns the kind of subscription that a command uses. Commands that start with P use patterns,
+/// and commands that start with S use shard channels. The exceptions are PUBLISH and SUBSCRIBE,
+/// which use normal channels.
 fn table(args: &Command) -> Table {
     match args[0].first() {
         Some(b'p' | b'P') if !args[0].eq_ignore_ascii_case(b"publish") => Table::Patterns,
@@ -51,11 +54,13 @@ fn table(args: &Command) -> Table {
     }
 }
 
-/// PUBLISH channel message, SPUBLISH shardchannel message. The cluster bus forwards the message to all nodes, or to the nodes
-/// of the shard. Without a cluster, replicas get it through replication. redis: publishCommand, spublishCommand @7.0.15
+/// PUBLISH channel message, SPUBLISH shardchannel message. The cluster bus forwards the message to
+/// all nodes, or to the nodes of the shard. Without a cluster, replicas get it through replication.
+/// redis: publishCommand, spublishCommand @7.0.15
 pub fn publish(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let table = table(args);
-    let heard = s.sessions.pubsub.publish(table, &args[1], &args[2], |conn, said| cx.send(conn, said));
+    let heard =
+        s.sessions.pubsub.publish(table, &args[1], &args[2], |conn, said| cx.send(conn, said));
     s.with_bus(cx, |bus, cx, host| bus.publish(cx, host, args, table == Table::Shards));
     s.force_propagation = !s.cluster_enabled;
     Some(Value::Int(heard))
@@ -71,6 +76,8 @@ fn names(s: &Server, which: Table, args: &Command) -> Reply {
 
 /// PUBSUB NUMSUB [channel...], PUBSUB SHARDNUMSUB [shardchannel...]
 fn audiences(s: &Server, which: Table, args: &Command) -> Reply {
-    let one = |name: &Bytes| [Value::bulk(name), Value::Int(s.sessions.pubsub.audience(which, name) as i64)];
+    let one = |name: &Bytes| {
+        [Value::bulk(name), Value::Int(s.sessions.pubsub.audience(which, name) as i64)]
+    };
     Some(Value::Array(args[2..].iter().flat_map(one).collect()))
 }

@@ -1,8 +1,8 @@
 //! REPLCONF, PSYNC, REPLICAOF and FAILOVER.
 
 use super::{
-    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, error, granted, int, integer,
-    refuse, shown,
+    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, error, granted, int,
+    integer, refuse, shown,
 };
 use crate::base::address;
 use crate::redis::registry::NodeName;
@@ -23,8 +23,8 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
     for pair in args[1..].chunks(2) {
         if pair[0].eq_ignore_ascii_case(b"ack") {
             if s.persist.job() == Some(Job::Sockets) {
-                // The first acknowledgement after a diskless transfer may arrive before the cron notices that the child has
-                // exited.
+                // The first acknowledgement after a diskless transfer may arrive before the cron
+                // notices that the child has exited.
                 s.reap_child(cx);
             }
             s.repl.ack(cx, caller.conn, crate::resp::integer(&pair[1]).unwrap_or(0));
@@ -36,7 +36,9 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
                 s.client_mut(caller.conn)?.listening_port = port;
             }
             b"capa"
-                if pair[1] == RDB_CAPABLE && s.conf.repl_diskless_sync && has_rdb_channel(cx, &s.conf) =>
+                if pair[1] == RDB_CAPABLE
+                    && s.conf.repl_diskless_sync
+                    && has_rdb_channel(cx, &s.conf) =>
             {
                 let client = s.client_mut(caller.conn)?;
                 client.channel = Channel::Main { id: client.id };
@@ -52,8 +54,12 @@ pub fn replconf(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command)
                 s.client_mut(caller.conn)?.channel = Channel::Rdb { main };
             }
             b"rdb-channel" if cx.rules.replication.rdb_channel => {}
-            b"capa" => s.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof"),
-            b"ip-address" => s.client_mut(caller.conn)?.announced_ip = address::told(&shown(&pair[1])),
+            b"capa" => {
+                s.client_mut(caller.conn)?.eof_capable |= pair[1].eq_ignore_ascii_case(b"eof")
+            }
+            b"ip-address" => {
+                s.client_mut(caller.conn)?.announced_ip = address::told(&shown(&pair[1]))
+            }
             NODE_ID if cx.rules.replication.hands_over => {
                 let node = NodeName::from_hex(&shown(&pair[1])).map(|name| cx.names.node(name));
                 s.client_mut(caller.conn)?.node = node;
@@ -82,7 +88,8 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
         granted!(take_over(s, cx, caller, &args[1]));
     }
     let client = s.client(caller.conn)?;
-    let wish = granted!(args.get(1).map(|id| int(&args[2]).map(|offset| (&id[..], offset))).transpose());
+    let wish =
+        granted!(args.get(1).map(|id| int(&args[2]).map(|offset| (&id[..], offset))).transpose());
     let now = cx.now.unix();
     let link = ReplicaLink {
         conn: caller.conn,
@@ -112,7 +119,8 @@ pub fn sync(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
     None
 }
 
-/// Handles PSYNC FAILOVER, which the master sends to ask this replica to take over. redis: syncCommand @7.0.15
+/// Handles PSYNC FAILOVER, which the master sends to ask this replica to take over. redis:
+/// syncCommand @7.0.15
 fn take_over(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) -> Result<(), Value> {
     cx.emit(Fact::FailoverAsked { replid: shown(id).into() });
     if !s.repl.is_replica() {
@@ -127,10 +135,13 @@ fn take_over(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, id: &[u8]) -> Resu
     Ok(())
 }
 
-/// FAILOVER \[TO host port \[FORCE\]\] \[TIMEOUT milliseconds\], FAILOVER ABORT. redis: failoverCommand @7.0.15
+/// FAILOVER \[TO host port \[FORCE\]\] \[TIMEOUT milliseconds\], FAILOVER ABORT. redis:
+/// failoverCommand @7.0.15
 pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     if s.cluster_enabled {
-        return refuse("FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.");
+        return refuse(
+            "FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.",
+        );
     }
     if args.len() == 2 && args[1].eq_ignore_ascii_case(b"abort") {
         if s.repl.failover.is_none() {
@@ -166,7 +177,9 @@ pub fn failover(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
         return refuse("FAILOVER requires connected replicas.");
     }
     if force && (timeout == 0 || to.is_none()) {
-        return refuse("FAILOVER with force option requires both a timeout and target HOST and IP.");
+        return refuse(
+            "FAILOVER with force option requires both a timeout and target HOST and IP.",
+        );
     }
     let is_target = |r: &&ReplicaLink| to == Some((address::shown(r.ip), i64::from(r.port)));
     let target = match s.repl.replicas.iter().find(is_target) {

@@ -1,9 +1,12 @@
 //! WAIT.
 
 use super::super::sessions::ReplicaWait;
-use super::{Caller, Command, Cx, NOT_AN_INTEGER, Reply, Server, Value, error, granted, integer, refuse};
+use super::{
+    Caller, Command, Cx, NOT_AN_INTEGER, Reply, Server, Value, error, granted, integer, refuse,
+};
 
-/// Converts a timeout argument in ms to a deadline. 0 means no timeout. redis: getTimeoutFromObjectOrReply @7.0.15
+/// Converts a timeout argument in ms to a deadline. 0 means no timeout. redis:
+/// getTimeoutFromObjectOrReply @7.0.15
 pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<u64, Value> {
     let now = cx.now.ms();
     match integer(word) {
@@ -19,9 +22,9 @@ pub(super) fn deadline(cx: &Cx<'_>, word: &[u8]) -> Result<u64, Value> {
 pub fn wait(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if s.repl.is_replica() {
         return refuse(
-            "WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica \
-             is configured to be writable (which is not the default) writes to replicas are just local and \
-             are not propagated.",
+            "WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if \
+             a replica is configured to be writable (which is not the default) writes to replicas \
+             are just local and are not propagated.",
         );
     }
     let Some(replicas) = integer(&args[1]) else { return refuse(NOT_AN_INTEGER) };

@@ -1,19 +1,23 @@
 //! The append-only file (AOF): writing, fsync and rewrites.
 //!
-//! Instead of storing the commands, the model tracks the file's size and the dataset that replaying it would produce. A server
-//! writes at the end of each turn of the event loop, so the file always matches some earlier state of the dataset. When the
-//! process exits, that state is reconstructed from the dataset's journal.
+//! Instead of storing the commands, the model tracks the file's size and the dataset that replaying
+//! it would produce. A server writes at the end of each turn of the event loop, so the file always
+//! matches some earlier state of the dataset. When the process exits, that state is reconstructed
+//! from the dataset's journal.
 
 use super::{Child, Command, Cx, Databases, Effect, Fact, Job, Server, Timer};
 use crate::params::AppendFsync;
 use crate::redis::{AofImage, DiskWrite, Held, data::files::aof::AofWriter, repl::select};
 
-/// Maximum time in seconds that a write is postponed while an fsync is in progress. redis: flushAppendOnlyFile @7.0.15
+/// Maximum time in seconds that a write is postponed while an fsync is in progress. redis:
+/// flushAppendOnlyFile @7.0.15
 const LONGEST_POSTPONEMENT: u64 = 2;
-/// Number of consecutive failures after which rewrites are delayed. redis: AOF_REWRITE_LIMITE_THRESHOLD @7.0.15
+/// Number of consecutive failures after which rewrites are delayed. redis:
+/// AOF_REWRITE_LIMITE_THRESHOLD @7.0.15
 const FAILURES: u64 = 3;
 const LONGEST_PAUSE_MINUTES: u64 = 60;
-/// The journal is replaced by a copy of the dataset once its length exceeds both this limit and the number of keys.
+/// The journal is replaced by a copy of the dataset once its length exceeds both this limit and the
+/// number of keys.
 const MAX_JOURNAL: u64 = 4096;
 /// Size in bytes of an empty RDB file.
 pub const EMPTY_BASE: u64 = 88;
@@ -29,7 +33,9 @@ impl CommandLog {
     /// Drains the pending commands and encodes them in AOF format.
     fn take(&mut self) -> DiskWrite {
         let mut out = Vec::new();
-        self.waiting.drain(..).for_each(|(db, command)| self.feed.push(&mut out, db, &command, None));
+        self.waiting
+            .drain(..)
+            .for_each(|(db, command)| self.feed.push(&mut out, db, &command, None));
         DiskWrite::AofCommands(out)
     }
 }
@@ -51,7 +57,8 @@ pub struct Aof {
     /// The dataset that is known to be on disk, after an fsync or a write-back by the kernel.
     synced: Held,
     synced_bytes: u64,
-    /// Number of bytes known to be on disk because this process called fsync. The kernel may have written back more.
+    /// Number of bytes known to be on disk because this process called fsync. The kernel may have
+    /// written back more.
     known_bytes: u64,
     /// The sequence number in the name of the base file.
     pub sequence: u64,
@@ -60,8 +67,8 @@ pub struct Aof {
     has_incremental: bool,
     /// See [`AofImage::offsets`].
     offsets: (i64, Option<i64>),
-    /// Whether `DiskWrite::AofWritten` has reported data that the kernel has not yet written back. Further writes are not
-    /// reported while this flag is set.
+    /// Whether `DiskWrite::AofWritten` has reported data that the kernel has not yet written back.
+    /// Further writes are not reported while this flag is set.
     dirty: bool,
     /// The file's contents and size at the start of the fsync in progress, if any.
     pub syncing: Option<(Held, u64)>,
@@ -78,8 +85,8 @@ pub struct Aof {
     pub cow: u64,
     next_try: u64,
     pause_minutes: u64,
-    /// The file size at startup or after the last rewrite, used as the baseline for growth. redis: aof_rewrite_base_size
-    /// @7.0.15
+    /// The file size at startup or after the last rewrite, used as the baseline for growth. redis:
+    /// aof_rewrite_base_size @7.0.15
     pub base_size: u64,
     commands: Option<CommandLog>,
 }
@@ -107,7 +114,8 @@ impl Aof {
         }
     }
 
-    /// Resumes numbering from the existing files' sequence numbers. redis: aofLoadManifestFromDisk @7.0.15
+    /// Resumes numbering from the existing files' sequence numbers. redis:
+    /// aofLoadManifestFromDisk @7.0.15
     pub(super) fn continue_numbers(&mut self, image: &AofImage) {
         (self.sequence, self.incremental) = (image.sequence, image.incremental);
         self.has_incremental = image.incremental > 0;
@@ -133,11 +141,13 @@ impl Aof {
     }
 
     fn held(&mut self) -> impl Iterator<Item = &mut Held> {
-        [&mut self.written, &mut self.synced].into_iter().chain(self.syncing.as_mut().map(|(held, _)| held))
+        [&mut self.written, &mut self.synced]
+            .into_iter()
+            .chain(self.syncing.as_mut().map(|(held, _)| held))
     }
 
-    /// Trims journal entries that the AOF no longer needs. If the journal has grown too long, replaces it with snapshots of the
-    /// dataset.
+    /// Trims journal entries that the AOF no longer needs. If the journal has grown too long,
+    /// replaces it with snapshots of the dataset.
     fn release(&mut self, db: &mut Databases) {
         if db.remembered() > db.total().0.max(MAX_JOURNAL) {
             let now = Some(db.remember());
@@ -171,8 +181,8 @@ impl Server {
     /// Opens the existing file, or creates one with the current data as its base.
     ///
     /// redis: loadAppendOnlyFiles, aofOpenIfNeededOnServerStart @7.0.15
-    /// deviates: with `repl.offset-from-aof`, the offsets are not stored in the manifests that `slotscope serve` writes. Writes
-    /// before the first replica connects don't advance the offset.
+    /// deviates: with `repl.offset-from-aof`, the offsets are not stored in the manifests that
+    /// `slotscope serve` writes. Writes before the first replica connects don't advance the offset.
     pub(super) fn open_aof(&mut self, cx: &mut Cx<'_>, found: Option<&AofImage>) {
         let (keys, bytes) = self.db.total();
         let base = if keys == 0 { EMPTY_BASE } else { bytes };
@@ -236,7 +246,8 @@ impl Server {
         }
     }
 
-    /// Writes the buffer and calls fsync as configured. With `forced`, the write is not postponed by an fsync in progress.
+    /// Writes the buffer and calls fsync as configured. With `forced`, the write is not postponed
+    /// by an fsync in progress.
     ///
     /// redis: flushAppendOnlyFile @7.0.15
     pub(crate) fn flush_aof(&mut self, cx: &mut Cx<'_>, forced: bool) {
@@ -322,7 +333,8 @@ impl Server {
         }
     }
 
-    /// Returns the AOF's growth as a percentage if an automatic rewrite is due. redis: serverCron, aofRewriteLimited @7.0.15
+    /// Returns the AOF's growth as a percentage if an automatic rewrite is due. redis: serverCron,
+    /// aofRewriteLimited @7.0.15
     pub(crate) fn rewrite_due(&self, now: u64) -> Option<u64> {
         let aof = &self.persist.aof;
         let percent = u64::from(self.conf.auto_aof_rewrite_percentage);
@@ -385,8 +397,8 @@ impl Server {
         }
         aof.incremental += u64::from(aof.on);
         aof.has_incremental = aof.on;
-        // Translate offsets in the old file to offsets in the new one. The new base is already on disk, but later commands are
-        // on disk only if they were synced in the old file.
+        // Translate offsets in the old file to offsets in the new one. The new base is already on
+        // disk, but later commands are on disk only if they were synced in the old file.
         let still = |there: u64| there.saturating_sub(child.aof_bytes) + aof.base_bytes;
         (aof.synced_bytes, aof.known_bytes) = (still(aof.synced_bytes), still(aof.known_bytes));
         if let Some((_, bytes)) = &mut aof.syncing {
@@ -400,7 +412,8 @@ impl Server {
         cx.persist(aof.image());
     }
 
-    /// Starts or stops the append-only file after CONFIG SET appendonly. redis: startAppendOnly, stopAppendOnly @7.0.15
+    /// Starts or stops the append-only file after CONFIG SET appendonly. redis: startAppendOnly,
+    /// stopAppendOnly @7.0.15
     pub(crate) fn switch_aof(&mut self, cx: &mut Cx<'_>) {
         let (want, on) = (self.conf.appendonly, self.persist.aof.on);
         if want && !on {
@@ -412,7 +425,8 @@ impl Server {
         }
     }
 
-    /// Stops appending to the AOF. The file gets its own copy of the dataset, so that later changes do not affect it.
+    /// Stops appending to the AOF. The file gets its own copy of the dataset, so that later changes
+    /// do not affect it.
     pub(super) fn stop_aof(&mut self, cx: &mut Cx<'_>) {
         let aof = &mut self.persist.aof;
         aof.on = false;
@@ -423,7 +437,8 @@ impl Server {
         }
     }
 
-    /// Rewrites the file after a full synchronisation has replaced the dataset. redis: restartAOFAfterSYNC @7.0.15
+    /// Rewrites the file after a full synchronisation has replaced the dataset. redis:
+    /// restartAOFAfterSYNC @7.0.15
     pub(super) fn restart_aof(&mut self, cx: &mut Cx<'_>) {
         if self.conf.appendonly {
             self.stop_aof(cx);

@@ -47,7 +47,8 @@ impl Loading {
 }
 
 impl Server {
-    /// Loads the dataset at startup: from the AOF if enabled, otherwise from the RDB file. redis: loadDataFromDisk @7.0.15
+    /// Loads the dataset at startup: from the AOF if enabled, otherwise from the RDB file. redis:
+    /// loadDataFromDisk @7.0.15
     pub(crate) fn load(&mut self, cx: &mut Cx<'_>, disk: &Disk) {
         if self.conf.appendonly {
             match &disk.aof {
@@ -71,8 +72,8 @@ impl Server {
         }
         let Some(rdb) = &disk.rdb else { return self.serve(cx) };
         if let Some((id, offset, db)) = rdb.repl {
-            // A restarted replica can resume from the offset in its file. A restarted master lets its replicas resume under the
-            // old replication id.
+            // A restarted replica can resume from the offset in its file. A restarted master lets
+            // its replicas resume under the old replication id.
             self.repl.offset = offset;
             if !self.is_master() {
                 self.repl.cached = Some(History { replid: id, offset });
@@ -91,12 +92,14 @@ impl Server {
     fn begin_loading(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, bytes: u64, from: From) {
         let (since, time) = (cx.now.unix(), cx.machine.load(data.total().0, bytes));
         let data = Some(data);
-        let mut loading = Loading { since, bytes, time, left: time, delay: 0, data, swap: false, from };
+        let mut loading =
+            Loading { since, bytes, time, left: time, delay: 0, data, swap: false, from };
         loading.set_delay(self.conf.key_load_delay);
         let time = loading.time;
         self.persist.loading = Some(loading);
         if bytes <= self.conf.loading_process_events_interval_bytes {
-            // Small files are loaded in one go, without processing events, so no client sees LOADING.
+            // Small files are loaded in one go, without processing events, so no client sees
+            // LOADING.
             cx.work(time);
             self.end_loading(cx);
         } else {
@@ -163,7 +166,10 @@ impl Server {
     fn serve(&mut self, cx: &mut Cx<'_>) {
         // redis: server.c main @7.0.15
         let most = if cx.rules.texts.cluster_databases { self.databases() } else { 1 };
-        if self.is_master() && self.cluster_enabled && self.db.each().any(|(number, _)| number >= most) {
+        if self.is_master()
+            && self.cluster_enabled
+            && self.db.each().any(|(number, _)| number >= most)
+        {
             cx.emit(Fact::KeysOutsideDb0);
             cx.out.push(Effect::Exit(1));
             return;
@@ -177,7 +183,8 @@ impl Server {
 
     // ---- data from the master -------------------------------------------------------------------
 
-    /// Starts parsing a diskless transfer. The old data is dropped now or, with `transfer.swap`, once the new data is complete.
+    /// Starts parsing a diskless transfer. The old data is dropped now or, with `transfer.swap`,
+    /// once the new data is complete.
     /// redis: readSyncBulkPayload @7.0.15
     pub(crate) fn begin_parsing(&mut self, cx: &mut Cx<'_>) {
         self.stop_aof(cx);
@@ -190,12 +197,14 @@ impl Server {
         // Only serve the old data if it has the same replication history as the incoming data.
         let swap = swap && self.repl.expected.is_some_and(|h| h.replid == self.repl.replid);
         let (since, time, from) = (cx.now.unix(), Dur::ZERO, From::Master);
-        let loading = Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
+        let loading =
+            Loading { since, bytes: 0, time, left: time, delay: 0, data: None, swap, from };
         self.persist.loading = Some(loading);
         self.loading = !swap;
     }
 
-    /// Loads the dataset from a full synchronisation once all of it has arrived. redis: readSyncBulkPayload @7.0.15
+    /// Loads the dataset from a full synchronisation once all of it has arrived. redis:
+    /// readSyncBulkPayload @7.0.15
     pub(crate) fn load_from_master(&mut self, cx: &mut Cx<'_>, data: Arc<Databases>, parsed: bool) {
         let (_, bytes) = data.total();
         if parsed {
@@ -221,7 +230,8 @@ impl Server {
         if let Some(h) = self.repl.expected
             && !(self.conf.rdb_del_sync_files && self.conf.save.is_empty() && !self.conf.appendonly)
         {
-            let file = Rdb { data: data.clone(), repl: Some((h.replid, h.offset, self.repl.master_db)) };
+            let file =
+                Rdb { data: data.clone(), repl: Some((h.replid, h.offset, self.repl.master_db)) };
             cx.persist(DiskWrite::Rdb(Some(Arc::new(file))));
         }
         cx.emit(Fact::SyncLoading);

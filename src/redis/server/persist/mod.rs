@@ -1,6 +1,8 @@
-//! Persistence: RDB files (`rdb`), the append-only file (`aof`), loading (`load`), and the background save child process.
+//! Persistence: RDB files (`rdb`), the append-only file (`aof`), loading (`load`), and the
+//! background save child process.
 //!
-//! The server accesses the disk only through effects. The simulated world decides what survives a crash.
+//! The server accesses the disk only through effects. The simulated world decides what survives a
+//! crash.
 
 pub mod aof;
 mod load;
@@ -39,7 +41,8 @@ pub struct Child {
     pub sent: u64,
     /// Time of the last write to the pipe, in Unix seconds.
     pub moved: u64,
-    /// Whether the child succeeded, or `None` while it is running. The parent only notices the exit later, usually in its cron.
+    /// Whether the child succeeded, or `None` while it is running. The parent only notices the exit
+    /// later, usually in its cron.
     pub ended: Option<bool>,
     pub killed: bool,
 }
@@ -110,7 +113,8 @@ impl Server {
         Arc::new(self.db.snapshot())
     }
 
-    /// Handles the child process's timer, which fires when the child finishes or the next chunk of a diskless transfer is due.
+    /// Handles the child process's timer, which fires when the child finishes or the next chunk of
+    /// a diskless transfer is due.
     /// redis: rdbSaveRio, rdbPipeReadHandler @7.0.15
     pub(super) fn child_step(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.unix();
@@ -135,15 +139,18 @@ impl Server {
         let keys = child.data.total().0;
         let file = last.then(|| file_of(child));
         self.repl.relay(cx, len.max(1), file);
-        // Send the next chunk once the child has produced it and the slowest replica has read this one.
+        // Send the next chunk once the child has produced it and the slowest replica has read this
+        // one.
         let share = |n: u64| (u128::from(n) * u128::from(len) / u128::from(total.max(1))) as u64;
-        let made = cx.machine.dump(share(keys), len, false).saturating_sub(cx.machine.dump(0, 0, false));
+        let made =
+            cx.machine.dump(share(keys), len, false).saturating_sub(cx.machine.dump(0, 0, false));
         let made = made + key_delay(self.conf.rdb_key_save_delay, share(keys));
         let time = if last { Dur::ZERO } else { made.max(cx.machine.copy(len)) };
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, self.repl.served()));
     }
 
-    /// Checks whether the child has exited and, if so, handles its result. redis: checkChildrenDone @7.0.15
+    /// Checks whether the child has exited and, if so, handles its result. redis:
+    /// checkChildrenDone @7.0.15
     pub(super) fn reap_child(&mut self, cx: &mut Cx<'_>) {
         let Some(child) = self.persist.child.take_if(|c| c.ended.is_some()) else { return };
         let worked = child.ended == Some(true);
@@ -163,7 +170,8 @@ impl Server {
         }
         self.persist.rdb_cow = self.copied(&child);
         self.count_good_replicas(cx.now.unix());
-        // Replicas may have been waiting for the child to exit. redis: replicationStartPendingFork @7.0.15
+        // Replicas may have been waiting for the child to exit. redis:
+        // replicationStartPendingFork @7.0.15
         if self.repl.has_waited_enough(&self.conf, cx.now.unix()) {
             self.fork_for_replicas(cx);
         }
@@ -185,7 +193,8 @@ impl Server {
         }
     }
 
-    /// Runs the persistence part of serverCron: finished children, save points, AOF rewrites and flushes.
+    /// Runs the persistence part of serverCron: finished children, save points, AOF rewrites and
+    /// flushes.
     ///
     /// redis: serverCron @7.0.15
     pub(super) fn persist_cron(&mut self, cx: &mut Cx<'_>) {
@@ -209,7 +218,8 @@ impl Server {
         self.flush_aof(cx, false);
     }
 
-    /// Returns the time in ms at which [`Server::persist_cron`] is next due. 0 means on every run, and `u64::MAX` means never.
+    /// Returns the time in ms at which [`Server::persist_cron`] is next due. 0 means on every run,
+    /// and `u64::MAX` means never.
     pub(super) fn persist_due(&self) -> u64 {
         let Persist { child, scheduled, aof, .. } = &self.persist;
         let flushes = aof.on && !aof.is_flushed();
@@ -226,7 +236,8 @@ impl Server {
         due
     }
 
-    /// Starts a save for the replicas waiting for a full synchronisation. redis: startBgsaveForReplication @7.0.15
+    /// Starts a save for the replicas waiting for a full synchronisation. redis:
+    /// startBgsaveForReplication @7.0.15
     pub(super) fn fork_for_replicas(&mut self, cx: &mut Cx<'_>) {
         if self.persist.child.is_some() {
             return;
@@ -267,15 +278,17 @@ impl Server {
         c.job == Job::Sockets && c.sent > 0 && now.saturating_sub(c.moved) > timeout
     }
 
-    /// Returns the replication id, offset and selected database of the current dataset, or `None` if they could not be used for
-    /// a partial resynchronisation.
+    /// Returns the replication id, offset and selected database of the current dataset, or `None`
+    /// if they could not be used for a partial resynchronisation.
     ///
     /// redis: rdbPopulateSaveInfo @7.0.15
     pub(super) fn history(&self) -> Option<(ReplId, i64, u32)> {
         use crate::redis::repl::LinkState;
         let r = &self.repl;
         match (r.is_replica(), r.backlog.is_some()) {
-            (true, _) if r.state == LinkState::Connected => Some((r.replid, r.reploff, r.master_db)),
+            (true, _) if r.state == LinkState::Connected => {
+                Some((r.replid, r.reploff, r.master_db))
+            }
             (true, _) => r.cached.map(|h| (h.replid, h.offset, r.master_db)),
             (false, true) => Some((r.replid, r.offset, r.selected_db.unwrap_or(0))),
             (false, false) => None,
@@ -288,7 +301,8 @@ impl Server {
         self.good_replicas = self.repl.good_replicas(now, lag);
     }
 
-    /// Handles a write from the master while this replica's disk is failing. Returns true if the process exits.
+    /// Handles a write from the master while this replica's disk is failing. Returns true if the
+    /// process exits.
     ///
     /// redis: processCommand, serverPanic @7.0.15
     pub(super) fn replica_disk_error(&mut self, cx: &mut Cx<'_>) -> bool {
@@ -305,18 +319,21 @@ impl Server {
         false
     }
 
-    /// Returns the error that writes and PING get after an AOF write has failed, or after an RDB save has failed with
-    /// `stop-writes-on-bgsave-error` enabled.
+    /// Returns the error that writes and PING get after an AOF write has failed, or after an RDB
+    /// save has failed with `stop-writes-on-bgsave-error` enabled.
     ///
     /// redis: writeCommandsDeniedByDiskError, writeCommandsGetDiskErrorMessage @7.0.15
     pub(crate) fn disk_error(&self) -> Option<&'static str> {
-        if !self.persist.bgsave_ok && self.conf.stop_writes_on_bgsave_error && !self.conf.save.is_empty() {
+        if !self.persist.bgsave_ok
+            && self.conf.stop_writes_on_bgsave_error
+            && !self.conf.save.is_empty()
+        {
             return Some(
-                "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to \
-                 disk. Commands that may modify the data set are disabled, because this instance is \
-                 configured to report errors during writes if RDB snapshotting fails \
-                 (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB \
-                 error.",
+                "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to \
+                 persist to disk. Commands that may modify the data set are disabled, because \
+                 this instance is configured to report errors during writes if RDB snapshotting \
+                 fails (stop-writes-on-bgsave-error option). Please check the Redis logs for \
+                 details about the RDB error.",
             );
         }
         if self.persist.aof.on && !self.persist.aof.write_ok {
@@ -326,7 +343,8 @@ impl Server {
     }
 }
 
-/// Returns the total delay for a number of keys. A positive `delay` is in µs per key, a negative one in keys per µs.
+/// Returns the total delay for a number of keys. A positive `delay` is in µs per key, a negative
+/// one in keys per µs.
 ///
 /// redis: debug.c debugDelay @7.0.15
 pub(super) fn key_delay(delay: i64, keys: u64) -> Dur {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use super::{Child, Cx, Fact, Job, Rdb, Server, file_of};
 use crate::redis::{DiskWrite, repl::ReplicaState};
 
-/// Seconds to wait before retrying a failed automatic save. redis: server.h CONFIG_BGSAVE_RETRY_DELAY @7.0.15
+/// Seconds to wait before retrying a failed automatic save. redis: server.h
+/// CONFIG_BGSAVE_RETRY_DELAY @7.0.15
 const RETRY_DELAY: u64 = 5;
 
 impl Server {
@@ -17,9 +18,13 @@ impl Server {
             return None;
         }
         let age = self.unixtime.saturating_sub(self.last_save);
-        let due = self.conf.save.iter().find(|p| self.dirty >= u64::from(p.changes) && age > p.seconds)?;
-        let again =
-            self.persist.bgsave_ok || self.unixtime.saturating_sub(self.persist.last_try) > RETRY_DELAY;
+        let due = self
+            .conf
+            .save
+            .iter()
+            .find(|p| self.dirty >= u64::from(p.changes) && age > p.seconds)?;
+        let again = self.persist.bgsave_ok
+            || self.unixtime.saturating_sub(self.persist.last_try) > RETRY_DELAY;
         again.then_some((u64::from(due.changes), due.seconds))
     }
 

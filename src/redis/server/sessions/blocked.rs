@@ -1,4 +1,5 @@
-//! Clients that are blocked waiting for a pause to end, for replicas (WAIT) or for an element to pop (BLPOP).
+//! Clients that are blocked waiting for a pause to end, for replicas (WAIT) or for an element to
+//! pop (BLPOP).
 
 use super::{Bytes, Caller, Command, ConnId, Cx, Message, Server, Value, key_waits::KeyWait};
 use crate::redis::data::commands::blocking::{self, Pop};
@@ -60,11 +61,14 @@ impl Server {
 
     /// redis: serveClientBlockedOnList, serveClientsBlockedOnSortedSetKey @7.0.15
     fn hand_over(&mut self, cx: &mut Cx<'_>, conn: ConnId, key: &Bytes) {
-        let Some(want) = self.sessions.key_waits.get(conn).map(|waiter| waiter.want.clone()) else { return };
+        let Some(want) = self.sessions.key_waits.get(conn).map(|waiter| waiter.want.clone()) else {
+            return;
+        };
         let changes = self.dirty;
         let answer = blocking::pop(self, cx, Caller { conn, master: false }, key, &want);
         if want.kind == Kind::List && !matches!(want.target, blocking::Target::Several(_)) {
-            // The command that added the element was already counted as a change, so the pop is not counted.
+            // The command that added the element was already counted as a change, so the pop is not
+            // counted.
             self.dirty = changes;
         }
         if let Some(command) = self.rewritten.take() {
@@ -103,7 +107,8 @@ impl Server {
         }
     }
 
-    /// Ends a pause caused by a failover or shutdown. Postponed commands run at the end of this event loop iteration.
+    /// Ends a pause caused by a failover or shutdown. Postponed commands run at the end of this
+    /// event loop iteration.
     ///
     /// redis: unpauseClients, unblockPostponedClients @7.0.15
     pub(crate) fn unpause(&mut self) {
@@ -123,7 +128,8 @@ impl Server {
 
     // ---- WAIT -----------------------------------------------------------------------------------
 
-    /// Counts the online replicas that have acknowledged `offset`. redis: replicationCountAcksByOffset @7.0.15
+    /// Counts the online replicas that have acknowledged `offset`. redis:
+    /// replicationCountAcksByOffset @7.0.15
     pub(crate) fn acks(&self, offset: i64) -> i64 {
         let replicas = self.repl.replicas.iter();
         replicas.filter(|r| r.state.is_online() && r.ack_offset >= offset).count() as i64
@@ -146,7 +152,11 @@ impl Server {
     /// redis: handleBlockedClientsTimeout @7.0.15
     pub(crate) fn time_out_blocked(&mut self, cx: &mut Cx<'_>) {
         let now = cx.now.ms();
-        let late = self.sessions.replica_waits.iter().filter(|b| b.deadline_ms != 0 && b.deadline_ms < now);
+        let late = self
+            .sessions
+            .replica_waits
+            .iter()
+            .filter(|b| b.deadline_ms != 0 && b.deadline_ms < now);
         for conn in late.map(|b| b.conn).collect::<Vec<_>>() {
             self.unblock_early(cx, conn, false);
         }
@@ -155,14 +165,16 @@ impl Server {
         }
     }
 
-    /// Unblocks a client with a timeout reply or, if `error` is set, an error. Returns false if the client is not waiting for
-    /// replicas or keys.
+    /// Unblocks a client with a timeout reply or, if `error` is set, an error. Returns false if the
+    /// client is not waiting for replicas or keys.
     ///
     /// redis: replyToBlockedClientTimedOut @7.0.15
     pub(crate) fn unblock_early(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: bool) -> bool {
         let answer = match self.sessions.replica_waits.iter().find(|b| b.conn == conn) {
             // Some replicas may have received CLUSTER SETSLOT despite this error.
-            Some(b) if b.then.is_some() => Value::error("NOREPLICAS Not enough good replicas to write."),
+            Some(b) if b.then.is_some() => {
+                Value::error("NOREPLICAS Not enough good replicas to write.")
+            }
             Some(b) => Value::Int(self.acks(b.offset)),
             None if self.sessions.key_waits.get(conn).is_some() => Value::NilArray,
             None => return false,
@@ -204,7 +216,8 @@ impl Server {
             {
                 self.execute(cx, conn, &args);
                 if self.migration.is_some() {
-                    // MIGRATE blocks the event loop. The remaining clients are resumed when it has finished.
+                    // MIGRATE blocks the event loop. The remaining clients are resumed when it has
+                    // finished.
                     self.sessions.unblocked.drain(..next - 1);
                     return;
                 }
@@ -213,18 +226,23 @@ impl Server {
         self.sessions.unblocked.clear();
     }
 
-    /// Disconnects blocked clients when the server becomes a replica. In cluster mode, some versions instead redirect clients
-    /// that are blocked on keys this node no longer serves.
+    /// Disconnects blocked clients when the server becomes a replica. In cluster mode, some
+    /// versions instead redirect clients that are blocked on keys this node no longer serves.
     ///
     /// redis: disconnectAllBlockedClients @7.0.15
     pub(crate) fn disconnect_blocked(&mut self, cx: &mut Cx<'_>) {
         if self.cluster_enabled && cx.rules.replication.redirects_blocked {
             return self.redirect_key_waits(cx);
         }
-        let all = self.sessions.replica_waits.iter().map(|b| b.conn).chain(self.sessions.key_waits.conns());
+        let all = self
+            .sessions
+            .replica_waits
+            .iter()
+            .map(|b| b.conn)
+            .chain(self.sessions.key_waits.conns());
         for conn in all.collect::<Vec<_>>() {
-            let why = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> \
-                       replica?)";
+            let why = "UNBLOCKED force unblock from blocking operation, instance state changed \
+                       (master -> replica?)";
             self.stats.error(why);
             cx.send(conn, Message::Reply(Value::error(why)));
             cx.close(conn);

@@ -40,14 +40,16 @@ pub struct Client {
     /// The open transaction, between MULTI and EXEC.
     pub multi: Option<Box<Transaction>>,
     pub watched: Vec<Watched>,
-    /// Whether a watched key has changed. EXEC then runs nothing and returns nil. redis: CLIENT_DIRTY_CAS @7.0.15
+    /// Whether a watched key has changed. EXEC then runs nothing and returns nil. redis:
+    /// CLIENT_DIRTY_CAS @7.0.15
     pub touched: bool,
     /// The replication offset after the last command, for WAIT.
     pub write_offset: i64,
     pub blocked: bool,
     /// Requests received while the client is blocked.
     pub pending: VecDeque<Command>,
-    /// The port that a replica announced with REPLCONF. The following fields also come from REPLCONF.
+    /// The port that a replica announced with REPLCONF. The following fields also come from
+    /// REPLCONF.
     pub listening_port: u16,
     pub announced_ip: Option<Ipv4Addr>,
     pub eof_capable: bool,
@@ -60,7 +62,8 @@ pub struct Client {
 #[derive(Clone, Debug, Default)]
 pub struct Clients {
     all: Vec<(ConnId, Box<Client>)>,
-    /// The index of the last client looked up, cached because a command looks up its own client repeatedly.
+    /// The index of the last client looked up, cached because a command looks up its own client
+    /// repeatedly.
     latest: usize,
 }
 
@@ -110,7 +113,8 @@ impl Server {
         let (s, now) = (&self.sessions, cx.now.unix());
         let id = s.accepted + 1;
         let authenticated = s.access.is_authenticated(&self.conf, self.ip, peer.ip, trusted);
-        let client = Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
+        let client =
+            Client { id, peer, since: now, last_io: now, authenticated, ..Client::default() };
         self.sessions.accepted = id;
         self.stats.connections += 1;
         self.sessions.clients.insert(conn, client);

@@ -127,14 +127,16 @@ impl KeyWaits {
         Some((db, key))
     }
 
-    /// Returns the longest-waiting client that is blocked on `key` and can pop from a value of type `kind`.
+    /// Returns the longest-waiting client that is blocked on `key` and can pop from a value of type
+    /// `kind`.
     pub fn first(&self, db: u32, key: &[u8], kind: Kind) -> Option<ConnId> {
         let queue = self.queues.get(&db)?.get(key)?;
         let fits = |conn: &ConnId| self.clients.get(conn).is_some_and(|w| w.want.kind == kind);
         queue.conns.iter().copied().find(fits)
     }
 
-    /// Returns the client with the earliest deadline, if that deadline has passed. redis: handleBlockedClientsTimeout @7.0.15
+    /// Returns the client with the earliest deadline, if that deadline has passed. redis:
+    /// handleBlockedClientsTimeout @7.0.15
     pub fn late(&self, now_ms: u64) -> Option<ConnId> {
         self.deadlines.first().filter(|(deadline, _)| *deadline < now_ms).map(|&(_, conn)| conn)
     }

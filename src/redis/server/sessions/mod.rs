@@ -1,7 +1,8 @@
-//! Client sessions: connections, blocked clients, transactions, tracking, pauses, MONITOR and the slow log.
+//! Client sessions: connections, blocked clients, transactions, tracking, pauses, MONITOR and the
+//! slow log.
 //!
-//! The event loop calls [`Server::after_command`] and [`Server::end_session_turn`]. Commands that change a key call
-//! [`Server::touched`].
+//! The event loop calls [`Server::after_command`] and [`Server::end_session_turn`]. Commands that
+//! change a key call [`Server::touched`].
 
 mod blocked;
 mod clients;
@@ -22,7 +23,8 @@ use crate::redis::{Cx, Message, pubsub::PubSub, request::Command};
 use crate::resp::Value;
 use crate::trace::ConnId;
 
-/// The client-related part of a server's state. Fields that are read on every turn of the event loop come first.
+/// The client-related part of a server's state. Fields that are read on every turn of the event
+/// loop come first.
 #[derive(Clone, Debug, Default)]
 #[repr(C)]
 pub struct Sessions {
@@ -69,12 +71,16 @@ impl Sessions {
             && self.tracking.is_idle()
     }
 
-    /// Returns the Unix time in ms at which the next pause ends, or `u64::MAX` if nothing is paused. Returns 0 if any client is
-    /// blocked or using CLIENT TRACKING.
+    /// Returns the Unix time in ms at which the next pause ends, or `u64::MAX` if nothing is
+    /// paused. Returns 0 if any client is blocked or using CLIENT TRACKING.
     #[inline]
     pub(super) fn due(&self) -> u64 {
         let end = |until: u64| if until == 0 { u64::MAX } else { until };
-        if self.is_quiet() { end(self.paused_until).min(end(self.client_pause.until_ms)) } else { 0 }
+        if self.is_quiet() {
+            end(self.paused_until).min(end(self.client_pause.until_ms))
+        } else {
+            0
+        }
     }
 }
 
@@ -88,10 +94,14 @@ impl Server {
         self.sessions.clients.get_mut(&conn)
     }
 
-    /// Runs after each client command, once its reply has been queued. redis: processCommand, resetClient @7.0.15
+    /// Runs after each client command, once its reply has been queued. redis: processCommand,
+    /// resetClient @7.0.15
     pub(super) fn after_command(&mut self, cx: &mut Cx<'_>, conn: ConnId, name: &[u8]) {
         if !self.sessions.after_reply.is_empty() {
-            self.sessions.after_reply.drain(..).for_each(|line| cx.send(conn, Message::Reply(line)));
+            self.sessions
+                .after_reply
+                .drain(..)
+                .for_each(|line| cx.send(conn, Message::Reply(line)));
         }
         if self.sessions.key_waits.has_ready() {
             self.serve_key_waits(cx);
@@ -111,14 +121,15 @@ impl Server {
         }
     }
 
-    /// Unblocks clients and sends invalidations at the end of a turn of the event loop. redis: beforeSleep @7.0.15
+    /// Unblocks clients and sends invalidations at the end of a turn of the event loop. redis:
+    /// beforeSleep @7.0.15
     #[inline]
     pub(super) fn end_session_turn(&mut self, cx: &mut Cx<'_>) {
         if self.sessions.is_quiet() {
             return;
         }
-        // Serve blocked clients again, because the replication stream, or a transaction resumed after MIGRATE, may have
-        // added elements to their keys.
+        // Serve blocked clients again, because the replication stream, or a transaction resumed
+        // after MIGRATE, may have added elements to their keys.
         self.serve_key_waits(cx);
         self.time_out_blocked(cx);
         self.serve_replica_waits(cx);

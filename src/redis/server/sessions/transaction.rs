@@ -10,7 +10,8 @@ use crate::redis::server::command::{Found, Reply};
 #[derive(Clone, Debug)]
 pub struct Transaction {
     pub queue: Vec<(Found, Command)>,
-    /// Whether a command was rejected instead of queued. EXEC then fails. redis: CLIENT_DIRTY_EXEC @7.0.15
+    /// Whether a command was rejected instead of queued. EXEC then fails. redis:
+    /// CLIENT_DIRTY_EXEC @7.0.15
     pub spoiled: bool,
     /// The union of the queued commands' flags.
     pub any_props: u32,
@@ -69,7 +70,12 @@ impl Server {
     }
 
     /// redis: execCommand @7.0.15
-    pub(crate) fn run_transaction(&mut self, cx: &mut Cx<'_>, caller: Caller, t: Transaction) -> Reply {
+    pub(crate) fn run_transaction(
+        &mut self,
+        cx: &mut Cx<'_>,
+        caller: Caller,
+        t: Transaction,
+    ) -> Reply {
         let replies = Vec::with_capacity(t.queue.len());
         self.run_queued(cx, SuspendedExec { caller, queue: t.queue.into(), replies })
     }
@@ -88,8 +94,8 @@ impl Server {
         Some(Value::Array(running.replies))
     }
 
-    /// Resumes the transaction that was suspended for a MIGRATE, and returns its reply. If there is none, returns `answer`, the
-    /// reply to MIGRATE itself.
+    /// Resumes the transaction that was suspended for a MIGRATE, and returns its reply. If there is
+    /// none, returns `answer`, the reply to MIGRATE itself.
     pub(crate) fn resume_transaction(&mut self, cx: &mut Cx<'_>, answer: Value) -> Reply {
         let Some(mut running) = self.sessions.suspended_exec.take() else { return Some(answer) };
         running.replies.push(answer);
@@ -151,13 +157,18 @@ impl Server {
 
     fn tell_watchers(&mut self, key: &[u8]) {
         let db = self.db.number();
-        let Some(watchers) = self.sessions.watchers.get(&(db, Bytes::from(key))).cloned() else { return };
+        let Some(watchers) = self.sessions.watchers.get(&(db, Bytes::from(key))).cloned() else {
+            return;
+        };
         let here = self.db.contains(key);
         for conn in watchers {
             let Some(client) = self.client_mut(conn) else { continue };
-            if let Some(w) = client.watched.iter_mut().find(|w| w.db == db && w.key == key && w.expired) {
+            if let Some(w) =
+                client.watched.iter_mut().find(|w| w.db == db && w.key == key && w.expired)
+            {
                 if !here {
-                    // The key had already expired at the time of WATCH, so deleting it does not count as a change.
+                    // The key had already expired at the time of WATCH, so deleting it does not
+                    // count as a change.
                     w.expired = false;
                     continue;
                 }
@@ -168,7 +179,8 @@ impl Server {
         }
     }
 
-    /// Notifies WATCH and client tracking that the selected database is about to be emptied. redis: signalFlushedDb @7.0.15
+    /// Notifies WATCH and client tracking that the selected database is about to be emptied. redis:
+    /// signalFlushedDb @7.0.15
     pub(crate) fn flushed(&mut self, now_ms: u64) {
         if !self.sessions.tracking.is_idle() {
             self.sessions.tracking.note(None);
@@ -176,8 +188,8 @@ impl Server {
         self.all_touched(None, now_ms);
     }
 
-    /// Invalidates WATCH on every key that exists in the selected database or in `new`. Called just before the database is
-    /// emptied or replaced with `new`.
+    /// Invalidates WATCH on every key that exists in the selected database or in `new`. Called just
+    /// before the database is emptied or replaced with `new`.
     ///
     /// redis: touchAllWatchedKeysInDb @7.0.15
     pub(crate) fn all_touched(&mut self, new: Option<&Keyspace>, now_ms: u64) {
@@ -192,13 +204,14 @@ impl Server {
             let is_over = new.and_then(|n| n.expire_at(&key)).is_some_and(|at| now_ms > at);
             for conn in conns {
                 let Some(client) = self.client_mut(conn) else { continue };
-                let mut watched = client.watched.iter_mut().filter(|w| w.db == number && w.key == key);
+                let mut watched =
+                    client.watched.iter_mut().filter(|w| w.db == number && w.key == key);
                 if let Some(w) = watched.next()
                     && (w.expired || !was)
                     && (is_over || !comes)
                 {
-                    // The key is missing or expired both before and after, so clients see no change and the transaction can
-                    // proceed.
+                    // The key is missing or expired both before and after, so clients see no change
+                    // and the transaction can proceed.
                     w.expired = comes;
                 } else {
                     client.touched = true;

@@ -1,4 +1,5 @@
-//! Slot migration commands that Redis and Valkey share, or that dispatch to the Redis or Valkey implementation.
+//! Slot migration commands that Redis and Valkey share, or that dispatch to the Redis or Valkey
+//! implementation.
 
 use super::{Caller, Command, ConnId, Cx, Reply, Server, SlotMigrations, redis, valkey};
 
@@ -6,7 +7,8 @@ pub use redis::commands::migration;
 pub use valkey::commands::{cancelslotmigrations, getslotmigrations, migrateslots};
 
 impl SlotMigrations {
-    /// Returns the flag that CLIENT LIST shows for a slot migration connection. valkey: catClientInfoString @9.1
+    /// Returns the flag that CLIENT LIST shows for a slot migration connection. valkey:
+    /// catClientInfoString @9.1
     pub fn mark(&self, conn: ConnId) -> Option<char> {
         let imports = self.jobs.iter().any(|job| job.conn == conn);
         let exports = self.task.as_ref().is_some_and(|task| task.has(conn));
@@ -15,7 +17,8 @@ impl SlotMigrations {
 }
 
 impl Server {
-    /// DEBUG SLOTMIGRATION PREVENT-PAUSE 0|1 | PREVENT-FAILOVER 0|1. Returns false if this release does not have the option.
+    /// DEBUG SLOTMIGRATION PREVENT-PAUSE 0|1 | PREVENT-FAILOVER 0|1. Returns false if this release
+    /// does not have the option.
     ///
     /// valkey: debugCommand @9.1
     pub(crate) fn hold_slot_migrations(&mut self, cx: &Cx<'_>, phase: &[u8], on: bool) -> bool {
@@ -29,8 +32,9 @@ impl Server {
         knows
     }
 
-    /// Returns an error if a migration conflicts with CLUSTER SETSLOT. In Valkey, any unfinished migration conflicts. In Redis,
-    /// only a migration of this slot or a pending deletion of its keys conflicts.
+    /// Returns an error if a migration conflicts with CLUSTER SETSLOT. In Valkey, any unfinished
+    /// migration conflicts. In Redis, only a migration of this slot or a pending deletion of its
+    /// keys conflicts.
     ///
     /// valkey: clusterParseSetSlotCommand @9.1
     /// redis: clusterCommandSpecial @8.4
@@ -40,20 +44,29 @@ impl Server {
             return None;
         }
         if cx.release().valkey {
-            let only_exports =
-                moves.jobs.iter().filter(|job| !job.state.is_over()).map(|job| job.exports).min()?;
-            return Some(format!("Slot {} in progress.", if only_exports { "export" } else { "import" }));
+            let only_exports = moves
+                .jobs
+                .iter()
+                .filter(|job| !job.state.is_over())
+                .map(|job| job.exports)
+                .min()?;
+            return Some(format!(
+                "Slot {} in progress.",
+                if only_exports { "export" } else { "import" }
+            ));
         }
         if moves.task.as_ref().is_some_and(|task| task.covers(slot)) {
             return Some(format!(
-                "Slot {slot} is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used at this time. \
-                 To perform a legacy slot migration instead, first cancel the ongoing task with CLUSTER MIGRATION CANCEL"
+                "Slot {slot} is currently in an active atomic slot migration. CLUSTER SETSLOT \
+                 cannot be used at this time. To perform a legacy slot migration instead, first \
+                 cancel the ongoing task with CLUSTER MIGRATION CANCEL"
             ));
         }
         moves.trims.iter().any(|ranges| ranges.slots.contains(slot)).then(|| {
             format!(
-                "There is a pending trim job for slot {slot}. Most probably, this is due to a failed atomic slot migration. \
-                 CLUSTER SETSLOT cannot be used at this time. Please retry later once the trim job is completed."
+                "There is a pending trim job for slot {slot}. Most probably, this is due to a \
+                 failed atomic slot migration. CLUSTER SETSLOT cannot be used at this time. \
+                 Please retry later once the trim job is completed."
             )
         })
     }

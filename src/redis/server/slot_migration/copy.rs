@@ -23,7 +23,8 @@ pub(super) struct SlotCopy {
 }
 
 impl Server {
-    /// Forks a child that sends the keys in `slots` over `conn`, followed by the `end` command. Returns the number of keys.
+    /// Forks a child that sends the keys in `slots` over `conn`, followed by the `end` command.
+    /// Returns the number of keys.
     pub(super) fn start_slot_copy(
         &mut self,
         cx: &mut Cx<'_>,
@@ -39,8 +40,8 @@ impl Server {
         keys
     }
 
-    /// Sends the next chunk of the snapshot, or ends the child after the last one. Chunks are paced as in a diskless
-    /// synchronisation, and each waits until the previous one has been sent.
+    /// Sends the next chunk of the snapshot, or ends the child after the last one. Chunks are paced
+    /// as in a diskless synchronisation, and each waits until the previous one has been sent.
     pub(crate) fn slot_copy_step(&mut self, cx: &mut Cx<'_>) {
         let Some(child) = &mut self.persist.child else { return };
         let Some(copy) = &mut self.slot_migrations.copy else { return child.ended = Some(true) };
@@ -63,8 +64,8 @@ impl Server {
         let keys = copy.keys * len / copy.bytes.max(1);
         let made = cx.machine.dump(keys, len, false).saturating_sub(cx.machine.dump(0, 0, false));
         cx.send(copy.conn, Message::Stream(part));
-        let time =
-            made.max(cx.machine.copy(len)).max(Dur::us(1)) + key_delay(self.conf.rdb_key_save_delay, keys);
+        let time = made.max(cx.machine.copy(len)).max(Dur::us(1))
+            + key_delay(self.conf.rdb_key_save_delay, keys);
         cx.out.push(Effect::ArmWhenSent(Timer::Child, time, vec![copy.conn]));
     }
 

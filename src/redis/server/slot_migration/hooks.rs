@@ -1,18 +1,26 @@
-//! Slot migration hooks. The server calls them for events on migration connections, after each event loop iteration, and when
-//! its role or dataset changes.
+//! Slot migration hooks. The server calls them for events on migration connections, after each
+//! event loop iteration, and when its role or dataset changes.
 
 use super::{ConnId, Cx, Message, Server, SlotMigrations};
 
 impl SlotMigrations {
     /// Returns whether the cron has nothing to do for slot migrations.
     pub fn is_idle(&self) -> bool {
-        self.jobs.is_empty() && self.task.is_none() && self.archive.is_empty() && self.trims.is_empty()
+        self.jobs.is_empty()
+            && self.task.is_none()
+            && self.archive.is_empty()
+            && self.trims.is_empty()
     }
 }
 
 impl Server {
     /// Handles the result of connecting to another node.
-    pub(crate) fn migration_connected(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: Option<&str>) {
+    pub(crate) fn migration_connected(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        error: Option<&str>,
+    ) {
         match self.slot_migrations.task.as_ref().is_some_and(|task| task.has(conn)) {
             true => self.source_connected(cx, conn, error),
             false => self.target_connected(cx, conn, error),
@@ -85,16 +93,18 @@ impl Server {
             owner.is_some_and(|owner| owner != me) && !bus.importing_from.contains_key(slot)
         };
         let arriving = self.db.arriving();
-        let slots = self.db.used_slots().filter(|slot| is_foreign(slot) && !arriving.contains(*slot));
+        let slots =
+            self.db.used_slots().filter(|slot| is_foreign(slot) && !arriving.contains(*slot));
         for slot in slots.collect::<Vec<u16>>() {
-            let found = format!("I have keys for slot {slot}, but the slot is assigned to another node");
+            let found =
+                format!("I have keys for slot {slot}, but the slot is assigned to another node");
             log!(cx, false, "{found}. Deleting keys in the slot.");
             self.delete_slot_keys(slot, true);
         }
     }
 
-    /// After loading a dataset, cleans up migrations that were in progress when it was saved. Replicas leave this to their
-    /// master.
+    /// After loading a dataset, cleans up migrations that were in progress when it was saved.
+    /// Replicas leave this to their master.
     pub(crate) fn slot_migrations_after_load(&mut self, cx: &mut Cx<'_>) {
         match cx.release().valkey {
             true => self.jobs_after_load(cx),
@@ -104,8 +114,8 @@ impl Server {
         self.slot_migrations.under_way |= !self.slot_migrations.is_idle();
     }
 
-    /// Handles the loss of a slot. Returns false if no migration exported the slot, in which case the caller must delete its
-    /// keys.
+    /// Handles the loss of a slot. Returns false if no migration exported the slot, in which case
+    /// the caller must delete its keys.
     pub(crate) fn delete_exported_slot(&mut self, slot: u16) -> bool {
         self.delete_exported_by_job(slot)
             || self.slot_migrations.task.as_ref().is_some_and(|task| task.exports(slot))

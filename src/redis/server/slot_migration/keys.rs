@@ -7,10 +7,12 @@ use crate::slot::SlotSet;
 /// Maximum number of elements per command. redis: server.h AOF_REWRITE_ITEMS_PER_CMD @7.0.15
 const ITEMS_PER_COMMAND: usize = 64;
 
-/// Returns the number of keys in the slots, and the commands that recreate them, each with its database.
+/// Returns the number of keys in the slots, and the commands that recreate them, each with its
+/// database.
 ///
 /// redis: aof.c rewriteAppendOnlyFileRio @7.0.15
-/// deviates: follows Valkey. Redis sends functions first, and uses RESTORE for all but strings and large keys.
+/// deviates: follows Valkey. Redis sends functions first, and uses RESTORE for all but strings and
+/// large keys.
 pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u32, Command)>) {
     let (mut keys, mut all) = (0, Vec::new());
     for (number, db) in db.each() {
@@ -20,7 +22,9 @@ pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u3
             keys += 1;
             elements(key, object, &mut out);
             if let Some(at) = db.expire_at(key) {
-                out.push([Bytes::from(b"PEXPIREAT"), key.clone(), Bytes::from(at.to_string())].into());
+                out.push(
+                    [Bytes::from(b"PEXPIREAT"), key.clone(), Bytes::from(at.to_string())].into(),
+                );
             }
         }
         all.extend(out.into_iter().map(|command| (number, command)));
@@ -28,16 +32,21 @@ pub(super) fn rewrite_commands(db: &Databases, slots: &SlotSet) -> (u64, Vec<(u3
     (keys, all)
 }
 
-/// redis: aof.c rewriteListObject, rewriteSetObject, rewriteSortedSetObject, rewriteHashObject @7.0.15
+/// redis: aof.c rewriteListObject, rewriteSetObject, rewriteSortedSetObject,
+/// rewriteHashObject @7.0.15
 fn elements(key: &Bytes, object: &Object, out: &mut Vec<Command>) {
     let (verb, words, width): (&[u8], Vec<Bytes>, usize) = match object {
         Object::String(value) => (b"SET", vec![value.clone()], 1),
         Object::List(list) => (b"RPUSH", list.iter().cloned().collect(), 1),
         Object::Set(set) => (b"SADD", set.iter().map(Bytes::from).collect(), 1),
-        Object::ZSet(set) => {
-            (b"ZADD", set.iter().flat_map(|(score, m)| [Bytes::from(score.text()), m.clone()]).collect(), 2)
+        Object::ZSet(set) => (
+            b"ZADD",
+            set.iter().flat_map(|(score, m)| [Bytes::from(score.text()), m.clone()]).collect(),
+            2,
+        ),
+        Object::Hash(hash) => {
+            (b"HMSET", hash.iter().flat_map(|(k, v)| [k.clone(), v.clone()]).collect(), 2)
         }
-        Object::Hash(hash) => (b"HMSET", hash.iter().flat_map(|(k, v)| [k.clone(), v.clone()]).collect(), 2),
     };
     for part in words.chunks(ITEMS_PER_COMMAND * width) {
         let head = [Bytes::from(verb), key.clone()];

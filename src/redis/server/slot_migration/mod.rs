@@ -1,11 +1,12 @@
 //! Atomic slot migration, in Redis since 8.4 and in Valkey since 9.0.
 //!
-//! The source sends a snapshot of the keys and then streams subsequent writes, much like a full synchronisation. Once the
-//! target has nearly caught up, the source pauses writes and the target claims all the slots with a new config epoch. Clients
-//! never see ASK redirections.
+//! The source sends a snapshot of the keys and then streams subsequent writes, much like a full
+//! synchronisation. Once the target has nearly caught up, the source pauses writes and the target
+//! claims all the slots with a new config epoch. Clients never see ASK redirections.
 //!
-//! In Valkey, the source starts the migration (`valkey`). In Redis, the target does (`redis`). The rest of the server calls the
-//! functions in `hooks`. `copy` is the child process that sends the snapshot, and `keys` generates the snapshot's commands.
+//! In Valkey, the source starts the migration (`valkey`). In Redis, the target does (`redis`). The
+//! rest of the server calls the functions in `hooks`. `copy` is the child process that sends the
+//! snapshot, and `keys` generates the snapshot's commands.
 
 /// Writes a log line, at warning level if `warning` is true.
 macro_rules! log {
@@ -48,7 +49,9 @@ use super::Server;
 use super::command::{Caller, Reply, lookup, prop};
 use crate::base::Bytes;
 use crate::redis::bus::{node::ME, todo};
-use crate::redis::{Addr, Cx, Message, data::keyspace::Keyspace, repl::stream::Stretch, request::Command};
+use crate::redis::{
+    Addr, Cx, Message, data::keyspace::Keyspace, repl::stream::Stretch, request::Command,
+};
 use crate::slot::{SlotSet, key_slot};
 use crate::trace::{ConnId, NodeId};
 
@@ -79,13 +82,16 @@ pub(super) struct SlotMigrations {
     leaving: Option<Ranges>,
     /// Connections from other nodes, authenticated by the cluster secret.
     nodes: Vec<(ConnId, NodeId)>,
-    /// Set by DEBUG SLOTMIGRATION PREVENT-PAUSE. While it is set, migrations wait instead of pausing writes.
+    /// Set by DEBUG SLOTMIGRATION PREVENT-PAUSE. While it is set, migrations wait instead of
+    /// pausing writes.
     holds_pause: bool,
-    /// Set by DEBUG SLOTMIGRATION PREVENT-FAILOVER: migrations stop before the target claims the slots.
+    /// Set by DEBUG SLOTMIGRATION PREVENT-FAILOVER: migrations stop before the target claims the
+    /// slots.
     holds_takeover: bool,
 }
 
-/// Writes waiting to be sent to the target. Here each command is paired with its database instead of a replication offset.
+/// Writes waiting to be sent to the target. Here each command is paired with its database instead
+/// of a replication offset.
 #[derive(Clone, Debug, Default)]
 struct PendingWrites {
     commands: Stretch,
@@ -97,7 +103,8 @@ impl PendingWrites {
         self.bytes += command.wire_len();
         self.commands.push((db.into(), command));
     }
-    /// The reported size of the output buffer, in bytes. redis: getClientOutputBufferMemoryUsage @7.0.15
+    /// The reported size of the output buffer, in bytes. redis:
+    /// getClientOutputBufferMemoryUsage @7.0.15
     fn buffer_memory(&self) -> u64 {
         self.bytes.saturating_sub(OWN_BUFFER).next_multiple_of(OWN_BUFFER)
     }
@@ -131,17 +138,22 @@ impl Server {
         let Some(spec) = command.first().and_then(|name| lookup(name)) else { return };
         let Some(slot) = spec.keys_of(command).next().map(|key| key_slot(key)) else { return };
         let jobs = self.slot_migrations.jobs.iter_mut();
-        jobs.filter(|job| job.wants_writes_to(slot)).for_each(|job| job.waiting.push(db, command.clone()));
-        if let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.wants_writes_to(slot)) {
+        jobs.filter(|job| job.wants_writes_to(slot))
+            .for_each(|job| job.waiting.push(db, command.clone()));
+        if let Some(task) =
+            self.slot_migrations.task.as_mut().filter(|task| task.wants_writes_to(slot))
+        {
             task.queue_write(db, command.clone());
         }
     }
 
-    /// Applies incoming writes for slots that this node is importing, and replicates them unchanged.
+    /// Applies incoming writes for slots that this node is importing, and replicates them
+    /// unchanged.
     fn apply_to_import(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
         let mut work = 0;
         for (db, command) in commands {
-            let Some(spec) = command.first().and_then(|name| lookup(name)).filter(|s| s.is(prop::WRITE))
+            let Some(spec) =
+                command.first().and_then(|name| lookup(name)).filter(|s| s.is(prop::WRITE))
             else {
                 continue;
             };
@@ -166,8 +178,8 @@ impl Server {
         });
     }
 
-    /// Deletes the keys in any of `slots` that this node does not own, and replicates the deletions. Returns the number
-    /// deleted.
+    /// Deletes the keys in any of `slots` that this node does not own, and replicates the
+    /// deletions. Returns the number deleted.
     fn delete_foreign_keys(&mut self, slots: &SlotSet) -> u32 {
         let me = self.bus.as_ref().map(|bus| bus.me().id);
         let foreign = |slot: &u16| self.bus.as_ref().and_then(|bus| bus.owners.get(*slot)) != me;
@@ -175,7 +187,8 @@ impl Server {
         foreign.into_iter().map(|slot| self.delete_slot_keys(slot, true)).sum()
     }
 
-    /// Deletes a slot's keys and replicates the deletions as DEL or UNLINK. Returns the number of keys deleted.
+    /// Deletes a slot's keys and replicates the deletions as DEL or UNLINK. Returns the number of
+    /// keys deleted.
     ///
     /// redis: propagateTrimSlots @8.4
     /// deviates: replicates the deletion of each key, not of whole slots.
@@ -199,13 +212,14 @@ impl Server {
 
     // ---- keys that are being imported -----------------------------------------------------------
 
-    /// Returns whether commands such as CLUSTER COUNTKEYSINSLOT ignore the slot's keys because it is being imported (Redis
-    /// only).
+    /// Returns whether commands such as CLUSTER COUNTKEYSINSLOT ignore the slot's keys because it
+    /// is being imported (Redis only).
     pub(super) fn hides_slot(&self, cx: &Cx<'_>, slot: u16) -> bool {
         !cx.release().valkey && self.db.arriving().contains(slot)
     }
 
-    /// Returns the number of keys that clients can see in a database, and how many of them have an expiry.
+    /// Returns the number of keys that clients can see in a database, and how many of them have an
+    /// expiry.
     pub(crate) fn visible_keys(&self, db: &Keyspace) -> (u64, u64) {
         let (mut all, mut expiring) = (db.len(), db.expires_len());
         for key in self.db.arriving().iter().flat_map(|slot| db.keys_in_slot(slot)) {

@@ -18,18 +18,24 @@ impl Ranges {
     pub fn new(list: Vec<(u16, u16)>) -> Ranges {
         let mut slots = SlotSet::EMPTY;
         list.iter().for_each(|&(first, last)| slots.insert_range(first..=last));
-        let text: Vec<String> = list.iter().map(|(first, last)| format!("{first}-{last}")).collect();
+        let text: Vec<String> =
+            list.iter().map(|(first, last)| format!("{first}-{last}")).collect();
         Ranges { text: text.join(" ").into(), list: list.into(), slots: Arc::new(slots) }
     }
 
     /// Converts a slot set to ranges in ascending order.
     pub fn of(slots: &SlotSet) -> Ranges {
-        Ranges::new(slots.ranges().into_iter().map(|range| (*range.start(), *range.end())).collect())
+        Ranges::new(
+            slots.ranges().into_iter().map(|range| (*range.start(), *range.end())).collect(),
+        )
     }
 
     /// Returns the range bounds as command arguments.
     pub fn words(&self) -> impl Iterator<Item = Bytes> + '_ {
-        self.list.iter().flat_map(|&(first, last)| [first, last]).map(|slot| Bytes::decimal(slot.into()))
+        self.list
+            .iter()
+            .flat_map(|&(first, last)| [first, last])
+            .map(|slot| Bytes::decimal(slot.into()))
     }
 
     /// Whether `self` and `other` have a slot in common.
@@ -44,6 +50,9 @@ impl Ranges {
 fn keeps_the_order_of_ranges() {
     let ranges = Ranges::new(vec![(20, 29), (3, 3)]);
     assert_eq!((&*ranges.text, ranges.slots.len()), ("20-29 3-3", 11));
-    assert_eq!(ranges.words().map(|w| w.to_vec()).collect::<Vec<_>>(), [&b"20"[..], b"29", b"3", b"3"]);
+    assert_eq!(
+        ranges.words().map(|w| w.to_vec()).collect::<Vec<_>>(),
+        [&b"20"[..], b"29", b"3", b"3"]
+    );
     assert!(ranges.meets(&Ranges::new(vec![(0, 3)])) && !ranges.meets(&Ranges::new(vec![(4, 19)])));
 }

@@ -18,7 +18,8 @@ struct Layout {
 /// A node, as (shard, host IP address, is replica, node index).
 type Member = (usize, u32, bool, usize);
 
-/// Assigns roles and slots to all nodes and prints them. Prints an error and returns false if there are too few nodes.
+/// Assigns roles and slots to all nodes and prints them. Prints an error and returns false if there
+/// are too few nodes.
 ///
 /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
 pub(super) fn allocate(t: &mut Tool, cx: &mut Cx<'_>) -> bool {
@@ -83,7 +84,8 @@ impl Layout {
         out
     }
 
-    /// Assigns `count` of the remaining nodes to each master as replicas, preferring nodes on other hosts.
+    /// Assigns `count` of the remaining nodes to each master as replicas, preferring nodes on other
+    /// hosts.
     fn follow(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize], count: usize) {
         for &m in masters {
             for _ in 0..count {
@@ -95,20 +97,28 @@ impl Layout {
         }
     }
 
-    /// Returns the anti-affinity penalty, which is zero if no shard has two nodes on the same host. Also returns one offending
-    /// replica from each group of nodes that share a shard and a host.
+    /// Returns the anti-affinity penalty, which is zero if no shard has two nodes on the same host.
+    /// Also returns one offending replica from each group of nodes that share a shard and a host.
     ///
     /// redis: redis-cli.c clusterManagerGetAntiAffinityScore @7.0.15
-    fn score(&self, masters: &[usize], rank: &[usize], members: &mut Vec<Member>) -> (u64, Vec<usize>) {
-        // `members` is sorted by shard, then by host. On each host, the shard's master comes before its replicas.
-        let followers =
-            (0..self.ips.len()).filter_map(|i| Some((rank[self.master[i]?], self.ips[i].to_bits(), true, i)));
-        let leaders = masters.iter().enumerate().map(|(k, &m)| (k, self.ips[m].to_bits(), false, m));
+    fn score(
+        &self,
+        masters: &[usize],
+        rank: &[usize],
+        members: &mut Vec<Member>,
+    ) -> (u64, Vec<usize>) {
+        // `members` is sorted by shard, then by host. On each host, the shard's master comes before
+        // its replicas.
+        let followers = (0..self.ips.len())
+            .filter_map(|i| Some((rank[self.master[i]?], self.ips[i].to_bits(), true, i)));
+        let leaders =
+            masters.iter().enumerate().map(|(k, &m)| (k, self.ips[m].to_bits(), false, m));
         members.clear();
         members.extend(leaders.chain(followers));
         members.sort();
         let (mut score, mut offenders) = (0, Vec::new());
-        for here in members.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).filter(|here| here.len() > 1) {
+        for here in members.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).filter(|here| here.len() > 1)
+        {
             let others = here.len() as u64 - 1;
             score += if here[0].2 { others + 1 } else { 10_000 * others };
             offenders.extend(here.iter().find(|member| member.2).map(|member| member.3));
@@ -120,7 +130,8 @@ impl Layout {
     ///
     /// redis: redis-cli.c clusterManagerOptimizeAntiAffinity @7.0.15
     ///
-    /// deviates: tries at most 4,000 swaps, and only 10 per node if all nodes share a host. redis-cli tries 500 per node.
+    /// deviates: tries at most 4,000 swaps, and only 10 per node if all nodes share a host.
+    /// redis-cli tries 500 per node.
     fn spread(&mut self, t: &mut Tool, cx: &mut Cx<'_>, masters: &[usize]) {
         let mut rank = vec![usize::MAX; self.ips.len()];
         masters.iter().enumerate().for_each(|(k, &m)| rank[m] = k);
@@ -131,9 +142,11 @@ impl Layout {
         }
         t.println(cx, ">>> Trying to optimize slaves allocation for anti-affinity");
         let mut rng: Rng = cx.stream("anti-affinity");
-        let replicas: Vec<usize> = (0..self.ips.len()).filter(|&i| self.master[i].is_some()).collect();
-        // If all nodes are on one host, no swap can improve the score and the loop only shuffles, so fewer steps suffice. Keep
-        // the count even, as Redis does, because its parity determines which permutations are reachable.
+        let replicas: Vec<usize> =
+            (0..self.ips.len()).filter(|&i| self.master[i].is_some()).collect();
+        // If all nodes are on one host, no swap can improve the score and the loop only shuffles,
+        // so fewer steps suffice. Keep the count even, as Redis does, because its parity determines
+        // which permutations are reachable.
         let one_host = self.ips.iter().all(|ip| *ip == self.ips[0]);
         let steps = if one_host { 10 } else { 500 } * self.ips.len();
         for _ in 0..steps.min(4000) {
@@ -161,8 +174,8 @@ impl Layout {
     }
 }
 
-/// Returns the slot range of master `i` out of `masters`. Matches redis-cli, which accumulates 16384/masters in a float and
-/// rounds.
+/// Returns the slot range of master `i` out of `masters`. Matches redis-cli, which accumulates
+/// 16384/masters in a float and rounds.
 pub fn master_range(i: u32, masters: u32) -> (u16, u16) {
     let (n, slots) = (u64::from(masters), u64::from(SLOTS));
     let round = |num: u64| ((2 * num + n) / (2 * n)) as u16;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use super::node::{Node, ranges};
 use crate::redis::{DiskWrite, Effect, File};
 
-/// Fetches each master's data with SYNC, as a replica would. Masters are dumped one at a time, so the files are not a
-/// consistent snapshot.
+/// Fetches each master's data with SYNC, as a replica would. Masters are dumped one at a time, so
+/// the files are not a consistent snapshot.
 ///
 /// redis: redis-cli.c clusterManagerCommandBackup, getRDB, sendSync @7.0.15
 #[derive(Clone, Debug)]
@@ -61,7 +61,10 @@ impl Backup {
             }
             _ => {
                 let lost = "I/O Error reading RDB payload from socket";
-                t.println(cx, if self.begun { lost } else { "Error reading bulk length while SYNCing" });
+                t.println(
+                    cx,
+                    if self.begun { lost } else { "Error reading bulk length while SYNCing" },
+                );
                 return Flow::Exit(1);
             }
         };
@@ -69,7 +72,12 @@ impl Backup {
         let name = format!("redis-node-{}-{}-{id}.rdb", address::shown(addr.ip), addr.port);
         let name = in_dir(&self.dir, &name);
         if !std::mem::replace(&mut self.begun, true) {
-            say!(t, cx, "SYNC sent to master, writing {} bytes to '{name}'", part.total.unwrap_or(0));
+            say!(
+                t,
+                cx,
+                "SYNC sent to master, writing {} bytes to '{name}'",
+                part.total.unwrap_or(0)
+            );
         }
         let Some(file) = &part.file else { return Flow::Listen(node) };
         t.println(cx, "Transfer finished with success.");
@@ -103,8 +111,9 @@ fn json(n: &Node, errors: usize) -> String {
     let replicate = n.replicate.as_ref().map_or("null".to_string(), |id| format!("\"{id}\""));
     let slots = ranges(&n.slots).replace('-', ",");
     let mut text = format!(
-        "  {{\n    \"name\": \"{}\",\n    \"host\": \"{}\",\n    \"port\": {},\n    \"replicate\": {replicate},\n    \
-         \"slots\": [{slots}],\n    \"slots_count\": {},\n    \"flags\": \"{}\",\n    \"current_epoch\": {}",
+        "  {{\n    \"name\": \"{}\",\n    \"host\": \"{}\",\n    \"port\": {},\n    \
+         \"replicate\": {replicate},\n    \"slots\": [{slots}],\n    \"slots_count\": {},\n    \
+         \"flags\": \"{}\",\n    \"current_epoch\": {}",
         n.id,
         address::shown(n.addr.ip),
         n.addr.port,
@@ -117,7 +126,8 @@ fn json(n: &Node, errors: usize) -> String {
     }
     for (name, open) in [("migrating", &n.migrating), ("importing", &n.importing)] {
         if !open.is_empty() {
-            let pairs: Vec<String> = open.iter().map(|(slot, id)| format!("\"{slot}\": \"{id}\"")).collect();
+            let pairs: Vec<String> =
+                open.iter().map(|(slot, id)| format!("\"{slot}\": \"{id}\"")).collect();
             text += &format!(",\n    \"{name}\": {{{}}}", pairs.join(","));
         }
     }
@@ -132,16 +142,17 @@ mod tests {
     #[test]
     fn writes_the_same_json_as_redis_cli() {
         let (a, b) = ("a".repeat(40), "b".repeat(40));
-        let line =
-            format!("{a} 10.0.0.1:7000@17000 myself,master - 0 0 3 connected 0-5460 5462 [5462->-{b}]\n");
+        let line = format!(
+            "{a} 10.0.0.1:7000@17000 myself,master - 0 0 3 connected 0-5460 5462 [5462->-{b}]\n"
+        );
         let lines = parse_nodes(&line).expect("a line").nodes;
         let mut node = Node::new(Node::address_in(&lines[0]).expect("an address"));
         node.learn(&lines[0]);
         let wanted = format!(
             "  {{\n    \"name\": \"{a}\",\n    \"host\": \"10.0.0.1\",\n    \"port\": 7000,\n    \
-             \"replicate\": null,\n    \"slots\": [[0,5460],[5462]],\n    \"slots_count\": 5462,\n    \
-             \"flags\": \"master\",\n    \"current_epoch\": 3,\n    \"cluster_errors\": 1,\n    \
-             \"migrating\": {{\"5462\": \"{b}\"}}\n  }}"
+             \"replicate\": null,\n    \"slots\": [[0,5460],[5462]],\n    \"slots_count\": \
+             5462,\n    \"flags\": \"master\",\n    \"current_epoch\": 3,\n    \
+             \"cluster_errors\": 1,\n    \"migrating\": {{\"5462\": \"{b}\"}}\n  }}"
         );
         assert_eq!(json(&node, 1), wanted);
         assert_eq!(in_dir("/backup", "x"), in_dir("/backup/", "x"));

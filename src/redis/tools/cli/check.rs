@@ -24,7 +24,8 @@ impl ShowInfo {
                     return Flow::Done;
                 };
                 let n = &t.nodes[node];
-                let of_it = |&&r: &&usize| t.nodes[r].slave && t.nodes[r].replicate.as_ref() == Some(&n.id);
+                let of_it =
+                    |&&r: &&usize| t.nodes[r].slave && t.nodes[r].replicate.as_ref() == Some(&n.id);
                 let replicas = t.list.iter().filter(of_it).count();
                 let id = n.id.get(..8).unwrap_or("");
                 let (addr, slots) = (n.addr, n.slots_count);
@@ -43,14 +44,16 @@ impl ShowInfo {
     }
 }
 
-/// Checks that all nodes agree on the slot configuration, that no slot is open, and that every slot has an owner. `fix` also
-/// repairs any problems found.
+/// Checks that all nodes agree on the slot configuration, that no slot is open, and that every slot
+/// has an owner. `fix` also repairs any problems found.
 ///
 /// The result is stored in [`Tool::ok`].
 ///
-/// redis: redis-cli.c clusterManagerCommandCheck, clusterManagerCommandFix, clusterManagerCheckCluster @7.0.15
+/// redis: redis-cli.c clusterManagerCommandCheck, clusterManagerCommandFix,
+/// clusterManagerCheckCluster @7.0.15
 ///
-/// deviates: open and uncovered slots are listed in ascending order. redis-cli uses hash table order.
+/// deviates: open and uncovered slots are listed in ascending order. redis-cli uses hash table
+/// order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Check {
     quiet: bool,
@@ -83,7 +86,8 @@ impl Check {
         Check { quiet, result: true, ..Check::default() }
     }
 
-    /// Creates the check for the `check` and `fix` subcommands, where a failed check makes the subcommand fail.
+    /// Creates the check for the `check` and `fix` subcommands, where a failed check makes the
+    /// subcommand fail.
     pub fn decisive() -> Check {
         Check { decides: true, ..Check::new(false) }
     }
@@ -125,7 +129,8 @@ impl Check {
             }
             At::Owners => {
                 let node = t.masters()[self.asked];
-                if t.checked(cx, node, event).and_then(|v| v.as_int()).is_some_and(|keys| keys > 0) {
+                if t.checked(cx, node, event).and_then(|v| v.as_int()).is_some_and(|keys| keys > 0)
+                {
                     self.owners.push(node);
                 }
                 self.asked += 1;
@@ -155,7 +160,10 @@ impl Check {
                 }
                 let slots: Vec<String> = slots.iter().map(|(slot, _)| slot.to_string()).collect();
                 let (addr, slots) = (t.addr(node), slots.join(","));
-                t.on_error(cx, format!("[WARNING] Node {addr} has slots in {state} state {slots}."));
+                t.on_error(
+                    cx,
+                    format!("[WARNING] Node {addr} has slots in {state} state {slots}."),
+                );
             }
         }
         self.open = open.iter().collect();
@@ -202,7 +210,8 @@ impl Check {
         self.next_owner(t, cx)
     }
 
-    /// Continues the search for slots with several owners. A master that has keys in a slot counts as an owner.
+    /// Continues the search for slots with several owners. A master that has keys in a slot counts
+    /// as an owner.
     fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         self.at = At::Owners;
         let masters = t.masters();

@@ -5,7 +5,8 @@ use super::{Cx, Event, Flow, Tool, allocate::allocate, check::Check};
 use crate::base::address;
 use crate::redis::slot_words::add_slots;
 
-/// redis: redis-cli.c clusterManagerCommandCreate, clusterManagerFlushNodeConfig, clusterManagerAddSlots @7.0.15
+/// redis: redis-cli.c clusterManagerCommandCreate, clusterManagerFlushNodeConfig,
+/// clusterManagerAddSlots @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct Create {
     at: At,
@@ -40,7 +41,8 @@ impl Create {
                 let node = t.list[i];
                 match event {
                     Event::Reply(ref value) if !value.is_error() => t.nodes[node].dirty = false,
-                    // The replica does not know its master yet, so CLUSTER REPLICATE fails. It is sent again later.
+                    // The replica does not know its master yet, so CLUSTER REPLICATE fails. It is
+                    // sent again later.
                     _ if t.nodes[node].replicate.is_some() => {}
                     event => {
                         t.checked(cx, node, event);
@@ -94,12 +96,15 @@ impl Create {
     }
 
     fn replicate(&mut self, t: &mut Tool, cx: &mut Cx<'_>, i: usize) -> Flow {
-        if let Some((i, &node)) = t.list.iter().enumerate().skip(i).find(|(_, n)| t.nodes[**n].dirty) {
+        if let Some((i, &node)) =
+            t.list.iter().enumerate().skip(i).find(|(_, n)| t.nodes[**n].dirty)
+        {
             self.at = At::Replicate(i);
             let master = t.nodes[node].replicate.clone().unwrap_or_default();
             return Flow::ask(node, format!("CLUSTER REPLICATE {master}"));
         }
-        // Loading the cluster reconnects to every node except the first, so close the old connections.
+        // Loading the cluster reconnects to every node except the first, so close the old
+        // connections.
         for i in 1..t.list.len() {
             t.disconnect(cx, t.list[i]);
         }
@@ -107,7 +112,8 @@ impl Create {
     }
 }
 
-/// Returns a node's address as arguments for CLUSTER MEET. The bus port is included only if it is not the default.
+/// Returns a node's address as arguments for CLUSTER MEET. The bus port is included only if it is
+/// not the default.
 pub(super) fn meeting_point(t: &Tool, node: usize) -> String {
     let n = &t.nodes[node];
     let usual = n.addr.port.wrapping_add(10_000);

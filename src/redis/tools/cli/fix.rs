@@ -3,7 +3,8 @@
 use super::move_slot::{DelSlot, MostKeys, MoveOptions, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool};
 
-/// Closes one open slot, if it falls under a case that redis-cli handles. redis: redis-cli.c clusterManagerFixOpenSlot @7.0.15
+/// Closes one open slot, if it falls under a case that redis-cli handles. redis: redis-cli.c
+/// clusterManagerFixOpenSlot @7.0.15
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixOpen {
     slot: u16,
@@ -17,7 +18,8 @@ pub(super) struct FixOpen {
     /// The addresses of the migrating nodes and of the importing nodes, formatted for output.
     states: [String; 2],
     owner: Option<usize>,
-    /// The node that will receive the slot in case 3: the migrating node's target, if it is importing the slot.
+    /// The node that will receive the slot in case 3: the migrating node's target, if it is
+    /// importing the slot.
     target: Option<usize>,
 }
 
@@ -35,7 +37,8 @@ enum At {
     MigratingKeys,
 }
 
-/// Prints an error and returns true if any master is unreachable, unless `--cluster-fix-with-unreachable-masters` is set.
+/// Prints an error and returns true if any master is unreachable, unless
+/// `--cluster-fix-with-unreachable-masters` is set.
 ///
 /// redis: redis-cli.c CLUSTER_MANAGER_CMD_FLAG_FIX_WITH_UNREACHABLE_MASTERS @7.0.15
 pub(super) fn refuses_unreachable(t: &mut Tool, cx: &mut Cx<'_>, what: &str) -> bool {
@@ -46,10 +49,10 @@ pub(super) fn refuses_unreachable(t: &mut Tool, cx: &mut Cx<'_>, what: &str) -> 
     say!(
         t,
         cx,
-        "*** Fixing {what} with {n} unreachable masters is dangerous: redis-cli will assume that slots about \
-             masters that are not reachable are not covered, and will try to reassign them to the reachable nodes. \
-             This can cause data loss and is rarely what you want to do. If you really want to proceed use the \
-             --cluster-fix-with-unreachable-masters option."
+        "*** Fixing {what} with {n} unreachable masters is dangerous: redis-cli will assume that \
+         slots about masters that are not reachable are not covered, and will try to reassign \
+         them to the reachable nodes. This can cause data loss and is rarely what you want to do. \
+         If you really want to proceed use the --cluster-fix-with-unreachable-masters option."
     );
     true
 }
@@ -128,8 +131,8 @@ impl FixOpen {
         }
     }
 
-    /// Collects the slot's owners. Any master with keys in the slot also counts as an owner, so the others are queried for
-    /// keys.
+    /// Collects the slot's owners. Any master with keys in the slot also counts as an owner, so the
+    /// others are queried for keys.
     fn next_owner(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             if !t.nodes[node].slots.contains(self.slot) {
@@ -146,7 +149,8 @@ impl FixOpen {
         self.next_state(t, cx)
     }
 
-    /// Collects the nodes that are migrating or importing the slot. A node that merely has keys in it counts as importing.
+    /// Collects the nodes that are migrating or importing the slot. A node that merely has keys in
+    /// it counts as importing.
     fn next_state(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while let Some(&node) = self.masters.get(self.asked) {
             let has = |list: &[(u16, String)]| list.iter().any(|(slot, _)| *slot == self.slot);
@@ -187,7 +191,10 @@ impl FixOpen {
         say!(t, cx, "*** Configuring {addr} as the slot owner", addr = t.addr(owner));
         self.at = At::Chosen;
         let slot = self.slot;
-        Flow::Again(vec![SetSlot::stable(owner, slot).into(), SetOwner::new(owner, slot, false).into()])
+        Flow::Again(vec![
+            SetSlot::stable(owner, slot).into(),
+            SetOwner::new(owner, slot, false).into(),
+        ])
     }
 
     /// Leaves the slot with a single owner. The other owners release it and mark it as importing.
@@ -215,7 +222,13 @@ impl FixOpen {
         match (self.migrating.len(), self.importing.len()) {
             (1, 1) => {
                 let (from, to) = (self.migrating[0], self.importing[0]);
-                say!(t, cx, ">>> Case 1: Moving slot {slot} from {} to {}", t.addr(from), t.addr(to));
+                say!(
+                    t,
+                    cx,
+                    ">>> Case 1: Moving slot {slot} from {} to {}",
+                    t.addr(from),
+                    t.addr(to)
+                );
                 let how = MoveOptions { verbose: true, update: true, ..MoveOptions::default() };
                 Flow::Then(vec![MoveSlot::new(from, to, slot, how).into()])
             }
@@ -248,8 +261,9 @@ impl FixOpen {
         Flow::Then(steps)
     }
 
-    /// Case 3: one node is migrating the slot, and several are importing it but have no keys in it. If the migration's target
-    /// is one of the importing nodes, moves the slot there. Otherwise closes the slot on all nodes involved.
+    /// Case 3: one node is migrating the slot, and several are importing it but have no keys in it.
+    /// If the migration's target is one of the importing nodes, moves the slot there. Otherwise
+    /// closes the slot on all nodes involved.
     fn next_importing(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         if let Some(&node) = self.importing.get(self.asked) {
             return Flow::count_keys(node, self.slot);

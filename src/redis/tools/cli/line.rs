@@ -24,7 +24,8 @@ pub enum Operation {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     pub replicas: u32,
-    /// Whether the first nodes become masters, regardless of their hosts. redis-cli has no such option.
+    /// Whether the first nodes become masters, regardless of their hosts. redis-cli has no such
+    /// option.
     pub masters_first: bool,
     pub master_id: Option<String>,
     /// The password from the REDISCLI_AUTH environment variable.
@@ -57,21 +58,24 @@ pub struct Line {
     pub options: Options,
 }
 
-/// Option for atomic slot migration in valkey-cli 9.1. redis-cli 8.10 always migrates slots atomically.
+/// Option for atomic slot migration in valkey-cli 9.1. redis-cli 8.10 always migrates slots
+/// atomically.
 pub const ATOMIC: &str = "--cluster-use-atomic-slot-migration";
 
-const HOST_ARG: &str = "[ERR] Invalid arguments: you need to pass either a valid address (ie. 120.0.0.1:7000) or \
-                        space separated IP and port (ie. 120.0.0.1 7000)";
+const HOST_ARG: &str = "[ERR] Invalid arguments: you need to pass either a valid address (ie. \
+                        120.0.0.1:7000) or space separated IP and port (ie. 120.0.0.1 7000)";
 const NAMES: &str =
     "create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout, backup";
 
 impl Line {
-    /// Parses a redis-cli command line. On failure, returns redis-cli's own error message or says which feature is unsupported.
+    /// Parses a redis-cli command line. On failure, returns redis-cli's own error message or says
+    /// which feature is unsupported.
     ///
-    /// redis: redis-cli.c parseOptions, validateClusterManagerCommand, getClusterHostFromCmdArgs @7.0.15
+    /// redis: redis-cli.c parseOptions, validateClusterManagerCommand,
+    /// getClusterHostFromCmdArgs @7.0.15
     ///
-    /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts for them. Passwords, TLS,
-    /// hostnames and `import` are not modelled.
+    /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts
+    /// for them. Passwords, TLS, hostnames and `import` are not modelled.
     pub fn parse(words: &[String]) -> Result<Line, String> {
         let mut name = None;
         let mut args: Vec<String> = Vec::new();
@@ -98,7 +102,8 @@ impl Line {
                 "--cluster-pipeline" => o.pipeline = number(word, &value()?)?,
                 "--cluster-threshold" => o.threshold = fraction(word, &value()?)?,
                 "--cluster-weight" => {
-                    while let Some(pair) = rest.next_if(|w| !w.starts_with("--") && w.contains('=')) {
+                    while let Some(pair) = rest.next_if(|w| !w.starts_with("--") && w.contains('='))
+                    {
                         let (node, weight) = pair.split_once('=').unwrap_or_default();
                         o.weights.push((node.to_string(), fraction(word, weight)?));
                     }
@@ -114,7 +119,9 @@ impl Line {
                 "--cluster-only-replicas" => o.only_replicas = true,
                 ATOMIC => o.atomic = true,
                 other if other.starts_with('-') => {
-                    return Err(format!("Unrecognized option or bad number of args for: '{other}'"));
+                    return Err(format!(
+                        "Unrecognized option or bad number of args for: '{other}'"
+                    ));
                 }
                 _ if name.is_some() && args.is_empty() => {
                     args.push(word.clone());
@@ -123,8 +130,8 @@ impl Line {
                 other => return Err(format!("unexpected `{other}`: begin with `--cluster`")),
             }
         }
-        let name =
-            name.ok_or("only `redis-cli --cluster ...` is supported; send other commands to a node")?;
+        let name = name
+            .ok_or("only `redis-cli --cluster ...` is supported; send other commands to a node")?;
         if name == "reshard" && (o.slots == 0 || o.from.is_none() || o.to.is_none()) {
             let needed = "--cluster-from, --cluster-to and --cluster-slots";
             return Err(format!("redis-cli would prompt for input here. Pass {needed}"));
@@ -160,7 +167,11 @@ fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
         "call" => Operation::Call { at: first()?, words: args[1..].to_vec() },
         _ => match number("set-timeout", &args[1])? {
             ms if ms >= 100 => Operation::SetTimeout { at: first()?, ms },
-            _ => return Err("Setting a node timeout of less than 100 milliseconds is a bad idea.".into()),
+            _ => {
+                return Err(
+                    "Setting a node timeout of less than 100 milliseconds is a bad idea.".into()
+                );
+            }
         },
     })
 }
@@ -187,7 +198,8 @@ fn number(option: &str, text: &str) -> Result<u32, String> {
 }
 
 fn fraction(option: &str, text: &str) -> Result<Single, String> {
-    Single::parse(text).ok_or_else(|| format!("{option}: `{text}` is not a number such as 1 or 2.5"))
+    Single::parse(text)
+        .ok_or_else(|| format!("{option}: `{text}` is not a number such as 1 or 2.5"))
 }
 
 #[cfg(test)]
@@ -201,15 +213,20 @@ mod tests {
     #[test]
     fn parses_options_before_and_after_the_address() {
         let line = parse(
-            "--cluster reshard 10.0.0.1:7000 --cluster-from a,b --cluster-to c --cluster-slots 1000 --cluster-yes",
+            "--cluster reshard 10.0.0.1:7000 --cluster-from a,b --cluster-to c --cluster-slots \
+             1000 --cluster-yes",
         );
         let line = line.expect("a good line");
         let at = Addr { ip: [10, 0, 0, 1].into(), port: 7000 };
         assert_eq!(line.operation, Operation::Reshard { at });
         assert_eq!((line.options.slots, line.options.pipeline, line.options.yes), (1000, 10, true));
-        assert_eq!(parse("--cluster info 10.0.0.1 7000").map(|l| l.operation), Ok(Operation::Info { at }));
-        let weights =
-            parse("--cluster rebalance --cluster-weight a=2 b=0.5 --cluster-simulate 10.0.0.1:7000");
+        assert_eq!(
+            parse("--cluster info 10.0.0.1 7000").map(|l| l.operation),
+            Ok(Operation::Info { at })
+        );
+        let weights = parse(
+            "--cluster rebalance --cluster-weight a=2 b=0.5 --cluster-simulate 10.0.0.1:7000",
+        );
         let weights = weights.expect("a good line");
         assert_eq!(weights.operation, Operation::Rebalance { at });
         assert_eq!(weights.options.weights.len(), 2);
@@ -218,7 +235,9 @@ mod tests {
     #[test]
     fn errors_name_the_problem() {
         let error = |line: &str| parse(line).expect_err(line);
-        assert!(error("--cluster destroy 10.0.0.1:7000").starts_with("Unknown --cluster subcommand"));
+        assert!(
+            error("--cluster destroy 10.0.0.1:7000").starts_with("Unknown --cluster subcommand")
+        );
         assert!(error("--cluster del-node 10.0.0.1:7000").contains("Wrong number of arguments"));
         assert!(error("--cluster check somewhere").contains("valid address"));
         assert!(error("--cluster check 10.0.0.1:7000 --cluster-bogus").contains("--cluster-bogus"));

@@ -21,7 +21,8 @@ fn text_of(value: &Value) -> &str {
     value.as_str().unwrap_or("")
 }
 
-/// Loads the cluster layout from a seed node, by connecting to every node that the seed knows and querying its state.
+/// Loads the cluster layout from a seed node, by connecting to every node that the seed knows and
+/// querying its state.
 /// redis: redis-cli.c clusterManagerLoadInfoFromNode @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Load {
@@ -48,8 +49,12 @@ impl Load {
 
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         match (self.at, event) {
-            (At::Connect, Event::Refused(error)) => t.fail(cx, no_connection(t.addr(self.start), error)),
-            (At::Connect, Event::Go) if t.nodes[self.start].conn.is_none() => Flow::Connect(self.start),
+            (At::Connect, Event::Refused(error)) => {
+                t.fail(cx, no_connection(t.addr(self.start), error))
+            }
+            (At::Connect, Event::Go) if t.nodes[self.start].conn.is_none() => {
+                Flow::Connect(self.start)
+            }
             (At::Connect, _) => {
                 self.at = At::Info;
                 Flow::ask(self.start, "INFO")
@@ -122,7 +127,8 @@ impl Load {
     }
 }
 
-/// Returns redis-cli's error message for a failed connection. redis: redis-cli.c clusterManagerNodeConnect @7.0.15
+/// Returns redis-cli's error message for a failed connection. redis: redis-cli.c
+/// clusterManagerNodeConnect @7.0.15
 pub fn no_connection(addr: Addr, error: &str) -> String {
     format!("Could not connect to Redis at {addr}: {error}")
 }
@@ -132,7 +138,9 @@ fn is_cluster(t: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bool 
     let addr = t.addr(node);
     let error = match &event {
         Event::Reply(Value::Error(error)) => error.as_str(),
-        Event::Reply(value) if field(text_of(value), "cluster_enabled").is_some_and(|v| v != "0") => {
+        Event::Reply(value)
+            if field(text_of(value), "cluster_enabled").is_some_and(|v| v != "0") =>
+        {
             return true;
         }
         _ => "is not configured as a cluster node.",
@@ -145,7 +153,8 @@ fn is_cluster(t: &mut Tool, cx: &mut Cx<'_>, node: usize, event: Event) -> bool 
 fn learn_itself(t: &mut Tool, node: usize, event: &Event) -> bool {
     let Event::Reply(value) = event else { return false };
     // Parse only the node's own line, because parsing all lines would be slow in a large cluster.
-    let is_mine = |line: &&str| line.split(' ').nth(2).is_some_and(|flags| flags.contains("myself"));
+    let is_mine =
+        |line: &&str| line.split(' ').nth(2).is_some_and(|flags| flags.contains("myself"));
     let Ok(nodes) = parse_nodes(text_of(value).lines().find(is_mine).unwrap_or_default()) else {
         return false;
     };
@@ -155,13 +164,15 @@ fn learn_itself(t: &mut Tool, node: usize, event: &Event) -> bool {
     !value.is_error()
 }
 
-/// Checks a node before it joins. It must be in cluster mode, know no other nodes, and have no keys in database 0.
+/// Checks a node before it joins. It must be in cluster mode, know no other nodes, and have no keys
+/// in database 0.
 ///
 /// redis: redis-cli.c clusterManagerNodeIsEmpty, clusterManagerNodeLoadInfo @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct Inspect {
     node: usize,
-    /// Number of replies so far. The requests are INFO, CLUSTER NODES, INFO and CLUSTER INFO, in this order.
+    /// Number of replies so far. The requests are INFO, CLUSTER NODES, INFO and CLUSTER INFO, in
+    /// this order.
     question: u8,
 }
 
@@ -196,10 +207,13 @@ impl Inspect {
             }
             1 => Flow::Fail,
             _ => {
-                let not_empty = "is not empty. Either the node already knows other nodes (check with CLUSTER NODES) or \
-                    contains some key in database 0.";
-                let error =
-                    if let Event::Reply(Value::Error(error)) = &event { error.as_str() } else { not_empty };
+                let not_empty = "is not empty. Either the node already knows other nodes (check \
+                                 with CLUSTER NODES) or contains some key in database 0.";
+                let error = if let Event::Reply(Value::Error(error)) = &event {
+                    error.as_str()
+                } else {
+                    not_empty
+                };
                 t.fail(cx, format!("[ERR] Node {} {error}", t.addr(node)))
             }
         }
@@ -225,7 +239,8 @@ impl Consistent {
             Event::Go => return Flow::ask(t.list[0], "CLUSTER NODES"),
             Event::Reply(value) if !value.is_error() => {
                 let found = signature(text_of(&value));
-                t.ok = found.is_some() && self.first.as_ref().is_none_or(|f| Some(f) == found.as_ref());
+                t.ok = found.is_some()
+                    && self.first.as_ref().is_none_or(|f| Some(f) == found.as_ref());
                 self.first = self.first.take().or(found);
             }
             _ => t.ok = false,
@@ -238,7 +253,8 @@ impl Consistent {
     }
 }
 
-/// Waits until all nodes agree on slot ownership. If that takes too long, prints the nodes that may be unreachable.
+/// Waits until all nodes agree on slot ownership. If that takes too long, prints the nodes that may
+/// be unreachable.
 ///
 /// redis: redis-cli.c clusterManagerWaitForClusterJoin, clusterManagerGetLinkStatus @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -339,7 +355,10 @@ impl Join {
                 say!(t, cx, "   {a}");
             }
             t.println(cx, "Cluster bus ports must be reachable by every node.");
-            t.println(cx, "Remember that cluster bus ports are different from standard instance ports.");
+            t.println(
+                cx,
+                "Remember that cluster bus ports are different from standard instance ports.",
+            );
         }
     }
 }

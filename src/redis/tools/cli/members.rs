@@ -36,7 +36,8 @@ impl AddNode {
     pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
         let new = self.new;
         if matches!(event, Event::Failed) {
-            if self.at == AddAt::Inspected && t.nodes[self.node].conn.is_none() && t.error.is_some() {
+            if self.at == AddAt::Inspected && t.nodes[self.node].conn.is_none() && t.error.is_some()
+            {
                 say!(t, cx, "[ERR] Sorry, can't connect to node {new}");
             }
             return Flow::Fail;
@@ -64,13 +65,17 @@ impl AddNode {
             AddAt::Dump => match event {
                 Event::Reply(Value::Bulk(dump)) => {
                     self.functions = dump;
-                    say!(t, cx, ">>> Send FUNCTION LIST to {new} to verify there is no functions in it");
+                    say!(
+                        t,
+                        cx,
+                        ">>> Send FUNCTION LIST to {new} to verify there is no functions in it"
+                    );
                     self.at = AddAt::List;
                     Flow::ask(self.node, "FUNCTION LIST")
                 }
                 event => {
-                    let what = "Failed retrieving Functions from the cluster, skip this step as Redis version do \
-                        not support function command";
+                    let what = "Failed retrieving Functions from the cluster, skip this step as \
+                                Redis version do not support function command";
                     self.functions_failed(t, cx, what, event);
                     self.meet(t, cx)
                 }
@@ -79,19 +84,25 @@ impl AddNode {
                 Event::Reply(Value::Array(found)) if found.is_empty() => {
                     say!(t, cx, ">>> Send FUNCTION RESTORE to {new}");
                     self.at = AddAt::Restore;
-                    let words =
-                        [Bytes::from(b"FUNCTION"), Bytes::from(b"RESTORE"), Bytes::from(&self.functions[..])];
+                    let words = [
+                        Bytes::from(b"FUNCTION"),
+                        Bytes::from(b"RESTORE"),
+                        Bytes::from(&self.functions[..]),
+                    ];
                     Flow::Ask(self.node, words.into())
                 }
                 Event::Reply(Value::Array(_)) => {
-                    let why = "New node already contains functions and can not be added to the cluster";
+                    let why =
+                        "New node already contains functions and can not be added to the cluster";
                     t.fail(cx, format!(">>> {why}. Use FUNCTION FLUSH and try again."))
                 }
                 event => self.functions_failed(t, cx, "Failed on CLUSTER LIST", event),
             },
             AddAt::Restore => match event {
                 Event::Reply(value) if !value.is_error() => self.meet(t, cx),
-                event => self.functions_failed(t, cx, "Failed loading functions to the new node", event),
+                event => {
+                    self.functions_failed(t, cx, "Failed loading functions to the new node", event)
+                }
             },
             AddAt::Meet => match t.checked(cx, self.node, event) {
                 Some(_) if self.master.is_some() => {
@@ -108,11 +119,14 @@ impl AddNode {
                 self.at = AddAt::Replicate;
                 Flow::ask(self.node, format!("CLUSTER REPLICATE {id}"))
             }
-            AddAt::Replicate => t.checked(cx, self.node, event).map_or(Flow::Fail, |_| Self::added(t, cx)),
+            AddAt::Replicate => {
+                t.checked(cx, self.node, event).map_or(Flow::Fail, |_| Self::added(t, cx))
+            }
         }
     }
 
-    /// Chooses a master if the new node is being added as a replica. Returns false if no master is found.
+    /// Chooses a master if the new node is being added as a replica. Returns false if no master is
+    /// found.
     fn choose_master(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> bool {
         if !t.options.slave {
             return true;
@@ -183,7 +197,9 @@ impl DelNode {
                 t.println(cx, ">>> Sending CLUSTER FORGET messages to the cluster...");
                 self.next(t, cx, 0)
             }
-            DelAt::Replicate(i) => t.checked(cx, t.list[i], event).map_or(Flow::Fail, |_| self.forget(t, i)),
+            DelAt::Replicate(i) => {
+                t.checked(cx, t.list[i], event).map_or(Flow::Fail, |_| self.forget(t, i))
+            }
             DelAt::Forget(i) => {
                 t.checked(cx, t.list[i], event).map_or(Flow::Fail, |_| self.next(t, cx, i + 1))
             }
@@ -200,7 +216,8 @@ impl DelNode {
         if node == self.node {
             return self.next(t, cx, i + 1);
         }
-        let follows = t.nodes[node].replicate.as_ref().is_some_and(|m| m.eq_ignore_ascii_case(&self.id));
+        let follows =
+            t.nodes[node].replicate.as_ref().is_some_and(|m| m.eq_ignore_ascii_case(&self.id));
         let Some(master) = t.least_replicas().filter(|_| follows) else { return self.forget(t, i) };
         say!(t, cx, ">>> {} as replica of {}", t.addr(node), t.addr(master));
         self.at = DelAt::Replicate(i);

@@ -1,10 +1,13 @@
-//! A simulated `redis-cli --cluster`. It sends the same commands in the same order as the real one, and prints the same output.
+//! A simulated `redis-cli --cluster`. It sends the same commands in the same order as the real one,
+//! and prints the same output.
 //!
-//! Each subcommand is a sequence of `Step`s. A step is a state machine, and can run other steps. [`Admin`] keeps all steps on a
-//! stack. A step receives an `Event`, such as a reply, and returns a `Flow` that says what to do next. A failure unwinds the
-//! stack to the nearest step that handles it. If there is none, the exit code is 1.
+//! Each subcommand is a sequence of `Step`s. A step is a state machine, and can run other steps.
+//! [`Admin`] keeps all steps on a stack. A step receives an `Event`, such as a reply, and returns a
+//! `Flow` that says what to do next. A failure unwinds the stack to the nearest step that handles
+//! it. If there is none, the exit code is 1.
 //!
-//! Start with [`line`] for the command line, then read [`Admin`], then `members`, `reshard` and `fix`.
+//! Start with [`line`] for the command line, then read [`Admin`], then `members`, `reshard` and
+//! `fix`.
 
 /// Prints a line of formatted text.
 macro_rules! say {
@@ -76,18 +79,21 @@ pub struct Admin {
 }
 
 impl Admin {
-    /// Creates a run of redis-cli with these arguments. `answers` are the lines of its standard input.
+    /// Creates a run of redis-cli with these arguments. `answers` are the lines of its standard
+    /// input.
     pub fn run(words: &[String], answers: Vec<String>) -> Admin {
         Admin::new(Line::parse(words), answers)
     }
 
     fn new(line: Result<Line, String>, answers: Vec<String>) -> Admin {
-        let options = line.as_ref().map_or_else(|_| Options::default(), |line| line.options.clone());
+        let options =
+            line.as_ref().map_or_else(|_| Options::default(), |line| line.options.clone());
         let tool = Tool::new(options, answers);
         Admin { line, tool, script: Vec::new(), waiting: None, patient: false, exit: None }
     }
 
-    /// Runs `redis-cli --cluster create nodes... --cluster-replicas replicas --cluster-yes` as soon as all nodes are listening.
+    /// Runs `redis-cli --cluster create nodes... --cluster-replicas replicas --cluster-yes` as soon
+    /// as all nodes are listening.
     ///
     /// redis: redis-cli.c clusterManagerCommandCreate @7.0.15
     /// deviates: the first nodes become masters. redis-cli picks masters from each host in turn.
@@ -135,19 +141,23 @@ impl Admin {
                 }
             },
             Input::Connected { conn, .. } => {
-                if let Some((step, Wait::Connection(node, c))) = self.take_if(|w| waits_for(w, conn)) {
+                if let Some((step, Wait::Connection(node, c))) =
+                    self.take_if(|w| waits_for(w, conn))
+                {
                     self.tool.nodes[node].conn = Some(c);
                     self.go(cx, step, Event::Connected);
                 }
             }
-            Input::ConnectFailed { conn, error, .. } => match self.take_if(|w| waits_for(w, conn)) {
-                Some((step, Wait::Connection(node, _))) if self.patient => {
-                    self.waiting = Some((step, Wait::Retry(node)));
-                    cx.arm(TICK, RETRY);
+            Input::ConnectFailed { conn, error, .. } => {
+                match self.take_if(|w| waits_for(w, conn)) {
+                    Some((step, Wait::Connection(node, _))) if self.patient => {
+                        self.waiting = Some((step, Wait::Retry(node)));
+                        cx.arm(TICK, RETRY);
+                    }
+                    Some((step, _)) => self.go(cx, step, Event::Refused(error)),
+                    None => {}
                 }
-                Some((step, _)) => self.go(cx, step, Event::Refused(error)),
-                None => {}
-            },
+            }
             Input::Closed { conn, .. } => self.closed(cx, conn),
             Input::Message { message, conn, .. } => {
                 let event = match message {
@@ -155,16 +165,19 @@ impl Admin {
                     Message::Bulk(part) => Event::Bulk(part),
                     _ => return,
                 };
-                let asked = |w: Wait| matches!(w, Wait::Reply(n) if self.tool.nodes[n].conn == Some(conn));
+                let asked =
+                    |w: Wait| matches!(w, Wait::Reply(n) if self.tool.nodes[n].conn == Some(conn));
                 if let Some((step, _)) = self.waiting.take_if(|(_, wait)| asked(*wait)) {
                     self.go(cx, step, event);
                 }
             }
-            Input::Timer(TICK) => match self.take_if(|w| matches!(w, Wait::Time | Wait::Retry(_))) {
-                Some((step, Wait::Retry(node))) => self.connect(cx, step, node),
-                Some((step, _)) => self.go(cx, step, Event::Woken),
-                None => {}
-            },
+            Input::Timer(TICK) => {
+                match self.take_if(|w| matches!(w, Wait::Time | Wait::Retry(_))) {
+                    Some((step, Wait::Retry(node))) => self.connect(cx, step, node),
+                    Some((step, _)) => self.go(cx, step, Event::Woken),
+                    None => {}
+                }
+            }
             _ => {}
         }
     }

@@ -1,4 +1,5 @@
-//! Moving a slot with its keys from one node to another, and the smaller steps that `fix` also uses.
+//! Moving a slot with its keys from one node to another, and the smaller steps that `fix` also
+//! uses.
 
 use super::{Cx, Event, Flow, Step, Tool, Value};
 use crate::base::{Bytes, address};
@@ -27,7 +28,8 @@ pub(super) struct SetSlot {
 enum OnError {
     #[default]
     Fail,
-    /// Fails on any error except one reporting that the node is a replica, because the source may have turned into a replica.
+    /// Fails on any error except one reporting that the node is a replica, because the source may
+    /// have turned into a replica.
     FailUnlessReplica,
     GoOn,
 }
@@ -50,7 +52,10 @@ impl SetSlot {
                     say!(t, cx, ">>> Setting {} as STABLE in {}", self.slot, t.addr(self.node));
                 }
                 let id = self.target.map_or(String::new(), |n| format!(" {}", t.nodes[n].id));
-                return Flow::ask(self.node, format!("CLUSTER SETSLOT {} {}{id}", self.slot, self.state));
+                return Flow::ask(
+                    self.node,
+                    format!("CLUSTER SETSLOT {} {}{id}", self.slot, self.state),
+                );
             }
             Event::Reply(Value::Error(error)) => Some(error),
             Event::Reply(_) => return Flow::Done,
@@ -73,8 +78,9 @@ impl SetSlot {
     }
 }
 
-/// Asks a node who owns a slot, and stores the owner, if any, in [`Tool::found`]. On an error reply, prints the error and sets
-/// [`Tool::ok`] to false. redis: redis-cli.c clusterManagerGetSlotOwner @7.0.15
+/// Asks a node who owns a slot, and stores the owner, if any, in [`Tool::found`]. On an error
+/// reply, prints the error and sets [`Tool::ok`] to false. redis: redis-cli.c
+/// clusterManagerGetSlotOwner @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct OwnerOf {
     pub node: usize,
@@ -105,8 +111,8 @@ impl OwnerOf {
     }
 }
 
-/// Sends `CLUSTER DELSLOTS slot`. Errors are ignored if the slot is unassigned. redis: redis-cli.c clusterManagerDelSlot
-/// @7.0.15
+/// Sends `CLUSTER DELSLOTS slot`. Errors are ignored if the slot is unassigned. redis: redis-cli.c
+/// clusterManagerDelSlot @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct DelSlot {
     node: usize,
@@ -154,8 +160,11 @@ pub(super) struct SetOwner {
 
 impl SetOwner {
     pub fn new(node: usize, slot: u16, close: bool) -> SetOwner {
-        let mut commands =
-            vec!["MULTI".into(), format!("CLUSTER DELSLOTS {slot}"), format!("CLUSTER ADDSLOTS {slot}")];
+        let mut commands = vec![
+            "MULTI".into(),
+            format!("CLUSTER DELSLOTS {slot}"),
+            format!("CLUSTER ADDSLOTS {slot}"),
+        ];
         if close {
             commands.push(format!("CLUSTER SETSLOT {slot} STABLE"));
         }
@@ -184,7 +193,8 @@ impl SetOwner {
     }
 }
 
-/// Finds the master with the most keys in a slot, or the first master if none has any. Stores the result in [`Tool::found`].
+/// Finds the master with the most keys in a slot, or the first master if none has any. Stores the
+/// result in [`Tool::found`].
 ///
 /// redis: redis-cli.c clusterManagerGetNodeWithMostKeysInSlot @7.0.15
 #[derive(Clone, Debug)]
@@ -275,7 +285,8 @@ impl MoveSlot {
             print_errors: !how.keep_error,
             ..SetSlot::new(node, slot, state, other)
         };
-        let keys = MigrateKeys { source, target, slot, how, databases: 1, ..MigrateKeys::default() };
+        let keys =
+            MigrateKeys { source, target, slot, how, databases: 1, ..MigrateKeys::default() };
         if how.cold {
             return Flow::Again(vec![keys.into()]);
         }
@@ -343,11 +354,14 @@ impl MigrateKeys {
             }
             (At::Begin, _) => self.ask_keys(t),
             (At::Databases, Event::Reply(reply)) => {
-                let value = reply.as_pairs().and_then(|pairs| pairs.first()?.1.as_str()?.parse().ok());
+                let value =
+                    reply.as_pairs().and_then(|pairs| pairs.first()?.1.as_str()?.parse().ok());
                 self.databases = value.unwrap_or(1);
                 self.ask_keys(t)
             }
-            (At::Selected | At::Again, Event::Reply(Value::Error(error))) => self.refused(t, cx, error),
+            (At::Selected | At::Again, Event::Reply(Value::Error(error))) => {
+                self.refused(t, cx, error)
+            }
             (At::Selected, _) => self.ask_keys(t),
             (At::End { moved }, _) => self.end(t, cx, moved),
             (At::Keys, Event::Reply(Value::Error(error))) => {
@@ -372,7 +386,9 @@ impl MigrateKeys {
                 self.refusal = error;
                 if !busy {
                     self.at = At::Owner;
-                    return Flow::Again(vec![OwnerOf { node: self.source, slot: self.slot }.into()]);
+                    return Flow::Again(vec![
+                        OwnerOf { node: self.source, slot: self.slot }.into(),
+                    ]);
                 }
                 t.println(cx, "\n*** Target key exists");
                 if t.options.replace {
@@ -382,7 +398,8 @@ impl MigrateKeys {
                 self.at = At::SourceDigests;
                 Flow::Ask(self.source, self.with_keys(&["DEBUG", "DIGEST-VALUE"]))
             }
-            // redis-cli ignores a missing reply and carries on. The next request will then fail for the same reason.
+            // redis-cli ignores a missing reply and carries on. The next request will then fail for
+            // the same reason.
             (At::Migrate, Event::Lost) => self.ask_keys(t),
             (At::Migrate, _) => self.sent(t, cx),
             (At::Owner, _) if t.found.is_none() && t.ok => {
@@ -390,7 +407,12 @@ impl MigrateKeys {
                 if !t.fixing {
                     return self.again(t, false);
                 }
-                say!(t, cx, "*** Slot was not served, setting owner to node {}.", t.addr(self.target));
+                say!(
+                    t,
+                    cx,
+                    "*** Slot was not served, setting owner to node {}.",
+                    t.addr(self.target)
+                );
                 let step = SetSlot::new(self.source, self.slot, "node", self.target);
                 Flow::Again(vec![SetSlot { on_error: OnError::GoOn, ..step }.into()])
             }
@@ -418,7 +440,10 @@ impl MigrateKeys {
 
     fn ask_keys(&mut self, t: &Tool) -> Flow {
         self.at = At::Keys;
-        Flow::ask(self.source, format!("CLUSTER GETKEYSINSLOT {} {}", self.slot, t.options.pipeline))
+        Flow::ask(
+            self.source,
+            format!("CLUSTER GETKEYSINSLOT {} {}", self.slot, t.options.pipeline),
+        )
     }
 
     /// valkey: valkey-cli.c clusterManagerMigrateKeysInSlot @9.1
@@ -478,14 +503,21 @@ impl MigrateKeys {
             return self.replace(t, cx);
         }
         let n = differing.len();
-        say!(t, cx, "*** Found {n} key(s) in both source node and target node having different values.");
+        say!(
+            t,
+            cx,
+            "*** Found {n} key(s) in both source node and target node having different values."
+        );
         say!(t, cx, "    Source node: {}", t.addr(self.source));
         say!(t, cx, "    Target node: {}", t.addr(self.target));
         t.println(cx, "    Keys(s):");
         for key in differing {
             say!(t, cx, "    - {key}");
         }
-        t.println(cx, "Please fix the above key(s) manually and try again or relaunch the command ");
+        t.println(
+            cx,
+            "Please fix the above key(s) manually and try again or relaunch the command ",
+        );
         t.println(cx, "with --cluster-replace option to force key overriding.");
         self.fail(t, cx)
     }

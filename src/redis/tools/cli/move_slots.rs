@@ -1,6 +1,7 @@
 //! Atomic slot migration, in which the servers move a set of slots in one operation.
 //!
-//! The tool sends the initial command to the source (Valkey) or the target (Redis), then polls until the migration finishes.
+//! The tool sends the initial command to the source (Valkey) or the target (Redis), then polls
+//! until the migration finishes.
 
 use super::{Cx, Dur, Event, Flow, Tool, Value};
 use crate::slot::SlotSet;
@@ -36,8 +37,13 @@ impl MoveSlots {
         match (self.at, event) {
             (At::Begin, _) => {
                 let (from, to) = (t.addr(self.source), t.addr(self.target));
-                let ranges = self.bounds().chunks(2).map(|b| b.join("-")).collect::<Vec<_>>().join(",");
-                say!(t, cx, "Moving slot range {ranges} from {from} to {to} via atomic slot migration");
+                let ranges =
+                    self.bounds().chunks(2).map(|b| b.join("-")).collect::<Vec<_>>().join(",");
+                say!(
+                    t,
+                    cx,
+                    "Moving slot range {ranges} from {from} to {to} via atomic slot migration"
+                );
                 self.at = At::Told;
                 let mut words = vec!["CLUSTER".into(), "MIGRATESLOTS".into(), "SLOTSRANGE".into()];
                 words.extend(self.bounds());
@@ -74,7 +80,11 @@ impl MoveSlots {
                     state @ ("failed" | "cancelled" | "canceled")
                         if self.task.is_none() || state == "canceled" =>
                     {
-                        let why = if self.task.is_none() { field("message") } else { field("last_error") };
+                        let why = if self.task.is_none() {
+                            field("message")
+                        } else {
+                            field("last_error")
+                        };
                         t.error = Some(format!("slot migration {state}: {why}"));
                         Flow::Fail
                     }

@@ -21,16 +21,19 @@ pub(super) struct Node {
     /// Id of the master that this node replicates or will replicate. `None` for masters.
     pub replicate: Option<String>,
     pub slots: SlotSet,
-    /// Number of slots when the node was loaded, or when `create` assigned them. Not updated when slots are moved.
+    /// Number of slots when the node was loaded, or when `create` assigned them. Not updated when
+    /// slots are moved.
     pub slots_count: u16,
-    /// Migrating slots, each with the other node's id, in CLUSTER NODES order. `importing` has the same format.
+    /// Migrating slots, each with the other node's id, in CLUSTER NODES order. `importing` has the
+    /// same format.
     pub migrating: Vec<(u16, String)>,
     pub importing: Vec<(u16, String)>,
     pub epoch: u64,
     pub replicas: u32,
     pub weight: Single,
     pub balance: i32,
-    /// Whether the tool has assigned slots or a master to this node but not yet sent it that configuration.
+    /// Whether the tool has assigned slots or a master to this node but not yet sent it that
+    /// configuration.
     pub dirty: bool,
 }
 
@@ -40,7 +43,8 @@ impl Node {
         Node { addr, cport, weight: Single::from_int(1), ..Node::default() }
     }
 
-    /// Updates the node from a line of CLUSTER NODES. Slots are only updated from the line that is marked `myself`.
+    /// Updates the node from a line of CLUSTER NODES. Slots are only updated from the line that is
+    /// marked `myself`.
     ///
     /// redis: redis-cli.c clusterManagerNodeLoadInfo @7.0.15
     pub fn learn(&mut self, line: &NodeLine) {
@@ -76,13 +80,15 @@ impl Node {
         !self.slave && self.replicate.is_none()
     }
 
-    /// Returns the address from a CLUSTER NODES line, or `None` if the IP address or port is missing.
+    /// Returns the address from a CLUSTER NODES line, or `None` if the IP address or port is
+    /// missing.
     pub fn address_in(line: &NodeLine) -> Option<Addr> {
         let ip = address::read(&line.ip)?;
         (line.port != 0).then_some(Addr { ip, port: line.port })
     }
 
-    /// Describes the node in a few lines, without a final newline. redis: redis-cli.c clusterManagerNodeInfo @7.0.15
+    /// Describes the node in a few lines, without a final newline. redis: redis-cli.c
+    /// clusterManagerNodeInfo @7.0.15
     pub fn describe(&self, indent: usize) -> String {
         let space = " ".repeat(indent);
         let is_planned_replica = self.dirty && self.replicate.is_some();
@@ -117,13 +123,15 @@ pub(super) fn ranges(slots: &SlotSet) -> String {
     slots.ranges().iter().map(each).collect::<Vec<_>>().join(",")
 }
 
-/// Returns a signature of the slot ownership in a CLUSTER NODES reply, for comparing nodes. `None` if no slot has an owner.
+/// Returns a signature of the slot ownership in a CLUSTER NODES reply, for comparing nodes. `None`
+/// if no slot has an owner.
 ///
 /// redis: redis-cli.c clusterManagerGetConfigSignature @7.0.15
 pub(super) fn signature(nodes: &str) -> Option<String> {
     let owned = |l: &str| {
         let f: Vec<&str> = l.split(' ').collect();
-        let mut slots: Vec<&str> = f.get(8..)?.iter().copied().filter(|s| !s.starts_with('[')).collect();
+        let mut slots: Vec<&str> =
+            f.get(8..)?.iter().copied().filter(|s| !s.starts_with('[')).collect();
         slots.sort();
         (!slots.is_empty()).then(|| format!("{}:{}", f[0], slots.join(",")))
     };
@@ -138,8 +146,10 @@ mod tests {
     use crate::text::parse_nodes;
 
     const TEXT: &str = "\
-aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 10.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-5460 5462 [5461->-bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb]
-bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 10.0.0.2:7000@17000 slave aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 0 1 1 connected
+aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 10.0.0.1:7000@17000 myself,master - 0 0 1 connected \
+                        0-5460 5462 [5461->-bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb]
+bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb 10.0.0.2:7000@17000 slave \
+                        aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa 0 1 1 connected
 ";
 
     #[test]

@@ -1,7 +1,9 @@
 //! `rebalance`: moves slots between masters until each has a share proportional to its weight.
 
 use super::move_slot::{MoveOptions, MoveSlot};
-use super::{Cx, Event, Flow, Tool, check::Check, move_slots::MoveSlots, reshard::table, single::Single};
+use super::{
+    Cx, Event, Flow, Tool, check::Check, move_slots::MoveSlots, reshard::table, single::Single,
+};
 
 /// redis: redis-cli.c clusterManagerCommandRebalance @7.0.15
 #[derive(Clone, Debug, Default)]
@@ -47,7 +49,11 @@ impl Rebalance {
                 }
                 if !self.balance(t) {
                     let most = t.options.threshold;
-                    say!(t, cx, "*** No rebalancing needed! All nodes are within the {most}% threshold.");
+                    say!(
+                        t,
+                        cx,
+                        "*** No rebalancing needed! All nodes are within the {most}% threshold."
+                    );
                     return Flow::Done;
                 }
                 let (n, weight) = (self.nodes.len(), self.total_weight);
@@ -80,14 +86,16 @@ impl Rebalance {
         true
     }
 
-    /// Calculates each master's slot surplus. Returns whether any surplus or deficit exceeds the threshold.
+    /// Calculates each master's slot surplus. Returns whether any surplus or deficit exceeds the
+    /// threshold.
     fn balance(&mut self, t: &mut Tool) -> bool {
         let threshold = t.options.threshold;
         let part = Single::from_int(16_384).div(self.total_weight);
         let (mut over, mut total) = (false, 0);
         for &n in &self.nodes {
             let node = &mut t.nodes[n];
-            let (has, expected) = (i32::from(node.slots_count), part.mul(node.weight).floor() as i32);
+            let (has, expected) =
+                (i32::from(node.slots_count), part.mul(node.weight).floor() as i32);
             node.balance = has - expected;
             total += node.balance;
             over |= match has {
@@ -96,7 +104,8 @@ impl Rebalance {
                 _ => threshold.is_below(100 * u64::from(node.balance.unsigned_abs()), has as u64),
             };
         }
-        // Rounding leaves some slots unallocated. Distribute them round-robin among the masters without a surplus.
+        // Rounding leaves some slots unallocated. Distribute them round-robin among the masters
+        // without a surplus.
         while over && total > 0 && self.nodes.iter().any(|&n| t.nodes[n].balance <= 0) {
             for &n in &self.nodes {
                 if t.nodes[n].balance <= 0 && total > 0 {
@@ -109,11 +118,13 @@ impl Rebalance {
         over
     }
 
-    /// Starts the next transfer, from the master with the largest surplus to the one with the largest deficit.
+    /// Starts the next transfer, from the master with the largest surplus to the one with the
+    /// largest deficit.
     fn transfer(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> Flow {
         while self.ends.0 < self.ends.1 {
             let (to, from) = (self.nodes[self.ends.0], self.nodes[self.ends.1]);
-            let slots = t.nodes[to].balance.unsigned_abs().min(t.nodes[from].balance.unsigned_abs());
+            let slots =
+                t.nodes[to].balance.unsigned_abs().min(t.nodes[from].balance.unsigned_abs());
             if slots == 0 {
                 self.settle(t, 0);
                 continue;
@@ -140,12 +151,18 @@ impl Rebalance {
         match self.table.get(i) {
             Some(_) if t.options.atomic => {
                 self.at = At::Moved(self.table.len());
-                Flow::Again(vec![MoveSlots::new(from, to, self.table.iter().copied().collect()).into()])
+                Flow::Again(vec![
+                    MoveSlots::new(from, to, self.table.iter().copied().collect()).into(),
+                ])
             }
             Some(&slot) => {
                 self.at = At::Moved(i + 1);
-                let how =
-                    MoveOptions { quiet: true, update: true, keep_error: true, ..MoveOptions::default() };
+                let how = MoveOptions {
+                    quiet: true,
+                    update: true,
+                    keep_error: true,
+                    ..MoveOptions::default()
+                };
                 Flow::Again(vec![MoveSlot::new(from, to, slot, how).into()])
             }
             None => {

@@ -1,13 +1,16 @@
-//! The parts of `redis-cli --cluster fix` that repair uncovered slots and slots with multiple owners.
+//! The parts of `redis-cli --cluster fix` that repair uncovered slots and slots with multiple
+//! owners.
 
 use super::move_slot::{DelSlot, MostKeys, MoveSlot, SetOwner, SetSlot};
 use super::{Cx, Event, Flow, Step, Tool, fix::refuses_unreachable, node::ranges};
 
-/// Assigns each uncovered slot to a node that has keys in it, or to a random one. Sets [`Tool::ok`] if any slot was assigned.
+/// Assigns each uncovered slot to a node that has keys in it, or to a random one. Sets [`Tool::ok`]
+/// if any slot was assigned.
 ///
 /// redis: redis-cli.c clusterManagerFixSlotsCoverage, clusterManagerNodeMasterRandom @7.0.15
 ///
-/// deviates: the random node is drawn from the simulation's random stream. redis-cli seeds `rand()` with the time.
+/// deviates: the random node is drawn from the simulation's random stream. redis-cli seeds `rand()`
+/// with the time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FixCoverage {
     uncovered: Vec<u16>,
@@ -124,13 +127,15 @@ impl FixCoverage {
     }
 
     fn next(&mut self, t: &mut Tool, cx: &mut Cx<'_>, g: usize) -> Flow {
-        let Some((slot, holders)) = self.groups[g].first() else { return self.begin_group(t, cx, g + 1) };
+        let Some((slot, holders)) = self.groups[g].first() else {
+            return self.begin_group(t, cx, g + 1);
+        };
         let slot = *slot;
         let node = match g {
             0 => {
                 let masters = t.masters();
-                // redis-cli reseeds `rand()` with the time in seconds before each pick, so all picks within one second are the
-                // same.
+                // redis-cli reseeds `rand()` with the time in seconds before each pick, so all
+                // picks within one second are the same.
                 let mut rng = cx.stream(&format!("random master {}", cx.now.0 / 1_000_000));
                 masters[rng.below(masters.len() as u32) as usize]
             }
@@ -157,8 +162,8 @@ impl FixCoverage {
         let mut steps: Vec<Step> = Vec::new();
         for &node in holders.iter().filter(|&&n| n != target) {
             steps.push(SetSlot::new(node, slot, "NODE", target).into());
-            // This node no longer owns the slot but still holds its keys. Mark the slot as importing, so that the node executes
-            // MIGRATE instead of redirecting it.
+            // This node no longer owns the slot but still holds its keys. Mark the slot as
+            // importing, so that the node executes MIGRATE instead of redirecting it.
             steps.push(SetSlot::new(node, slot, "IMPORTING", target).into());
             steps.push(MoveSlot::keys_only(node, target, slot).into());
             steps.push(SetSlot::stable(node, slot).into());
@@ -167,7 +172,8 @@ impl FixCoverage {
     }
 }
 
-/// Makes the node with the most keys in a slot its sole owner. redis: redis-cli.c clusterManagerFixMultipleSlotOwners @7.0.15
+/// Makes the node with the most keys in a slot its sole owner. redis: redis-cli.c
+/// clusterManagerFixMultipleSlotOwners @7.0.15
 #[derive(Clone, Debug)]
 pub(super) struct FixOwners {
     slot: u16,

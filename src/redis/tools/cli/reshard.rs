@@ -49,13 +49,20 @@ impl Reshard {
 
     fn plan(&mut self, t: &mut Tool, cx: &mut Cx<'_>) -> bool {
         let o = t.options.clone();
-        let Some(target) = node_for_resharding(t, cx, &o.to.unwrap_or_default()) else { return false };
+        let Some(target) = node_for_resharding(t, cx, &o.to.unwrap_or_default()) else {
+            return false;
+        };
         self.target = target;
         let from = o.from.unwrap_or_default();
         let mut sources = Vec::new();
         for id in from.split(',').filter(|id| !id.is_empty()) {
             if id == "all" {
-                sources = t.list.iter().copied().filter(|&n| t.nodes[n].is_master() && n != target).collect();
+                sources = t
+                    .list
+                    .iter()
+                    .copied()
+                    .filter(|&n| t.nodes[n].is_master() && n != target)
+                    .collect();
                 break;
             }
             match node_for_resharding(t, cx, id) {
@@ -100,12 +107,13 @@ fn node_for_resharding(t: &mut Tool, cx: &mut Cx<'_>, id: &str) -> Option<usize>
     found
 }
 
-/// Chooses the slots to move. Each source contributes its lowest-numbered slots, in proportion to how many it owns. The largest
-/// source's share is rounded up and the others are rounded down.
+/// Chooses the slots to move. Each source contributes its lowest-numbered slots, in proportion to
+/// how many it owns. The largest source's share is rounded up and the others are rounded down.
 ///
 /// redis: redis-cli.c clusterManagerComputeReshardTable @7.0.15
 ///
-/// deviates: sources with the same number of slots keep their order. redis-cli's `qsort` does not guarantee that.
+/// deviates: sources with the same number of slots keep their order. redis-cli's `qsort` does not
+/// guarantee that.
 pub(super) fn table(t: &Tool, sources: &[usize], slots: u32) -> Vec<(usize, u16)> {
     let mut sorted = sources.to_vec();
     sorted.sort_by_key(|&n| std::cmp::Reverse(t.nodes[n].slots_count));

@@ -1,5 +1,5 @@
-//! Emulates C's `float` arithmetic with integers. redis-cli uses `float` to calculate how many slots to move, and rounding can
-//! change the result by one slot.
+//! Emulates C's `float` arithmetic with integers. redis-cli uses `float` to calculate how many
+//! slots to move, and rounding can change the result by one slot.
 
 /// A non-negative number `mantissa * 2^exponent`, with a mantissa below 2^24.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -17,7 +17,8 @@ impl Single {
             return Single::default();
         }
         // Scale the quotient to at least 26 bits, so that it can be rounded to 24.
-        let shift = (26 + (128 - d.leading_zeros()) as i32 - (128 - n.leading_zeros()) as i32).max(0) as u32;
+        let shift = (26 + (128 - d.leading_zeros()) as i32 - (128 - n.leading_zeros()) as i32)
+            .max(0) as u32;
         let shift = shift.min(n.leading_zeros());
         let scaled = n << shift;
         let (quotient, rest) = (scaled / d, scaled % d);
@@ -58,7 +59,8 @@ impl Single {
         Single::ratio(product, 1, self.exponent + other.exponent)
     }
     pub fn add(self, other: Single) -> Single {
-        let (low, high) = if self.exponent <= other.exponent { (self, other) } else { (other, self) };
+        let (low, high) =
+            if self.exponent <= other.exponent { (self, other) } else { (other, self) };
         let apart = (high.exponent - low.exponent) as u32;
         if low.mantissa == 0 || apart > 80 {
             return high;
@@ -131,7 +133,10 @@ mod tests {
             assert_eq!(sum.to_string(), format!("{:.2}", hard + a as f32));
         }
         for text in ["0.1", "1.7", "3", ".5", "12.345"] {
-            assert_eq!(value(Single::parse(text).expect(text)), text.parse::<f32>().expect("a float"));
+            assert_eq!(
+                value(Single::parse(text).expect(text)),
+                text.parse::<f32>().expect("a float")
+            );
         }
         assert_eq!(Single::parse("1e3"), None);
     }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    Cx, Dur, Tool, Value, backup, call, check, create, fix, load, members, move_slot, move_slots, rebalance,
-    repair, reshard,
+    Cx, Dur, Tool, Value, backup, call, check, create, fix, load, members, move_slot, move_slots,
+    rebalance, repair, reshard,
 };
 use crate::redis::repl::BulkPart;
 use crate::redis::request::{Command, request};

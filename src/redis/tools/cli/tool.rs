@@ -5,7 +5,8 @@ use std::{collections::VecDeque, sync::Arc};
 use super::line::{Operation, Options};
 use super::node::Node;
 use super::{
-    Addr, Cx, Event, Flow, Step, Value, backup, call, check, create, load, members, rebalance, reshard,
+    Addr, Cx, Event, Flow, Step, Value, backup, call, check, create, load, members, rebalance,
+    reshard,
 };
 use crate::trace::{Fact, Level};
 
@@ -17,7 +18,8 @@ pub(super) struct Tool {
     pub answers: VecDeque<String>,
     /// All nodes seen so far. Steps identify nodes by their index here.
     pub nodes: Vec<Node>,
-    /// The cluster's nodes, in redis-cli's order: the one from the command line first, then the nodes that it knows.
+    /// The cluster's nodes, in redis-cli's order: the one from the command line first, then the
+    /// nodes that it knows.
     pub list: Vec<usize>,
     pub unreachable_masters: u32,
     /// Errors found by checks. Some subcommands refuse to run if there are any.
@@ -31,7 +33,8 @@ pub(super) struct Tool {
     pub error: Option<String>,
     /// The current, unterminated line of output.
     text: String,
-    /// Whether the current line is routine, repetitive output, which is traced at notice level instead of headline level.
+    /// Whether the current line is routine, repetitive output, which is traced at notice level
+    /// instead of headline level.
     routine: bool,
     /// All complete lines of output so far.
     pub output: Vec<Arc<str>>,
@@ -52,27 +55,47 @@ impl Tool {
             }
             Operation::Info { at } => vec![self.load(at), check::ShowInfo::default().into()],
             Operation::Check { at } | Operation::Fix { at } => {
-                vec![self.load(at), check::ShowInfo::default().into(), check::Check::decisive().into()]
+                vec![
+                    self.load(at),
+                    check::ShowInfo::default().into(),
+                    check::Check::decisive().into(),
+                ]
             }
             Operation::Reshard { at } => {
-                vec![self.load(at), check::Check::new(false).into(), reshard::Reshard::default().into()]
+                vec![
+                    self.load(at),
+                    check::Check::new(false).into(),
+                    reshard::Reshard::default().into(),
+                ]
             }
-            Operation::Rebalance { at } => vec![self.load(at), rebalance::Rebalance::default().into()],
+            Operation::Rebalance { at } => {
+                vec![self.load(at), rebalance::Rebalance::default().into()]
+            }
             Operation::AddNode { new, at } => {
                 say!(self, cx, ">>> Adding node {new} to cluster {at}");
                 let load = self.load(at);
                 let known = self.nodes.len() - 1;
-                vec![load, check::Check::new(false).into(), members::AddNode::new(new, known).into()]
+                vec![
+                    load,
+                    check::Check::new(false).into(),
+                    members::AddNode::new(new, known).into(),
+                ]
             }
             Operation::DelNode { at, id } => {
                 say!(self, cx, ">>> Removing node {id} from cluster {at}");
                 vec![self.load(at), members::DelNode::new(id).into()]
             }
             Operation::Backup { at, dir } => {
-                vec![self.load(at), check::Check::new(false).into(), backup::Backup::new(dir).into()]
+                vec![
+                    self.load(at),
+                    check::Check::new(false).into(),
+                    backup::Backup::new(dir).into(),
+                ]
             }
             Operation::Call { at, words } => vec![self.load(at), call::Call::new(words).into()],
-            Operation::SetTimeout { at, ms } => vec![self.load(at), call::SetTimeout::new(ms).into()],
+            Operation::SetTimeout { at, ms } => {
+                vec![self.load(at), call::SetTimeout::new(ms).into()]
+            }
         }
     }
 
@@ -192,7 +215,8 @@ impl Tool {
         }
     }
 
-    /// Prints an error found by a check and adds it to `errors`. redis: redis-cli.c clusterManagerOnError @7.0.15
+    /// Prints an error found by a check and adds it to `errors`. redis: redis-cli.c
+    /// clusterManagerOnError @7.0.15
     pub fn on_error(&mut self, cx: &mut Cx<'_>, error: String) {
         self.println(cx, &error);
         self.errors.push(error);
@@ -212,7 +236,11 @@ impl Tool {
             let addr = self.addr(n);
             match self.by_id(&id) {
                 Some(master) => self.nodes[master].replicas += 1,
-                None => say!(self, cx, "*** WARNING: {addr} claims to be slave of unknown node ID {id}."),
+                None => say!(
+                    self,
+                    cx,
+                    "*** WARNING: {addr} claims to be slave of unknown node ID {id}."
+                ),
             }
         }
     }

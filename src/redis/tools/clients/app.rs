@@ -1,7 +1,8 @@
 //! An application with a cluster-aware client library.
 //!
-//! Each in-flight command occupies a `Lane`. The command is routed to a node using the slot map, waits for a connection, is
-//! sent, and then either gets a reply or fails. [`Rules`] decide whether to retry.
+//! Each in-flight command occupies a `Lane`. The command is routed to a node using the slot map,
+//! waits for a connection, is sent, and then either gets a reply or fails. [`Rules`] decide whether
+//! to retry.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -39,8 +40,8 @@ pub struct AppSpec {
     pub keys: Keys,
     /// Size of values in bytes.
     pub value_size: u32,
-    /// The replica count and timeout for a WAIT after each write. A write counts as acknowledged only if enough replicas
-    /// confirm it.
+    /// The replica count and timeout for a WAIT after each write. A write counts as acknowledged
+    /// only if enough replicas confirm it.
     pub wait: Option<(u32, Dur)>,
 }
 
@@ -82,8 +83,8 @@ pub(super) struct Lane {
     /// Incremented with each attempt. Replies to earlier attempts are ignored.
     pub serial: u32,
     key: u32,
-    /// For a write, its sequence number. For a read, the sequence number of the key's last acknowledged write when the read
-    /// began.
+    /// For a write, its sequence number. For a read, the sequence number of the key's last
+    /// acknowledged write when the read began.
     version: u32,
     write: bool,
     slot: u16,
@@ -96,7 +97,8 @@ pub(super) struct Lane {
     redirections: u32,
     /// Number of consecutive failures.
     pub failures: u32,
-    /// Whether an earlier attempt got no reply. In that case, the command may already have been executed.
+    /// Whether an earlier attempt got no reply. In that case, the command may already have been
+    /// executed.
     pub maybe: bool,
     began: NodeTime,
 }
@@ -162,7 +164,8 @@ pub struct App {
     next_due: NodeTime,
     chooser: Chooser,
     names: Arc<[Bytes]>,
-    /// Whether the slots in the history have been grouped by shard yet. This happens when the first slot map arrives.
+    /// Whether the slots in the history have been grouped by shard yet. This happens when the first
+    /// slot map arrives.
     pub(super) grouped: bool,
     keys: Rng,
     pub(super) chance: Rng,
@@ -223,7 +226,8 @@ impl App {
         self.start_refresh(cx, None);
         match self.spec.load {
             Load::Open { interval, .. } => {
-                // Start at a random offset, so that identical clients do not all send at the same time.
+                // Start at a random offset, so that identical clients do not all send at the same
+                // time.
                 self.next_due = cx.now + Dur(self.keys.below64(interval.0.max(1)));
                 cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
             }
@@ -235,7 +239,8 @@ impl App {
         }
     }
 
-    /// Sends the next scheduled command of an open-loop client, or drops it if too many commands are in progress.
+    /// Sends the next scheduled command of an open-loop client, or drops it if too many commands
+    /// are in progress.
     pub fn due(&mut self, cx: &mut Cx<'_>) {
         if !self.running {
             return;
@@ -255,8 +260,9 @@ impl App {
         let mut key = self.chooser.draw(&mut self.keys) % n.max(1);
         if write && self.history.registers[key as usize].busy {
             // Only one write per key can be in flight, so use the next free key.
-            let free =
-                (1..n).map(|step| (key + step) % n).find(|&k| !self.history.registers[k as usize].busy);
+            let free = (1..n)
+                .map(|step| (key + step) % n)
+                .find(|&k| !self.history.registers[k as usize].busy);
             let Some(free) = free else {
                 self.history.counts.dropped += 1;
                 return self.rest(cx, at, true);
@@ -271,7 +277,8 @@ impl App {
         };
         let slot = self.history.registers[key as usize].slot;
         let serial = self.lanes[at as usize].serial;
-        self.lanes[at as usize] = Lane { serial, key, version, write, slot, began: cx.now, ..Lane::idle() };
+        self.lanes[at as usize] =
+            Lane { serial, key, version, write, slot, began: cx.now, ..Lane::idle() };
         if let Some(age) = self.spec.rules.max_age
             && cx.now.since(self.refreshed_at) > age
         {
@@ -280,7 +287,8 @@ impl App {
         self.route(cx, at);
     }
 
-    /// Ends the command in this lane. If the lane belongs to a worker, its next command starts after a pause.
+    /// Ends the command in this lane. If the lane belongs to a worker, its next command starts
+    /// after a pause.
     fn rest(&mut self, cx: &mut Cx<'_>, at: u32, failed: bool) {
         // Bump the serial number, so that late replies to this command are ignored.
         let lane = &mut self.lanes[at as usize];
@@ -307,7 +315,8 @@ impl App {
 
     // ---- routing --------------------------------------------------------------------------------
 
-    /// Routes the command using the slot map: to the slot's master, or to a replica if the client reads from replicas.
+    /// Routes the command using the slot map: to the slot's master, or to a replica if the client
+    /// reads from replicas.
     pub(super) fn route(&mut self, cx: &mut Cx<'_>, at: u32) {
         if !self.topology.is_known() {
             return self.await_map(cx, at, None);
@@ -315,7 +324,9 @@ impl App {
         let lane = &self.lanes[at as usize];
         let (slot, read) = (lane.slot, !lane.write);
         let node = match self.topology.shard(slot) {
-            Some(s) if read && self.spec.read_from == ReadFrom::Replica && !s.replicas.is_empty() => {
+            Some(s)
+                if read && self.spec.read_from == ReadFrom::Replica && !s.replicas.is_empty() =>
+            {
                 s.replicas[self.chance.below(s.replicas.len() as u32) as usize]
             }
             Some(s) => s.master,
@@ -333,7 +344,8 @@ impl App {
             self.transmit(cx, at);
         } else {
             let rules = &self.spec.rules;
-            let timeout = if self.waits_for_links() { rules.timeout } else { rules.connect_timeout };
+            let timeout =
+                if self.waits_for_links() { rules.timeout } else { rules.connect_timeout };
             let deadline = timeout.map_or(NEVER, |t| cx.now + t);
             let lane = &mut self.lanes[at as usize];
             (lane.stage, lane.deadline) = (Stage::Connecting, deadline);
@@ -377,8 +389,10 @@ impl App {
         let lane = &self.lanes[at as usize];
         let link = lane.link;
         if lane.stage == Stage::Waits {
-            let enough =
-                self.spec.wait.is_some_and(|(n, _)| v.as_int().is_some_and(|got| got >= i64::from(n)));
+            let enough = self
+                .spec
+                .wait
+                .is_some_and(|(n, _)| v.as_int().is_some_and(|got| got >= i64::from(n)));
             self.links.give_back(link);
             let outcome = if enough { Outcome::Acked } else { Outcome::Unknown };
             return self.end(cx, at, outcome, "too few replicas acknowledged");
@@ -450,7 +464,8 @@ impl App {
     fn busy(&mut self, cx: &mut Cx<'_>, at: u32, what: OnBusy, map: bool, text: &str) {
         match what {
             OnBusy::Pause(d) if self.may_retry(at) => {
-                self.lanes[at as usize].node = if map { NOBODY } else { self.lanes[at as usize].node };
+                self.lanes[at as usize].node =
+                    if map { NOBODY } else { self.lanes[at as usize].node };
                 self.sleep(cx, at, d);
             }
             OnBusy::Retry if self.may_retry(at) => {
@@ -463,7 +478,8 @@ impl App {
 
     // ---- failures -------------------------------------------------------------------------------
 
-    /// Handles a command that got no reply. The caller must already have closed the connection, if necessary.
+    /// Handles a command that got no reply. The caller must already have closed the connection, if
+    /// necessary.
     pub(super) fn failed(&mut self, cx: &mut Cx<'_>, at: u32, why: Why) {
         let rules = self.spec.rules;
         let lane = &mut self.lanes[at as usize];
@@ -525,7 +541,8 @@ impl App {
             }
             Backoff::OfTimeLeft { total } => {
                 let left = total.saturating_sub(cx.now.since(lane.began)).as_ms();
-                let attempts = u64::from(self.spec.rules.retries.saturating_sub(lane.retries)).max(1);
+                let attempts =
+                    u64::from(self.spec.rules.retries.saturating_sub(lane.retries)).max(1);
                 Dur::ms(self.chance.below64(left / (attempts * attempts) + 1))
             }
         };
@@ -544,7 +561,8 @@ impl App {
         let lane = &self.lanes[at as usize];
         let (key, version, node, slot) = (lane.key, lane.version, lane.node, lane.slot);
         // If an earlier attempt may have been executed, a refusal leaves the outcome unknown.
-        let outcome = if outcome == Outcome::Refused && lane.maybe { Outcome::Unknown } else { outcome };
+        let outcome =
+            if outcome == Outcome::Refused && lane.maybe { Outcome::Unknown } else { outcome };
         let ok = outcome == Outcome::Acked;
         if lane.write {
             match outcome {
@@ -558,7 +576,13 @@ impl App {
             if outcome == Outcome::Acked {
                 cx.note(Level::Debug, || Fact::WriteAcked { by, key, version, slot });
             } else {
-                cx.note(Level::Debug, || Fact::WriteFailed { by, key, version, slot, error: text.into() });
+                cx.note(Level::Debug, || Fact::WriteFailed {
+                    by,
+                    key,
+                    version,
+                    slot,
+                    error: text.into(),
+                });
             }
             if news {
                 cx.emit(match ok {

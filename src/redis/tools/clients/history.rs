@@ -1,7 +1,8 @@
 //! Tracks the outcomes of a client's commands.
 //!
-//! The writes to each key are numbered 1, 2, 3 and so on, and that number is the value written, so any copy of the data shows
-//! which write it contains. Memory use grows with the number of keys and failures, not with the number of commands.
+//! The writes to each key are numbered 1, 2, 3 and so on, and that number is the value written, so
+//! any copy of the data shows which write it contains. Memory use grows with the number of keys and
+//! failures, not with the number of commands.
 
 use super::{Dur, NodeTime};
 use std::collections::BTreeSet;
@@ -47,7 +48,8 @@ pub struct Register {
     pub busy: bool,
 }
 
-/// Records which node acknowledged a key's writes, from write number `version` until the key's next `Change`.
+/// Records which node acknowledged a key's writes, from write number `version` until the key's next
+/// `Change`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
     pub key: u32,
@@ -68,7 +70,8 @@ pub struct Outage {
 pub struct History {
     pub counts: Counts,
     pub registers: Vec<Register>,
-    /// Writes with an unknown outcome, as `(key, write number)`. Later writes to the same key may have been acknowledged.
+    /// Writes with an unknown outcome, as `(key, write number)`. Later writes to the same key may
+    /// have been acknowledged.
     pub holes: BTreeSet<(u32, u32)>,
     pub changes: Vec<Change>,
     /// The outages of each group of slots.
@@ -77,7 +80,8 @@ pub struct History {
 
 impl History {
     pub fn new(slots: impl Iterator<Item = u16>) -> History {
-        let register = |slot| Register { issued: 0, acked: 0, slot, part: 0, via: NOBODY, busy: false };
+        let register =
+            |slot| Register { issued: 0, acked: 0, slot, part: 0, via: NOBODY, busy: false };
         History { registers: slots.map(register).collect(), ..History::default() }
     }
 
@@ -124,8 +128,8 @@ impl History {
         self.counts.unknown += 1;
     }
 
-    /// Records whether a write to a group of slots succeeded. Returns true if it is the first write to the group, or if the
-    /// result differs from the previous one.
+    /// Records whether a write to a group of slots succeeded. Returns true if it is the first write
+    /// to the group, or if the result differs from the previous one.
     pub fn outage(&mut self, part: u16, ok: bool, now: NodeTime) -> bool {
         let part = usize::from(part);
         if self.outages.len() <= part {
@@ -206,7 +210,10 @@ mod tests {
         h.unknown(0, v);
         let v = write(&mut h);
         h.acked(0, v, 1);
-        assert_eq!((h.registers[0].acked, h.acked_between(0, 0, 3), h.acked_between(0, 1, 2)), (3, 2, 0));
+        assert_eq!(
+            (h.registers[0].acked, h.acked_between(0, 0, 3), h.acked_between(0, 1, 2)),
+            (3, 2, 0)
+        );
         assert_eq!(h.changes.len(), 2);
         let c = h.counts;
         assert_eq!((c.sent, c.acked, c.refused, c.unknown), (4, 2, 1, 1));

@@ -10,8 +10,8 @@ use crate::redis::request::Command;
 /// The request that a reply belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Expected {
-    /// The command in this lane. If the lane's serial number has changed, the reply belongs to an earlier attempt and is
-    /// ignored.
+    /// The command in this lane. If the lane's serial number has changed, the reply belongs to an
+    /// earlier attempt and is ignored.
     Command { lane: u32, serial: u32 },
     /// ASKING or READONLY, whose reply is ignored.
     Nothing,
@@ -24,7 +24,8 @@ pub struct Link {
     pub node: Node,
     pub conn: ConnId,
     pub up: bool,
-    /// Whether multiple commands are pipelined on this connection. Only a shared connection can be reopened.
+    /// Whether multiple commands are pipelined on this connection. Only a shared connection can be
+    /// reopened.
     pub shared: bool,
     /// Number of consecutive attempts to open this connection.
     pub attempts: u32,
@@ -63,7 +64,8 @@ impl Links {
         self.get(link).up
     }
 
-    /// If `shared`, returns the node's shared connection. Otherwise, takes an idle one from the node's pool.
+    /// If `shared`, returns the node's shared connection. Otherwise, takes an idle one from the
+    /// node's pool.
     pub fn take(&mut self, node: Node, shared: bool) -> Option<u32> {
         let pool = self.pool(node);
         if shared { pool.1 } else { pool.0.pop() }
@@ -105,12 +107,20 @@ impl Links {
             pool.1 = None;
         }
         self.free.push(link);
-        let closed = Link { node, conn: ConnId::NONE, shared: self.get(link).shared, ..Link::default() };
+        let closed =
+            Link { node, conn: ConnId::NONE, shared: self.get(link).shared, ..Link::default() };
         std::mem::replace(self.get_mut(link), closed)
     }
 
     #[inline]
-    pub fn command(&mut self, cx: &mut Cx<'_>, link: u32, message: Message, lane: u32, serial: u32) {
+    pub fn command(
+        &mut self,
+        cx: &mut Cx<'_>,
+        link: u32,
+        message: Message,
+        lane: u32,
+        serial: u32,
+    ) {
         self.send(cx, link, message, Expected::Command { lane, serial });
     }
     pub fn words(&mut self, cx: &mut Cx<'_>, link: u32, words: &[&str], expected: Expected) {

@@ -1,8 +1,8 @@
 //! Simulated clients.
 //!
-//! [`app`] is an application with a cluster-aware library, and `library` has the rules of popular libraries. [`sentinel`] has
-//! clients that find their master through sentinels. `probe` models the simple clients used when recording real clusters. Start
-//! with [`AppSpec`], then read `library`.
+//! [`app`] is an application with a cluster-aware library, and `library` has the rules of popular
+//! libraries. [`sentinel`] has clients that find their master through sentinels. `probe` models the
+//! simple clients used when recording real clusters. Start with [`AppSpec`], then read `library`.
 
 pub mod app;
 pub mod history;
@@ -31,10 +31,12 @@ pub use library::Rules;
 /// The kind and configuration of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientSpec {
-    /// Sends `SADD key n` to one node at a fixed rate, without waiting for replies. Ignores redirections, to show which
-    /// writes this node acknowledges. Stops when its connection is lost, unless `reconnects` is set.
+    /// Sends `SADD key n` to one node at a fixed rate, without waiting for replies. Ignores
+    /// redirections, to show which writes this node acknowledges. Stops when its connection is
+    /// lost, unless `reconnects` is set.
     Writer { node: Addr, key: String, interval: Dur, reconnects: bool },
-    /// Sends one write at a time to one node, every `period`, and records when the kind of reply changes.
+    /// Sends one write at a time to one node, every `period`, and records when the kind of reply
+    /// changes.
     Prober { node: Addr, key: String, period: Dur },
     /// An application with a cluster-aware library.
     App(Box<AppSpec>),
@@ -74,7 +76,8 @@ pub enum Answer {
 #[derive(Clone, Debug)]
 pub struct Client {
     pub spec: ClientSpec,
-    /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until the deployment is formed.
+    /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until
+    /// the deployment is formed.
     pub at_once: bool,
     /// The distribution of a prober's wake-up latency, and the random stream used to sample it.
     pub late: Option<(Quantiles, Rng)>,
@@ -128,7 +131,8 @@ impl Client {
             app.branch(salt);
         }
     }
-    /// Returns the simulated application, or `None` if it has not started or this is another kind of client.
+    /// Returns the simulated application, or `None` if it has not started or this is another kind
+    /// of client.
     pub fn app(&self) -> Option<&App> {
         self.app.as_deref()
     }
@@ -137,8 +141,8 @@ impl Client {
         let acked = |w: &Write| matches!(w.done, Some((_, Outcome::Acked)));
         self.writes.iter().enumerate().filter(move |(_, w)| acked(w)).map(|(i, _)| i)
     }
-    /// Returns the longest time without a successful write. If no write ever succeeded, returns zero for an application and
-    /// `None` for other clients.
+    /// Returns the longest time without a successful write. If no write ever succeeded, returns
+    /// zero for an application and `None` for other clients.
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
         if let Some(app) = &self.app {
             return Some(app.history.longest_outage(now));
@@ -194,7 +198,9 @@ fn handle(app: &mut App, cx: &mut Cx<'_>, input: Input) {
 /// Returns the address in a MOVED or ASK error, such as `MOVED 1234 10.0.0.1:7000`.
 fn target(error: &str) -> Option<Addr> {
     let mut words = error.split(' ');
-    let ("MOVED" | "ASK", _, at) = (words.next()?, words.next()?, words.next()?) else { return None };
+    let ("MOVED" | "ASK", _, at) = (words.next()?, words.next()?, words.next()?) else {
+        return None;
+    };
     let (ip, port) = at.rsplit_once(':')?;
     Some(Addr { ip: address::told(ip)?, port: port.parse().ok()? })
 }

@@ -1,9 +1,9 @@
-//! The writer and the prober, which mimic the clients used when recording real clusters. Each uses one node, one key and one
-//! connection.
+//! The writer and the prober, which mimic the clients used when recording real clusters. Each uses
+//! one node, one key and one connection.
 
 use super::{
-    Answer, Client, ClientSpec, ConnId, Cx, Dur, EXPIRE, Input, Message, NodeTime, Outcome, SEND, Timer,
-    Value, Write, answer,
+    Answer, Client, ClientSpec, ConnId, Cx, Dur, EXPIRE, Input, Message, NodeTime, Outcome, SEND,
+    Timer, Value, Write, answer,
 };
 use crate::redis::request::request;
 use crate::slot::key_slot;
@@ -51,8 +51,12 @@ impl Client {
                     self.put(cx);
                 }
             }
-            Input::ConnectFailed { conn, .. } if conn == self.probe.conn => self.lost(cx, Outcome::Refused),
-            Input::Closed { conn, .. } if conn == self.probe.conn => self.lost(cx, Outcome::Unknown),
+            Input::ConnectFailed { conn, .. } if conn == self.probe.conn => {
+                self.lost(cx, Outcome::Refused)
+            }
+            Input::Closed { conn, .. } if conn == self.probe.conn => {
+                self.lost(cx, Outcome::Unknown)
+            }
             Input::Message { message: Message::Reply(v), conn, .. } => self.reply(cx, conn, &v),
             _ => {}
         }
@@ -63,7 +67,9 @@ impl Client {
         self.probe.conn = ConnId::NONE;
         self.probe.connected = false;
         if let ClientSpec::Writer { reconnects, .. } = self.spec {
-            self.writes[self.probe.oldest..].iter_mut().for_each(|w| w.done = Some((cx.now, unanswered)));
+            self.writes[self.probe.oldest..]
+                .iter_mut()
+                .for_each(|w| w.done = Some((cx.now, unanswered)));
             self.probe.oldest = self.writes.len();
             self.running &= reconnects;
         } else {

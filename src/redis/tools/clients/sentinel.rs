@@ -1,4 +1,5 @@
-//! Clients of a Sentinel-monitored master. Most presets model a real library and ask the sentinels for the master's address.
+//! Clients of a Sentinel-monitored master. Most presets model a real library and ask the sentinels
+//! for the master's address.
 //!
 //! Each client writes numbered keys and records which address acknowledged each write.
 
@@ -16,15 +17,16 @@ pub enum Preset {
     /// Always uses one address, and never closes an open connection.
     #[default]
     Sticky,
-    /// Asks the sentinels in order before each connection, drops the connection after an error, and retries after 10 ms. This
-    /// matches the client used when recording real deployments.
+    /// Asks the sentinels in order before each connection, drops the connection after an error, and
+    /// retries after 10 ms. This matches the client used when recording real deployments.
     Resolve,
-    /// redis-py: uses SENTINEL MASTERS and ignores masters that the sentinel considers down. The sentinel that replied is tried
-    /// first next time.
+    /// redis-py: uses SENTINEL MASTERS and ignores masters that the sentinel considers down. The
+    /// sentinel that replied is tried first next time.
     RedisPy,
     /// Jedis: asks the sentinels once, then follows the `+switch-master` messages of all sentinels.
     Jedis,
-    /// Lettuce: asks the sentinels before each connection. The pause between attempts doubles after each failure.
+    /// Lettuce: asks the sentinels before each connection. The pause between attempts doubles after
+    /// each failure.
     Lettuce,
 }
 
@@ -37,22 +39,25 @@ impl Preset {
         ("lettuce", Preset::Lettuce),
     ];
 
-    /// Returns the program that the preset imitates (empty if there is none), and a description of its behaviour.
+    /// Returns the program that the preset imitates (empty if there is none), and a description of
+    /// its behaviour.
     pub fn doc(self) -> (&'static str, &'static str) {
         match self {
             Preset::Sticky => ("", "always uses one address, and never closes an open connection"),
             Preset::Resolve => (
                 "sentinel_recorder.py",
-                "asks the sentinels in order before each connection, drops it after an error, and retries after 10 ms",
+                "asks the sentinels in order before each connection, drops it after an error, and \
+                 retries after 10 ms",
             ),
             Preset::RedisPy => (
                 "redis-py 5, Sentinel.discover_master",
-                "sends SENTINEL MASTERS to the sentinels in order, beginning with the one that replied last time; ignores \
-                 masters that the sentinel considers down",
+                "sends SENTINEL MASTERS to the sentinels in order, beginning with the one that \
+                 replied last time; ignores masters that the sentinel considers down",
             ),
             Preset::Jedis => (
                 "jedis 5, JedisSentinelPool",
-                "asks once, then follows +switch-master of any sentinel; resubscribes 5 s after losing a connection",
+                "asks once, then follows +switch-master of any sentinel; resubscribes 5 s after \
+                 losing a connection",
             ),
             Preset::Lettuce => (
                 "lettuce 6, RedisClient with a sentinel URI",
@@ -83,7 +88,8 @@ pub struct SentinelClientSpec {
     pub interval: Dur,
     /// Maximum number of requests in flight.
     pub window: usize,
-    /// Connect and reply timeout, after which the client closes the connection. Sticky clients have no reply timeout.
+    /// Connect and reply timeout, after which the client closes the connection. Sticky clients have
+    /// no reply timeout.
     pub timeout: Dur,
 }
 
@@ -110,7 +116,8 @@ enum Phase {
 #[derive(Clone, Debug, Default)]
 pub struct SentinelClient {
     pub spec: SentinelClientSpec,
-    /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until the deployment is formed.
+    /// Whether the client starts writing as soon as its process starts. Otherwise, it waits until
+    /// the deployment is formed.
     pub at_once: bool,
     /// For each acknowledged write: its number, the time, and the index into `addrs`.
     pub acks: Vec<(u64, NodeTime, usize)>,
@@ -126,7 +133,8 @@ pub struct SentinelClient {
     next_send: NodeTime,
     order: Vec<usize>,
     sentinel_conns: Vec<ConnId>,
-    /// Sentinels to which the client has lost its subscription, each with the time at which to resubscribe.
+    /// Sentinels to which the client has lost its subscription, each with the time at which to
+    /// resubscribe.
     lost_subscriptions: Vec<(NodeTime, usize)>,
     /// The last known master.
     believed: Option<Addr>,
@@ -138,7 +146,8 @@ pub struct SentinelClient {
 const SEND: u8 = 0;
 const EXPIRE: u8 = 1;
 const LISTEN: u8 = 2;
-/// Pause before the client looks for the master again. With Lettuce, the pause grows after each failure instead.
+/// Pause before the client looks for the master again. With Lettuce, the pause grows after each
+/// failure instead.
 const REST: Dur = Dur::ms(10);
 /// How long to wait for a sentinel's reply.
 const ASK_TIMEOUT: Dur = Dur::ms(100);
@@ -152,8 +161,8 @@ const LONGEST_WAIT: Dur = Dur::secs(30);
 const RESUBSCRIBE: Dur = Dur::secs(5);
 const DATA_TAG: u32 = 1000;
 
-/// Returns how long a `select` with this timeout really takes. The kernel adds up to 0.1% of slack, and there is a short
-/// scheduling delay, so ten checks 50 ms apart take more than half a second.
+/// Returns how long a `select` with this timeout really takes. The kernel adds up to 0.1% of slack,
+/// and there is a short scheduling delay, so ten checks 50 ms apart take more than half a second.
 ///
 /// linux: select_estimate_accuracy
 fn select_time(after: Dur) -> Dur {
@@ -211,12 +220,18 @@ impl SentinelClient {
                 self.drop_connection(cx, "closed");
                 self.find(cx);
             }
-            Input::ConnectFailed { tag, .. } | Input::Closed { tag, .. } => self.sentinel_gone(cx, tag),
-            Input::Message { message: Message::Published(words), .. } => self.hear(cx, &published(&words)),
+            Input::ConnectFailed { tag, .. } | Input::Closed { tag, .. } => {
+                self.sentinel_gone(cx, tag)
+            }
+            Input::Message { message: Message::Published(words), .. } => {
+                self.hear(cx, &published(&words))
+            }
             Input::Message { conn, message: Message::Reply(v), .. } if conn == self.conn => {
                 self.answer(cx, &v)
             }
-            Input::Message { tag, message: Message::Reply(v), .. } => self.sentinel_answer(cx, tag, &v),
+            Input::Message { tag, message: Message::Reply(v), .. } => {
+                self.sentinel_answer(cx, tag, &v)
+            }
             _ => {}
         }
     }
@@ -249,7 +264,8 @@ impl SentinelClient {
 
     fn note(&mut self, cx: &Cx<'_>, class: &str) {
         let now = cx.now;
-        let e = self.errors.entry(class.into()).or_insert(Errors { count: 0, first: now, last: now });
+        let e =
+            self.errors.entry(class.into()).or_insert(Errors { count: 0, first: now, last: now });
         e.count += 1;
         e.last = now;
     }
@@ -258,7 +274,9 @@ impl SentinelClient {
 
     fn find(&mut self, cx: &mut Cx<'_>) {
         match (self.spec.preset, self.spec.addr, self.believed) {
-            (Preset::Sticky, Some(addr), _) | (Preset::Jedis, _, Some(addr)) => self.connect(cx, addr),
+            (Preset::Sticky, Some(addr), _) | (Preset::Jedis, _, Some(addr)) => {
+                self.connect(cx, addr)
+            }
             (Preset::Sticky, ..) => self.rest(cx),
             _ => self.ask(cx, 0),
         }
@@ -302,7 +320,8 @@ impl SentinelClient {
         self.connect(cx, addr);
     }
 
-    /// Returns the master's address from a reply to SENTINEL MASTERS, unless the sentinel considers the master down.
+    /// Returns the master's address from a reply to SENTINEL MASTERS, unless the sentinel considers
+    /// the master down.
     fn in_masters(&self, value: &Value) -> Option<Addr> {
         value.as_array()?.iter().find_map(|entry| {
             let pairs = entry.as_pairs()?;
@@ -310,8 +329,11 @@ impl SentinelClient {
                 pairs.iter().find(|(k, _)| k.as_str() == Some(name)).and_then(|(_, v)| v.as_str())
             };
             let flags: Vec<&str> = field("flags")?.split(',').collect();
-            let fine = flags.contains(&"master") && !flags.contains(&"s_down") && !flags.contains(&"o_down");
-            let addr = Addr { ip: address::told(field("ip")?)?, port: field("port")?.parse().ok()? };
+            let fine = flags.contains(&"master")
+                && !flags.contains(&"s_down")
+                && !flags.contains(&"o_down");
+            let addr =
+                Addr { ip: address::told(field("ip")?)?, port: field("port")?.parse().ok()? };
             (field("name")? == self.spec.group && fine).then_some(addr)
         })
     }
@@ -468,7 +490,10 @@ impl SentinelClient {
                 self.rest(cx);
             }
             Phase::Connected => {
-                let late = self.inflight.front().is_some_and(|(_, at)| cx.now.since(*at) > self.spec.timeout);
+                let late = self
+                    .inflight
+                    .front()
+                    .is_some_and(|(_, at)| cx.now.since(*at) > self.spec.timeout);
                 if late && self.spec.preset != Preset::Sticky {
                     self.drop_connection(cx, "reply-timeout");
                     self.find(cx);

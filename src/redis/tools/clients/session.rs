@@ -1,6 +1,8 @@
-//! Real programs connected to the simulation, which sees them as a single client with many connections.
+//! Real programs connected to the simulation, which sees them as a single client with many
+//! connections.
 //!
-//! `serve` forwards the data that arrives on real sockets. Replaying a recorded session reproduces the same run.
+//! `serve` forwards the data that arrives on real sockets. Replaying a recorded session reproduces
+//! the same run.
 
 use super::{Addr, ConnId, Cx, Dur, Input, Message, Timer, address};
 use std::fmt::Write as _;
@@ -38,8 +40,9 @@ pub struct Session(pub Vec<TimedAction>);
 impl Session {
     /// Formats the session as the contents of a session file.
     pub fn text(&self) -> String {
-        let mut out =
-            format!("{HEAD}\n# seconds, connection, action: + opens it, > sends a command, - closes it\n");
+        let mut out = format!(
+            "{HEAD}\n# seconds, connection, action: + opens it, > sends a command, - closes it\n"
+        );
         for TimedAction { at, conn, what } in &self.0 {
             let what = match what {
                 ClientAction::Open(to) => format!("+ {to}"),
@@ -83,15 +86,19 @@ fn parse_action(line: &str) -> Option<TimedAction> {
     let (time, rest) = line.split_once(' ')?;
     let (conn, rest) = rest.split_once(' ')?;
     let (whole, part) = time.split_once('.')?;
-    let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse::<u64>().ok())?;
-    let at = digits(whole)?.checked_mul(1_000_000)?.checked_add(digits(part).filter(|_| part.len() == 6)?)?;
+    let digits =
+        |text: &str| text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse::<u64>().ok())?;
+    let at = digits(whole)?
+        .checked_mul(1_000_000)?
+        .checked_add(digits(part).filter(|_| part.len() == 6)?)?;
     let what = match rest.split_at_checked(1)? {
         ("+", to) => {
             let (ip, port) = to.trim().rsplit_once(':')?;
             ClientAction::Open(Addr { ip: address::read(ip)?, port: port.parse().ok()? })
         }
         (">", words) => {
-            let words = split_args(words.trim().as_bytes()).ok().filter(|words| !words.is_empty())?;
+            let words =
+                split_args(words.trim().as_bytes()).ok().filter(|words| !words.is_empty())?;
             ClientAction::Send(words.into_iter().map(Into::into).collect())
         }
         ("-", "") => ClientAction::Close,
@@ -108,7 +115,8 @@ pub enum Received {
     Closed,
 }
 
-/// The simulated client that sends the requests of real programs, either live or from a recorded session.
+/// The simulated client that sends the requests of real programs, either live or from a recorded
+/// session.
 #[derive(Clone, Debug, Default)]
 pub struct Outside {
     session: Arc<Session>,
@@ -206,11 +214,13 @@ mod tests {
 
     #[test]
     fn parses_the_sessions_it_writes() {
-        let text = "# slotscope session 1\n# seconds, connection, action: + opens it, > sends a command, - closes it\n\
-            0.000001 1 + 127.0.0.1:7000\n1.500000 1 > SET \"a b\" \"\\x00\\n\"\n1.500000 1 > GET \"\"\n12.000000 1 -\n";
+        let text = "# slotscope session 1\n# seconds, connection, action: + opens it, > sends a \
+                    command, - closes it\n0.000001 1 + 127.0.0.1:7000\n1.500000 1 > SET \"a b\" \
+                    \"\\x00\\n\"\n1.500000 1 > GET \"\"\n12.000000 1 -\n";
         let session = Session::read(text).expect("a session");
         assert_eq!((session.0.len(), session.text().as_str()), (4, text));
-        let wrong = |line: &str| Session::read(&format!("{HEAD}\n2.000000 1 -\n{line}\n")).unwrap_err();
+        let wrong =
+            |line: &str| Session::read(&format!("{HEAD}\n2.000000 1 -\n{line}\n")).unwrap_err();
         assert_eq!(wrong("1.000000 1 -"), (3, "earlier than the line before".into()));
         for line in [
             "3.0 1 -",

@@ -1,5 +1,6 @@
-//! The client that writes during recorded reshards. It keeps a slot map, follows MOVED and ASK, sets one key at a time and
-//! counts the replies. With [`Pick::All`], it instead writes all keys to the source node in batches.
+//! The client that writes during recorded reshards. It keeps a slot map, follows MOVED and ASK,
+//! sets one key at a time and counts the replies. With [`Pick::All`], it instead writes all keys to
+//! the source node in batches.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -90,8 +91,8 @@ const PAUSE: Timer = Timer::Tick(1);
 /// Pause after an error that is not a redirection.
 const PAUSE_TIME: Dur = Dur::ms(10);
 const TRIES: u32 = 20;
-/// The client's CPU time per command and reply in microseconds, as (minimum, maximum jitter). Measured as the difference
-/// between the recorded client and a plain socket.
+/// The client's CPU time per command and reply in microseconds, as (minimum, maximum jitter).
+/// Measured as the difference between the recorded client and a plain socket.
 const OWN_TIME: (u64, u32) = (60, 80);
 /// Batch size for [`Pick::All`].
 const BATCH: u32 = 500;
@@ -114,7 +115,8 @@ impl Setter {
     pub fn stop(&mut self) {
         self.stopped = true;
     }
-    /// Returns the owner of a slot according to the client's map, or the seed node if the client has no map yet.
+    /// Returns the owner of a slot according to the client's map, or the seed node if the client
+    /// has no map yet.
     pub fn believes(&self, slot: u16) -> Addr {
         self.map.get(usize::from(slot)).copied().unwrap_or(self.spec.seed)
     }
@@ -124,10 +126,13 @@ impl Setter {
         match input {
             Input::Boot(_) => {
                 self.rng = Some(cx.stream("keys"));
-                self.target = if self.spec.pick == Pick::All { self.spec.source } else { self.spec.seed };
+                self.target =
+                    if self.spec.pick == Pick::All { self.spec.source } else { self.spec.seed };
                 self.put(cx);
             }
-            Input::Connected { conn, .. } if self.conns.get(&self.target) == Some(&conn) => self.put(cx),
+            Input::Connected { conn, .. } if self.conns.get(&self.target) == Some(&conn) => {
+                self.put(cx)
+            }
             Input::Message { message: Message::Reply(value), .. } => self.reply(cx, &value),
             Input::Timer(DUE) if self.state == State::Idle => self.next(cx),
             Input::Timer(PAUSE) if self.state == State::Pause => {
@@ -213,7 +218,9 @@ impl Setter {
         self.map = vec![self.spec.seed; usize::from(SLOTS)];
         for row in value.as_array().unwrap_or_default() {
             let row = row.as_array().unwrap_or_default();
-            let [Value::Int(first), Value::Int(last), Value::Array(node), ..] = row else { continue };
+            let [Value::Int(first), Value::Int(last), Value::Array(node), ..] = row else {
+                continue;
+            };
             let ip = node.first().and_then(Value::as_str).and_then(address::told);
             let port = node.get(1).and_then(Value::as_int);
             let (Some(ip), Some(port)) = (ip, port) else { continue };

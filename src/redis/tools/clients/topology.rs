@@ -10,7 +10,8 @@ pub type Node = u16;
 /// A placeholder index meaning "no node" or "no shard".
 pub const NOBODY: u16 = u16::MAX;
 
-/// Highest group number in a [`History`](super::History). Shards with a higher index share this group.
+/// Highest group number in a [`History`](super::History). Shards with a higher index share this
+/// group.
 const MOST: u16 = 1024;
 /// Maximum number of slot ranges to search linearly. Beyond that, the per-slot table is used.
 const FEW: usize = 8;
@@ -31,8 +32,8 @@ pub struct Topology {
     shards: Vec<Shard>,
     /// The shard index for each slot. Empty until the first slot map arrives.
     of_slot: Arc<Vec<u16>>,
-    /// The slot ranges of the latest CLUSTER SLOTS reply, each with the index of its shard. Cleared when MOVED changes the
-    /// map.
+    /// The slot ranges of the latest CLUSTER SLOTS reply, each with the index of its shard. Cleared
+    /// when MOVED changes the map.
     ranges: Vec<(std::ops::Range<usize>, u16)>,
 }
 
@@ -52,7 +53,8 @@ impl Topology {
     pub fn shard(&self, slot: u16) -> Option<&Shard> {
         let slot = usize::from(slot);
         let shard = match &self.ranges[..] {
-            // Later ranges override earlier ones. Searching a few ranges is faster than a random access to the large table.
+            // Later ranges override earlier ones. Searching a few ranges is faster than a random
+            // access to the large table.
             ranges @ [_, ..] if ranges.len() <= FEW => {
                 ranges.iter().rfind(|(range, _)| range.contains(&slot))?.1
             }
@@ -61,7 +63,8 @@ impl Topology {
         self.shards.get(usize::from(shard))
     }
 
-    /// Returns the group in which the slot's outages are recorded: its shard index, capped at `MOST`.
+    /// Returns the group in which the slot's outages are recorded: its shard index, capped at
+    /// `MOST`.
     pub fn group(&self, slot: u16) -> u16 {
         self.of_slot.get(usize::from(slot)).copied().unwrap_or(0).min(MOST)
     }
@@ -95,13 +98,14 @@ impl Topology {
             let (Some(first), Some(last)) = (first.as_int(), last.as_int()) else { return false };
             let Some(master) = address(master, from) else { continue };
             let master = self.node(master);
-            let replicas = replicas.iter().filter_map(|r| address(r, from)).map(|a| self.node(a)).collect();
+            let replicas =
+                replicas.iter().filter_map(|r| address(r, from)).map(|a| self.node(a)).collect();
             let shard = shards.iter().position(|s| s.master == master).unwrap_or_else(|| {
                 shards.push(Shard { master, replicas });
                 shards.len() - 1
             });
-            let range =
-                first.clamp(0, i64::from(SLOTS)) as usize..(last + 1).clamp(0, i64::from(SLOTS)) as usize;
+            let range = first.clamp(0, i64::from(SLOTS)) as usize
+                ..(last + 1).clamp(0, i64::from(SLOTS)) as usize;
             ranges.push((range, shard as u16));
         }
         // redis-cli and all libraries ignore a map without slots.
@@ -124,7 +128,8 @@ impl Topology {
     }
 }
 
-/// Parses a node's address from a CLUSTER SLOTS entry. An empty endpoint means the host that sent the reply.
+/// Parses a node's address from a CLUSTER SLOTS entry. An empty endpoint means the host that sent
+/// the reply.
 fn address(node: &Value, from: Addr) -> Option<Addr> {
     let [endpoint, port, ..] = node.as_array()? else { return None };
     let port = u16::try_from(port.as_int()?).ok()?;
@@ -165,14 +170,19 @@ mod tests {
         let promoted = t.node(addr(3));
         t.patch(7, promoted);
         assert_eq!(t.shard(7).map(|s| t.nodes[usize::from(s.master)]), Some(addr(3)));
-        assert_eq!(t.shard(7).map(|s| s.replicas.len()), Some(1), "the old master is now a replica");
+        assert_eq!(
+            t.shard(7).map(|s| s.replicas.len()),
+            Some(1),
+            "the old master is now a replica"
+        );
         assert_eq!(t.shard(8).map(|s| t.nodes[usize::from(s.master)]), Some(addr(1)));
     }
 
     #[test]
     fn ignores_a_reply_without_slots() {
         let mut t = map();
-        for bad in [Value::Array(vec![]), Value::error("ERR no"), Value::Array(vec![Value::Int(1)])] {
+        for bad in [Value::Array(vec![]), Value::error("ERR no"), Value::Array(vec![Value::Int(1)])]
+        {
             assert!(!t.replace(&bad, addr(1)));
         }
         assert!(t.shard(0).is_some() && t.is_known());

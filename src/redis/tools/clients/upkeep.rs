@@ -3,7 +3,9 @@
 use super::app::{App, NEVER, ReadFrom, Refresh, Stage, Wake, Why};
 use super::library::{OnFailure, Sharing, Sources};
 use super::topology::{NOBODY, Node};
-use super::{Addr, ConnId, Cx, Dur, EXPIRE, NodeTime, Outcome, Timer, Value, WAKE, links::Expected};
+use super::{
+    Addr, ConnId, Cx, Dur, EXPIRE, NodeTime, Outcome, Timer, Value, WAKE, links::Expected,
+};
 
 /// Maximum pause before reconnecting. lettuce: DefaultClientResources.DEFAULT_RECONNECT_DELAY
 const RECONNECT_MAX: Dur = Dur::secs(30);
@@ -88,7 +90,8 @@ impl App {
         }
     }
 
-    /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent but not yet answered.
+    /// Reconnects a shared connection after a delay. Its commands stay queued, including those sent
+    /// but not yet answered.
     fn reopen(&mut self, cx: &mut Cx<'_>, link: u32) {
         let l = self.links.get_mut(link);
         l.up = false;
@@ -119,7 +122,9 @@ impl App {
             return;
         }
         match self.links.get_mut(tag).expected.pop_front() {
-            Some(Expected::Command { lane, serial }) if self.lanes[lane as usize].serial == serial => {
+            Some(Expected::Command { lane, serial })
+                if self.lanes[lane as usize].serial == serial =>
+            {
                 self.answered(cx, lane, v);
             }
             Some(Expected::Map) => self.receive_map(cx, tag, v),
@@ -129,8 +134,9 @@ impl App {
 
     // ---- slot map -------------------------------------------------------------------------------
 
-    /// Parks a command until a new slot map arrives. The command then goes to its chosen node or, if it has none ([`NOBODY`]),
-    /// is routed using the new map. If `first` is given, that node is asked for the map first.
+    /// Parks a command until a new slot map arrives. The command then goes to its chosen node or,
+    /// if it has none ([`NOBODY`]), is routed using the new map. If `first` is given, that node is
+    /// asked for the map first.
     pub(super) fn await_map(&mut self, cx: &mut Cx<'_>, lane: u32, first: Option<Node>) {
         let at = &mut self.lanes[lane as usize];
         (at.stage, at.deadline) = (Stage::NeedsMap, NEVER);
@@ -143,8 +149,8 @@ impl App {
         }
     }
 
-    /// Refreshes the slot map in the background, unless a refresh is in progress or the last background refresh started less
-    /// than `rest` ago.
+    /// Refreshes the slot map in the background, unless a refresh is in progress or the last
+    /// background refresh started less than `rest` ago.
     pub(super) fn refresh_in_background(&mut self, cx: &mut Cx<'_>, rest: Dur) {
         if self.refresh.is_some() || self.asked_at.is_some_and(|t| cx.now.since(t) < rest) {
             return;
@@ -166,7 +172,8 @@ impl App {
             queue.retain(|&n| n != first);
             queue.push(first);
         }
-        self.refresh = Some(Refresh { queue, link: u32::MAX, deadline: NEVER, waiting: Vec::new() });
+        self.refresh =
+            Some(Refresh { queue, link: u32::MAX, deadline: NEVER, waiting: Vec::new() });
         self.ask_next(cx);
     }
 
@@ -276,7 +283,8 @@ impl App {
         let node = self.lanes[lane as usize].node;
         let first = self.lanes[lane as usize].failures < 2;
         match self.spec.rules.trouble {
-            // No node has been chosen yet, because these libraries refresh the slot map before retrying.
+            // No node has been chosen yet, because these libraries refresh the slot map before
+            // retrying.
             OnFailure::RefreshAndRetry | OnFailure::RetryThenRefresh if node == NOBODY => {
                 self.await_map(cx, lane, None)
             }
@@ -302,7 +310,9 @@ impl App {
         }
         for lane in 0..self.lanes.len() as u32 {
             let l = &self.lanes[lane as usize];
-            if l.deadline <= cx.now && matches!(l.stage, Stage::Connecting | Stage::Sent | Stage::Waits) {
+            if l.deadline <= cx.now
+                && matches!(l.stage, Stage::Connecting | Stage::Sent | Stage::Waits)
+            {
                 let link = l.link;
                 if !self.waits_for_links() {
                     self.drop_link(cx, link);
@@ -310,8 +320,10 @@ impl App {
                 self.failed(cx, lane, Why::Timeout);
             }
         }
-        let next =
-            self.lanes.iter().filter(|l| matches!(l.stage, Stage::Connecting | Stage::Sent | Stage::Waits));
+        let next = self
+            .lanes
+            .iter()
+            .filter(|l| matches!(l.stage, Stage::Connecting | Stage::Sent | Stage::Waits));
         let next = next.map(|l| l.deadline).chain(self.refresh.as_ref().map(|r| r.deadline)).min();
         self.expire_by(cx, next.unwrap_or(NEVER));
     }

@@ -8,8 +8,8 @@ use crate::base::exponential;
 /// When commands are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Load {
-    /// One command per `interval` on average, without waiting for replies. New commands are dropped while `in_flight` commands
-    /// are outstanding.
+    /// One command per `interval` on average, without waiting for replies. New commands are dropped
+    /// while `in_flight` commands are outstanding.
     Open { interval: Dur, poisson: bool, in_flight: u32 },
     /// Each worker waits for the reply, pauses for `think`, and sends the next command.
     Closed { workers: u32, think: Dur },
@@ -23,10 +23,13 @@ impl Load {
             Load::Closed { workers, .. } => workers,
         }
     }
-    /// Returns the time until the next command under [`Load::Open`]. The interval is random if `poisson` is set.
+    /// Returns the time until the next command under [`Load::Open`]. The interval is random if
+    /// `poisson` is set.
     pub fn gap(&self, rng: &mut Rng) -> Dur {
         match *self {
-            Load::Open { interval, poisson: true, .. } => exponential(interval, rng.u32()).max(Dur::us(1)),
+            Load::Open { interval, poisson: true, .. } => {
+                exponential(interval, rng.u32()).max(Dur::us(1))
+            }
             Load::Open { interval, .. } => interval,
             Load::Closed { .. } => Dur::ZERO,
         }

@@ -1,4 +1,5 @@
-//! Simulated Redis Cluster and Redis Sentinel deployments for tests, which control failures and time.
+//! Simulated Redis Cluster and Redis Sentinel deployments for tests, which control failures and
+//! time.
 //!
 //! ```no_run
 //! # fn main() -> std::io::Result<()> {
@@ -6,6 +7,7 @@
 //! println!("connect to {}", cluster.address("n1")?);
 //! cluster.kill("n1")?;
 //! cluster.step("30s")?; // 30 simulated seconds pass in milliseconds
+//!
 //! # Ok(())
 //! # }
 //! ```
@@ -23,8 +25,9 @@ pub struct Deployment {
 }
 
 impl Deployment {
-    /// Runs the program `slotscope` on PATH with options of `slotscope serve`, such as `["--masters", "5"]`, or with a scenario
-    /// file. Without options, this is a cluster of three masters with a replica each.
+    /// Runs the program `slotscope` on PATH with options of `slotscope serve`, such as
+    /// `["--masters", "5"]`, or with a scenario file. Without options, this is a cluster of three
+    /// masters with a replica each.
     ///
     /// # Errors
     /// The program is not on PATH, or has rejected the options and printed the reason.
@@ -41,7 +44,8 @@ impl Deployment {
             let (_, port) = line.strip_prefix("Faults and clock: ")?.split_once(" -p ")?;
             port.split(' ').next()?.parse().ok()
         });
-        deployment.control = control.ok_or_else(|| io::Error::other("slotscope has not started"))?;
+        deployment.control =
+            control.ok_or_else(|| io::Error::other("slotscope has not started"))?;
         Ok(deployment)
     }
 
@@ -52,7 +56,8 @@ impl Deployment {
     pub fn address(&self, node: &str) -> io::Result<SocketAddr> {
         let nodes = self.order("nodes")?;
         // Each node has four words: name, address, role and state.
-        let found = nodes.chunks(4).find(|words| words[0] == node).and_then(|words| words[1].parse().ok());
+        let found =
+            nodes.chunks(4).find(|words| words[0] == node).and_then(|words| words[1].parse().ok());
         found.ok_or_else(|| io::Error::other(format!("there is no node {node}")))
     }
 
@@ -72,7 +77,8 @@ impl Deployment {
         self.order(&format!("step {time}")).map(drop)
     }
 
-    /// Sends a command to the simulator and returns all texts in its reply. `help` lists the commands.
+    /// Sends a command to the simulator and returns all texts in its reply. `help` lists the
+    /// commands.
     ///
     /// # Errors
     /// The simulator rejects the command, or has ended.

@@ -32,7 +32,10 @@ impl Filter {
                 Some(t) => self.kind = Some(t),
                 None => return refuse(format!("Unknown client type '{}'", shown(value))),
             },
-            b"user" if value == DEFAULT.as_bytes() || s.sessions.access.users.named(value).is_some() => {
+            b"user"
+                if value == DEFAULT.as_bytes()
+                    || s.sessions.access.users.named(value).is_some() =>
+            {
                 self.user = Some(shown(value));
             }
             b"user" => return refuse(format!("No such user '{}'", shown(value))),
@@ -62,7 +65,8 @@ impl Filter {
     }
 }
 
-/// Closes the connections in `gone`. If the caller's is among them, it is closed after the reply has been sent.
+/// Closes the connections in `gone`. If the caller's is among them, it is closed after the reply
+/// has been sent.
 pub fn part_with(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, gone: Vec<ConnId>) {
     for conn in gone {
         if conn == caller.conn {
@@ -96,8 +100,9 @@ pub fn kill(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> 
             }
         }
     }
-    let fits =
-        |(conn, c): &(&ConnId, &Client)| filter.fits(s, **conn, c) && !(spare_me && **conn == caller.conn);
+    let fits = |(conn, c): &(&ConnId, &Client)| {
+        filter.fits(s, **conn, c) && !(spare_me && **conn == caller.conn)
+    };
     let gone: Vec<ConnId> = s.each_client().filter(fits).map(|(&conn, _)| conn).collect();
     let mut count = gone.len();
     if filter.fits_master(s) {
@@ -197,11 +202,14 @@ impl Server {
         self.sessions.mutes.iter().any(|(c, mute)| *c == conn && *mute != Mute::Next)
     }
 
-    /// Advances the CLIENT REPLY SKIP state after each command, so that only one command is skipped. redis: resetClient @7.0.15
+    /// Advances the CLIENT REPLY SKIP state after each command, so that only one command is
+    /// skipped. redis: resetClient @7.0.15
     #[cold]
     pub(crate) fn pass_mute(&mut self, conn: ConnId) {
         self.sessions.mutes.retain(|(c, mute)| *c != conn || *mute != Mute::Now);
-        if let Some((_, mute)) = self.sessions.mutes.iter_mut().find(|entry| **entry == (conn, Mute::Next)) {
+        if let Some((_, mute)) =
+            self.sessions.mutes.iter_mut().find(|entry| **entry == (conn, Mute::Next))
+        {
             *mute = Mute::Now;
         }
     }

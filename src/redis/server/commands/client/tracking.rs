@@ -2,18 +2,20 @@
 
 use super::super::super::command::prop;
 use super::super::{
-    Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, error, granted, int, refuse,
-    shown,
+    Bytes, Caller, Command, ConnId, Cx, Reply, SYNTAX, Server, Spec, Value, error, granted, int,
+    refuse, shown,
 };
 use super::on_or_off;
 use crate::redis::{Message, data::keyspace::Trie};
 use crate::resp::Protocol;
 use std::collections::BTreeMap;
 
-/// The channel for invalidation messages to RESP2 clients. redis: tracking.c TrackingChannelName @7.0.15
+/// The channel for invalidation messages to RESP2 clients. redis: tracking.c
+/// TrackingChannelName @7.0.15
 const CHANNEL: &str = "__redis__:invalidate";
 
-/// Tracks which keys each client may have cached. redis: tracking.c TrackingTable, PrefixTable @7.0.15
+/// Tracks which keys each client may have cached. redis: tracking.c TrackingTable,
+/// PrefixTable @7.0.15
 #[derive(Clone, Debug, Default)]
 pub struct Tracking {
     clients: BTreeMap<ConnId, Tracker>,
@@ -21,14 +23,16 @@ pub struct Tracking {
     readers: Trie<Vec<ConnId>>,
     /// Changed keys whose invalidation messages are still pending. `None` means all keys.
     changed: Vec<Option<Bytes>>,
-    /// For BCAST mode: the keys that changed in this turn of the event loop, each with the last client that changed it.
+    /// For BCAST mode: the keys that changed in this turn of the event loop, each with the last
+    /// client that changed it.
     of_turn: BTreeMap<Bytes, ConnId>,
 }
 
 /// The tracking options of a client.
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
-    /// The ID of the client to which invalidation messages are redirected, or 0 if they are not redirected.
+    /// The ID of the client to which invalidation messages are redirected, or 0 if they are not
+    /// redirected.
     pub redirect: u64,
     /// Whether the client with the ID in `redirect` has disconnected.
     pub redirect_broken: bool,
@@ -108,8 +112,8 @@ impl Tracking {
 }
 
 impl Server {
-    /// Sends invalidation messages for changed keys. `by` is the client that changed them. Clients in BCAST mode get their
-    /// messages at the end of the event loop iteration.
+    /// Sends invalidation messages for changed keys. `by` is the client that changed them. Clients
+    /// in BCAST mode get their messages at the end of the event loop iteration.
     ///
     /// redis: trackingInvalidateKey, trackingHandlePendingKeyInvalidations @7.0.15
     #[cold]
@@ -133,8 +137,8 @@ impl Server {
         }
     }
 
-    /// Sends BCAST invalidation messages at the end of an event loop iteration, and evicts tracked keys in excess of
-    /// `tracking-table-max-keys`.
+    /// Sends BCAST invalidation messages at the end of an event loop iteration, and evicts tracked
+    /// keys in excess of `tracking-table-max-keys`.
     ///
     /// redis: trackingBroadcastInvalidationMessages, trackingLimitUsedSlots @7.0.15
     #[cold]
@@ -143,9 +147,9 @@ impl Server {
         let changed = std::mem::take(&mut self.sessions.tracking.of_turn);
         for (conn, tracker) in self.sessions.tracking.clients.clone() {
             for prefix in &tracker.prefixes {
-                let news = changed
-                    .iter()
-                    .filter(|(key, by)| key.starts_with(prefix) && !(tracker.no_loop && **by == conn));
+                let news = changed.iter().filter(|(key, by)| {
+                    key.starts_with(prefix) && !(tracker.no_loop && **by == conn)
+                });
                 let keys: Vec<&Bytes> = news.map(|(key, _)| key).collect();
                 if !keys.is_empty() {
                     self.invalidate(cx, conn, Value::bulks(keys));
@@ -154,7 +158,9 @@ impl Server {
         }
         let most = self.conf.tracking_table_max_keys;
         while most > 0 && self.sessions.tracking.readers.len() > most {
-            let Some(key) = self.sessions.tracking.readers.iter().next().map(|(key, _)| key.clone()) else {
+            let Some(key) =
+                self.sessions.tracking.readers.iter().next().map(|(key, _)| key.clone())
+            else {
                 break;
             };
             for conn in self.sessions.tracking.readers.remove(&key).unwrap_or_default() {
@@ -165,7 +171,8 @@ impl Server {
 
     /// redis: sendTrackingMessage @7.0.15
     fn invalidate(&mut self, cx: &mut Cx<'_>, conn: ConnId, keys: Value) {
-        let speaks_new = |s: &Server, conn| s.client(conn).is_some_and(|c| c.protocol == Protocol::Resp3);
+        let speaks_new =
+            |s: &Server, conn| s.client(conn).is_some_and(|c| c.protocol == Protocol::Resp3);
         let Some(redirect) = self.sessions.tracking.of(conn).map(|t| t.redirect) else { return };
         let mut to = conn;
         if redirect != 0 {
@@ -174,7 +181,8 @@ impl Server {
                     tracker.redirect_broken = true;
                 }
                 if speaks_new(self, conn) {
-                    let words = vec![Value::bulk("tracking-redir-broken"), Value::Int(redirect as i64)];
+                    let words =
+                        vec![Value::bulk("tracking-redir-broken"), Value::Int(redirect as i64)];
                     cx.send(conn, Message::Reply(Value::Push(words)));
                 }
                 return;
@@ -192,7 +200,8 @@ impl Server {
     }
 }
 
-/// CLIENT TRACKING ON|OFF \[REDIRECT id\] \[PREFIX prefix...\] \[BCAST\] \[OPTIN\] \[OPTOUT\] \[NOLOOP\]
+/// CLIENT TRACKING ON|OFF \[REDIRECT id\] \[PREFIX prefix...\] \[BCAST\] \[OPTIN\] \[OPTOUT\]
+/// \[NOLOOP\]
 ///
 /// redis: clientCommand, enableTracking @7.0.15
 pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -246,7 +255,9 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
     if opt_in && opt_out {
         return refuse("You can't specify both OPTIN mode and OPTOUT mode");
     }
-    if old.is_some_and(|t| (opt_in && t.choice == Choice::OptOut) || (opt_out && t.choice == Choice::OptIn)) {
+    if old.is_some_and(|t| {
+        (opt_in && t.choice == Choice::OptOut) || (opt_out && t.choice == Choice::OptIn)
+    }) {
         return refuse(format!("You can't switch OPTIN/OPTOUT mode {other_mode}"));
     }
     if broadcast {
@@ -268,26 +279,31 @@ pub fn tracking(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) 
     Some(Value::ok())
 }
 
-/// Returns an error message if new prefixes overlap each other or existing ones. redis: checkPrefixCollisionsOrReply @7.0.15
+/// Returns an error message if new prefixes overlap each other or existing ones. redis:
+/// checkPrefixCollisionsOrReply @7.0.15
 fn collision(own: &[Bytes], new: &[Bytes]) -> Option<String> {
     let overlap = |a: &[u8], b: &[u8]| a.starts_with(b) || b.starts_with(a);
     new.iter().enumerate().find_map(|(i, prefix)| {
         let known = own.iter().find(|o| overlap(o, prefix)).map(|o| ("an existing", o));
-        let (which, other) = known
-            .or_else(|| new[i + 1..].iter().find(|o| overlap(o, prefix)).map(|o| ("another provided", o)))?;
+        let (which, other) = known.or_else(|| {
+            new[i + 1..].iter().find(|o| overlap(o, prefix)).map(|o| ("another provided", o))
+        })?;
         Some(format!(
-            "Prefix '{}' overlaps with {which} prefix '{}'. Prefixes for a single client must not overlap.",
+            "Prefix '{}' overlaps with {which} prefix '{}'. Prefixes for a single client must not \
+             overlap.",
             shown(prefix),
             shown(other)
         ))
     })
 }
 
-/// CLIENT CACHING YES|NO. Sets whether the keys that the next command reads are tracked. redis: clientCommand @7.0.15
+/// CLIENT CACHING YES|NO. Sets whether the keys that the next command reads are tracked. redis:
+/// clientCommand @7.0.15
 pub fn caching(s: &mut Server, _: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let Some(tracker) = s.sessions.tracking.clients.get_mut(&caller.conn) else {
         return refuse(
-            "CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled",
+            "CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or \
+             OPTOUT mode enabled",
         );
     };
     let (word, choice, mode) = match args[2].to_ascii_lowercase().as_slice() {
@@ -333,7 +349,8 @@ pub fn trackinginfo(s: &mut Server, _: &mut Cx<'_>, caller: Caller, _: &Command)
         (t.no_loop, "noloop"),
         (t.redirect_broken, "broken_redirect"),
     ];
-    let flags = flags.into_iter().filter(|(on, _)| *on).map(|(_, flag)| Value::bulk(flag)).collect();
+    let flags =
+        flags.into_iter().filter(|(on, _)| *on).map(|(_, flag)| Value::bulk(flag)).collect();
     Some(Value::fields([
         ("flags", Value::Set(flags)),
         ("redirect", Value::Int(tracker.map_or(-1, |t| t.redirect as i64))),

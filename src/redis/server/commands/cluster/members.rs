@@ -1,8 +1,8 @@
 //! CLUSTER MEET, FORGET, REPLICATE, FAILOVER, RESET, SAVECONFIG and the commands for config epochs.
 
 use super::super::{
-    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse, shown,
-    too_many_words,
+    Caller, Command, Cx, Fact, NOT_AN_INTEGER, Reply, SYNTAX, Server, Value, integer, refuse,
+    shown, too_many_words,
 };
 use super::{lookup_node, unknown_node};
 use crate::base::address;
@@ -10,7 +10,8 @@ use crate::redis::bus::node::{ME, NO_ROW, flag};
 use crate::redis::bus::{failover::FailoverOption, todo};
 use crate::trace::EpochCause;
 
-/// The default offset of the cluster bus port from the client port. redis: CLUSTER_PORT_INCR @7.0.15
+/// The default offset of the cluster bus port from the client port. redis:
+/// CLUSTER_PORT_INCR @7.0.15
 const PORT_INCR: i64 = 10_000;
 
 fn ok() -> Reply {
@@ -28,14 +29,19 @@ pub fn meet(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply
     let Some(port) = integer(&args[3]) else {
         return refuse(format!("Invalid TCP base port specified: {}", shown(&args[3])));
     };
-    let Some(cport) = args.get(4).map_or(Some(port.wrapping_add(PORT_INCR)), |word| integer(word)) else {
+    let Some(cport) = args.get(4).map_or(Some(port.wrapping_add(PORT_INCR)), |word| integer(word))
+    else {
         return refuse(format!("Invalid TCP bus port specified: {}", shown(&args[4])));
     };
     // Redis converts both ports to a C int.
     let tcp = |port: i64| u16::try_from(port as i32).ok().filter(|&p| p > 0);
     let ip = address::read(&shown(&args[2]));
     let (Some(ip), Some(port), Some(cport)) = (ip, tcp(port), tcp(cport)) else {
-        return refuse(format!("Invalid node address specified: {}:{}", shown(&args[2]), shown(&args[3])));
+        return refuse(format!(
+            "Invalid node address specified: {}:{}",
+            shown(&args[2]),
+            shown(&args[3])
+        ));
     };
     s.with_bus(cx, |bus, cx, _| bus.start_handshake(cx, ip, port, cport));
     ok()
@@ -46,7 +52,8 @@ pub fn forget(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Rep
     s.with_bus(cx, |bus, cx, host| {
         let Some(r) = lookup_node(bus, cx, &args[2]) else {
             // The node may have been removed already, through gossip from another node.
-            let forgotten = cx.rules.cluster.forget_gossiped && bus.has_forgotten(cx, host, &args[2]);
+            let forgotten =
+                cx.rules.cluster.forget_gossiped && bus.has_forgotten(cx, host, &args[2]);
             return if forgotten { ok() } else { unknown_node(&args[2]) };
         };
         if r == ME {
@@ -132,7 +139,8 @@ pub fn set_config_epoch(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Comma
     s.with_bus(cx, |bus, cx, _| {
         if bus.nodes.len() > 1 {
             return refuse(
-                "The user can assign a config epoch only when the node does not know any other node.",
+                "The user can assign a config epoch only when the node does not know any other \
+                 node.",
             );
         }
         if bus.me().config_epoch != 0 {

@@ -1,5 +1,5 @@
-//! CLUSTER and the table of its subcommands. `view` shows the state of the cluster, `members` changes nodes and roles, and
-//! `slots` and `setslot` handle slots and their owners.
+//! CLUSTER and the table of its subcommands. `view` shows the state of the cluster, `members`
+//! changes nodes and roles, and `slots` and `setslot` handle slots and their owners.
 
 mod members;
 pub(crate) mod setslot;

@@ -31,17 +31,23 @@ pub fn setslot(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) 
     set_state(s, cx, slot, state)
 }
 
-/// Applies CLUSTER SETSLOT on a replica, or on the master once its replicas have acknowledged it. Returns an error if the
-/// command is no longer valid.
+/// Applies CLUSTER SETSLOT on a replica, or on the master once its replicas have acknowledged it.
+/// Returns an error if the command is no longer valid.
 pub fn finish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     let (slot, state, _) = granted!(parse(s, cx, caller, args));
     set_state(s, cx, slot, state)
 }
 
-/// Parses the slot, its requested state, and the deadline in ms for replicas to acknowledge (0 if there is none).
+/// Parses the slot, its requested state, and the deadline in ms for replicas to acknowledge (0 if
+/// there is none).
 ///
 /// valkey: clusterParseSetSlotCommand @8.0.0
-fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16, SlotState, u64), Value> {
+fn parse(
+    s: &Server,
+    cx: &Cx<'_>,
+    caller: Caller,
+    args: &Command,
+) -> Result<(u16, SlotState, u64), Value> {
     let bus = s.bus.as_ref().expect("CLUSTER commands need cluster mode");
     if bus.me().is(flag::SLAVE) && !caller.master {
         return Err(error("Please use SETSLOT only with masters."));
@@ -67,22 +73,26 @@ fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16
             return Err(error(&format!("I'm not the owner of hash slot {slot}")));
         }
         b"migrating" => Some(SlotState::Migrating(node("I don't know about node")?)),
-        b"importing" if mine => return Err(error(&format!("I'm already the owner of hash slot {slot}"))),
+        b"importing" if mine => {
+            return Err(error(&format!("I'm already the owner of hash slot {slot}")));
+        }
         b"importing" => Some(SlotState::Importing(node("I don't know about node")?)),
         b"stable" => Some(SlotState::Stable),
         b"node" => {
             let r = node("Unknown node")?;
             if mine && r != ME && s.db.holds_slot(slot) {
                 return Err(error(&format!(
-                    "Can't assign hashslot {slot} to a different node while I still hold keys for this hash slot."
+                    "Can't assign hashslot {slot} to a different node while I still hold keys for \
+                     this hash slot."
                 )));
             }
             Some(SlotState::Node(r))
         }
         _ => None,
     };
-    let state = state
-        .ok_or_else(|| error("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP"))?;
+    let state = state.ok_or_else(|| {
+        error("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
+    })?;
     let mut deadline_ms = cx.now.ms() + TIMEOUT;
     for i in (words..args.len()).filter(|&i| args[i].eq_ignore_ascii_case(b"timeout")) {
         deadline_ms = deadline(cx, args.get(i + 1).ok_or_else(|| error("Missing timeout value"))?)?;
@@ -90,8 +100,9 @@ fn parse(s: &Server, cx: &Cx<'_>, caller: Caller, args: &Command) -> Result<(u16
     Ok((slot, state, deadline_ms))
 }
 
-/// Replicates the command before applying it, so that it survives the loss of this master. Returns true if the client must wait
-/// for the replicas' acknowledgements. valkey: clusterCommandSetSlot, blockClientForReplicaAck @8.0.0
+/// Replicates the command before applying it, so that it survives the loss of this master. Returns
+/// true if the client must wait for the replicas' acknowledgements. valkey: clusterCommandSetSlot,
+/// blockClientForReplicaAck @8.0.0
 fn replicate_first(
     s: &mut Server,
     cx: &mut Cx<'_>,
@@ -99,8 +110,10 @@ fn replicate_first(
     args: &Command,
     deadline_ms: u64,
 ) -> bool {
-    let leads =
-        s.bus.as_ref().is_some_and(|bus| bus.me().is_master() && bus.replicas_of(ME).next().is_some());
+    let leads = s
+        .bus
+        .as_ref()
+        .is_some_and(|bus| bus.me().is_master() && bus.replicas_of(ME).next().is_some());
     let hears = |r: &&ReplicaLink| r.state.is_online() && r.supports_setslot;
     let replicas = s.repl.replicas.iter().filter(hears).count() as i64;
     if !leads || replicas == 0 {

@@ -23,7 +23,8 @@ pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Row
             let ranges = slots.ranges().into_iter();
             ranges.flat_map(|range| bus.owners.runs_of(range)).all(|(_, owner)| owner.is_none())
         };
-        let bound = s.with_bus(cx, |bus, cx, _| if free(bus) { bind(bus, cx, slots, to) } else { None })?;
+        let bound =
+            s.with_bus(cx, |bus, cx, _| if free(bus) { bind(bus, cx, slots, to) } else { None })?;
         if bound.is_some() {
             return bound;
         }
@@ -34,7 +35,8 @@ pub fn each_slot(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Row
     };
     s.with_bus(cx, |bus, cx, _| {
         let mut chosen = SlotSet::EMPTY;
-        if let Err(text) = slots.into_iter().try_for_each(|slot| choose(bus, &mut chosen, slot, to)) {
+        if let Err(text) = slots.into_iter().try_for_each(|slot| choose(bus, &mut chosen, slot, to))
+        {
             return refuse(text);
         }
         bind(bus, cx, &chosen, to)
@@ -53,9 +55,13 @@ pub fn each_range(s: &mut Server, cx: &mut Cx<'_>, args: &Command, to: Option<Ro
                 return refuse(BAD_SLOT);
             };
             if first > last {
-                return refuse(format!("start slot number {first} is greater than end slot number {last}"));
+                return refuse(format!(
+                    "start slot number {first} is greater than end slot number {last}"
+                ));
             }
-            if let Err(text) = (first..=last).try_for_each(|slot| choose(bus, &mut chosen, slot, to)) {
+            if let Err(text) =
+                (first..=last).try_for_each(|slot| choose(bus, &mut chosen, slot, to))
+            {
                 return refuse(text);
             }
         }
@@ -112,7 +118,9 @@ pub fn getkeysinslot(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
     };
     match (slot(&args[2]), usize::try_from(count)) {
         (Some(slot), Ok(_)) if s.hides_slot(cx, slot) => Some(Value::Array(Vec::new())),
-        (Some(slot), Ok(count)) => Some(Value::bulks(s.db.keys_in_slot(slot).into_iter().take(count))),
+        (Some(slot), Ok(count)) => {
+            Some(Value::bulks(s.db.keys_in_slot(slot).into_iter().take(count)))
+        }
         _ => refuse("Invalid slot or number of keys"),
     }
 }
@@ -122,7 +130,8 @@ pub fn getkeysinslot(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command)
 /// CPU and network usage are left out, as with `cluster-slot-stats-enabled no`.
 pub fn slot_stats(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
     let db = s.db.snapshot();
-    let mine = s.with_bus(cx, |bus, cx, _| cx.names.slots(bus.row(bus.my_master_or_me()).slots).clone())?;
+    let mine =
+        s.with_bus(cx, |bus, cx, _| cx.names.slots(bus.row(bus.my_master_or_me()).slots).clone())?;
     let keys = |slot: u16| db.total_in_slot(slot);
     let show = |slots: Vec<u16>| {
         let line = |slot: u16| {
@@ -133,9 +142,13 @@ pub fn slot_stats(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) ->
     };
     let is = |i: usize, word: &[u8]| args[i].eq_ignore_ascii_case(word);
     if args.len() == 5 && is(2, b"slotsrange") {
-        let (Some(first), Some(last)) = (slot(&args[3]), slot(&args[4])) else { return refuse(BAD_SLOT) };
+        let (Some(first), Some(last)) = (slot(&args[3]), slot(&args[4])) else {
+            return refuse(BAD_SLOT);
+        };
         if first > last {
-            return refuse(format!("Start slot number {first} is greater than end slot number {last}"));
+            return refuse(format!(
+                "Start slot number {first} is greater than end slot number {last}"
+            ));
         }
         return show((first..=last).filter(|&slot| mine.contains(slot)).collect());
     }
@@ -151,7 +164,9 @@ pub fn slot_stats(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) ->
             i += 1;
             let count = integer(&args[i]).filter(|count| (1..=i64::from(SLOTS)).contains(count));
             let Some(count) = count else {
-                return refuse("Limit has to lie in between 1 and 16384 (maximum number of slots).");
+                return refuse(
+                    "Limit has to lie in between 1 and 16384 (maximum number of slots).",
+                );
             };
             limit.replace(count as usize).is_some()
         } else if is(i, b"asc") || is(i, b"desc") {

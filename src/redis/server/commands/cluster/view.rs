@@ -15,13 +15,17 @@ pub fn myid(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 }
 
 pub fn myshardid(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
-    s.with_bus(cx, |bus, cx, _| Value::bulk(cx.names.node_name(bus.shard(ME)).of_shard().to_string()))
+    s.with_bus(cx, |bus, cx, _| {
+        Value::bulk(cx.names.node_name(bus.shard(ME)).of_shard().to_string())
+    })
 }
 
 /// redis: clusterGenNodesDescription @7.0.15
 pub fn nodes(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     s.with_bus(cx, |bus, cx, _| {
-        Value::text(bus.nodes.order().iter().map(|&r| node_line(bus, cx, r) + "\n").collect::<String>())
+        Value::text(
+            bus.nodes.order().iter().map(|&r| node_line(bus, cx, r) + "\n").collect::<String>(),
+        )
     })
 }
 
@@ -36,7 +40,9 @@ pub fn replicas(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> R
     s.with_bus(cx, |bus, cx, _| match lookup_node(bus, cx, &args[2]) {
         None => unknown_node(&args[2]),
         Some(r) if bus.row(r).is(flag::SLAVE) => refuse("The specified node is not a master"),
-        Some(r) => Some(Value::bulks(bus.replicas_as_attached(r).into_iter().map(|s| node_line(bus, cx, s)))),
+        Some(r) => Some(Value::bulks(
+            bus.replicas_as_attached(r).into_iter().map(|s| node_line(bus, cx, s)),
+        )),
     })?
 }
 
@@ -59,8 +65,9 @@ pub fn info_text(bus: &Bus) -> String {
 }
 
 fn info_with(bus: &Bus, texts: &Texts) -> String {
-    let slots =
-        |is: fn(&Row) -> bool| bus.in_order().filter(move |row| is(row)).map(|row| u32::from(row.numslots));
+    let slots = |is: fn(&Row) -> bool| {
+        bus.in_order().filter(move |row| is(row)).map(|row| u32::from(row.numslots))
+    };
     let assigned: u32 = slots(|_| true).sum();
     let fail: u32 = slots(Row::failed).sum();
     let pfail: u32 = slots(|row| !row.failed() && row.timed_out()).sum();
@@ -90,7 +97,9 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
             }
         }
         // Modules are not simulated, so these counters are always zero.
-        out.push_str("cluster_stats_module_bytes_sent:0\r\ncluster_stats_module_bytes_received:0\r\n");
+        out.push_str(
+            "cluster_stats_module_bytes_sent:0\r\ncluster_stats_module_bytes_received:0\r\n",
+        );
     }
     if texts.limits_links {
         // Send buffers are not modelled, so no buffer exceeds its limit.
@@ -99,12 +108,15 @@ fn info_with(bus: &Bus, texts: &Texts) -> String {
     out
 }
 
-/// Returns the CLUSTER INFO lines that count PFAIL and FAIL nodes, first overall and then among voters only.
+/// Returns the CLUSTER INFO lines that count PFAIL and FAIL nodes, first overall and then among
+/// voters only.
 fn lost_nodes(bus: &Bus) -> String {
     let count = |is: fn(&Row) -> bool| bus.in_order().filter(|row| is(row)).count();
     let (suspected, failed) = (count(|r| !r.failed() && r.timed_out()), count(Row::failed));
-    let voters =
-        (count(|r| !r.failed() && r.timed_out() && r.may_vote()), count(|r| r.failed() && r.may_vote()));
+    let voters = (
+        count(|r| !r.failed() && r.timed_out() && r.may_vote()),
+        count(|r| r.failed() && r.may_vote()),
+    );
     format!(
         "cluster_nodes_pfail:{suspected}\r\ncluster_nodes_fail:{failed}\r\ncluster_voting_nodes_pfail:{}\r\n\
          cluster_voting_nodes_fail:{}\r\n",
@@ -126,7 +138,8 @@ impl Shown<'_> {
     fn hostname(&self) -> Option<Value> {
         self.row.rare().hostname.as_deref().map(Value::bulk)
     }
-    /// Returns the endpoint selected by `cluster-preferred-endpoint-type`, or `unknown` if that is set to `unknown-endpoint`.
+    /// Returns the endpoint selected by `cluster-preferred-endpoint-type`, or `unknown` if that is
+    /// set to `unknown-endpoint`.
     /// redis: getPreferredEndpoint @7.0.15
     fn endpoint(&self, unknown: Value) -> Value {
         match self.prefer {
@@ -227,10 +240,13 @@ pub fn slots(s: &mut Server, cx: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 impl View<'_, '_> {
     fn by_master(&self) -> Vec<Vec<RowIdx>> {
         let masters = self.bus.nodes.order().iter().filter(|&&r| self.bus.row(r).is_master());
-        masters.map(|&r| std::iter::once(r).chain(self.bus.replicas_as_attached(r)).collect()).collect()
+        masters
+            .map(|&r| std::iter::once(r).chain(self.bus.replicas_as_attached(r)).collect())
+            .collect()
     }
 
-    /// Groups the nodes by shard. Shards are in node table order, and the nodes within a shard are in order of discovery.
+    /// Groups the nodes by shard. Shards are in node table order, and the nodes within a shard are
+    /// in order of discovery.
     fn by_shard(&self) -> Vec<Vec<RowIdx>> {
         let mut shards: Vec<(NodeId, Vec<RowIdx>)> = Vec::new();
         for &r in self.bus.nodes.order().iter().filter(|&&r| !self.bus.row(r).in_handshake()) {

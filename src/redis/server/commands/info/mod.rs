@@ -86,7 +86,8 @@ impl<T: Shown + ?Sized> Shown for &T {
 
 /// INFO [section...]. redis: infoCommand, genInfoSectionDict @7.0.15
 pub fn run(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let chosen: Vec<String> = args[1..].iter().map(|word| shown(word).to_ascii_lowercase()).collect();
+    let chosen: Vec<String> =
+        args[1..].iter().map(|word| shown(word).to_ascii_lowercase()).collect();
     let has = |name: &str| chosen.iter().any(|word| word == name);
     let (all, default) = (has("all") || has("everything"), chosen.is_empty() || has("default"));
     let mut text = Fields(String::with_capacity(4096));

@@ -17,7 +17,11 @@ pub fn replication(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
         out.put("min_slaves_good_slaves", s.good_replicas);
     }
     for (i, replica) in r.listed().enumerate() {
-        let lag = if replica.state.is_online() { cx.now.unix().saturating_sub(replica.ack_time) } else { 0 };
+        let lag = if replica.state.is_online() {
+            cx.now.unix().saturating_sub(replica.ack_time)
+        } else {
+            0
+        };
         // Sentinels poll these lines constantly, so avoid the overhead of `std::fmt`.
         out.0.push_str("slave");
         i.show(&mut out.0);
@@ -98,8 +102,9 @@ pub fn role(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let r = &s.repl;
     let Some(master) = r.masterhost else {
         let online = r.replicas.iter().filter(|r| r.state.is_online());
-        let rows = online
-            .map(|r| Value::bulks([address::shown(r.ip), r.port.to_string(), r.ack_offset.to_string()]));
+        let rows = online.map(|r| {
+            Value::bulks([address::shown(r.ip), r.port.to_string(), r.ack_offset.to_string()])
+        });
         let rows = Value::Array(rows.collect());
         return Some(Value::Array(vec![Value::bulk("master"), Value::Int(r.offset), rows]));
     };

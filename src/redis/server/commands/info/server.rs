@@ -106,8 +106,18 @@ pub fn clients(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     let bus_links = s.bus.as_ref().map_or(0, |b| 2 * (b.nodes.len() - 1));
     let held = Held {
         blocked: s.blocked_clients(),
-        listening: s.sessions.clients.iter().filter(|(conn, _)| s.sessions.pubsub.listens(**conn)).count(),
-        watching: s.sessions.clients.iter().filter(|(_, client)| !client.watched.is_empty()).count(),
+        listening: s
+            .sessions
+            .clients
+            .iter()
+            .filter(|(conn, _)| s.sessions.pubsub.listens(**conn))
+            .count(),
+        watching: s
+            .sessions
+            .clients
+            .iter()
+            .filter(|(_, client)| !client.watched.is_empty())
+            .count(),
         watched_keys: s.sessions.watchers.len(),
         blocking_keys: s.sessions.key_waits.keys(),
         tracking: s.sessions.tracking.clients(),
@@ -116,7 +126,8 @@ pub fn clients(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     write_clients(cx, out, clients, bus_links, s.conf.maxclients, &held);
 }
 
-/// Counts of blocked, subscribed and watching clients, and of the keys that are blocked on or watched.
+/// Counts of blocked, subscribed and watching clients, and of the keys that are blocked on or
+/// watched.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Held {
     pub blocked: usize,
@@ -188,7 +199,8 @@ pub fn stats(s: &Server, _: &Cx<'_>, out: &mut Fields) {
 /// redis: genRedisInfoStringCommandStats @7.0.15
 /// deviates: times are zero, and the commands are sorted by name.
 pub fn commandstats(s: &Server, _: &Cx<'_>, out: &mut Fields) {
-    let mut lines: Vec<_> = s.stats.by_command().iter().map(|(spec, c)| (full_name(spec), c)).collect();
+    let mut lines: Vec<_> =
+        s.stats.by_command().iter().map(|(spec, c)| (full_name(spec), c)).collect();
     lines.sort_by(|a, b| a.0.cmp(&b.0));
     for (name, c) in lines {
         let value = format!(

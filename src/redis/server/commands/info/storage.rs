@@ -10,7 +10,8 @@ struct Human(u64);
 impl Shown for Human {
     fn show(&self, out: &mut String) {
         let units = [(40, "T"), (30, "G"), (20, "M"), (10, "K")];
-        let Some((shift, letter)) = units.into_iter().find(|(shift, _)| self.0 >= 1 << shift) else {
+        let Some((shift, letter)) = units.into_iter().find(|(shift, _)| self.0 >= 1 << shift)
+        else {
             self.0.show(out);
             return out.push('B');
         };
@@ -43,8 +44,9 @@ pub fn memory(s: &Server, _: &Cx<'_>, out: &mut Fields) {
 }
 
 /// redis: genRedisInfoString @7.0.15
-/// deviates: a child reports its progress only at the end, and file sizes are calculated from the data. Commands loaded from the
-/// AOF do not count as changes since the last save. All keys of the AOF count as loaded, not only the keys in its base file.
+/// deviates: a child reports its progress only at the end, and file sizes are calculated from the
+/// data. Commands loaded from the AOF do not count as changes since the last save. All keys of the
+/// AOF count as loaded, not only the keys in its base file.
 pub fn persistence(s: &Server, cx: &Cx<'_>, out: &mut Fields) {
     let (p, aof, now) = (&s.persist, &s.persist.aof, cx.now.unix());
     let child = p.child.as_ref();

@@ -24,7 +24,9 @@ fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
     let mut seen = SlotSet::EMPTY;
     for &(first, last) in &list {
         if first > last {
-            return Err(error(&format!("start slot number {first} is greater than end slot number {last}")));
+            return Err(error(&format!(
+                "start slot number {first} is greater than end slot number {last}"
+            )));
         }
         if let Some(slot) = (first..=last).find(|&slot| !seen.insert(slot)) {
             return Err(error(&format!("Slot {slot} specified multiple times")));
@@ -33,8 +35,8 @@ fn parse_ranges(words: &[Bytes]) -> Result<Ranges, Value> {
     Ok(Ranges::new(list))
 }
 
-/// Returns the owner of the slots, or an error if they cannot be imported. If `retry` is set, the slots are allowed to overlap
-/// the current import task.
+/// Returns the owner of the slots, or an error if they cannot be imported. If `retry` is set, the
+/// slots are allowed to overlap the current import task.
 ///
 /// redis: validateImportSlotRanges @8.4
 pub(super) fn source_of(s: &Server, ranges: &Ranges, retry: bool) -> Result<NodeId, String> {
@@ -68,7 +70,8 @@ pub(super) fn source_of(s: &Server, ranges: &Ranges, retry: bool) -> Result<Node
 ///
 /// redis: clusterMigrationCommand @8.4
 pub fn migration(s: &mut Server, cx: &mut Cx<'_>, _: Caller, args: &Command) -> Reply {
-    let is = |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
+    let is =
+        |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
     if is(2, b"import") {
         return import(s, cx, args);
     }
@@ -111,16 +114,18 @@ fn import(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
         None => {}
     }
     let id: Arc<str> = Hex(&random_replid(&mut s.random)).to_string().into();
-    let (from, to, slots) = (cx.names.node_name(source), cx.names.node_name(me), ranges.text.clone());
+    let (from, to, slots) =
+        (cx.names.node_name(source), cx.names.node_name(me), ranges.text.clone());
     log!(cx, false, "Import task {id} created: src={from}, dest={to}, slots={slots}");
-    s.slot_migrations.task = Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), ms(cx))));
+    s.slot_migrations.task =
+        Some(Box::new(Task::new(id.clone(), true, ranges, (source, me), ms(cx))));
     s.slot_migrations.under_way = true;
     Some(Value::bulk(&*id))
 }
 
 impl Server {
-    /// Returns the slot migration lines of CLUSTER INFO. Trimming is instantaneous in the simulation, so it never shows as in
-    /// progress.
+    /// Returns the slot migration lines of CLUSTER INFO. Trimming is instantaneous in the
+    /// simulation, so it never shows as in progress.
     ///
     /// redis: asmCatInfoString @8.4
     pub(crate) fn slot_migration_info(&self) -> String {
@@ -140,10 +145,17 @@ impl Server {
         out
     }
 
-    /// Handles AUTH from another cluster node. Returns `None` if the request came from an ordinary client.
-    pub(crate) fn authenticate_node(&mut self, cx: &Cx<'_>, conn: ConnId, words: &[Bytes]) -> Reply {
+    /// Handles AUTH from another cluster node. Returns `None` if the request came from an ordinary
+    /// client.
+    pub(crate) fn authenticate_node(
+        &mut self,
+        cx: &Cx<'_>,
+        conn: ConnId,
+        words: &[Bytes],
+    ) -> Reply {
         let [user, password] = words else { return None };
-        if !self.cluster_enabled || !cx.release().has("Redis 8.0") || *user != *INTERNAL.as_bytes() {
+        if !self.cluster_enabled || !cx.release().has("Redis 8.0") || *user != *INTERNAL.as_bytes()
+        {
             return None;
         }
         if *password != *secret(cx).as_bytes() {
@@ -172,7 +184,8 @@ pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         (b"conf", [option, id]) if option.eq_ignore_ascii_case(b"node-id") => {
             let id = String::from_utf8_lossy(id).into_owned();
             let node = NodeName::from_hex(&id).and_then(|name| cx.names.find_node(name));
-            let Some(node) = node.filter(|&node| s.bus.as_ref().is_some_and(|bus| bus.find(node).is_some()))
+            let Some(node) =
+                node.filter(|&node| s.bus.as_ref().is_some_and(|bus| bus.find(node).is_some()))
             else {
                 return refuse(format!("Node {id} not found in cluster"));
             };
@@ -184,8 +197,9 @@ pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
             sync(s, cx, caller.conn, dest, id, slots)
         }
         (b"rdbchannel", [id]) => {
-            let fits =
-                |task: &&mut Box<Task>| task.state == State::WaitRdbchannel && *task.id.as_bytes() == **id;
+            let fits = |task: &&mut Box<Task>| {
+                task.state == State::WaitRdbchannel && *task.id.as_bytes() == **id
+            };
             let Some(task) = s.slot_migrations.task.as_mut().filter(fits) else {
                 return refuse("No slot migration task in progress");
             };
@@ -204,13 +218,21 @@ pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
 }
 
 /// Handles a request to export slots.
-fn sync(s: &mut Server, cx: &mut Cx<'_>, conn: ConnId, dest: NodeId, id: &Bytes, slots: &[Bytes]) -> Reply {
+fn sync(
+    s: &mut Server,
+    cx: &mut Cx<'_>,
+    conn: ConnId,
+    dest: NodeId,
+    id: &Bytes,
+    slots: &[Bytes],
+) -> Reply {
     let ranges = granted!(parse_ranges(slots));
     let me = s.bus.as_ref()?.me().id;
     if granted!(source_of(s, &ranges, false).map_err(|why| error(&why))) != me {
         return refuse("This node is not the owner of the slots");
     }
-    let is_master = |bus: &crate::redis::bus::Bus| bus.find(dest).is_some_and(|row| bus.row(row).is_master());
+    let is_master =
+        |bus: &crate::redis::bus::Bus| bus.find(dest).is_some_and(|row| bus.row(row).is_master());
     if !s.bus.as_ref().is_some_and(is_master) {
         return refuse(format!("Destination node {} is not a master", cx.names.node_name(dest)));
     }
@@ -226,13 +248,23 @@ fn sync(s: &mut Server, cx: &mut Cx<'_>, conn: ConnId, dest: NodeId, id: &Bytes,
         }
     };
     let now = ms(cx);
-    let new = || Task { started: now, ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now) };
-    let task =
-        Task { main: conn, state: State::WaitRdbchannel, heard: cx.now.unix(), ..task.unwrap_or_else(new) };
+    let new =
+        || Task { started: now, ..Task::new(id.clone(), false, ranges.clone(), (me, dest), now) };
+    let task = Task {
+        main: conn,
+        state: State::WaitRdbchannel,
+        heard: cx.now.unix(),
+        ..task.unwrap_or_else(new)
+    };
     let (from, to, text) = (cx.names.node_name(me), cx.names.node_name(dest), ranges.text.clone());
     log!(cx, false, "Migrate task {id} created: src={from}, dest={to}, slots={text}");
-    let (text, keys) = (&ranges.text, ranges.slots.iter().map(|slot| s.db.total_in_slot(slot)).sum::<u64>());
-    log!(cx, false, "Migrate task {id} started for slots: {text} (number of keys at start: {keys})");
+    let (text, keys) =
+        (&ranges.text, ranges.slots.iter().map(|slot| s.db.total_in_slot(slot)).sum::<u64>());
+    log!(
+        cx,
+        false,
+        "Migrate task {id} started for slots: {text} (number of keys at start: {keys})"
+    );
     cx.emit(Fact::SlotMoveBegun { slots: ranges.text, to: dest });
     s.slot_migrations.task = Some(Box::new(task));
     s.slot_migrations.under_way = true;

@@ -1,4 +1,5 @@
-//! The destination side of a migration. It imports the snapshot and subsequent writes, then claims the slots.
+//! The destination side of a migration. It imports the snapshot and subsequent writes, then claims
+//! the slots.
 
 use super::{Command, ConnId, Cx, Fact, Message, Server, State, Value, ms, request};
 use crate::base::Hex;
@@ -39,7 +40,9 @@ impl Server {
         self.replicate_task(cx);
         match connect(self, cx, source) {
             Some((conn, _)) => self.slot_migrations.task.as_mut().expect("it is there").main = conn,
-            None => self.fail_task(cx, "Main channel - Failed to connect to source node: no address"),
+            None => {
+                self.fail_task(cx, "Main channel - Failed to connect to source node: no address")
+            }
         }
     }
 
@@ -49,8 +52,10 @@ impl Server {
         let is_main = task.main == conn;
         if let Some(error) = error {
             let channel = if is_main { "Main" } else { "RDB" };
-            return self
-                .fail_task(cx, &format!("{channel} channel - Failed to sync with the source node: {error}"));
+            return self.fail_task(
+                cx,
+                &format!("{channel} channel - Failed to sync with the source node: {error}"),
+            );
         }
         *(if is_main { &mut task.state } else { &mut task.keys_state }) = State::AuthReply;
         cx.send(conn, Message::Request(request(&["AUTH", INTERNAL, &secret(cx)])));
@@ -65,14 +70,20 @@ impl Server {
             Message::Reply(value) => self.keys_replied(cx, &value),
             Message::Stream(commands) if is_main => self.receive_writes(cx, commands),
             Message::Stream(commands) => self.apply_to_import(cx, commands),
-            Message::Request(words) => match words.get(2).map(|word| word.to_ascii_uppercase()).as_deref() {
+            Message::Request(words) => match words
+                .get(2)
+                .map(|word| word.to_ascii_uppercase())
+                .as_deref()
+            {
                 Some(b"SNAPSHOT-EOF") => {
                     cx.close(task.keys);
                     (task.keys, task.keys_state, task.state) =
                         (ConnId::NONE, State::Completed, State::ReadyToStream);
                     log!(cx, false, "RDB channel snapshot transfer completed for the import task.");
                 }
-                Some(b"STREAM-EOF") if task.state == State::WaitStreamEof => self.take_over_from_source(cx),
+                Some(b"STREAM-EOF") if task.state == State::WaitStreamEof => {
+                    self.take_over_from_source(cx)
+                }
                 _ => {}
             },
             _ => {}
@@ -81,7 +92,11 @@ impl Server {
 
     /// redis: asmSyncWithSource @8.4
     fn main_replied(&mut self, cx: &mut Cx<'_>, value: &Value) {
-        let me = self.bus.as_ref().map(|bus| cx.names.node_name(bus.me().id).to_string()).unwrap_or_default();
+        let me = self
+            .bus
+            .as_ref()
+            .map(|bus| cx.names.node_name(bus.me().id).to_string())
+            .unwrap_or_default();
         let Some(task) = &mut self.slot_migrations.task else { return };
         let (conn, source) = (task.main, task.source);
         if value.is_error() {
@@ -92,18 +107,26 @@ impl Server {
             };
             let error = value.as_str().unwrap_or_default();
             let why = format!(
-                "Main channel - Failed to sync with source node: Error reply to {to} from the source: -{error}"
+                "Main channel - Failed to sync with source node: Error reply to {to} from the \
+                 source: -{error}"
             );
             return self.fail_task(cx, &why);
         }
         match task.state {
             State::AuthReply => {
                 log!(cx, false, "Source node replied to AUTH command, syncslots can continue...");
-                cx.send(conn, Message::Request(request(&["CLUSTER", "SYNCSLOTS", "CONF", "NODE-ID", &me])));
+                cx.send(
+                    conn,
+                    Message::Request(request(&["CLUSTER", "SYNCSLOTS", "CONF", "NODE-ID", &me])),
+                );
                 task.state = State::HandshakeReply;
             }
             State::HandshakeReply => {
-                log!(cx, false, "Source node replied to SYNCSLOTS CONF command, syncslots can continue...");
+                log!(
+                    cx,
+                    false,
+                    "Source node replied to SYNCSLOTS CONF command, syncslots can continue..."
+                );
                 let head = request(&["CLUSTER", "SYNCSLOTS", "SYNC", &task.id]);
                 let words: Command = head.iter().cloned().chain(task.ranges.words()).collect();
                 cx.send(conn, Message::Request(words));
@@ -126,8 +149,8 @@ impl Server {
         if value.is_error() {
             let error = value.as_str().unwrap_or_default();
             let why = format!(
-                "RDB channel - Failed to sync with the source node: Error reply to CLUSTER SYNCSLOTS RDBCHANNEL from the \
-                 source: -{error}"
+                "RDB channel - Failed to sync with the source node: Error reply to CLUSTER \
+                 SYNCSLOTS RDBCHANNEL from the source: -{error}"
             );
             return self.fail_task(cx, &why);
         }
@@ -135,22 +158,30 @@ impl Server {
             log!(
                 cx,
                 false,
-                "Source node replied to AUTH command, syncslots rdb channel operation can continue..."
+                "Source node replied to AUTH command, syncslots rdb channel operation can \
+                 continue..."
             );
             let words = request(&["CLUSTER", "SYNCSLOTS", "RDBCHANNEL", &task.id]);
             cx.send(task.keys, Message::Request(words));
             task.keys_state = State::RdbchannelReply;
         } else {
-            log!(cx, false, "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue...");
+            log!(
+                cx,
+                false,
+                "Source node replied to SLOTSSNAPSHOT, syncing slots snapshot can continue..."
+            );
             (task.state, task.keys_state) = (State::AccumulateBuf, State::RdbchannelTransfer);
         }
     }
 
-    /// Buffers incoming writes while the snapshot is incomplete, and applies them immediately after that.
+    /// Buffers incoming writes while the snapshot is incomplete, and applies them immediately after
+    /// that.
     fn receive_writes(&mut self, cx: &mut Cx<'_>, commands: Stretch) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         if task.state != State::WaitStreamEof {
-            return commands.into_iter().for_each(|(db, command)| task.waiting.push(db as u32, command));
+            return commands
+                .into_iter()
+                .for_each(|(db, command)| task.waiting.push(db as u32, command));
         }
         task.applied += commands.iter().map(|(_, command)| command.wire_len()).sum::<u64>();
         self.apply_to_import(cx, commands);
@@ -162,7 +193,11 @@ impl Server {
         let waiting = std::mem::take(&mut task.waiting);
         let bytes = waiting.bytes;
         (task.applied, task.state) = (bytes, State::WaitStreamEof);
-        log!(cx, false, "Starting to stream accumulated buffer for the import task ({bytes} bytes)");
+        log!(
+            cx,
+            false,
+            "Starting to stream accumulated buffer for the import task ({bytes} bytes)"
+        );
         self.apply_to_import(cx, waiting.commands);
         log!(
             cx,

@@ -1,8 +1,10 @@
-//! Atomic slot migration in Redis 8.4, started by running CLUSTER MIGRATION IMPORT on the destination.
+//! Atomic slot migration in Redis 8.4, started by running CLUSTER MIGRATION IMPORT on the
+//! destination.
 //!
-//! The destination opens two connections to the source: the RDB channel for the snapshot, and the main channel for subsequent
-//! writes, which are buffered until the snapshot is complete. Only one task runs at a time. The destination retries a failed
-//! task every second until the task is cancelled.
+//! The destination opens two connections to the source: the RDB channel for the snapshot, and the
+//! main channel for subsequent writes, which are buffered until the snapshot is complete. Only one
+//! task runs at a time. The destination retries a failed task every second until the task is
+//! cancelled.
 
 pub(super) mod commands;
 mod destination;
@@ -66,7 +68,8 @@ pub(super) struct Task {
     /// Total size in bytes of the writes that the source has queued for the destination.
     sent: u64,
     retries: i64,
-    /// When the task was created. This and the following times are in ms. -1 or 0 means that the event has not happened yet.
+    /// When the task was created. This and the following times are in ms. -1 or 0 means that the
+    /// event has not happened yet.
     created: i64,
     started: i64,
     ended: i64,
@@ -81,7 +84,13 @@ pub(super) struct Task {
 }
 
 impl Task {
-    fn new(id: Arc<str>, imports: bool, ranges: Ranges, (source, dest): (NodeId, NodeId), now: i64) -> Task {
+    fn new(
+        id: Arc<str>,
+        imports: bool,
+        ranges: Ranges,
+        (source, dest): (NodeId, NodeId),
+        now: i64,
+    ) -> Task {
         Task {
             id,
             imports,
@@ -116,7 +125,8 @@ impl Task {
     pub(super) fn has(&self, conn: ConnId) -> bool {
         self.main == conn || self.keys == conn
     }
-    /// Removes a closed connection from the task. Returns an error if the task cannot continue without it.
+    /// Removes a closed connection from the task. Returns an error if the task cannot continue
+    /// without it.
     pub(super) fn connection_lost(&mut self, conn: ConnId) -> Option<&'static str> {
         let is_main = self.main == conn;
         *(if is_main { &mut self.main } else { &mut self.keys }) = ConnId::NONE;
@@ -124,7 +134,8 @@ impl Task {
             (true, true) => Some("Main channel - Connection is closed"),
             (true, false) => Some("RDB channel - Connection is closed"),
             (false, true) => Some("Main and RDB channel clients are disconnected."),
-            // The destination normally closes the RDB channel after the snapshot. If it does so early, the child process fails.
+            // The destination normally closes the RDB channel after the snapshot. If it does so
+            // early, the child process fails.
             (false, false) => None,
         }
     }
@@ -143,7 +154,8 @@ impl Task {
     pub(super) fn covers(&self, slot: u16) -> bool {
         self.ranges.slots.contains(slot)
     }
-    /// Returns whether this node has forwarded all writes for `slot` and is waiting for the destination to claim it.
+    /// Returns whether this node has forwarded all writes for `slot` and is waiting for the
+    /// destination to claim it.
     pub(super) fn exports(&self, slot: u16) -> bool {
         !self.imports && self.state == State::StreamEof && self.ranges.slots.contains(slot)
     }
@@ -180,7 +192,8 @@ impl Server {
         let Some(task) = &mut self.slot_migrations.task else { return };
         let (state, keys_state) = (task.state, task.keys_state);
         task.error =
-            format!("{why} (state: {}, rdb_channel_state: {})", state.text(), keys_state.text()).into();
+            format!("{why} (state: {}, rdb_channel_state: {})", state.text(), keys_state.text())
+                .into();
         let (id, kind, slots, error) =
             (task.id.clone(), task.kind(), task.ranges.text.clone(), task.error.clone());
         log!(cx, true, "{kind} task {id} failed: slots={slots}, err={error}");
@@ -189,13 +202,16 @@ impl Server {
         }
         task.state = State::Failed;
         task.waiting = PendingWrites::default();
-        let conns = [&mut task.main, &mut task.keys].map(|conn| std::mem::replace(conn, ConnId::NONE));
+        let conns =
+            [&mut task.main, &mut task.keys].map(|conn| std::mem::replace(conn, ConnId::NONE));
         conns.into_iter().for_each(|conn| self.close_migration_conn(cx, conn));
         log!(cx, false, "{kind} task {id} failed for slots: {slots}");
         cx.emit(Fact::SlotMoveFailed { slots, why: error });
         self.replicate_task(cx);
         self.unpause_after_task();
-        let Some(task) = self.slot_migrations.task.as_ref().filter(|task| task.imports) else { return };
+        let Some(task) = self.slot_migrations.task.as_ref().filter(|task| task.imports) else {
+            return;
+        };
         let ranges = task.ranges.clone();
         self.set_task_hidden(false);
         if self.is_master() {
@@ -218,11 +234,17 @@ impl Server {
     fn complete_task(&mut self, cx: &mut Cx<'_>) {
         let Some(task) = &mut self.slot_migrations.task else { return };
         (task.state, task.error) = (State::Completed, "".into());
-        let (id, imports, ranges, to) = (task.id.clone(), task.imports, task.ranges.clone(), task.dest);
+        let (id, imports, ranges, to) =
+            (task.id.clone(), task.imports, task.ranges.clone(), task.dest);
         let paused = ms(cx) - task.paused;
         let keys: u64 = ranges.slots.iter().map(|slot| self.db.total_in_slot(slot)).sum();
         let (kind, did) = if imports { ("Import", "imported") } else { ("Migrate", "migrated") };
-        log!(cx, false, "{kind} task {id} completed for slots: {} ({did} {keys} keys)", ranges.text);
+        log!(
+            cx,
+            false,
+            "{kind} task {id} completed for slots: {} ({did} {keys} keys)",
+            ranges.text
+        );
         self.replicate_task(cx);
         self.archive_task(cx, State::Completed);
         if !imports {
@@ -300,7 +322,12 @@ impl Server {
         for ranges in std::mem::take(&mut self.slot_migrations.trims) {
             if self.is_master() {
                 let keys = self.delete_foreign_keys(&ranges.slots);
-                log!(cx, false, "Background trim started for slots: {} to trim {keys} keys.", ranges.text);
+                log!(
+                    cx,
+                    false,
+                    "Background trim started for slots: {} to trim {keys} keys.",
+                    ranges.text
+                );
             }
         }
     }
@@ -309,17 +336,25 @@ impl Server {
 
     /// Tells the replicas about the task, so that one of them can clean up after a failover.
     fn replicate_task(&mut self, cx: &Cx<'_>) {
-        let Some(task) = self.slot_migrations.task.as_ref().filter(|_| self.is_master()) else { return };
+        let Some(task) = self.slot_migrations.task.as_ref().filter(|_| self.is_master()) else {
+            return;
+        };
         if !task.imports && !cx.rules.cluster.tells_exports {
             return;
         }
         let (source, dest) = (cx.names.node_name(task.source), cx.names.node_name(task.dest));
         let what = if task.imports { "import" } else { "migrate" };
-        let text = format!("{}:{source}:{dest}:{what}:{}:{}", task.id, task.state.text(), task.ranges.text);
+        let text = format!(
+            "{}:{source}:{dest}:{what}:{}:{}",
+            task.id,
+            task.state.text(),
+            task.ranges.text
+        );
         self.repl.feed_without_db(request(&["CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", &text]));
     }
 
-    /// Handles the message from `replicate_task` on a replica, so that the replica hides the same keys as its master.
+    /// Handles the message from `replicate_task` on a replica, so that the replica hides the same
+    /// keys as its master.
     ///
     /// redis: asmReplicaHandleMasterTask @8.4
     pub(super) fn hear_master_task(&mut self, text: &Bytes) {
@@ -340,8 +375,8 @@ impl Server {
         }
     }
 
-    /// After a promotion or restart, schedules the deletion of keys left over from unfinished imports and from exports. redis:
-    /// asmFinalizeMasterTask @8.4
+    /// After a promotion or restart, schedules the deletion of keys left over from unfinished
+    /// imports and from exports. redis: asmFinalizeMasterTask @8.4
     pub(crate) fn task_after_promotion(&mut self, cx: &mut Cx<'_>) {
         self.slot_migrations.trims.extend(self.slot_migrations.leaving.take());
         for (_, slots) in std::mem::take(&mut self.db.arrivals) {

@@ -1,4 +1,5 @@
-//! The source of a migration. It sends the snapshot and later writes, and pauses writes when the destination has nearly caught up.
+//! The source of a migration. It sends the snapshot and later writes, and pauses writes when the
+//! destination has nearly caught up.
 
 use super::{ConnId, Cx, Fact, Message, Server, State, Value, ms, request};
 use crate::params::{DRAIN_TIMEOUT, MOST_LAG, PAUSE_TIMEOUT};
@@ -7,27 +8,36 @@ use crate::redis::server::slot_migration::owner_of;
 impl Server {
     /// Starts the snapshot, unless another child is running.
     fn copy_for_task(&mut self, cx: &mut Cx<'_>) {
-        let Some(task) = self.slot_migrations.task.as_mut().filter(|_| self.persist.child.is_none()) else {
+        let Some(task) =
+            self.slot_migrations.task.as_mut().filter(|_| self.persist.child.is_none())
+        else {
             return;
         };
         (task.state, task.keys_state) = (State::SendBulkAndStream, State::RdbchannelTransfer);
         (task.dest_state, task.copied_since) = (State::AccumulateBuf, ms(cx));
         let (conn, slots, to) = (task.keys, task.ranges.slots.clone(), task.dest);
         cx.send(conn, Message::Reply(Value::status("SLOTSSNAPSHOT")));
-        let keys = self.start_slot_copy(cx, &slots, conn, request(&["CLUSTER", "SYNCSLOTS", "SNAPSHOT-EOF"]));
+        let keys = self.start_slot_copy(
+            cx,
+            &slots,
+            conn,
+            request(&["CLUSTER", "SYNCSLOTS", "SNAPSHOT-EOF"]),
+        );
         cx.emit(Fact::SlotMoveCopies { keys, to });
     }
 
     /// redis: asmSlotSnapshotSucceed, asmSlotSnapshotFailed @8.4
     pub(crate) fn task_copy_done(&mut self, cx: &mut Cx<'_>, worked: bool) {
         let is_copying = |state| state == State::SendBulkAndStream;
-        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| is_copying(task.state)) else {
+        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| is_copying(task.state))
+        else {
             return;
         };
         if !worked {
             return self.fail_task(cx, "RDB channel - Failed to send slots snapshot");
         }
-        (task.state, task.keys_state, task.heard) = (State::SendStream, State::Completed, cx.now.unix());
+        (task.state, task.keys_state, task.heard) =
+            (State::SendStream, State::Completed, cx.now.unix());
         let to = task.dest;
         log!(cx, false, "Streamed slots snapshot transfer succeeded");
         cx.emit(Fact::SlotMoveStreams { to });
@@ -38,7 +48,9 @@ impl Server {
     /// redis: clusterSyncSlotsCommand, ack @8.4
     pub(super) fn handle_task_ack(&mut self, cx: &mut Cx<'_>, conn: ConnId, applied: u64) {
         let most = self.conf.number_of(MOST_LAG).max(0) as u64;
-        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else { return };
+        let Some(task) = self.slot_migrations.task.as_mut().filter(|task| task.main == conn) else {
+            return;
+        };
         (task.dest_state, task.applied, task.heard) =
             (State::WaitStreamEof, task.applied.max(applied), cx.now.unix());
         if task.caught_up == 0 {
@@ -53,7 +65,8 @@ impl Server {
         log!(
             cx,
             false,
-            "The applied offset lag {lag} is less than the threshold {most}, pausing writes for slot handoff"
+            "The applied offset lag {lag} is less than the threshold {most}, pausing writes for \
+             slot handoff"
         );
         log!(cx, false, "Migrate task {id} preparing to handoff for slots: {slots}");
         cx.emit(Fact::SlotMovePauses { to });
@@ -67,7 +80,11 @@ impl Server {
         } else if task.state == State::Handoff {
             // Writes are paused now, so flush the remaining ones before STREAM-EOF.
             task.flush(cx);
-            log!(cx, false, "Slot migration command stream drained, sending STREAM-EOF to the destination");
+            log!(
+                cx,
+                false,
+                "Slot migration command stream drained, sending STREAM-EOF to the destination"
+            );
             cx.send(task.main, Message::Request(request(&["CLUSTER", "SYNCSLOTS", "STREAM-EOF"])));
             // The destination will close the connection, so the source just drops its handle.
             (task.main, task.state) = (ConnId::NONE, State::StreamEof);
@@ -84,17 +101,23 @@ impl Server {
     /// redis: asmCron, the migrate task @8.4
     pub(super) fn source_cron(&mut self, cx: &mut Cx<'_>, is_silent: bool) {
         let now = ms(cx);
-        let (drain, pause) = (self.conf.number_of(DRAIN_TIMEOUT), self.conf.number_of(PAUSE_TIMEOUT));
+        let (drain, pause) =
+            (self.conf.number_of(DRAIN_TIMEOUT), self.conf.number_of(PAUSE_TIMEOUT));
         let Some(task) = &self.slot_migrations.task else { return };
         let copy_time = (task.caught_up - task.copied_since) * 2;
         match task.state {
-            State::SendStream if is_silent => self.fail_task(cx, "Main channel - Connection timeout"),
-            State::SendStream if task.caught_up != 0 && now - task.caught_up > drain.max(copy_time) => {
+            State::SendStream if is_silent => {
+                self.fail_task(cx, "Main channel - Connection timeout")
+            }
+            State::SendStream
+                if task.caught_up != 0 && now - task.caught_up > drain.max(copy_time) =>
+            {
                 self.fail_task(cx, "Sync buffer drain timeout");
             }
             State::Handoff | State::StreamEof if now - task.paused >= pause => {
                 let why = format!(
-                    "Write pause timeout during slot handoff: destination did not take ownership within {pause} ms."
+                    "Write pause timeout during slot handoff: destination did not take ownership \
+                     within {pause} ms."
                 );
                 self.fail_task(cx, &why);
             }

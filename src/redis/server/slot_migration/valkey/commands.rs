@@ -1,4 +1,5 @@
-//! CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS, and the internal SYNCSLOTS command.
+//! CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS and CANCELSLOTMIGRATIONS, and the internal SYNCSLOTS
+//! command.
 
 use super::{Bytes, Command, Cx, Job, NodeId, Ranges, SLOTS_TAG, Server, State, Value};
 use crate::base::Hex;
@@ -8,18 +9,22 @@ use crate::redis::server::commands::{SYNTAX, client::described, error, granted, 
 use crate::redis::{ReplId, bus::node::ME, registry::NodeName, repl::random_replid};
 use crate::resp::integer;
 
-/// Returns an error if a migration cannot be started right now. valkey: validateSlotMigrationCanStartOrReply @9.1
+/// Returns an error if a migration cannot be started right now. valkey:
+/// validateSlotMigrationCanStartOrReply @9.1
 fn check_start(s: &Server) -> Result<(), Value> {
     let Some(bus) = &s.bus else { return Ok(()) };
     match () {
-        () if !bus.me().is_master() => Err(error("Slot migration can only be used on primary nodes.")),
+        () if !bus.me().is_master() => {
+            Err(error("Slot migration can only be used on primary nodes."))
+        }
         () if !bus.importing_from.is_empty() => Err(error("Slots are being manually imported")),
         () if !bus.migrating_to.is_empty() => Err(error("Slots are being manually migrated")),
         () => Ok(()),
     }
 }
 
-/// Parses slot ranges up to the first non-numeric argument. Returns the ranges, their owner and that argument's index.
+/// Parses slot ranges up to the first non-numeric argument. Returns the ranges, their owner and
+/// that argument's index.
 ///
 /// valkey: parseSlotRangesOrReply @9.1
 fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, NodeId, usize), Value> {
@@ -27,10 +32,14 @@ fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, Node
     let (mut list, mut owner, mut at) = (Vec::<(u16, u16)>::new(), NodeId::NONE, from);
     while args.get(at).is_some_and(|word| integer(word).is_some()) {
         let Some(first) = slot(&args[at]) else { return no(BAD_SLOT.into()) };
-        let Some(word) = args.get(at + 1) else { return no("No end slot for final slot range".into()) };
+        let Some(word) = args.get(at + 1) else {
+            return no("No end slot for final slot range".into());
+        };
         let Some(last) = slot(word) else { return no(BAD_SLOT.into()) };
         if first > last {
-            return no(format!("Start slot number {first} is greater than end slot number {last}."));
+            return no(format!(
+                "Start slot number {first} is greater than end slot number {last}."
+            ));
         }
         for slot in first..=last {
             match s.bus.as_ref().and_then(|bus| bus.owners.get(slot)) {
@@ -47,7 +56,11 @@ fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, Node
         list.push((first, last));
         at += 2;
     }
-    if list.is_empty() { no("No slot ranges specified".into()) } else { Ok((Ranges::new(list), owner, at)) }
+    if list.is_empty() {
+        no("No slot ranges specified".into())
+    } else {
+        Ok((Ranges::new(list), owner, at))
+    }
 }
 
 /// CLUSTER MIGRATESLOTS SLOTSRANGE first last [first last ...] NODE id [SLOTSRANGE ...]
@@ -56,7 +69,8 @@ fn parse_ranges(s: &Server, args: &[Bytes], from: usize) -> Result<(Ranges, Node
 pub fn migrateslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     granted!(check_start(s));
     let me = s.bus.as_ref()?.me().id;
-    let is = |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
+    let is =
+        |at: usize, word: &[u8]| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word));
     let (mut new, mut at) = (Vec::<Job>::new(), 2);
     while at < args.len() {
         if !is(at, b"slotsrange") {
@@ -126,7 +140,8 @@ pub fn cancelslotmigrations(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, _: 
     Some(Value::ok())
 }
 
-/// Handles CLUSTER SYNCSLOTS from an ordinary client, from the master, or from a node that is setting up a migration.
+/// Handles CLUSTER SYNCSLOTS from an ordinary client, from the master, or from a node that is
+/// setting up a migration.
 ///
 /// valkey: clusterCommandSyncSlots @9.1
 pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
@@ -135,9 +150,10 @@ pub fn syncslots(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command
         "ESTABLISH" => establish(s, cx, caller, args),
         "FINISH" => finish(s, cx, args),
         "CAPA" => None,
-        "SNAPSHOT-EOF" | "REQUEST-PAUSE" | "PAUSED" | "REQUEST-FAILOVER" | "FAILOVER-GRANTED" | "ACK" => {
-            refuse(format!("CLUSTER SYNCSLOTS {word} should only be used by slot migration clients"))
-        }
+        "SNAPSHOT-EOF" | "REQUEST-PAUSE" | "PAUSED" | "REQUEST-FAILOVER" | "FAILOVER-GRANTED"
+        | "ACK" => refuse(format!(
+            "CLUSTER SYNCSLOTS {word} should only be used by slot migration clients"
+        )),
         _ => refuse(SYNTAX),
     }
 }
@@ -147,7 +163,8 @@ fn name_after(args: &Command, at: usize) -> Option<NodeName> {
     args.get(at + 1).and_then(|word| NodeName::from_hex(std::str::from_utf8(word).ok()?))
 }
 
-/// SOURCE id NAME name SLOTSRANGE first last ..., in any order. valkey: clusterCommandSyncSlotsEstablish @9.1
+/// SOURCE id NAME name SLOTSRANGE first last ..., in any order. valkey:
+/// clusterCommandSyncSlotsEstablish @9.1
 fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) -> Reply {
     if !caller.master {
         granted!(check_start(s));
@@ -158,8 +175,10 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
         match args[at].to_ascii_lowercase().as_slice() {
             b"source" if source.is_none() => {
                 let Some(id) = name_after(args, at) else { return refuse(SYNTAX) };
-                let node =
-                    cx.names.find_node(id).filter(|&id| s.bus.as_ref().is_some_and(|b| b.find(id).is_some()));
+                let node = cx
+                    .names
+                    .find_node(id)
+                    .filter(|&id| s.bus.as_ref().is_some_and(|b| b.find(id).is_some()));
                 let Some(node) = node.or(caller.master.then_some(NodeId::NONE)) else {
                     return refuse("Target node does not know the source node");
                 };
@@ -176,7 +195,9 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
                 let (ranges, owner, next) = granted!(parse_ranges(s, args, at + 1));
                 let arriving = s.db.arriving();
                 if ranges.slots.iter().any(|slot| arriving.contains(slot)) {
-                    return refuse("Slot is already being imported on the target by a different migration");
+                    return refuse(
+                        "Slot is already being imported on the target by a different migration",
+                    );
                 }
                 (found, at) = (Some((ranges, owner)), next);
             }
@@ -206,10 +227,19 @@ fn establish(s: &mut Server, cx: &mut Cx<'_>, caller: Caller, args: &Command) ->
 /// valkey: clusterCommandSyncSlotsFinish @9.1
 fn finish(s: &mut Server, cx: &mut Cx<'_>, args: &Command) -> Reply {
     let after = |word: &[u8]| {
-        args[3..].chunks_exact(2).find(|pair| pair[0].eq_ignore_ascii_case(word)).map(|pair| pair[1].clone())
+        args[3..]
+            .chunks_exact(2)
+            .find(|pair| pair[0].eq_ignore_ascii_case(word))
+            .map(|pair| pair[1].clone())
     };
-    let (Some(state), Some(name)) = (after(b"state"), after(b"name")) else { return refuse(SYNTAX) };
-    let job = s.slot_migrations.jobs.iter().position(|job| *Hex(&job.name).to_string().as_bytes() == *name);
+    let (Some(state), Some(name)) = (after(b"state"), after(b"name")) else {
+        return refuse(SYNTAX);
+    };
+    let job = s
+        .slot_migrations
+        .jobs
+        .iter()
+        .position(|job| *Hex(&job.name).to_string().as_bytes() == *name);
     let Some(i) = job else { return refuse("No such slot migration job") };
     let state = match state.to_ascii_lowercase().as_slice() {
         b"success" => State::Success,

@@ -1,7 +1,7 @@
 //! Atomic slot migration in Valkey 9.0, started by running CLUSTER MIGRATESLOTS on the source.
 //!
-//! The source connects to the target. Each node tracks the migration as a job, and the two communicate through CLUSTER
-//! SYNCSLOTS. Finished jobs are kept for CLUSTER GETSLOTMIGRATIONS.
+//! The source connects to the target. Each node tracks the migration as a job, and the two
+//! communicate through CLUSTER SYNCSLOTS. Finished jobs are kept for CLUSTER GETSLOTMIGRATIONS.
 
 pub(super) mod commands;
 mod rounds;
@@ -68,8 +68,8 @@ pub(super) struct Job {
     ranges: Ranges,
     source: NodeId,
     target: NodeId,
-    /// Whether this node only tracks the import, because its master is running it or it was found in a loaded dataset. If so,
-    /// GETSLOTMIGRATIONS omits the source and target.
+    /// Whether this node only tracks the import, because its master is running it or it was found
+    /// in a loaded dataset. If so, GETSLOTMIGRATIONS omits the source and target.
     tracks_master: bool,
     /// When the job was created. This and the following times are in Unix seconds.
     created: u64,
@@ -95,13 +95,24 @@ pub(super) struct Job {
 
 impl Job {
     /// valkey: createSlotExportJob, createSlotImportJob, generateSlotMigrationJobDescription @9.1
-    fn new(cx: &Cx<'_>, name: ReplId, exports: bool, ranges: Ranges, ends: (NodeId, NodeId)) -> Job {
+    fn new(
+        cx: &Cx<'_>,
+        name: ReplId,
+        exports: bool,
+        ranges: Ranges,
+        ends: (NodeId, NodeId),
+    ) -> Job {
         let (source, target) = ends;
-        let (what, role, other) =
-            if exports { ("export", "target_node", target) } else { ("import", "source_node", source) };
-        let other = if other.is_some() { cx.names.node_name(other).to_string() } else { "unknown".into() };
+        let (what, role, other) = if exports {
+            ("export", "target_node", target)
+        } else {
+            ("import", "source_node", source)
+        };
+        let other =
+            if other.is_some() { cx.names.node_name(other).to_string() } else { "unknown".into() };
         let (hex, slots) = (Hex(&name), &ranges.text);
-        let about = format!("{{name: {hex}, operation: {what}, {role}_id: {other}, slots: {slots}}}");
+        let about =
+            format!("{{name: {hex}, operation: {what}, {role}_id: {other}, slots: {slots}}}");
         let now = cx.now.unix();
         Job {
             name,
@@ -121,7 +132,8 @@ impl Job {
         }
     }
 
-    /// Returns whether writes to `slot` must be forwarded to the target. valkey: clusterFeedSlotExportJobs @9.1
+    /// Returns whether writes to `slot` must be forwarded to the target. valkey:
+    /// clusterFeedSlotExportJobs @9.1
     pub(super) fn wants_writes_to(&self, slot: u16) -> bool {
         use State::{ExportGranted, Paused, Snapshotting, Streaming, WaitingToPause};
         matches!(self.state, Snapshotting | Streaming | WaitingToPause | Paused | ExportGranted)
@@ -136,14 +148,16 @@ impl Job {
         self.state = state;
     }
 
-    /// Sends CLUSTER SYNCSLOTS with this subcommand, after all pending writes. valkey: sendSyncSlotsMessage @9.1
+    /// Sends CLUSTER SYNCSLOTS with this subcommand, after all pending writes. valkey:
+    /// sendSyncSlotsMessage @9.1
     fn send(&mut self, cx: &mut Cx<'_>, word: &str) {
         self.waiting.flush(cx, self.conn);
         cx.send(self.conn, Message::Request(syncslots(word)));
         self.wrote = true;
     }
 
-    /// Returns the job's entry in the GETSLOTMIGRATIONS reply. valkey: clusterCommandGetSlotMigrations @9.1
+    /// Returns the job's entry in the GETSLOTMIGRATIONS reply. valkey:
+    /// clusterCommandGetSlotMigrations @9.1
     fn status(&self, cx: &Cx<'_>) -> Value {
         let text = |text: &str| Value::bulk(text);
         let node = |node: NodeId| Value::bulk(cx.names.node_name(node).to_string());
@@ -175,8 +189,8 @@ fn syncslots(word: &str) -> Command {
 }
 
 impl Server {
-    /// Finishes a job. A failed import stays open until its keys are deleted at the end of the turn. valkey:
-    /// finishSlotMigrationJob @9.1
+    /// Finishes a job. A failed import stays open until its keys are deleted at the end of the
+    /// turn. valkey: finishSlotMigrationJob @9.1
     fn finish_job(&mut self, cx: &mut Cx<'_>, i: usize, state: State, message: Option<&str>) {
         let (is_master, loads) = (self.is_master(), self.loading);
         let job = &mut self.slot_migrations.jobs[i];
@@ -195,7 +209,11 @@ impl Server {
             (job.exports, job.name, job.ranges.text.clone(), job.about.clone());
         let (name_of_state, said) = (state.text(), job.message.clone().unwrap_or_default());
         let failed = state == State::Failed;
-        log!(cx, failed, "Slot migration {about} finished. State: {name_of_state}, Message: {said}");
+        log!(
+            cx,
+            failed,
+            "Slot migration {about} finished. State: {name_of_state}, Message: {said}"
+        );
         if exports {
             self.emit_export_end(cx, i);
             self.unpause_after_exports();
@@ -236,10 +254,12 @@ impl Server {
             return;
         }
         log!(cx, false, "Slot migration {about} connection lost");
-        // If the failover was granted, keep writes paused, because the target may have claimed the slots already.
+        // If the failover was granted, keep writes paused, because the target may have claimed the
+        // slots already.
         if state != State::ExportGranted {
             let end = if exports { "target" } else { "source" };
-            let help = format!("Check CLUSTER GETSLOTMIGRATIONS on the {end} node for more information");
+            let help =
+                format!("Check CLUSTER GETSLOTMIGRATIONS on the {end} node for more information");
             self.fail_job(cx, i, &format!("Connection lost to {end}. {help}."));
         }
     }

@@ -10,11 +10,15 @@ impl Server {
         for i in 0..self.slot_migrations.jobs.len() {
             let job = &self.slot_migrations.jobs[i];
             let last = if job.exports { job.acked } else { job.heard };
-            let awaits =
-                job.state.is_under_way() && !matches!(job.state, State::ExportGranted | State::OnMaster);
+            let awaits = job.state.is_under_way()
+                && !matches!(job.state, State::ExportGranted | State::OnMaster);
             if awaits && self.unixtime.saturating_sub(last) > timeout {
                 let about = job.about.clone();
-                log!(cx, true, "Timing out slot migration {about} after not receiving ack for too long");
+                log!(
+                    cx,
+                    true,
+                    "Timing out slot migration {about} after not receiving ack for too long"
+                );
                 self.fail_job(cx, i, "Timed out after too long with no interaction");
                 continue;
             }
@@ -38,8 +42,8 @@ impl Server {
         }
     }
 
-    /// Runs at the end of each event loop iteration. Checks the ownership of migrating slots, claims slots that the source has
-    /// granted, and cleans up after failed imports.
+    /// Runs at the end of each event loop iteration. Checks the ownership of migrating slots,
+    /// claims slots that the source has granted, and cleans up after failed imports.
     pub(crate) fn end_jobs_turn(&mut self, cx: &mut Cx<'_>) {
         for i in 0..self.slot_migrations.jobs.len() {
             match self.slot_migrations.jobs[i].state {
@@ -47,9 +51,12 @@ impl Server {
                 _ if self.slot_migrations.jobs[i].exports => self.check_export_ownership(cx, i),
                 _ => self.check_import_ownership(cx, i),
             }
-            // Exports advance only in the cron, because they may fork a child, and all messages to the target must have been
-            // sent before the fork.
-            if matches!(self.slot_migrations.jobs[i].state, State::CleaningUp | State::ImportGranted) {
+            // Exports advance only in the cron, because they may fork a child, and all messages to
+            // the target must have been sent before the fork.
+            if matches!(
+                self.slot_migrations.jobs[i].state,
+                State::CleaningUp | State::ImportGranted
+            ) {
                 self.advance_job(cx, i);
             }
         }
@@ -75,7 +82,8 @@ impl Server {
         }
     }
 
-    /// Fails all jobs because of FLUSHALL or FLUSHDB. valkey: clusterHandleFlushDuringSlotMigration @9.1
+    /// Fails all jobs because of FLUSHALL or FLUSHDB. valkey:
+    /// clusterHandleFlushDuringSlotMigration @9.1
     pub(crate) fn cancel_jobs(&mut self, cx: &mut Cx<'_>) {
         for i in 0..self.slot_migrations.jobs.len() {
             if self.slot_migrations.jobs[i].state.is_under_way() {
@@ -90,8 +98,10 @@ impl Job {
     fn sends_acks(&self) -> bool {
         use State::{FailoverRequested, ImportGranted, ReceiveSnapshot, WaitingForPaused};
         use State::{Paused, Streaming, WaitingToPause, WaitingToSnapshot};
-        let imports =
-            matches!(self.state, ReceiveSnapshot | WaitingForPaused | FailoverRequested | ImportGranted);
+        let imports = matches!(
+            self.state,
+            ReceiveSnapshot | WaitingForPaused | FailoverRequested | ImportGranted
+        );
         let exports = matches!(self.state, WaitingToSnapshot | Streaming | WaitingToPause | Paused);
         (imports || exports) && self.conn.is_some()
     }

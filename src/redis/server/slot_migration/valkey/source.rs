@@ -1,15 +1,18 @@
-//! The source of a migration. It sends a snapshot and later writes, and pauses writes for the handover.
+//! The source of a migration. It sends a snapshot and later writes, and pauses writes for the
+//! handover.
 
 use super::{
-    Bytes, Command, ConnId, Cx, Fact, Job, Message, Server, State, Value, connect, owner_of, request,
-    syncslots,
+    Bytes, Command, ConnId, Cx, Fact, Job, Message, Server, State, Value, connect, owner_of,
+    request, syncslots,
 };
 use crate::params::{MANUAL_TIMEOUT, MOST_WRITES_LEFT};
 use crate::redis::access::master_auth;
 
-/// Minimum time in ms that the target is given to claim the slots. valkey: CLUSTER_OPERATION_TIMEOUT @9.1
+/// Minimum time in ms that the target is given to claim the slots. valkey:
+/// CLUSTER_OPERATION_TIMEOUT @9.1
 const GRANT_TIMEOUT: u64 = 2000;
-/// Writes are paused for this multiple of `cluster-manual-failover-timeout`. valkey: CLUSTER_MF_PAUSE_MULT @9.1
+/// Writes are paused for this multiple of `cluster-manual-failover-timeout`. valkey:
+/// CLUSTER_MF_PAUSE_MULT @9.1
 const PAUSE_MULT: u64 = 2;
 
 impl Server {
@@ -27,7 +30,9 @@ impl Server {
 
     /// Handles the result of connecting to a target.
     pub(crate) fn target_connected(&mut self, cx: &mut Cx<'_>, conn: ConnId, error: Option<&str>) {
-        let Some(i) = self.slot_migrations.jobs.iter().position(|job| job.conn == conn) else { return };
+        let Some(i) = self.slot_migrations.jobs.iter().position(|job| job.conn == conn) else {
+            return;
+        };
         if let Some(error) = error {
             self.slot_migrations.jobs[i].conn = ConnId::NONE;
             return self.fail_job(cx, i, &format!("Unable to connect to target node: {error}"));
@@ -60,7 +65,11 @@ impl Server {
                 job.send(cx, "ACK");
             }
             (State::ReadEstablish, Some(error)) => {
-                self.fail_job(cx, i, &format!("Received error during handshake to target: -{error}\r\n"));
+                self.fail_job(
+                    cx,
+                    i,
+                    &format!("Received error during handshake to target: -{error}\r\n"),
+                );
             }
             _ => {}
         }
@@ -72,7 +81,8 @@ impl Server {
         let job = &self.slot_migrations.jobs[i];
         let about = job.about.clone();
         match job.state {
-            // Only one child can run at a time, and messages to the target have to be sent before the fork.
+            // Only one child can run at a time, and messages to the target have to be sent before
+            // the fork.
             State::WaitingToSnapshot if self.persist.child.is_some() || job.wrote => {}
             State::WaitingToSnapshot => {
                 log!(cx, false, "Beginning snapshot of slot migration {about}.");
@@ -93,11 +103,12 @@ impl Server {
                 log!(
                     cx,
                     true,
-                    "Write loss risk! During slot migration {about}, new owner did not broadcast ownership before \
-                         we unpaused ourselves. Any writes we have recorded since unpausing may be lost!"
+                    "Write loss risk! During slot migration {about}, new owner did not broadcast \
+                     ownership before we unpaused ourselves. Any writes we have recorded since \
+                     unpausing may be lost!"
                 );
-                let why =
-                    "Unpaused before migration completed (migration may have succeeded with lost writes)";
+                let why = "Unpaused before migration completed (migration may have succeeded with \
+                           lost writes)";
                 self.fail_job(cx, i, why);
             }
             _ => {}
@@ -152,7 +163,12 @@ impl Server {
                 self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
             }
             (b"REQUEST-FAILOVER", _) => {
-                self.reject_message(cx, i, "REQUEST-FAILOVER", "but the client was not in the paused state.");
+                self.reject_message(
+                    cx,
+                    i,
+                    "REQUEST-FAILOVER",
+                    "but the client was not in the paused state.",
+                );
             }
             _ => self.fail_job(cx, i, "Unknown SYNCSLOTS subcommand used"),
         }
@@ -161,7 +177,8 @@ impl Server {
     /// Pauses writes once the target has nearly caught up. valkey: slotExportTryDoPause @9.1
     fn try_to_pause(&mut self, cx: &mut Cx<'_>, i: usize) {
         let most = self.conf.number_of(MOST_WRITES_LEFT);
-        let timeout = self.conf.set_number(MANUAL_TIMEOUT).unwrap_or(cx.rules.cluster.manual_timeout);
+        let timeout =
+            self.conf.set_number(MANUAL_TIMEOUT).unwrap_or(cx.rules.cluster.manual_timeout);
         let now = cx.now.ms();
         let job = &mut self.slot_migrations.jobs[i];
         let left = job.waiting.buffer_memory();
@@ -178,7 +195,8 @@ impl Server {
         self.slot_migrations.paused_until = self.slot_migrations.paused_until.max(until);
     }
 
-    /// Resumes writes, unless another job still needs them paused. valkey: slotExportTryUnpause @9.1
+    /// Resumes writes, unless another job still needs them paused. valkey:
+    /// slotExportTryUnpause @9.1
     pub(super) fn unpause_after_exports(&mut self) {
         let pauses = |job: &Job| job.paused_until != 0;
         if self.slot_migrations.paused_until != 0 && !self.slot_migrations.jobs.iter().any(pauses) {
@@ -196,14 +214,20 @@ impl Server {
             log!(cx, false, "Slot migration {about} slots are now owned by target node.");
             self.finish_job(cx, i, State::Success, None);
         } else if owner != self.bus.as_ref().map(|bus| bus.me().id) {
-            log!(cx, true, "Slot migration {about} contains slots that are no longer all owned by myself");
+            log!(
+                cx,
+                true,
+                "Slot migration {about} contains slots that are no longer all owned by myself"
+            );
             self.fail_job(cx, i, "Slots are no longer owned by myself");
         }
     }
 
-    /// Deletes the keys of a lost slot if an unfinished job is exporting it. Returns false if there is no such job.
+    /// Deletes the keys of a lost slot if an unfinished job is exporting it. Returns false if there
+    /// is no such job.
     pub(crate) fn delete_exported_by_job(&mut self, slot: u16) -> bool {
-        let gave = |job: &Job| job.exports && job.state.is_under_way() && job.ranges.slots.contains(slot);
+        let gave =
+            |job: &Job| job.exports && job.state.is_under_way() && job.ranges.slots.contains(slot);
         let Some(i) = self.slot_migrations.jobs.iter().position(gave) else { return false };
         self.slot_migrations.jobs[i].deleted += self.delete_slot_keys(slot, true);
         true
@@ -229,7 +253,8 @@ impl Job {
         self.set(cx, State::SendEstablish);
         let (source, name) =
             (cx.names.node_name(self.source).to_string(), crate::base::Hex(&self.name).to_string());
-        let words = ["CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", &source, "NAME", &name, "SLOTSRANGE"];
+        let words =
+            ["CLUSTER", "SYNCSLOTS", "ESTABLISH", "SOURCE", &source, "NAME", &name, "SLOTSRANGE"];
         let words: Command = request(&words).iter().cloned().chain(self.ranges.words()).collect();
         cx.send(self.conn, Message::Request(words));
         self.set(cx, State::ReadEstablish);

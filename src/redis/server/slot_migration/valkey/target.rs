@@ -1,12 +1,14 @@
-//! The target side of a migration. It imports the keys, hides them from clients, and claims the slots when the source allows
-//! it. Its replicas track the import, so that they can clean up after a failover.
+//! The target side of a migration. It imports the keys, hides them from clients, and claims the
+//! slots when the source allows it. Its replicas track the import, so that they can clean up after
+//! a failover.
 
 use super::{Cx, Fact, Job, NodeId, Ranges, Server, State, owner_of, request};
 use crate::base::Hex;
 use crate::redis::ReplId;
 
 impl Server {
-    /// Adds an import. Its keys are hidden until the slots are claimed. valkey: createSlotImportJob @9.1
+    /// Adds an import. Its keys are hidden until the slots are claimed. valkey:
+    /// createSlotImportJob @9.1
     pub(super) fn add_import(&mut self, cx: &mut Cx<'_>, job: Job) {
         log!(cx, false, "New slot import job created: {}.", job.about);
         self.db.arrivals.push((job.name, job.ranges.slots.clone()));
@@ -16,7 +18,8 @@ impl Server {
 
     /// Handles a message from the source.
     ///
-    /// valkey: clusterCommandSyncSlotsSnapshotEof, clusterCommandSyncSlotsPaused, clusterCommandSyncSlotsFailoverGranted @9.1
+    /// valkey: clusterCommandSyncSlotsSnapshotEof, clusterCommandSyncSlotsPaused,
+    /// clusterCommandSyncSlotsFailoverGranted @9.1
     pub(super) fn source_requested(&mut self, cx: &mut Cx<'_>, i: usize, word: &[u8]) {
         let job = &mut self.slot_migrations.jobs[i];
         match (word, job.state) {
@@ -45,14 +48,16 @@ impl Server {
         let Job { about, ranges, source, .. } = self.slot_migrations.jobs[i].clone();
         cx.emit(Fact::SlotMoveTaken { slots: ranges.text, from: source });
         self.take_over_slots(cx, &ranges.slots);
-        self.slot_migrations.pending_todo |= self.bus.as_mut().map_or(0, |bus| std::mem::take(&mut bus.todo));
+        self.slot_migrations.pending_todo |=
+            self.bus.as_mut().map_or(0, |bus| std::mem::take(&mut bus.todo));
         let result = "This node is now the owner of the slots";
         log!(cx, false, "Slot migration {about} completed successfully. {result}");
         self.finish_job(cx, i, State::Success, None);
     }
 
-    /// Schedules the announcement of newly claimed slots. Slots are claimed at the end of a turn, after the bus has run, so the
-    /// announcement only goes out at the end of the next turn. Until then, the old owner keeps writes paused.
+    /// Schedules the announcement of newly claimed slots. Slots are claimed at the end of a turn,
+    /// after the bus has run, so the announcement only goes out at the end of the next turn. Until
+    /// then, the old owner keeps writes paused.
     ///
     /// valkey: clusterDoBeforeSleep @9.1
     pub(crate) fn announce_taken_slots(&mut self) {
@@ -69,15 +74,16 @@ impl Server {
         self.finish_job(cx, i, then, message.as_deref());
     }
 
-    /// Fails an import if the source no longer owns the slots. If this node has become a replica, leaves the import to its new
-    /// master. valkey: clusterUpdateSlotImportsOnOwnershipChange @9.1
+    /// Fails an import if the source no longer owns the slots. If this node has become a replica,
+    /// leaves the import to its new master. valkey: clusterUpdateSlotImportsOnOwnershipChange @9.1
     pub(super) fn check_import_ownership(&mut self, cx: &mut Cx<'_>, i: usize) {
         let job = &self.slot_migrations.jobs[i];
         if job.state == State::OnMaster {
             return;
         }
         if !self.is_master() {
-            // This node is now a replica. Its master either knows how the import ended or will replace this node's dataset.
+            // This node is now a replica. Its master either knows how the import ended or will
+            // replace this node's dataset.
             self.disconnect_job(cx, i);
             let job = &mut self.slot_migrations.jobs[i];
             job.tracks_master = true;
@@ -120,10 +126,11 @@ impl Server {
         }
     }
 
-    /// Replaces all jobs with the unfinished imports in a newly loaded dataset. A master cleans them up, and a replica keeps
-    /// track of them.
+    /// Replaces all jobs with the unfinished imports in a newly loaded dataset. A master cleans
+    /// them up, and a replica keeps track of them.
     ///
-    /// valkey: clusterCleanSlotImportsBeforeLoad, clusterRDBLoadSlotImport, clusterCleanSlotImportsAfterLoad @9.1
+    /// valkey: clusterCleanSlotImportsBeforeLoad, clusterRDBLoadSlotImport,
+    /// clusterCleanSlotImportsAfterLoad @9.1
     pub(crate) fn jobs_after_load(&mut self, cx: &mut Cx<'_>) {
         let arrivals = std::mem::take(&mut self.db.arrivals);
         self.slot_migrations.jobs.clear();
@@ -136,7 +143,8 @@ impl Server {
         }
     }
 
-    /// Tracks an import that the master is running, or that was in progress when the loaded dataset was saved.
+    /// Tracks an import that the master is running, or that was in progress when the loaded dataset
+    /// was saved.
     pub(super) fn track_import(&mut self, cx: &mut Cx<'_>, name: ReplId, ranges: Ranges) {
         let mut job = Job::new(cx, name, false, ranges, (NodeId::NONE, NodeId::NONE));
         (job.tracks_master, job.state) = (true, State::OnMaster);
