@@ -4,6 +4,7 @@
 //! `SLOTSCOPE_BLESS=1 cargo test --test main tidy` updates the generated pages.
 
 mod api;
+mod conventions;
 mod layers;
 mod ledger;
 mod library;
@@ -13,7 +14,6 @@ mod questions;
 mod shape;
 mod source;
 mod translations;
-mod words;
 
 use std::fs;
 use std::path::{Path, PathBuf};

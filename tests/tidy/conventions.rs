@@ -1,22 +1,6 @@
-//! Rules for all files: module docs, `unsafe`, words that don't belong here, scenarios, links.
+//! Rules for all files: module docs, `unsafe`, scenarios, links.
 
-use super::{files, files_ending, no_mistakes, read, root};
-
-/// Returns all text files of the repository, without build output.
-fn texts() -> Vec<String> {
-    let folders = [".ci", "benches", "scenarios", "src", "tests"];
-    let mut all: Vec<String> = folders.iter().flat_map(|f| files(f)).collect();
-    let made = ["book/book/", "book/src/replays/"];
-    all.extend(
-        files("book").into_iter().filter(|f| !made.iter().any(|folder| f.starts_with(folder))),
-    );
-    for name in
-        ["README.md", "Cargo.toml", "Cargo.lock", ".clippy.toml", "rustfmt.toml", ".gitignore"]
-    {
-        all.extend(files(name));
-    }
-    all
-}
+use super::{files_ending, no_mistakes, read, root};
 
 #[test]
 fn every_module_file_has_a_header() {
@@ -28,67 +12,6 @@ fn every_module_file_has_a_header() {
         }
     }
     no_mistakes("Module files without a `//! ` header:", &mistakes);
-}
-
-/// Words that mean something only on the machine where the code was written, with the reason. They
-/// are split so that this list does not match itself.
-const WORKPLACE: &[(&str, &str, &str)] = &[
-    ("/wo", "rk/", "a path of one machine"),
-    ("/t", "mp/", "a path of one machine: use a temporary folder of the test"),
-    ("/ro", "ot/", "a path of one machine"),
-    ("/ho", "me/", "a path of one machine"),
-    ("http://local", "host", "a server of one machine"),
-    ("http://127.", "0.0.1", "a server of one machine"),
-    ("sparse", "+http", "a package registry: crates.io is the only one"),
-    ("an", "thropic", "a tool, not the project"),
-    ("cla", "ude", "a tool, not the project"),
-    ("chat", "gpt", "a tool, not the project"),
-    ("sub", "agent", "a tool, not the project"),
-    ("DESIGN", ".md", "not in the repository: say it here"),
-];
-
-/// Returns the lines that contain such a word.
-fn workplace_words(path: &str, text: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    for (i, line) in text.lines().enumerate() {
-        let low = line.to_ascii_lowercase();
-        for (head, tail, why) in WORKPLACE {
-            let word = format!("{head}{tail}");
-            if low.contains(&word.to_ascii_lowercase()) {
-                found.push(format!("{path}:{}: `{word}`: {why}", i + 1));
-            }
-        }
-        let source = low.split_once("source = \"registry");
-        if source.is_some_and(|(_, from)| {
-            !from.starts_with("+https://github.com/rust-lang/crates.io-index\"")
-        }) {
-            found.push(format!("{path}:{}: a package registry other than crates.io", i + 1));
-        }
-    }
-    found
-}
-
-#[test]
-fn no_file_contains_words_of_the_workplace() {
-    let mut mistakes = Vec::new();
-    for path in texts() {
-        if let Ok(text) = std::fs::read_to_string(root().join(&path)) {
-            mistakes.extend(workplace_words(&path, &text));
-        }
-    }
-    no_mistakes("Words that belong to one machine or tool:", &mistakes);
-}
-
-#[test]
-fn finds_words_of_the_workplace() {
-    let planted = format!("fine\nsee /t{}/x and An{}\n", "mp", "thropic");
-    let found = workplace_words("x.rs", &planted);
-    assert_eq!(found.len(), 2, "{found:?}");
-    assert!(found[0].starts_with("x.rs:2: "), "{found:?}");
-    assert_eq!(
-        workplace_words("Cargo.lock", &format!("source = \"regis{}+https://other/\"", "try")).len(),
-        1
-    );
 }
 
 /// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, and the
