@@ -1,4 +1,4 @@
-//! Rules for all files: module docs, `unsafe`, scenarios, links.
+//! Rules for all files: module docs, width of comments, `unsafe`, scenarios, links.
 
 use super::{files_ending, no_mistakes, read, root};
 
@@ -12,6 +12,25 @@ fn every_module_file_has_a_header() {
         }
     }
     no_mistakes("Module files without a `//! ` header:", &mistakes);
+}
+
+/// rustfmt leaves comments alone, so nothing else holds them to its width.
+#[test]
+fn comments_are_no_wider_than_code() {
+    let rustfmt: toml::Table = read("rustfmt.toml").parse().expect("valid TOML");
+    let max_width = rustfmt["max_width"].as_integer().expect("a number") as usize;
+    let mut mistakes = Vec::new();
+    for path in ["benches", "src", "tests"].iter().flat_map(|folder| files_ending(folder, ".rs")) {
+        if path.starts_with("tests/fixtures/") {
+            continue;
+        }
+        for (i, line) in read(&path).lines().enumerate() {
+            if line.trim_start().starts_with("//") && line.chars().count() > max_width {
+                mistakes.push(format!("{path}:{}", i + 1));
+            }
+        }
+    }
+    no_mistakes(&format!("Comments wider than {max_width} columns:"), &mistakes);
 }
 
 /// Files that may use `unsafe`: the slot-hashing kernels, their test at memory boundaries, and the
