@@ -202,7 +202,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
             Action::Cut { .. } => cut = true,
             Action::Slow { .. } => slowed = true,
             Action::Command { words, .. } if words[1] == "FORGET" => {
-                drop(forgotten.insert(&words[2]))
+                forgotten.insert(&words[2]);
             }
             Action::Command { node, words } => {
                 if let [_, what, slot, ..] = words.as_slice()
