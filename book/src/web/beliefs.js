@@ -40,7 +40,7 @@ function drawBeliefs() {
 
 /** Updates the row of a node. @param {NodeIndex} i */
 function drawBeliefRow(i) {
-  const seen = /** @type {Picture} */ (ask({ do: "see", t: Math.floor(view.t), as: i }));
+  const seen = ask({ do: "see", t: Math.floor(view.t), as: i });
   beliefs.cells[i].forEach((cell, k) => {
     const opinion = i === k || !seen.runs ? "" : seen.nodes[k].opinion;
     if (cell.dataset.opinion === opinion) return;

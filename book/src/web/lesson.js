@@ -101,7 +101,7 @@ function advanceLesson(ms) {
     if (view.t > stop.t) seek(stop.t);
     lesson.question = stop.i;
     if (lesson.given[stop.i] === undefined) return setStage("ask");
-    const reply = /** @type {Reply} */ (ask({ do: "answer", question: stop.i, given: lesson.given[stop.i] }));
+    const reply = ask({ do: "answer", question: stop.i, given: lesson.given[stop.i] });
     if (reply.error) note(reply.error, true);
     lesson.replies[stop.i] = reply;
     return setStage("known");
@@ -151,7 +151,7 @@ function hint() {
 }
 
 function check() {
-  const found = /** @type {Verdicts} */ (ask({ do: "check", t: Math.floor(view.t) }));
+  const found = ask({ do: "check", t: Math.floor(view.t) });
   if (found.error) return note(found.error, true);
   lesson.verdicts = found;
   if (found.ok) finished(view.info.name, true);
@@ -273,7 +273,7 @@ function task(l) {
 function summary(l) {
   const isSolved = lesson.verdicts?.ok;
   const changed = (lesson.verdicts?.changed ?? []).map(([what, before, after]) => el("li", {}, `${what}: ${before} → ${after}`));
-  const next = /** @type {LibraryEntry[]} */ (ask({ do: "library" })).find((s) => s.lesson === l.order + 1);
+  const next = ask({ do: "library" }).find((s) => s.lesson === l.order + 1);
   return [
     el("h2", {}, isSolved ? say("solved") : `${say("summary")} · ${l.title}`),
     ...(changed.length ? [el("p", { className: "soft" }, say("without")), el("ul", {}, ...changed)] : []),

@@ -11,11 +11,11 @@ const fromBase = (text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(
 /** Maximum size of the scenario in a link after decompression, in bytes. */
 const MOST_TEXT = 4 << 20;
 
-/** @param {Uint8Array} bytes @param {any} through */
+/** @param {Uint8Array<ArrayBuffer>} bytes @param {CompressionStream | DecompressionStream} through */
 async function pass(bytes, through) {
   const parts = [];
   let size = 0;
-  for (const reader = new Blob([/** @type {any} */ (bytes)]).stream().pipeThrough(through).getReader(); ; ) {
+  for (const reader = new Blob([bytes]).stream().pipeThrough(through).getReader(); ; ) {
     const { done, value } = await reader.read();
     if (done) return new Uint8Array(await new Blob(parts).arrayBuffer());
     parts.push(value);

@@ -12,7 +12,7 @@ async function unpack(packed, format) {
 
 /** Starts the engine and returns a function that sends it requests. Workers use it, too. @param {WebAssembly.Module} module @returns {Promise<Ask>} */
 async function connect(module) {
-  const { memory, room, ask } = /** @type {any} */ ((await WebAssembly.instantiate(module)).exports);
+  const { memory, room, ask } = /** @type {EngineExports} */ ((await WebAssembly.instantiate(module)).exports);
   const [write, read] = [new TextEncoder(), new TextDecoder()];
   return (question) => {
     const text = write.encode(JSON.stringify(question));
@@ -49,7 +49,8 @@ function last(list, t) {
 
 /** Answers requests from a recording, which cannot be changed. @param {Recording} run @returns {Ask} */
 function recorded(run) {
-  return (question) => {
+  /** @param {EngineRequest} question @returns {EngineReply} */
+  const reply = (question) => {
     switch (question.do) {
       case "open":
       case "info":
@@ -60,8 +61,8 @@ function recorded(run) {
       case "chart":
         return run.chart;
       case "see": {
-        const name = question.as == null ? "" : run.info.nodes[/** @type {number} */ (question.as)].name;
-        return last(run.pictures[name] ?? run.pictures[""], /** @type {number} */ (question.t));
+        const name = question.as == null ? "" : run.info.nodes[question.as].name;
+        return last(run.pictures[name] ?? run.pictures[""], question.t);
       }
       case "console":
       case "panel":
@@ -76,4 +77,5 @@ function recorded(run) {
         return { error: say("noEngine") };
     }
   };
+  return /** @type {Ask} */ (reply);
 }

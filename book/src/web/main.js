@@ -97,7 +97,7 @@ async function goTo(place) {
   if (place.broken) return note(say("brokenLink"), true), false;
   if (place.name == null) place.text ??= home.text ?? undefined;
   const { name = place.text == null ? home.info.name : "scenario", text, seed, model, set } = place;
-  if (!open({ name, text, seed, model, set })) return false;
+  if (!openRun({ name, text, seed, model, set })) return false;
   startLesson(false);
   if (place.exercise && view.info.lesson) exercise();
   for (const [t, what] of place.actions) {
@@ -127,7 +127,7 @@ async function visit(hash) {
 /** Opens a built-in scenario. @param {string} name */
 function choose(name) {
   /** @type {HTMLDialogElement} */ ($("list")).close();
-  if (!open({ name })) return;
+  if (!openRun({ name })) return;
   startLesson(true);
 }
 
@@ -135,7 +135,7 @@ function choose(name) {
 async function list() {
   if (!view.live && !(await startEngine())) return;
   const dialog = /** @type {HTMLDialogElement} */ ($("list"));
-  const all = /** @type {LibraryEntry[]} */ (ask({ do: "library" }));
+  const all = ask({ do: "library" });
   const search = /** @type {HTMLInputElement} */ (dialog.querySelector("input"));
   const draw = () => {
     const wanted = search.value.toLowerCase();
@@ -169,7 +169,7 @@ async function list() {
 async function read(text, name) {
   /** @type {HTMLDialogElement} */ ($("list")).close();
   if (!view.live && !(await startEngine())) return;
-  if (open({ name: name.replace(/\.toml$/, ""), text })) startLesson(true);
+  if (openRun({ name: name.replace(/\.toml$/, ""), text })) startLesson(true);
 }
 
 /** Updates the address, so that reloading the page shows the same moment, and returns it. */

@@ -9,7 +9,7 @@ function el(tag, has = {}, ...children) {
   const e = document.createElement(tag);
   for (const [key, value] of Object.entries(has)) {
     if (key.startsWith("--")) e.style.setProperty(key, String(value));
-    else /** @type {any} */ (e)[key] = value;
+    else Object.assign(e, { [key]: value });
   }
   e.append(...children);
   return e;
@@ -201,7 +201,7 @@ async function repeat(module, run, key, values, actions) {
       end = ask({ do: "line", t: t - 1, line }).info?.end ?? end;
     }
     reach(Infinity);
-    const outages = /** @type {Chart} */ (ask({ do: "chart" })).failovers.map((f) => f.outage ?? 0);
+    const outages = ask({ do: "chart" }).failovers.map((f) => f.outage ?? 0);
     const isOver = ask({ do: "see", t: end }).health !== "unhealthy";
     postMessage([value, isOver ? Math.max(0, ...outages) || null : Infinity]);
   }
@@ -261,7 +261,7 @@ function drawPanel() {
   // During playback, a few updates per second are enough.
   if (shownPanel.key === key || (view.playing && performance.now() - shownPanel.at < 250)) return;
   Object.assign(shownPanel, { key, at: performance.now() });
-  const lines = /** @type {PanelLine[]} */ (ask({ do: "panel", panel: panelName.value, t: Math.floor(view.t), node: Math.max(0, view.node), as: view.as < 0 ? undefined : view.as }));
+  const lines = ask({ do: "panel", panel: panelName.value, t: Math.floor(view.t), node: Math.max(0, view.node), as: view.as < 0 ? undefined : view.as });
   const pieces = lines.flatMap((line) => [...line.map(([text, ink]) => el("span", { className: `ink-${ink}` }, text)), "\n"]);
   /** @type {HTMLElement} */ (panelBox.querySelector("pre")).replaceChildren(...pieces);
 }
@@ -275,7 +275,7 @@ function drawBranches() {
   box.hidden = view.info.branches.length < 2 || (!view.counted && !box.childElementCount);
   if (box.hidden || !view.counted) return;
   render(box, [view.info.branches, view.info.current, view.info.actions, view.chart.events.length], () => {
-    const totals = /** @type {Totals[]} */ (ask({ do: "totals", t: view.info.end }));
+    const totals = ask({ do: "totals", t: view.info.end });
     const row = (/** @type {string} */ name, /** @type {(s: Totals) => string} */ cell) => el("tr", {}, el("th", { scope: "row" }, say(name)), ...totals.map((s) => el("td", {}, cell(s))));
     const head = totals.map((s, i) => {
       const b = act(s.name || say("original"), () => switchBranch(i), "plain");
@@ -308,8 +308,8 @@ function drawConsole() {
   // During playback, a few updates per second are enough.
   if (spoken.key === key && performance.now() - spoken.at < 250) return;
   Object.assign(spoken, { key, at: performance.now() });
-  const said = /** @type {[Micros, boolean, string][]} */ (info.actions.length ? ask({ do: "console", t: Math.floor(t) }) : []);
-  const all = [...said, ...printed.map(([t, text]) => /** @type {[Micros, boolean, string]} */ ([t, false, text]))].sort((a, b) => a[0] - b[0]);
+  const said = info.actions.length ? ask({ do: "console", t: Math.floor(t) }) : [];
+  const all = [...said, ...printed.map(([t, text]) => /** @type {ConsoleLine} */ ([t, false, text]))].sort((a, b) => a[0] - b[0]);
   const pre = /** @type {HTMLElement} */ ($("console").querySelector("pre"));
   pre.hidden = !all.length;
   render(pre, all, () => all.map(([t, mine, text]) => el("span", { className: mine ? "mine" : "" }, mine ? `${(t / 1e6).toFixed(3)}  ${text}\n` : `${text}\n`)));
@@ -326,7 +326,7 @@ function drawConsole() {
   perform(text);
 };
 line.oninput = () => {
-  const all = /** @type {string[]} */ (ask({ do: "complete", line: line.value }).all ?? []).slice(0, 12);
+  const all = (ask({ do: "complete", line: line.value }).all ?? []).slice(0, 12);
   render($("lines"), all, () => all.map((text) => el("option", { value: text })));
 };
 line.onkeydown = (/** @type {KeyboardEvent} */ e) => {

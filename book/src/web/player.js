@@ -15,11 +15,15 @@ const MOST_ALIKE = 8;
 /** @type {Chart} */
 const EMPTY = { known: 0, lanes: [], events: [], failovers: [], flights: [], writes: [] };
 
+/** The value of fields that are set before the first frame is drawn. */
+const UNSET = /** @type {never} */ (null);
+
 const view = {
-  /** @type {Info} */ info: /** @type {any} */ (null),
+  info: /** @type {Info} */ (UNSET),
   chart: { ...EMPTY },
-  /** @type {Picture} */ picture: /** @type {any} */ (null),
-  /** @type {Picture} The deployment at the beginning. Colours and positions come from it. */ first: /** @type {any} */ (null),
+  picture: /** @type {Picture} */ (UNSET),
+  /** The deployment at the beginning. Colours and positions come from it. */
+  first: /** @type {Picture} */ (UNSET),
   t: 0,
   as: -1,
   node: -1,
@@ -41,8 +45,8 @@ const view = {
   version: 0,
 };
 
-/** @type {Ask} */
-let ask = () => ({});
+/** Sends a request to the engine or the recording. Until one is loaded, replies are empty. */
+let ask = /** @type {Ask} */ (() => ({}));
 
 /** Shows a message for a while. Errors stay until the user closes them. @param {string} text */
 function note(text, wrong = false) {
@@ -53,7 +57,6 @@ function note(text, wrong = false) {
   clearTimeout(note.timer);
   if (text && !wrong) note.timer = setTimeout(() => note(""), 3000 + 50 * text.length);
 }
-/** @type {any} */
 note.timer = 0;
 
 /** @param {Info} info */
@@ -64,8 +67,8 @@ function setInfo(info) {
 }
 
 /** Opens a run. On an error, shows a message and returns false. @param {Partial<Link>} place */
-function open(place) {
-  const info = /** @type {Info} */ (ask({ do: "open", name: place.name, text: place.text, seed: place.seed, model: place.model, set: place.set ?? [] }));
+function openRun(place) {
+  const info = ask({ do: "open", name: place.name, text: place.text, seed: place.seed, model: place.model, set: place.set ?? [] });
   if (info.error) {
     note(info.error, true);
     return false;
@@ -90,7 +93,7 @@ function work(ms) {
   const before = view.done;
   do {
     const begin = performance.now();
-    const w = /** @type {Work} */ (ask({ do: "work", events: ms > 50 ? 4000 : Math.round(work.events) }));
+    const w = ask({ do: "work", events: ms > 50 ? 4000 : Math.round(work.events) });
     // Large requests have less overhead but must leave time for drawing.
     const took = performance.now() - begin;
     if (took > BUDGET) work.events = Math.max(300, work.events / 2);
@@ -202,13 +205,14 @@ function perform(line) {
     $("side").scrollTop = 0;
   }
   if (answer.go != null) seek(answer.go);
-  if (answer.slot != null) {
-    const run = view.picture.slots.find((r) => r[0] <= answer.slot && answer.slot <= r[1]);
+  const { slot } = answer;
+  if (slot != null) {
+    const run = view.picture.slots.find((r) => r[0] <= slot && slot <= r[1]);
     const owner = run && run[2] != null ? view.picture.nodes[run[2]].name : say("none");
-    print(`${answer.slot}: ${owner}`);
+    printLine(`${slot}: ${owner}`);
   }
   if (answer.save != null) save();
-  if (answer.print != null) print(answer.print);
+  if (answer.print != null) printLine(answer.print);
 }
 
 /** Continues the run after an action. @param {Info} info @param {Micros} [at] */
@@ -233,7 +237,7 @@ function startEngine() {
     const { t, as, node, text, info } = view;
     ask = engine;
     view.live = true;
-    if (!info || !open({ name: info.name, text, seed: info.seed })) return true;
+    if (!info || !openRun({ name: info.name, text, seed: info.seed })) return true;
     reach(t);
     Object.assign(view, { as, node });
     seek(t);
@@ -268,7 +272,7 @@ function undo() {
 /** Console output of the page itself. @type {[Micros, string][]} */
 const printed = [];
 /** @param {string} text */
-function print(text) {
+function printLine(text) {
   printed.push([view.t, text]);
   view.version++;
 }

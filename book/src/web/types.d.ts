@@ -4,11 +4,49 @@ type Micros = number;
 /** Index in `Info.nodes`. */
 type NodeIndex = number;
 
-interface EngineRequest {
-  do: "open" | "library" | "info" | "work" | "chart" | "see" | "line" | "complete" | "console" | "panel" | "branch" | "totals" | "save"
-    | "exercise" | "answer" | "check" | "solve" | "digest";
-  [more: string]: unknown;
+/** The parameters and the reply of each request. */
+interface Requests {
+  open: [{ name?: string; text?: string; seed?: number; model?: number; set: string[] }, Info];
+  library: [{}, LibraryEntry[]];
+  info: [{}, Info];
+  work: [{ events: number }, Work];
+  chart: [{}, Chart];
+  see: [{ t: Micros; as?: NodeIndex }, Picture];
+  line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
+  complete: [{ line: string }, { line?: string; all?: string[] }];
+  console: [{ t: Micros }, ConsoleLine[]];
+  panel: [{ panel: string; t: Micros; node: NodeIndex; as?: NodeIndex }, PanelLine[]];
+  branch: [{ branch: number }, Info];
+  totals: [{ t: Micros }, Totals[]];
+  save: [{}, { text: string; file: string; error?: string }];
+  exercise: [{}, Info];
+  answer: [{ question: number; given?: number | null }, Reply];
+  check: [{ t: Micros }, Verdicts];
+  /** The reply is null after the last step. */
+  solve: [{ step: number }, { t: Micros; line: string; info: Info; error?: string } | null];
+  digest: [{}, { digest: string; events: number; ok: boolean }];
 }
+
+type RequestOf<Kind extends keyof Requests> = { do: Kind; lang?: string } & Requests[Kind][0];
+type EngineRequest = { [Kind in keyof Requests]: RequestOf<Kind> }[keyof Requests];
+type EngineReply = Requests[keyof Requests][1] | { error: string };
+type Ask = <Kind extends keyof Requests>(question: RequestOf<Kind>) => Requests[Kind][1];
+
+/** The exports of the engine's WebAssembly module. */
+type EngineExports = { memory: WebAssembly.Memory; room(length: number): number; ask(): bigint };
+
+/** The effect of a line of the console. Only one field is present. */
+interface LineResult {
+  info?: Info;
+  go?: Micros;
+  slot?: number;
+  save?: string;
+  print?: string;
+  error?: string;
+}
+
+/** Time, whether the user typed the line, and its text. */
+type ConsoleLine = [Micros, boolean, string];
 
 interface Info {
   name: string;
@@ -155,8 +193,6 @@ interface Recording {
   /** The text of the scenario, unless it is a built-in one. */
   text: string | null;
 }
-
-type Ask = (question: EngineRequest) => any;
 
 interface Window {
   /** The engine from `book/engine.sh`, compressed, in base64. */
