@@ -1,6 +1,5 @@
 // node-redis acts on messages of planned maintenance.
 const assert = require("node:assert");
-const { once } = require("node:events");
 const { test } = require("node:test");
 const { setTimeout } = require("node:timers/promises");
 const { createClient } = require("redis");

@@ -1,22 +1,38 @@
-// Simulated Redis Cluster and Redis Sentinel deployments for tests. `index.d.ts` describes the functions.
+// Simulated Redis Cluster and Redis Sentinel deployments for tests.
+// `index.d.ts` describes the functions.
 "use strict";
 const { spawn } = require("node:child_process");
 const { once } = require("node:events");
 const { connect } = require("node:net");
 const { createInterface } = require("node:readline");
 
+/** @import { ChildProcess } from "node:child_process" */
+/** @import * as api from "./index" */
+/** @typedef {string | number | null | Error | unknown[]} Reply */
+
 const host = "127.0.0.1";
 
+/** @implements {api.Deployment} */
 class Deployment {
     #process;
     #ended;
+    /** @type {Record<string, string>} */
+    nodes = {};
+    /** @type {api.Address[]} */
+    sentinels = [];
 
+    /**
+     * @param {ChildProcess} process
+     * @param {Promise<unknown>} ended
+     * @param {number} control
+     */
     constructor(process, ended, control) {
         this.#process = process;
         this.#ended = ended;
         this.control = control;
     }
 
+    /** @param {string} node */
     address(node) {
         const [host, port] = this.nodes[node].split(":");
         return { host, port: Number(port) };
@@ -26,6 +42,7 @@ class Deployment {
         return this.address("n1").port;
     }
 
+    /** @param {...(string | number)} words */
     async order(...words) {
         const sent = words.map((word) => `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`);
         const connection = connect(this.control, host);
@@ -40,19 +57,53 @@ class Deployment {
         throw new Error("the simulator has ended");
     }
 
+    /** @param {...string} nodes */
+    async kill(...nodes) {
+        await this.order("kill", ...nodes);
+    }
+
+    /** @param {...string} nodes */
+    async start(...nodes) {
+        await this.order("start", ...nodes);
+    }
+
+    /** @param {...string} nodes */
+    async pause(...nodes) {
+        await this.order("pause", ...nodes);
+    }
+
+    /** @param {...string} nodes */
+    async resume(...nodes) {
+        await this.order("resume", ...nodes);
+    }
+
+    /** @param {...string} nodes */
+    async cut(...nodes) {
+        await this.order("cut", ...nodes);
+    }
+
+    /** @param {...string} nodes */
+    async heal(...nodes) {
+        await this.order("heal", ...nodes);
+    }
+
+    /** @param {string} time */
+    async step(time) {
+        await this.order("step", time);
+    }
+
     async close() {
         this.#process.kill();
         await this.#ended;
     }
 }
 
-for (const verb of ["kill", "start", "pause", "resume", "cut", "heal", "step"]) {
-    Deployment.prototype[verb] = async function (...words) {
-        await this.order(verb, ...words);
-    };
-}
-
-/** Parses the RESP2 reply at an offset. Returns it and the offset after it, or nothing if it is incomplete. */
+/**
+ * Parses the RESP2 reply at an offset.
+ * @param {Buffer} bytes
+ * @param {number} at
+ * @returns {[Reply, number] | undefined} The reply and the offset after it, if it is complete.
+ */
 function read(bytes, at) {
     const end = bytes.indexOf("\r\n", at);
     if (end < 0) return undefined;
@@ -76,7 +127,9 @@ function read(bytes, at) {
     return [items, next];
 }
 
+/** @type {typeof api.deploy} */
 async function deploy({ file, ...options }) {
+    /** @type {api.Options} */
     const all = { speed: "leap", control: 0, ...(file === undefined && { port: 0 }), ...options };
     const words = Object.entries(all).flatMap(([name, value]) => value === true ? [`--${name}`] : [`--${name}`, String(value)]);
     const served = spawn("slotscope", ["serve", ...words, ...(file === undefined ? [] : [file])], { stdio: "pipe" });
@@ -90,7 +143,7 @@ async function deploy({ file, ...options }) {
         const control = /^Faults and clock: .* -p (\d+)/.exec(line);
         if (control === null) continue;
         const deployment = new Deployment(served, ended, Number(control[1]));
-        const nodes = await deployment.order("nodes");
+        const nodes = /** @type {string[][]} */ (await deployment.order("nodes"));
         deployment.nodes = Object.fromEntries(nodes);
         deployment.sentinels = nodes.filter((node) => node[2] === "sentinel").map(([name]) => deployment.address(name));
         return deployment;
@@ -99,6 +152,7 @@ async function deploy({ file, ...options }) {
     throw new Error(errors.trim());
 }
 
+/** @type {typeof api} */
 module.exports = {
     deploy,
     cluster: (options) => deploy({ masters: 3, replicas: 1, ...options }),
