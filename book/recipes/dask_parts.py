@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""An experiment in parts on a Dask cluster: dask_parts.py OUT PARTS FILE [OPTION OF `slotscope lab`]...
+"""Runs an experiment in parts on a Dask cluster, and prints the report of the whole.
 
-Prints the report of the whole. DASK_SCHEDULER is the address of the scheduler. Without it, 4 workers start on this
-machine. OUT must be a folder that all workers see. A worker that dies loses nothing: Dask gives its part to
+    dask_parts.py OUT PARTS FILE [OPTION OF `slotscope lab`]...
+
+DASK_SCHEDULER is the address of the scheduler. Without it, 4 workers start on this machine. OUT
+must be a folder that all workers see. A worker that dies loses nothing: Dask gives its part to
 another, which goes on with the trials that are in the folder.
 Needs: pip install "dask[distributed]"; slotscope on PATH, or its path in SLOTSCOPE.
 """
+
 import os
 import signal
 import subprocess
@@ -17,7 +20,7 @@ from dask.distributed import Client, LocalCluster, as_completed
 SLOTSCOPE = os.environ.get("SLOTSCOPE", "slotscope")
 
 
-def part(index, parts, out, words):
+def part(index: int, parts: int, out: str, words: list[str]) -> int:
     """Runs one part to its end, in a process that ends with this worker."""
     command = [SLOTSCOPE, "lab", *words, "--threads", "1", "--shard", f"{index}/{parts}"]
     command += ["--out", os.path.join(out, f"part-{index}"), "--resume"]
@@ -29,7 +32,7 @@ def part(index, parts, out, words):
     return index
 
 
-def main():
+def main() -> None:
     if len(sys.argv) < 4:
         sys.exit(__doc__)
     out, parts, words = sys.argv[1], int(sys.argv[2]), sys.argv[3:]
@@ -37,7 +40,9 @@ def main():
     scheduler = os.environ.get("DASK_SCHEDULER")
     cluster = scheduler or LocalCluster(n_workers=4, threads_per_worker=1, dashboard_address=None)
     with Client(cluster) as client:
-        jobs = [client.submit(part, i, parts, out, words, pure=False, retries=3) for i in range(parts)]
+        jobs = [
+            client.submit(part, i, parts, out, words, pure=False, retries=3) for i in range(parts)
+        ]
         if os.environ.get("KILL_A_WORKER"):  # for the test of this file: kill one that has begun
             time.sleep(float(os.environ["KILL_A_WORKER"]))
             pids = client.run(os.getpid)
@@ -45,10 +50,10 @@ def main():
             print("killed a worker", file=sys.stderr)
         for job in as_completed(jobs):
             job.result()
-    if not scheduler:
+    if isinstance(cluster, LocalCluster):
         cluster.close()
     folders = [os.path.join(out, f"part-{i}") for i in range(parts)]
-    sys.exit(subprocess.run([SLOTSCOPE, "lab", "merge", *folders]).returncode)
+    sys.exit(subprocess.run([SLOTSCOPE, "lab", "merge", *folders], check=False).returncode)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,9 @@
-"""The programs of a textbook chapter on Redis Cluster and Sentinel, in its order, with whichever `redis-server` and
-`redis-sentinel` stand first in PATH: Redis's own, or those of `slotscope serve --install-shims`.
+"""The programs of a textbook chapter on Redis Cluster and Sentinel, in its order.
 
-They start servers as processes, form a cluster with redis-cli, watch it, add a node, move slots, fail over, deploy
-sentinels, deal with a failure, and restore a backup from copied dump files. Each step ends with what a reader would see.
+They use the first `redis-server` and `redis-sentinel` in PATH: Redis's own, or those of
+`slotscope serve --install-shims`. They start servers as processes, form a cluster with redis-cli,
+watch it, add a node, move slots, fail over, deploy sentinels, deal with a failure, and restore a
+backup from copied dump files. Each step ends with what a reader would see.
 """
 
 import os
@@ -69,16 +70,21 @@ def stop(port, how=signal.SIGTERM):
 
 
 def cli(*words, answers=b""):
-    done = subprocess.run(["redis-cli", *words], input=answers, capture_output=True, timeout=300)
+    done = subprocess.run(
+        ["redis-cli", *words], input=answers, capture_output=True, timeout=300, check=False
+    )
     text = done.stdout.decode()
     assert done.returncode == 0, f"{words}: {text[-500:]}{done.stderr.decode()}"
     return text
 
 
 def all_agree():
-    """What `--cluster check` finds; its exit code is 1 as long as a node has not heard of the last change."""
+    """Waits for `--cluster check`, which fails until every node has heard of the last change."""
     check = ["redis-cli", "--cluster", "check", "127.0.0.1:7000"]
-    until("all agree about the slots", lambda: subprocess.run(check, stdout=subprocess.DEVNULL, timeout=300).returncode == 0)
+    until(
+        "all agree about the slots",
+        lambda: subprocess.call(check, stdout=subprocess.DEVNULL, timeout=300) == 0,
+    )
 
 
 # ---- deploy a cluster ---------------------------------------------------------------------------
@@ -112,7 +118,10 @@ def masters(port):
 
 
 def client():
-    return RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", p) for p in PORTS if p in PROCESSES], decode_responses=True)
+    return RedisCluster(
+        startup_nodes=[ClusterNode("127.0.0.1", p) for p in PORTS if p in PROCESSES],
+        decode_responses=True,
+    )
 
 
 # ---- watch it -----------------------------------------------------------------------------------
@@ -125,10 +134,17 @@ def write_and_watch():
     cluster.mset_nonatomic({"{order}:1": "a", "{order}:2": "b"})
     assert cluster.keyslot("{order}:1") == cluster.keyslot("{order}:2")
     info = cluster.cluster_info()
-    assert (info["cluster_slots_assigned"], info["cluster_known_nodes"], info["cluster_size"]) == ("16384", "6", "3"), info
+    assert (info["cluster_slots_assigned"], info["cluster_known_nodes"], info["cluster_size"]) == (
+        "16384",
+        "6",
+        "3",
+    ), info
     # A replica is listed when its offset is known.
-    slots = lambda: cluster.cluster_slots()
-    until("each part of the slots has a replica", lambda: all(part["replicas"] for part in slots().values()))
+    slots = cluster.cluster_slots
+    until(
+        "each part of the slots has a replica",
+        lambda: all(part["replicas"] for part in slots().values()),
+    )
     print(f"  {KEYS} keys on", ", ".join(f"{a}-{b}" for a, b in sorted(slots())))
 
 
@@ -141,15 +157,20 @@ def ids():
     return {int(at.rsplit(":", 1)[1]): node["node_id"] for at, node in nodes.items()}
 
 
+def known_by(port):
+    nodes = redis.Redis(port=port).cluster("NODES").values()
+    return [node for node in nodes if "handshake" not in node["flags"]]
+
+
 def grow():
     start("redis-server", 7006, NODE, "redis.conf")
     cli("--cluster", "add-node", "127.0.0.1:7006", "127.0.0.1:7000")
-    known_by = lambda port: [n for n in redis.Redis(port=port).cluster("NODES").values() if "handshake" not in n["flags"]]
     until("all know the new node", lambda: all(len(known_by(port)) == 7 for port in PROCESSES))
     all_agree()
     known = ids()
     said = cli(
-        "--cluster", "reshard", "127.0.0.1:7000", "--cluster-to", known[7006], "--cluster-from", known[7000],
+        "--cluster", "reshard", "127.0.0.1:7000",
+        "--cluster-to", known[7006], "--cluster-from", known[7000],
         "--cluster-slots", "200", "--cluster-yes",
     )  # fmt: skip
     assert "Moving slot" in said, said
@@ -175,7 +196,10 @@ def fail_over():
 def lose_a_master():
     lost = next(p for p in PORTS if role(p) == "master")
     assert stop(lost, signal.SIGKILL) == -signal.SIGKILL
-    until(f"{lost} is seen as failed", lambda: any("fail" in n["flags"].split(",") for n in client().cluster_nodes().values()))
+    until(
+        f"{lost} is seen as failed",
+        lambda: any("fail" in n["flags"].split(",") for n in client().cluster_nodes().values()),
+    )
     until("a replica has taken over", lambda: client().cluster_info()["cluster_state"] == "ok")
     cluster = client()
     assert all(cluster.get(f"user:{i}") == f"value {i}" for i in range(KEYS))
@@ -191,7 +215,10 @@ def back_up():
     for port in [p for p in PROCESSES if role(p) == "master"]:
         node = redis.Redis(port=port, decode_responses=True)
         node.bgsave()
-        until(f"{port} has saved", lambda: node.info("persistence")["rdb_bgsave_in_progress"] == 0)
+        until(
+            f"{port} has saved",
+            lambda node=node: node.info("persistence")["rdb_bgsave_in_progress"] == 0,
+        )
         conf = node.config_get("*")
         copy = os.path.join(BASE, f"backup_{port}.rdb")
         shutil.copy2(os.path.join(conf["dir"], conf["dbfilename"]), copy)
@@ -206,7 +233,9 @@ def restore(copies):
         port = 7100 + i
         os.makedirs(os.path.join(BASE, str(port)))
         shutil.copy2(copy, os.path.join(BASE, str(port), "dump.rdb"))
-        start("redis-server", port, "port {port}\ndir {node_dir}\nlogfile redis.log\n", "redis.conf")
+        start(
+            "redis-server", port, "port {port}\ndir {node_dir}\nlogfile redis.log\n", "redis.conf"
+        )
         assert redis.Redis(port=port).dbsize() == keys, copy
         total += keys
         stop(port)
@@ -238,13 +267,21 @@ def deploy_sentinels():
     for port in SENTINELS:
         start("redis-sentinel", port, SENTINEL, "sentinel.conf")
         assert PROCESSES[port].wait(timeout=10) == 0, "it goes into the background"
-    all_known = lambda: redis.Redis(port=26379).sentinel_master("mymaster")["num-other-sentinels"] == 2
+
+    def all_known():
+        return redis.Redis(port=26379).sentinel_master("mymaster")["num-other-sentinels"] == 2
+
     until("the sentinels know each other", all_known)
-    until("and both replicas", lambda: len(Sentinel([("127.0.0.1", 26379)]).discover_slaves("mymaster")) == 2)
+    until(
+        "and both replicas",
+        lambda: len(Sentinel([("127.0.0.1", 26379)]).discover_slaves("mymaster")) == 2,
+    )
 
 
 def use_sentinels():
-    sentinel = Sentinel([("127.0.0.1", port) for port in SENTINELS], socket_timeout=5, decode_responses=True)
+    sentinel = Sentinel(
+        [("127.0.0.1", port) for port in SENTINELS], socket_timeout=5, decode_responses=True
+    )
     assert sentinel.discover_master("mymaster") == ("127.0.0.1", 6379)
     master, replica = sentinel.master_for("mymaster"), sentinel.slave_for("mymaster")
     master.set("key", "value")

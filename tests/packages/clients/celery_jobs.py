@@ -1,5 +1,7 @@
-"""Celery behind sentinels: a worker does jobs, tries one again, does one later, and joins results. Started by `run`. The
-worker reads this file, too."""
+"""Celery behind sentinels: a worker does jobs, tries one again, does one later, and joins results.
+
+Started by `run`. The worker reads this file, too.
+"""
 
 import os
 import subprocess
@@ -43,7 +45,8 @@ def stubborn(self):
 
 def work():
     assert add.delay(2, 3).get(timeout=30) == 5
-    assert [job.get(timeout=30) for job in [add.delay(i, i) for i in range(20)]] == list(range(0, 40, 2))
+    jobs = [add.delay(i, i) for i in range(20)]
+    assert [job.get(timeout=30) for job in jobs] == list(range(0, 40, 2))
     assert stubborn.delay().get(timeout=30) == 2
     begin = time.monotonic()
     assert add.apply_async((1, 1), countdown=1).get(timeout=30) == 2
@@ -52,7 +55,8 @@ def work():
 
 
 def main():
-    words = [sys.executable, "-m", "celery", "-A", "celery_jobs", "worker", "--concurrency", "2", "-l", "critical"]
+    words = [sys.executable, "-m", "celery", "-A", "celery_jobs", "worker"]
+    words += ["--concurrency", "2", "-l", "critical"]
     worker = subprocess.Popen(words, cwd=os.path.dirname(os.path.abspath(__file__)))
     try:
         work()

@@ -8,7 +8,9 @@ from redis.maint_notifications import MaintNotificationsConfig
 def test_the_client_learns_that_a_slot_has_moved():
     with slotscope.cluster(maintenance=True, version="redis-8.6") as cluster:
         config = MaintNotificationsConfig(enabled=True)
-        client = RedisCluster(host=cluster.host, port=cluster.port, maint_notifications_config=config)
+        client = RedisCluster(
+            host=cluster.host, port=cluster.port, maint_notifications_config=config
+        )
         client.set("a", 1)
         slot = client.keyslot("a")
 

@@ -1,4 +1,6 @@
-"""Simulated Redis Cluster and Redis Sentinel deployments for tests, which control failures and time.
+"""Simulated Redis Cluster and Redis Sentinel deployments for tests.
+
+A test controls failures and time:
 
     with slotscope.cluster() as redis:
         client = RedisCluster(host=redis.host, port=redis.port)
@@ -6,31 +8,42 @@
         redis.step("30s")           # 30 simulated seconds pass in milliseconds
 """
 
+from __future__ import annotations
+
 import os
 import re
 import shutil
 import socket
 import subprocess
 import sysconfig
+from typing import IO, TYPE_CHECKING, Union, cast
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
 __all__ = ["Deployment", "Error", "cluster", "sentinel", "server"]
+
+#: A reply of the simulator.
+Reply = Union[str, int, list["Reply"], None]
+#: The value of an option of `slotscope serve`. True is for options without a value.
+Option = Union[str, float, os.PathLike[str]]
 
 
 class Error(Exception):
     """The simulator has rejected a command, or cannot start."""
 
 
-def cluster(*, masters=3, replicas=1, **options):
+def cluster(*, masters: int = 3, replicas: int = 1, **options: Option) -> Deployment:
     """Starts a cluster. Further options are passed to `slotscope serve`."""
     return Deployment(masters=masters, replicas=replicas, **options)
 
 
-def sentinel(*, sentinels=3, replicas=2, **options):
+def sentinel(*, sentinels: int = 3, replicas: int = 2, **options: Option) -> Deployment:
     """Starts a master with replicas and sentinels."""
     return Deployment(sentinels=sentinels, replicas=replicas, **options)
 
 
-def server(*, replicas=0, **options):
+def server(*, replicas: int = 0, **options: Option) -> Deployment:
     """Starts a standalone server, or a master with replicas."""
     return Deployment(masters=1, replicas=replicas, **options)
 
@@ -40,41 +53,59 @@ class Deployment:
 
     host = "127.0.0.1"
 
-    def __init__(self, file=None, *, speed="leap", **options):
-        words = [_program(), "serve", "--speed", speed, "--control", "0"]
+    def __init__(
+        self,
+        file: Option | None = None,
+        *,
+        speed: Option = "leap",
+        **options: Option,
+    ) -> None:
+        words = [_program(), "serve", "--speed", _word(speed), "--control", "0"]
         if file is not None:
-            words.append(os.fspath(file))
+            words.append(_word(file))
         else:
             options.setdefault("port", 0)
         for name, value in options.items():
-            words += ["--" + name.replace("_", "-")] + ([] if value is True else [str(value)])
-        self._process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        ready = self._process.stdout.readline()
-        while ready and "Faults and clock" not in ready:
-            ready = self._process.stdout.readline()
-        if not ready:
-            raise Error(self._process.communicate()[1].strip())
-        self.control = int(re.search(r"-p (\d+)", ready)[1])
+            words += ["--" + name.replace("_", "-")] + ([] if value is True else [_word(value)])
+        self._process = subprocess.Popen(
+            words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+        )
+        self.control = self._wait_for_control_port()
         #: Maps the name of each node to its address.
-        self.nodes = {name: address for name, address, *_ in self.order("nodes")}
+        self.nodes = {name: address for name, address, *_ in self._node_rows()}
 
-    def address(self, node):
+    def _wait_for_control_port(self) -> int:
+        assert self._process.stdout is not None
+        for line in self._process.stdout:
+            ready = re.search(r"Faults and clock.*?-p (\d+)", line)
+            if ready:
+                return int(ready[1])
+        raise Error(self._process.communicate()[1].strip())
+
+    def _node_rows(self) -> list[list[str]]:
+        """Returns the name, address, role and state of each node."""
+        return cast("list[list[str]]", self.order("nodes"))
+
+    def address(self, node: str) -> tuple[str, int]:
         """Returns the host and port of a node."""
         host, port = self.nodes[node].rsplit(":", 1)
         return host, int(port)
 
     @property
-    def port(self):
+    def port(self) -> int:
         """The port of the first node."""
         return self.address("n1")[1]
 
     @property
-    def sentinels(self):
+    def sentinels(self) -> list[tuple[str, int]]:
         """Host and port of each sentinel, for `redis.Sentinel`."""
-        return [self.address(name) for name, _, role, *_ in self.order("nodes") if role == "sentinel"]
+        return [self.address(name) for name, _, role, *_ in self._node_rows() if role == "sentinel"]
 
-    def order(self, *words):
-        """Sends a command to the simulator and returns its reply. `order("help")` lists all commands."""
+    def order(self, *words: object) -> Reply:
+        """Sends a command to the simulator and returns its reply.
+
+        `order("help")` lists all commands.
+        """
         with socket.create_connection((self.host, self.control)) as connection:
             sent = [str(word).encode() for word in words]
             lines = b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in sent)
@@ -82,50 +113,55 @@ class Deployment:
             with connection.makefile("rb") as answer:
                 return _read(answer)
 
-    def kill(self, *nodes):
+    def kill(self, *nodes: str) -> None:
         """Kills nodes, like `kill -9`."""
         self.order("kill", *nodes)
 
-    def start(self, *nodes):
+    def start(self, *nodes: str) -> None:
         """Starts nodes again, with the data on their disks."""
         self.order("start", *nodes)
 
-    def pause(self, *nodes):
+    def pause(self, *nodes: str) -> None:
         """Freezes the processes of nodes. Their connections stay open."""
         self.order("pause", *nodes)
 
-    def resume(self, *nodes):
+    def resume(self, *nodes: str) -> None:
         """Resumes paused nodes."""
         self.order("resume", *nodes)
 
-    def cut(self, *nodes):
+    def cut(self, *nodes: str) -> None:
         """Disconnects nodes from the network."""
         self.order("cut", *nodes)
 
-    def heal(self, *nodes):
+    def heal(self, *nodes: str) -> None:
         """Reconnects nodes to the network."""
         self.order("heal", *nodes)
 
-    def step(self, time):
+    def step(self, time: float | str) -> None:
         """Advances simulated time immediately, by seconds or by a string such as `250ms`."""
         self.order("step", time)
 
-    def save(self, file):
+    def save(self, file: str | os.PathLike[str]) -> None:
         """Saves the session as a scenario, which can be played and run again."""
         self.order("save", os.path.abspath(file))
 
-    def close(self):
+    def close(self) -> None:
         self._process.terminate()
         self._process.communicate()
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.close()
 
 
-def _program():
+def _word(value: Option) -> str:
+    """Returns a value as a word of a command line."""
+    return os.fspath(value) if isinstance(value, os.PathLike) else str(value)
+
+
+def _program() -> str:
     """Returns the program that is installed with this package, or else the one on PATH."""
     scripts = sysconfig.get_path("scripts")
     found = shutil.which("slotscope", path=scripts) or shutil.which("slotscope")
@@ -134,7 +170,7 @@ def _program():
     return found
 
 
-def _read(answer):
+def _read(answer: IO[bytes]) -> Reply:
     """Reads a RESP2 reply."""
     line = answer.readline()
     if not line.endswith(b"\r\n"):
