@@ -16,7 +16,7 @@ lab() {
     set -- lab "scenarios/debates/$name.toml" --trials "$trials" "$@"
     # Exit code 1 means that some trials missed an expectation, which is what is measured here.
     "$program" "$@" --lang en --out "$work/$name" >/dev/null || [ $? = 1 ]
-    printf '```sh\nslotscope %s\n```\n' "$*" | sed 's/ --sweep/ \\\n    --sweep/g'
+    printf '%s\n' '```sh' "slotscope $*" '```' | sed 's/ --sweep/ \\\n    --sweep/g'
 }
 
 # missed A B: prints the share of trials that failed at the point with these values of the two sweeps.

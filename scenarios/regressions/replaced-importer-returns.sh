@@ -1,7 +1,7 @@
 #!/bin/bash
 # The target of an atomic slot move hangs when the source has just handed over, and its replica takes over. Redis 8.4 or newer.
 . "$(dirname "$0")/servers.sh"
-for i in {1..6}; do node $i --cluster-node-timeout 2000; done
+for i in {1..6}; do node "$i" --cluster-node-timeout 2000; done
 sleep 1
 all=()
 for i in {1..6}; do all+=("127.0.0.1:$((port + i))"); done

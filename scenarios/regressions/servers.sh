@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Starts real servers on loopback, for the scripts in this folder. They need redis-cli and take these arguments:
 #   SCRIPT PATH-OF-SERVER EMPTY-FOLDER [PORT]       PORT and the next 100 must be free [default: 21000]
 server=$1 folder=$2 port=${3:-21000}
