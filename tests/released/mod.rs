@@ -1,11 +1,11 @@
 //! Files that earlier releases stored still open, and the names that they offered still exist.
 //!
-//! `tests/fixtures/released` has a folder for each format version; its README explains how to add
-//! one. A program that uses the library, `released/1/library.rs`, is a separate test in
-//! `Cargo.toml`.
+//! `tests/fixtures/released` has a folder for each release; its README explains how to add
+//! one. The `library.rs` of each release is a separate test in `Cargo.toml`.
 
 pub mod fields;
 pub mod lists;
+mod search;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,9 +15,9 @@ use std::process::Output;
 use serde_json::Value;
 use slotscope::tui::lesson::progress::Progress;
 
-use crate::support::program::program;
+use crate::support::program::{output, program};
 
-/// Returns the folders of all format versions.
+/// Returns the folders of all releases.
 pub fn versions() -> Vec<PathBuf> {
     let all = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released");
     let entries = fs::read_dir(all).expect("the folder of released files");
@@ -25,6 +25,14 @@ pub fn versions() -> Vec<PathBuf> {
         entries.map(|e| e.expect("an entry").path()).filter(|p| p.is_dir()).collect();
     found.sort();
     assert!(!found.is_empty());
+    found
+}
+
+/// Returns the folders of the releases that stored this file or folder.
+fn versions_with(name: &str) -> Vec<PathBuf> {
+    let mut found = versions();
+    found.retain(|version| version.join(name).exists());
+    assert!(!found.is_empty(), "no release has {name}");
     found
 }
 
@@ -142,25 +150,76 @@ fn merges_the_parts_of_an_experiment() {
     }
 }
 
-/// The scenario expects a broken check, so it succeeds as long as the engine behaves the same.
+#[track_caller]
+fn assert_passes(scenario: &Path) {
+    let run = output(program(["run"]).arg(scenario));
+    assert_eq!(run.code, Some(0), "{}: {}", scenario.display(), run.text());
+}
+
+/// These scenarios expect a broken check, so they succeed as long as the engine behaves the same.
 #[test]
-fn a_saved_hunt_still_breaks_its_check() {
-    for version in versions() {
-        let out = slotscope(copied(&version).path(), ["run", "hunt.toml"]);
-        assert_eq!(out.status.code(), Some(0), "{}", String::from_utf8_lossy(&out.stdout));
+fn a_saved_finding_still_breaks_its_check() {
+    for file in ["hunt.toml", "half-hunt/no-ghost-keys-11/scenario.toml", "report/scenario.toml"] {
+        for version in versions_with(file) {
+            assert_passes(&version.join(file));
+        }
     }
 }
 
-/// Actions saved by the player make the scenario's expectations fail.
+#[test]
+fn scenarios_with_the_new_keys_of_a_release_pass() {
+    for version in versions_with("new") {
+        for entry in fs::read_dir(version.join("new")).expect("a folder") {
+            assert_passes(&entry.expect("an entry").path());
+        }
+    }
+}
+
+/// The digest covers the commands of the clients, but only the same model repeats it.
+#[test]
+fn replays_a_session_of_real_clients() {
+    for version in versions_with("session.toml") {
+        let report = json(&version, &["run", "session.toml", "--format", "json"], &[0]);
+        let stored = fs::read_to_string(version.join("session.json")).expect("the stored report");
+        let stored: Value = serde_json::from_str(&stored).expect("JSON");
+        assert_eq!(report["failovers"][0]["victim"], "n1");
+        if report["model"] == stored["model"] {
+            assert_eq!(report["digest"], stored["digest"]);
+        }
+    }
+}
+
+/// No trial is left to run, so `verify` only asks the server for its version.
+#[cfg(unix)]
+#[test]
+fn keeps_finished_trials_on_real_servers() {
+    for version in versions_with("verified") {
+        let dir = copied(&version);
+        let server = version.join("bin/redis-server");
+        let command = "verify cluster-kill.toml --trials 2 --simulated 4 --out verified --resume";
+        let mut words: Vec<&str> = command.split(' ').collect();
+        words.extend(["--format", "json", "--server", server.to_str().expect("UTF-8")]);
+        let report = json(dir.path(), &words, &[0, 3]);
+        assert_eq!(report["trials"]["trials"]["recorded"], 2);
+        let file = "verified/trials-0-of-1.jsonl";
+        assert_eq!(whole_lines(&dir.path().join(file)), whole_lines(&version.join(file)));
+    }
+}
+
+/// The saved actions contradict some of the scenario's expectations. Since release 3, the player
+/// replaces those.
 #[test]
 fn a_saved_branch_keeps_its_actions() {
     for version in versions() {
         let dir = copied(&version);
         let words = ["run", "branch.toml", "--format", "json", "--trace", "trace.jsonl"];
-        let report = json(dir.path(), &words, &[1]);
+        let text = fs::read_to_string(version.join("branch.toml")).expect("a scenario");
+        let is_adapted = text.contains("# not true in this run:");
+        let report = json(dir.path(), &words, &[if is_adapted { 0 } else { 1 }]);
         let verdicts = report["expectations"].as_array().expect("expectations");
         let failed = verdicts.iter().filter(|v| v["ok"] == false).count();
-        assert!((1..verdicts.len()).contains(&failed), "{failed} of {}", verdicts.len());
+        assert!(failed < verdicts.len(), "{failed} of {}", verdicts.len());
+        assert_eq!(failed == 0, is_adapted);
         let trace = rows(&whole_lines(&dir.path().join("trace.jsonl")));
         let has =
             |host: &str, fact: &str| trace.iter().any(|e| e["host"] == host && e["fact"] == fact);
