@@ -31,6 +31,8 @@ mod instead;
 pub mod invariant;
 mod judge;
 pub mod ledger;
+#[cfg(feature = "lab")]
+pub(crate) mod recovery;
 mod shards;
 
 use std::{fmt, sync::Arc};

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use indicatif::HumanCount;
 
 use super::{export::length, slot};
+use crate::check::recovery;
 use crate::fidelity::{real, recording};
 use crate::files::{size, table};
 use crate::lab::experiment;
@@ -83,6 +84,15 @@ fn output() -> Vec<Limit> {
             "the session can no longer be saved",
         ),
         ("points of the sweeps of `lab`", count(experiment::MAX_POINTS as u64), REJECTED),
+        (
+            "wait for recovery in a trial of `lab` without `end`",
+            format!(
+                "detection, {} failover attempts and {} s",
+                recovery::ATTEMPTS,
+                recovery::GRACE.as_ms() / 1000
+            ),
+            "the trial [counts as not recovered](../lab.md#trials-that-do-not-recover)",
+        ),
         ("processes of `verify`", count(real::loopback::MAX_PROCESSES as u64), REJECTED),
     ]
 }

@@ -76,7 +76,8 @@ fn unwon(s: Story<'_>, victim: HostId, victim_node: NodeId, at: SimTime) -> Fail
     build(s, Begun { kind: FailoverKind::Automatic, victim, victim_node, injected }, None, s.end())
 }
 
-fn is_trouble(f: &Fact) -> bool {
+/// Returns whether the event is a fault or a command that can begin a failover.
+pub(crate) fn is_trouble(f: &Fact) -> bool {
     let is_command = matches!(f, Fact::ManualAccepted { .. } | Fact::TakingOver);
     is_command || stops(f) || matches!(f, Fact::Busy { .. } | Fact::LinkCut { .. })
 }

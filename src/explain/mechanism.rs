@@ -43,19 +43,34 @@ pub enum Mechanism {
 }
 
 impl Mechanism {
+    /// The names of all mechanisms, in the order of the variants.
+    pub(crate) const NAMES: [&str; 10] = [
+        "split vote",
+        "contested election",
+        "retry after a failed election",
+        "FAIL declared by a replica",
+        "ok, fail, ok",
+        "coverage blip",
+        "rank updated",
+        "stale replica refused",
+        "replica migration",
+        "delayed acknowledgement",
+    ];
+
     pub fn name(&self) -> &'static str {
-        match self {
-            Mechanism::SplitVote { .. } => "split vote",
-            Mechanism::Contested { .. } => "contested election",
-            Mechanism::Retry { .. } => "retry after a failed election",
-            Mechanism::FailByReplica { .. } => "FAIL declared by a replica",
-            Mechanism::StateBlip { .. } => "ok, fail, ok",
-            Mechanism::CoverageBlip { .. } => "coverage blip",
-            Mechanism::RankUpdated { .. } => "rank updated",
-            Mechanism::StaleReplica { .. } => "stale replica refused",
-            Mechanism::Migration { .. } => "replica migration",
-            Mechanism::DelayedAck { .. } => "delayed acknowledgement",
-        }
+        let index = match self {
+            Mechanism::SplitVote { .. } => 0,
+            Mechanism::Contested { .. } => 1,
+            Mechanism::Retry { .. } => 2,
+            Mechanism::FailByReplica { .. } => 3,
+            Mechanism::StateBlip { .. } => 4,
+            Mechanism::CoverageBlip { .. } => 5,
+            Mechanism::RankUpdated { .. } => 6,
+            Mechanism::StaleReplica { .. } => 7,
+            Mechanism::Migration { .. } => 8,
+            Mechanism::DelayedAck { .. } => 9,
+        };
+        Mechanism::NAMES[index]
     }
 }
 

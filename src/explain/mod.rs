@@ -40,8 +40,8 @@ use crate::base::{Dur, SimTime};
 use crate::trace::{FactId, FailoverKind, HostId, NodeId};
 
 pub use absence::{Absence, absences};
-pub(crate) use anatomy::failovers_in;
 pub use anatomy::{failovers, unreplaced};
+pub(crate) use anatomy::{failovers_in, is_trouble};
 pub use formation::waits_for;
 pub(crate) use lost::{last_owners, lost_master};
 pub use mechanism::Mechanism;

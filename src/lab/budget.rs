@@ -2,7 +2,8 @@
 //! with Sentinel. A shorter timeout shortens outages, but is more likely to trigger a failover when
 //! a master has merely paused.
 //!
-//! For each timeout, the scenario is run with many seeds to measure the outage. The deployment is
+//! For each timeout, the scenario is run with many seeds to measure the outage. Each run goes on
+//! until the deployment has recovered, even beyond the scenario's `end`. The deployment is
 //! then run without the scenario's steps, and one master is paused for a random time drawn from
 //! [`Pauses`], to measure how often that causes a failover. Pauses shorter than half the timeout
 //! never cause one, so they count towards the rate but are not simulated.
@@ -11,13 +12,13 @@
 
 use std::sync::Arc;
 
+use super::bounds::{Sample, Value};
 use super::formed::Formed;
+use super::measure::{Metrics, measure};
+use super::metric::{self, PHASE, PHASES};
 use super::parallel::par_map_while;
-use super::stats::{quantile, sorted};
 use crate::base::{Dur, Quantiles, Rng};
-use crate::check::{Outcome, Script};
-use crate::explain::sentinel::{self, attempts};
-use crate::explain::{self, Phase};
+use crate::check::{Run, Script, recovery::RunLength};
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{self, Scenario, Source};
 use crate::trace::{Fact, Level, sentinel::Kind};
@@ -106,9 +107,24 @@ pub struct Cost {
 }
 
 impl Cost {
+    /// Returns the quantile `q` of the outage in ms. Runs in which no new master took over count as
+    /// the longest, and the result is `None` if it depends on them.
     pub fn outage_at(&self, q: f64) -> Option<f64> {
-        quantile(&self.outage, q)
+        let longest = Value::AtLeast(*self.outage.last()?);
+        let measured = self.outage.iter().copied().map(Value::Exact);
+        let all: Sample = measured.chain(std::iter::repeat_n(longest, self.unserved)).collect();
+        all.quantile(q)?.exact()
     }
+}
+
+/// A [`Cost`], with what is known about the runs that did not recover.
+#[derive(Clone, Debug)]
+pub(crate) struct Measured {
+    pub cost: Cost,
+    pub runs: usize,
+    pub not_recovered: usize,
+    pub outage: Sample,
+    pub phases: Vec<(&'static str, Sample)>,
 }
 
 /// The number of runs and the first seed. Runs use consecutive seeds.
@@ -164,6 +180,18 @@ pub fn budget(
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Result<Vec<Cost>, String> {
+    let measured = measure_timeouts(source, timeouts, pauses, trials, tick)?;
+    Ok(measured.into_iter().map(|measured| measured.cost).collect())
+}
+
+/// Like [`budget`], with lower bounds for the runs that did not recover.
+pub(crate) fn measure_timeouts(
+    source: &Source,
+    timeouts: &[u64],
+    pauses: Pauses,
+    trials: Trials,
+    tick: &(dyn Fn() -> bool + Sync),
+) -> Result<Vec<Measured>, String> {
     let detector = Detector::of(source)?;
     let table = if detector == Detector::Sentinels { "sentinel." } else { "" };
     let key = format!("{table}{}", detector.directive());
@@ -171,7 +199,7 @@ pub fn budget(
     for &timeout in timeouts {
         let setting = Setting { key: key.clone(), value: timeout.to_string() };
         let s = vary(&source.name, &source.text, &source.dir, &[setting])?;
-        let Some(cost) = cost(detector, &s, timeout, pauses, trials, tick) else { break };
+        let Some(cost) = cost(&s, timeout, pauses, trials, tick) else { break };
         out.push(cost);
     }
     Ok(out)
@@ -194,95 +222,50 @@ fn masters(plan: &Plan) -> Vec<&str> {
     data().take(count).map(|n| n.name.as_str()).collect()
 }
 
-/// The duration of each failover phase and of the whole outage in one run, in ms.
-type Lengths = (Vec<(&'static str, f64)>, Option<f64>);
-
-fn lengths(detector: Detector, outcome: &Outcome) -> Lengths {
-    let ms = |d: Dur| d.0 as f64 / 1000.0;
-    let sums = |phases: &[Phase]| -> Vec<(&'static str, f64)> {
-        explain::lengths(phases).into_iter().map(|(name, d)| (name, ms(d))).collect()
-    };
-    let w = &outcome.world;
-    match detector {
-        Detector::Cluster => {
-            let first = explain::failovers(&w.trace, &w.names, &w.plan).into_iter().next();
-            first.map_or((Vec::new(), None), |f| {
-                (sums(&f.phases), f.times.slots_served.map(|t| f.since(t) as f64 / 1000.0))
-            })
-        }
-        Detector::Sentinels => {
-            let all = attempts(&w.trace, &w.names, &w.plan);
-            let done = all.iter().find(|a| matches!(a.outcome, sentinel::Outcome::Promoted(_)));
-            done.map_or((Vec::new(), None), |a| (sums(&a.phases), a.outage().map(ms)))
-        }
-    }
-}
-
 fn cost(
-    detector: Detector,
     s: &Scenario,
     timeout: u64,
     pauses: Pauses,
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
-) -> Option<Cost> {
-    // A longer timeout needs a longer run, with time for detection, an election, and a second
-    // election if the first one fails.
+) -> Option<Measured> {
     let mut s = s.clone();
-    s.script.end += Dur::ms(8 * timeout) + Dur::secs(10);
     s.script.expectations.clear();
-    let (formed, beyond) = (Formed::default(), pauses.beyond(Dur::ms(timeout / 2)));
+    let formed = Formed::default();
+    let beyond = pauses.beyond(Dur::ms(timeout / 2));
     let run = |k: usize| {
         let seed = trials.first_seed.wrapping_add(k as u64);
-        let took = lengths(detector, &formed.run(&s, seed, Level::Notice));
+        let metrics = measure(&formed.run(&s, seed, Level::Notice, RunLength::UntilRecovered));
         let failed_over = (beyond > 0).then(|| paused(&s, timeout, pauses, beyond, seed));
-        tick().then_some((took, failed_over))
+        tick().then_some((metrics, failed_over))
     };
-    let all: Vec<(Lengths, Option<bool>)> = par_map_while(trials.count as usize, run);
-    if all.is_empty() {
+    let (runs, failed_over): (Vec<Metrics>, Vec<Option<bool>>) =
+        par_map_while(trials.count as usize, run).into_iter().unzip();
+    if runs.is_empty() {
         return None;
     }
-    let outage: Vec<f64> = all.iter().filter_map(|((_, outage), _)| *outage).collect();
-    let mut phases: Vec<(String, Vec<f64>)> = Vec::new();
-    for name in PHASES {
-        let of =
-            |((phases, _), _): &(Lengths, _)| phases.iter().find(|p| p.0 == *name).map(|p| p.1);
-        let lengths: Vec<f64> = all.iter().filter_map(of).collect();
-        if !lengths.is_empty() {
-            phases.push((name.to_string(), sorted(&lengths)));
-        }
-    }
-    let tried: Vec<bool> = all.iter().filter_map(|(_, failed_over)| *failed_over).collect();
-    let failovers = tried.iter().filter(|t| **t).count();
+    let sample =
+        |name: &str| -> Sample { runs.iter().filter_map(|run| metric::value(run, name)).collect() };
+    let outage = sample(metric::outage_of(&s));
+    let mut phases: Vec<(&str, Sample)> =
+        PHASES.iter().map(|&name| (name, sample(&format!("{PHASE}{name}")))).collect();
+    phases.retain(|(_, lengths)| !lengths.is_blank());
+    let paused = failed_over.iter().flatten().count();
+    let failovers = failed_over.iter().filter(|&&run| run == Some(true)).count();
     let share = beyond as f64 / (1u64 << 32) as f64;
-    let chance = failovers as f64 / tried.len().max(1) as f64;
-    Some(Cost {
+    let chance = failovers as f64 / paused.max(1) as f64;
+    let cost = Cost {
         timeout,
-        phases,
-        unserved: all.len() - outage.len(),
-        outage: sorted(&outage),
-        paused: tried.len(),
+        phases: phases.iter().map(|(name, all)| (name.to_string(), all.exact().to_vec())).collect(),
+        unserved: runs.len() - outage.exact().len(),
+        outage: outage.exact().to_vec(),
+        paused,
         failovers,
         false_per_week: pauses.per_week * masters(&s.plan).len() as f64 * share * chance,
-    })
+    };
+    let not_recovered = runs.iter().filter(|run| !metric::has_recovered(run)).count();
+    Some(Measured { cost, runs: runs.len(), not_recovered, outage, phases })
 }
-
-/// The phases of a failover in order.
-const PHASES: &[&str] = &[
-    "silence",
-    "agreement",
-    "failed attempt",
-    "election delay",
-    "votes",
-    "epoch",
-    "election",
-    "selection",
-    "order",
-    "promotion",
-    "reconfiguration",
-    "first write",
-    "propagation",
-];
 
 /// Pauses a random master and returns whether that caused a failover. `beyond` is the share of
 /// pauses that are long enough to be simulated, multiplied by 2^32. See [`Pauses::beyond`].
@@ -299,8 +282,9 @@ fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) ->
         Step { at: at + length, action: Action::Resume { node } },
     ];
     let script = Script { end: at + length + Dur::ms(timeout) + Dur::secs(5), ..Script::default() };
-    let outcome = crate::check::run(&Arc::new(plan), &script, seed, Level::Headline);
-    outcome.world.trace.events.iter().any(|e| match &e.fact {
+    let mut run = Run::new(&Arc::new(plan), seed, Level::Headline);
+    run.advance_to_end(&script, RunLength::UntilRecovered);
+    run.world.trace.events.iter().any(|e| match &e.fact {
         Fact::Promoted { .. } => true,
         Fact::Sentinel(event) => event.event == Kind::Promoted,
         _ => false,
@@ -308,11 +292,11 @@ fn paused(s: &Scenario, timeout: u64, pauses: Pauses, beyond: u64, seed: u64) ->
 }
 
 /// Returns the timeout with the lowest p99 outage among those that cause at most `limit`
-/// unnecessary failovers per week.
+/// unnecessary failovers per week. Timeouts whose p99 is not known are left out.
 pub fn recommended(costs: &[Cost], limit: f64) -> Option<&Cost> {
-    let fits = costs.iter().filter(|p| p.false_per_week <= limit && !p.outage.is_empty());
-    let outage = |p: &Cost| p.outage_at(0.99).unwrap_or(f64::MAX);
-    fits.min_by(|a, b| outage(a).total_cmp(&outage(b)))
+    let quiet = costs.iter().filter(|cost| cost.false_per_week <= limit);
+    let known = quiet.filter_map(|cost| Some((cost, cost.outage_at(0.99)?)));
+    known.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(cost, _)| cost)
 }
 
 #[cfg(test)]
@@ -360,6 +344,22 @@ mod tests {
             assert_eq!(recommended(&costs, 1e9).map(|p| p.timeout), Some(1000));
             assert!(short.phases.iter().any(|(name, _)| name == "silence"), "{costs:?}");
         }
+    }
+
+    #[test]
+    fn does_not_recommend_a_timeout_whose_runs_often_stay_down() {
+        let cost = |timeout, outage: f64, unserved| Cost {
+            timeout,
+            phases: Vec::new(),
+            outage: vec![outage; 100 - unserved],
+            unserved,
+            paused: 0,
+            failovers: 0,
+            false_per_week: 0.0,
+        };
+        let costs = [cost(1000, 2000.0, 10), cost(5000, 8000.0, 0)];
+        assert_eq!((costs[0].outage_at(0.5), costs[0].outage_at(0.99)), (Some(2000.0), None));
+        assert_eq!(recommended(&costs, 1.0).map(|cost| cost.timeout), Some(5000));
     }
 
     #[test]

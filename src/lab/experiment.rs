@@ -10,10 +10,12 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use super::metric::{self, RECOVERED};
 use super::{
     formed::Formed, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
 };
+use crate::check::recovery::RunLength;
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{Named, Scenario, Source, named};
 
@@ -73,6 +75,20 @@ pub struct Identity {
     pub precision: Option<(String, String)>,
 }
 
+impl Identity {
+    /// Returns when the trials end.
+    pub(crate) fn run_length(&self) -> RunLength {
+        let is_set = self.settings.iter().any(|setting| setting.starts_with("end="));
+        let is_swept = self.sweeps.iter().any(|sweep| sweep.key == "end");
+        if is_set || is_swept { RunLength::Fixed } else { run_length(&self.text) }
+    }
+}
+
+/// Returns when the trials of the scenario with this text end.
+pub(crate) fn run_length(scenario: &str) -> RunLength {
+    if crate::scenario::has_end(scenario) { RunLength::Fixed } else { RunLength::UntilRecovered }
+}
+
 /// The current version of the results folder format. Older versions can still be read.
 pub const FORMAT: u32 = 2;
 /// Maximum number of points in a grid.
@@ -103,6 +119,7 @@ pub struct Experiment {
     /// The configuration files that the scenario refers to.
     files: Vec<Named>,
     formed: Formed,
+    length: RunLength,
 }
 
 impl Grid {
@@ -182,7 +199,8 @@ impl Experiment {
         let source =
             Source { name: name.clone(), shown: name.clone(), text: text.clone(), dir: dir.into() };
         let files = named(&source).map_err(|d| d.to_string())?;
-        Ok(Experiment { grid, scenarios, files, formed: Formed::default() })
+        let length = grid.identity.run_length();
+        Ok(Experiment { grid, scenarios, files, formed: Formed::default(), length })
     }
 
     /// Returns the deduplicated notes produced while parsing the scenarios.
@@ -204,11 +222,24 @@ impl Experiment {
         self.scenarios.iter().map(|s| s.plan.formations).max().filter(|&n| n > 0)
     }
 
-    /// Runs trial `i` of a point. Its seed is the same at every point.
+    /// Checks that the trials can have a metric with this name.
+    ///
+    /// # Errors
+    /// If they cannot. The message lists the valid names.
+    pub(crate) fn check_metric(&self, name: &str) -> Result<(), String> {
+        metric::check(name, &self.scenarios)
+    }
+
+    /// Runs trial `i` of a point. Its seed is the same at every point. If the scenario has no
+    /// `end`, the trial goes on until the deployment has recovered, up to a limit.
     pub fn trial(&self, point: usize, i: u64) -> TrialRow {
+        self.trial_of_length(point, i, self.length)
+    }
+
+    fn trial_of_length(&self, point: usize, i: u64, length: RunLength) -> TrialRow {
         let seed = self.grid.identity.first_seed.wrapping_add(i);
         let s = &self.scenarios[point];
-        let outcome = self.formed.run(s, seed, s.explained_at());
+        let outcome = self.formed.run(s, seed, s.explained_at(), length);
         TrialRow {
             trial: i,
             seed,
@@ -221,11 +252,22 @@ impl Experiment {
 
     /// Runs the trial of this row again and returns whether the result is the same.
     pub(super) fn reproduces(&self, row: &TrialRow) -> bool {
-        self.grid.find(&row.variant).is_some_and(|p| self.trial(p, row.trial) == *row)
+        let Some(point) = self.grid.find(&row.variant) else { return false };
+        if row.metrics.contains_key(RECOVERED) {
+            return self.trial(point, row.trial) == *row;
+        }
+        // Older versions did not wait for recovery, and also recorded times that were not final.
+        let again = self.trial_of_length(point, row.trial, RunLength::Fixed);
+        let agrees = |(name, then): (&String, &Option<f64>)| {
+            metric::get(&again.metrics, name).is_none_or(|now| Some(now) == *then)
+        };
+        (again.seed, again.ok, &again.digest) == (row.seed, row.ok, &row.digest)
+            && row.metrics.iter().all(agrees)
     }
 }
 
-/// Collects the metrics of all rows.
+/// Collects the measured values of all rows. Trials that have not recovered lack some, so use
+/// [`Results`](super::report::experiment::Results) for statistics.
 pub fn samples(rows: &[TrialRow]) -> Samples {
     let mut s = Samples::default();
     for r in rows {

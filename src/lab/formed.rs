@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use crate::check::{Outcome, Run};
+use crate::check::{Outcome, Run, recovery::RunLength};
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::plan::Plan;
@@ -18,14 +18,20 @@ type Cluster = (Arc<Plan>, u64, Arc<OnceLock<Run>>);
 pub(crate) struct Formed(Arc<Mutex<VecDeque<Cluster>>>);
 
 impl Formed {
-    /// Returns the same outcome as [`Scenario::run`]. Trials that start from the same formed
-    /// cluster use copies of it, so it is not formed again for each trial.
-    pub(crate) fn run(&self, s: &Scenario, seed: u64, level: Level) -> Outcome {
-        let Some(which) = seed.checked_rem(s.plan.formations) else { return s.run(seed, level) };
-        let cluster = self.find(&s.plan, which);
-        let mut run = cluster.get_or_init(|| Run::shared(&s.plan, which, level)).clone();
-        run.continue_as(seed);
-        run.advance(&s.script, s.script.over());
+    /// Runs a trial. With [`RunLength::Fixed`], the outcome is that of [`Scenario::run`]. Trials
+    /// that start from the same formed cluster use copies of it, so it is not formed again for
+    /// each.
+    pub(crate) fn run(&self, s: &Scenario, seed: u64, level: Level, length: RunLength) -> Outcome {
+        let mut run = match seed.checked_rem(s.plan.formations) {
+            None => Run::new(&s.plan, seed, level),
+            Some(which) => {
+                let cluster = self.find(&s.plan, which);
+                let mut run = cluster.get_or_init(|| Run::shared(&s.plan, which, level)).clone();
+                run.continue_as(seed);
+                run
+            }
+        };
+        run.advance_to_end(&s.script, length);
         run.finish(&s.script)
     }
 
@@ -59,8 +65,9 @@ mod tests {
         assert!(crate::scenario::write(&s).expect("can be written").contains("\nformations = 2\n"));
         let formed = Formed::default();
         let digest = |outcome: Outcome| outcome.world.trace.digest;
-        let all: Vec<_> =
-            (0..6).map(|seed| digest(formed.run(&s, seed, Level::Headline))).collect();
+        let all: Vec<_> = (0..6)
+            .map(|seed| digest(formed.run(&s, seed, Level::Headline, RunLength::Fixed)))
+            .collect();
         for (seed, one) in (0..6).zip(&all) {
             assert_eq!(*one, digest(s.run(seed, Level::Headline)), "seed {seed}");
             let mut played = Timeline::new(s.plan.clone(), seed, Level::Headline);
@@ -70,7 +77,7 @@ mod tests {
         }
         assert!(all[0] != all[2] && all[1] != all[3]);
         let times = |seed| {
-            let world = formed.run(&s, seed, Level::Headline).world;
+            let world = formed.run(&s, seed, Level::Headline, RunLength::Fixed).world;
             (world.agreed_at, world.formed_at)
         };
         let ((agreed, begun), (same, other)) = (times(0), times(2));

@@ -7,8 +7,8 @@
 //! Read first: [`experiment`], then [`stats`] and [`report`].
 //!
 //! ```
-//! use slotscope::lab::experiment::{Experiment, FORMAT, Identity, samples};
-//! use slotscope::lab::report::rows::summarise;
+//! use slotscope::lab::experiment::{Experiment, FORMAT, Identity};
+//! use slotscope::lab::report::experiment::Results;
 //! use slotscope::lab::stats::Bootstrap;
 //! use std::path::Path;
 //!
@@ -31,17 +31,20 @@
 //! .expect("an experiment");
 //! // Two points of a grid, under the same seeds.
 //! let rows: Vec<_> = (0..6).map(|i| experiment.trial(i / 3, i as u64 % 3)).collect();
-//! let summary = summarise(&samples(&rows), Bootstrap { seed: 0, resamples: 100 });
-//! let median = |point: &str| summary[point]["slots_served"].median;
+//! let results = Results::new(&experiment.grid, rows, Bootstrap { seed: 0, resamples: 100 });
+//! // NaN if it depends on trials that have not recovered.
+//! let median = |point: &str| results.summary[point]["slots_served"].median;
 //! assert!(median("cluster-node-timeout=1000") < median("cluster-node-timeout=2000"));
 //! ```
 
+pub(crate) mod bounds;
 pub mod budget;
 pub mod experiment;
 mod formed;
 pub mod hunt;
 mod lock;
 pub mod measure;
+pub(crate) mod metric;
 pub mod no_return;
 pub(crate) mod parallel;
 pub mod provenance;

@@ -7,15 +7,19 @@
 //!
 //! Read first: [`Question`], then [`examine`].
 
-use std::{fmt, str::FromStr};
+use std::{collections::BTreeMap, fmt, slice, str::FromStr};
 
 use serde::Serialize;
 
+use super::bounds::Value;
+use super::formed::Formed;
 use super::measure::measure;
+use super::metric;
 use super::parallel::{par_filter_map, par_map_while};
 use super::stats::{fisher_exact, wilson};
 use crate::base::Dur;
 use crate::check::invariant::{Held, INVARIANTS, Kind};
+use crate::check::recovery::{Recovery, RunLength, recovery};
 use crate::check::{Outcome, Run};
 use crate::scenario::Scenario;
 use crate::trace::{Event, Level, text::headline};
@@ -77,6 +81,12 @@ impl Operator {
     fn holds(self, a: f64, b: f64) -> bool {
         Operator::ALL.iter().any(|(_, o, holds)| *o == self && holds(a, b))
     }
+    /// Returns whether the comparison holds. `None` if `a` is a lower bound that leaves it open.
+    fn decides(self, a: Value, b: f64) -> Option<bool> {
+        let holds = self.holds(a.low(), b);
+        let is_for_all_larger = a.low() >= b && holds == self.holds(f64::INFINITY, b);
+        (a.exact().is_some() || is_for_all_larger).then_some(holds)
+    }
 }
 
 impl FromStr for Ending {
@@ -130,42 +140,35 @@ impl fmt::Display for Ending {
 
 impl Ending {
     /// Returns whether the run's outcome meets this condition, along with the metric's value or an
-    /// explanation.
-    ///
-    /// # Errors
-    /// If the run did not record the metric.
-    fn of(&self, outcome: &Outcome) -> Result<(bool, String), String> {
-        let metric = |name: &str| {
-            let all = measure(outcome);
-            let help = || suggestion(name, all.keys().map(String::as_str));
-            all.get(name)
-                .copied()
-                .ok_or_else(|| format!("the run has no metric `{name}`{}", help()))
-        };
-        Ok(match self {
-            Ending::Metric { name, operator, value } => match metric(name)? {
-                Some(got) => (operator.holds(got, *value), got.to_string()),
-                None => (false, "it did not happen".to_string()),
-            },
-            Ending::Never { name } => match metric(name)? {
-                Some(got) => (false, format!("it happened at {got} ms")),
-                None => (true, "it did not happen".to_string()),
+    /// explanation. The answer is `None` if the run has not recovered, and could go either way.
+    fn of(&self, outcome: &Outcome) -> (Option<bool>, String) {
+        match self {
+            Ending::Metric { name, operator, value } => {
+                match metric::value(&measure(outcome), name) {
+                    Some(got) => {
+                        (operator.decides(got, *value), format!("{}{}", got.mark(), got.low()))
+                    }
+                    None => (Some(false), "it did not happen".to_string()),
+                }
+            }
+            Ending::Never { name } => match metric::get(&measure(outcome), name) {
+                Some(got) => (Some(false), format!("it happened at {got} ms")),
+                None => (Some(true), "it did not happen before the run ended".to_string()),
             },
             Ending::Breaks { invariant } => {
                 let found = outcome.findings.iter().find(|f| f.invariant.name == *invariant);
                 match found.map(|f| &f.held) {
-                    Some(Held::No { seen, .. }) => (true, seen.clone()),
-                    Some(Held::Unjudged(why)) => (false, format!("not checked, {why}")),
-                    _ => (false, "it held".to_string()),
+                    Some(Held::No { seen, .. }) => (Some(true), seen.clone()),
+                    Some(Held::Unjudged(why)) => (Some(false), format!("not checked, {why}")),
+                    _ => (Some(false), "it held".to_string()),
                 }
             }
-        })
+        }
     }
 
-    /// Returns whether the run's outcome meets this condition, or false if the run did not record
-    /// the metric.
+    /// Returns whether the run's outcome is known to meet this condition.
     fn is_of(&self, outcome: &Outcome) -> bool {
-        self.of(outcome).is_ok_and(|(so, _)| so)
+        self.of(outcome).0 == Some(true)
     }
 }
 
@@ -256,6 +259,17 @@ pub struct Answer {
     pub stopped: Option<Stopped>,
 }
 
+/// The branches from one point in time that ended too early.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Unfinished {
+    pub not_recovered: u32,
+    /// Those of them that could still go either way. They are not part of [`Moment::so`].
+    pub undecided: u32,
+}
+
+/// The unfinished branches of each branch point, by [`Moment::at_us`].
+pub(crate) type UnfinishedAt = BTreeMap<u64, Unfinished>;
+
 /// The progress of a search that was stopped early.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Stopped {
@@ -271,29 +285,56 @@ pub struct Stopped {
 /// branch point had a completed branch.
 ///
 /// # Errors
-/// If the deployment never forms, or if the run does not record the metric or does not have the
-/// requested outcome. In the last case, the message lists seeds that have it.
+/// If the deployment never forms, if the scenario has no such metric, or if the run does not have
+/// the requested outcome. In the last case, the message lists seeds that have it.
 pub fn examine(
     q: &Question<'_>,
     go: &(dyn Fn(u64) -> bool + Sync),
 ) -> Result<Option<Answer>, String> {
+    Ok(examine_runs_of_length(q, RunLength::Fixed, go)?.map(|(answer, _)| answer))
+}
+
+/// Like [`examine`], for runs of the given length. Also counts the branches that did not recover.
+pub(crate) fn examine_runs_of_length(
+    q: &Question<'_>,
+    length: RunLength,
+    go: &(dyn Fn(u64) -> bool + Sync),
+) -> Result<Option<(Answer, UnfinishedAt)>, String> {
+    if let Ending::Metric { name, .. } | Ending::Never { name } = &q.ending {
+        metric::check(name, slice::from_ref(q.scenario))?;
+    }
     let script = &q.scenario.script;
-    let formed = Run::new(&q.scenario.plan, q.seed, Level::Headline);
+    let formed = Run::new(&q.scenario.plan, q.seed, q.scenario.explained_at());
     if formed.world.formed_at.is_none() {
         return Err("the deployment is never formed with this seed".to_string());
     }
-    let end = script.over();
     let mut whole = formed.clone();
-    whole.advance(script, end);
+    let end = whole.advance_to_end(script, length);
     let whole = whole.finish(script);
-    let (so, seen) = q.ending.of(&whole)?;
-    if !so {
-        return not_so(q, &seen, go).map_or(Ok(None), Err);
+    let (so, seen) = q.ending.of(&whole);
+    match so {
+        Some(true) => {}
+        Some(false) => return not_so(q, length, &seen, go).map_or(Ok(None), Err),
+        None => {
+            return Err(format!(
+                "with seed {}, the run ends at {end}, before it has recovered and before `{}` is \
+                 decided ({seen}); give the scenario a later `end`",
+                q.seed, q.ending
+            ));
+        }
     }
     let events = events(&whole);
     let last = q.moments.max(2) - 1;
     let times: Vec<Dur> = (0..=last).map(|i| Dur(end.0 * u64::from(i) / u64::from(last))).collect();
-    let mut search = Search { q, end, events: &events, runs: Vec::new(), found: Vec::new(), go };
+    let mut search = Search {
+        q,
+        length,
+        events: &events,
+        runs: Vec::new(),
+        found: Vec::new(),
+        unfinished: UnfinishedAt::new(),
+        go,
+    };
     let mut run = formed;
     for &at in &times {
         run.advance(script, at);
@@ -339,16 +380,27 @@ pub fn examine(
     let doubtful = moments.iter().rposition(|m| m.share() < CERTAIN);
     let certain = moments.get(doubtful.map_or(0, |i| i + 1)).map(|m| m.at_us);
     // If the search was stopped early, there are too few branches to call anything certain.
-    let certain_from_us = certain.filter(|_| run == q.futures);
+    // Undecided branches could make it certain sooner.
+    let is_decided = search.unfinished.values().all(|branches| branches.undecided == 0);
+    let certain_from_us = if run == q.futures && is_decided { certain } else { None };
     let stopped = is_stopped.then_some(Stopped { futures_run: run, futures: q.futures });
-    Ok(Some(Answer { seen, end_us: end.0, moments, leaps, certain_from_us, stopped }))
+    let answer = Answer { seen, end_us: end.0, moments, leaps, certain_from_us, stopped };
+    Ok(Some((answer, search.unfinished)))
 }
 
 /// Returns the error message for a run without the requested outcome, listing seeds that do have
 /// it. Returns `None` if `go` cancels the search.
-fn not_so(q: &Question<'_>, seen: &str, go: &(dyn Fn(u64) -> bool + Sync)) -> Option<String> {
+fn not_so(
+    q: &Question<'_>,
+    length: RunLength,
+    seen: &str,
+    go: &(dyn Fn(u64) -> bool + Sync),
+) -> Option<String> {
     const TRIED: usize = 100;
-    let is_so = |seed: u64| go(0) && q.ending.is_of(&q.scenario.run(seed, Level::Headline));
+    let formed = Formed::default();
+    let is_so = |seed: u64| {
+        go(0) && q.ending.is_of(&formed.run(q.scenario, seed, q.scenario.explained_at(), length))
+    };
     let others = par_filter_map(TRIED, |i| Some(i as u64 + 1).filter(|seed| is_so(*seed)));
     let shown: Vec<String> = others.iter().take(8).map(u64::to_string).collect();
     let more = if others.len() > 8 { ", ..." } else { "" };
@@ -389,12 +441,13 @@ fn packets(q: &Question<'_>, before: &Moment, after: &Moment) -> Vec<Named> {
 
 struct Search<'a> {
     q: &'a Question<'a>,
-    end: Dur,
+    length: RunLength,
     events: &'a [Named],
     /// Snapshots of the run, sorted by time.
     runs: Vec<(Dur, Run)>,
     /// Additional branch points examined during bisection.
     found: Vec<Moment>,
+    unfinished: UnfinishedAt,
     go: &'a (dyn Fn(u64) -> bool + Sync),
 }
 
@@ -409,7 +462,7 @@ impl Search<'_> {
 
     /// Branches the run at each of `times` and simulates the branches. Stops early if `go` returns
     /// false, but still reports the same number of branches for each time.
-    fn moments(&self, times: &[Dur]) -> Vec<Moment> {
+    fn moments(&mut self, times: &[Dur]) -> Vec<Moment> {
         let script = &self.q.scenario.script;
         let runs: Vec<Run> = times.iter().map(|&t| self.run_at(t)).collect();
         // Go round-robin over the branch points, so that an interrupted search has results for all
@@ -417,18 +470,27 @@ impl Search<'_> {
         let ended = par_map_while(times.len() * self.q.futures as usize, |i| {
             let mut run = runs[i % times.len()].clone();
             run.world.branch((i / times.len()) as u64 + 1);
-            run.advance(script, self.end);
-            let so = self.q.ending.is_of(&run.finish(script));
-            (self.go)(1).then_some(so)
+            run.advance_to_end(script, self.length);
+            let has_recovered = recovery(&run.world) == Recovery::Complete;
+            let (so, _) = self.q.ending.of(&run.finish(script));
+            (self.go)(1).then_some((so, has_recovered))
         });
         let whole = ended.len() / times.len();
-        let moment = |(t, at): (usize, &Dur)| {
-            let so = (0..whole).filter(|k| ended[k * times.len() + t]).count() as u32;
+        let mut moments = Vec::new();
+        for (t, at) in times.iter().enumerate() {
+            let mut so = 0;
+            let mut unfinished = Unfinished::default();
+            for (is_so, has_recovered) in (0..whole).map(|k| ended[k * times.len() + t]) {
+                so += u32::from(is_so == Some(true));
+                unfinished.undecided += u32::from(is_so.is_none());
+                unfinished.not_recovered += u32::from(!has_recovered);
+            }
+            self.unfinished.insert(at.0, unfinished);
             let before = self.events.partition_point(|e| e.at_us <= at.0 as i64);
             let event = before.checked_sub(1).map(|e| self.events[e].clone());
-            Moment { at_us: at.0, so, of: whole as u32, event }
-        };
-        times.iter().enumerate().map(moment).collect()
+            moments.push(Moment { at_us: at.0, so, of: whole as u32, event });
+        }
+        moments
     }
 
     /// Returns the events in the time range `(before, after]`.

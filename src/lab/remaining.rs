@@ -5,9 +5,11 @@
 use indicatif::HumanCount;
 use std::collections::BTreeSet;
 
+use super::bounds::{Sample, Value};
 use super::experiment::{Grid, Shard};
+use super::metric;
 use super::report::rows::TrialRow;
-use super::stats::{Bootstrap, Difference};
+use super::stats::{Bootstrap, Summary};
 
 /// Number of trials after which a point's precision is first checked. The count doubles for each
 /// further check. Fixed checkpoints make the result independent of the number of threads.
@@ -61,9 +63,9 @@ impl<'a> Remaining<'a> {
         let values = self.values(rows, metric);
         for (p, values) in values.iter().enumerate() {
             while let Some(check) = self.checks[p].filter(|check| first[p] >= *check) {
-                let seen: Vec<f64> =
+                let seen: Sample =
                     values.iter().filter(|(i, _)| *i < check).map(|(_, x)| *x).collect();
-                let done = check == most || is_precise(&seen, share, RESAMPLES);
+                let done = check == most || is_median_precise(&seen, share, RESAMPLES);
                 self.checks[p] = (!done).then(|| (2 * check).min(most));
             }
         }
@@ -72,11 +74,11 @@ impl<'a> Remaining<'a> {
     }
 
     /// Returns the metric's values for each point as `(trial number, value)`, sorted by trial.
-    fn values(&self, rows: &[TrialRow], metric: &str) -> Vec<Vec<(u64, f64)>> {
+    fn values(&self, rows: &[TrialRow], name: &str) -> Vec<Vec<(u64, Value)>> {
         let numbers = self.grid.numbers();
         let mut values = vec![Vec::new(); self.checks.len()];
         for r in rows {
-            let value = r.metrics.get(metric).copied().flatten();
+            let value = metric::value(&r.metrics, name);
             if let (Some(&p), Some(x)) = (numbers.get(r.variant.as_str()), value) {
                 values[p].push((r.trial, x));
             }
@@ -129,14 +131,18 @@ pub fn share(text: &str) -> Result<f64, String> {
 /// Returns whether both ends of the median's 95% confidence interval are within the fraction
 /// `share` of the median. Always false for fewer than 10 values.
 pub fn is_precise(values: &[f64], share: f64, bootstrap: Bootstrap) -> bool {
-    if values.len() < 10 {
+    is_median_precise(&values.iter().copied().map(Value::Exact).collect(), share, bootstrap)
+}
+
+/// Like [`is_precise`]. False if trials that have not recovered could change the median.
+fn is_median_precise(sample: &Sample, share: f64, bootstrap: Bootstrap) -> bool {
+    if sample.len() < 10 {
         return false;
     }
-    let Some(Difference { median, interval }) = Difference::of("precision", values, bootstrap)
-    else {
-        return false;
-    };
-    (median - interval.low).max(interval.high - median) <= share * median.abs()
+    let Some(summary) = sample.summary("precision", sample.len(), bootstrap) else { return false };
+    let Summary { median, median_interval: interval, .. } = summary;
+    let tolerance = share * median.abs();
+    median - interval.low <= tolerance && interval.high - median <= tolerance
 }
 
 #[cfg(test)]

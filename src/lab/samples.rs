@@ -125,6 +125,7 @@ const COUNTS: &[&str] = &[
     "failover_happened",
     "chosen_as_expected",
     "lag_s_max",
+    "recovered",
 ];
 const COUNT_PREFIXES: &[&str] = &[
     "n_",
@@ -139,6 +140,8 @@ const COUNT_PREFIXES: &[&str] = &[
     "keys_",
     "mechanism: ",
     "held: ",
+    "violated: ",
+    "not violated: ",
 ];
 const COUNT_SUFFIXES: &[&str] = &["_nodes", "_seen", "_writes", "_moved", "_lost", "_count"];
 

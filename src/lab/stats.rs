@@ -270,7 +270,8 @@ impl Difference {
     }
 }
 
-/// Statistics of one sample.
+/// Statistics of one sample. In the results of an experiment, a statistic is NaN if trials that
+/// have not recovered could change it, and so is the open end of an interval.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Summary {
     /// Number of trials in which the metric has a value.

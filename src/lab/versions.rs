@@ -8,8 +8,11 @@
 
 use std::sync::Arc;
 
-use super::stats::{quantile, sorted};
-use super::{budget::Trials, formed::Formed, measure::measure, parallel::try_par_map};
+use super::bounds::{Differences, Sample, Value};
+use super::measure::{down_for, measure};
+use super::metric::{self, NEW_MASTER};
+use super::{budget::Trials, formed::Formed, parallel::try_par_map};
+use crate::check::recovery::{Recovery, RunLength, recovery};
 use crate::redis::rules::{Rules, Version, all};
 use crate::scenario::Scenario;
 use crate::trace::{Fact, Level};
@@ -22,9 +25,13 @@ pub struct Figures {
     /// ascending order. With sentinels, only the first replacement counts. Omits runs in which a
     /// failed master is never replaced.
     pub outage: Vec<f64>,
-    /// Like `outage`, but in the order of the seeds, and with `None` for runs in which a failed
-    /// master is not replaced.
-    by_seed: Vec<Option<f64>>,
+    /// The outage of each run in the order of the seeds. `None` if a run recovered without a
+    /// failover.
+    by_seed: Vec<Option<Value>>,
+    /// The lost writes of each run.
+    pub(crate) losses: Sample,
+    pub(crate) not_recovered: usize,
+    length: RunLength,
     /// Number of runs in which a failed master is not replaced.
     pub unserved: usize,
     /// Number of lost acknowledged writes in each run. Empty without clients.
@@ -36,23 +43,33 @@ pub struct Figures {
 }
 
 impl Figures {
+    /// Returns the outages of all runs, with lower bounds for those that did not recover.
+    pub(crate) fn outages(&self) -> Sample {
+        self.by_seed.iter().copied().flatten().collect()
+    }
+    /// Returns the quantile `q` of the outage in ms. `None` if there was no outage, or if runs that
+    /// did not recover could change it.
     pub fn outage_at(&self, q: f64) -> Option<f64> {
-        quantile(&self.outage, q)
+        self.outages().quantile(q)?.exact()
     }
     /// Returns how much longer the outage is than in `other`, in ms, as the median difference
-    /// between runs with the same seed. Returns `None` unless at least three quarters of the pairs
-    /// agree on the sign.
+    /// between runs with the same seed. Returns `None` if runs that did not recover could change
+    /// it, or unless at least three quarters of the pairs agree on the sign.
     pub fn longer_than(&self, other: &Figures) -> Option<f64> {
-        let pairs =
-            self.by_seed.iter().zip(&other.by_seed).filter_map(|(a, b)| Some((*a)? - (*b)?));
-        let pairs = sorted(&pairs.collect::<Vec<f64>>());
-        let median = quantile(&pairs, 0.5)?;
-        let agree = pairs.iter().filter(|d| **d * median > 0.0).count();
+        let mut pairs = Differences::default();
+        for pair in self.by_seed.iter().zip(&other.by_seed) {
+            if let (Some(mine), Some(theirs)) = pair {
+                pairs.push(*mine, *theirs);
+            }
+        }
+        let median = pairs.median()?;
+        let agree = pairs.exact().into_iter().filter(|d| d * median > 0.0).count();
         (agree * 4 >= pairs.len() * 3).then_some(median)
     }
-    /// Returns the mean number of lost writes per run.
+    /// Returns the mean number of lost writes per run. `None` without clients, or if a run did not
+    /// recover.
     pub fn mean_lost(&self) -> Option<f64> {
-        (!self.lost.is_empty()).then(|| self.lost.iter().sum::<f64>() / self.lost.len() as f64)
+        self.losses.mean()?.exact()
     }
 }
 
@@ -84,8 +101,9 @@ pub fn killing(s: &Scenario, most: usize) -> Option<Scenario> {
 
 /// Measurements of one run.
 struct RunFigures {
-    outage: Option<f64>,
-    lost: Option<f64>,
+    outage: Option<Value>,
+    lost: Option<Value>,
+    has_recovered: bool,
     elections: usize,
     replaced: usize,
     messages: f64,
@@ -99,6 +117,17 @@ pub fn figures(
     trials: Trials,
     tick: &(dyn Fn() -> bool + Sync),
 ) -> Option<Figures> {
+    figures_of_length(s, RunLength::Fixed, rules, trials, tick)
+}
+
+/// Like [`figures`], for runs of the given length.
+pub(crate) fn figures_of_length(
+    s: &Scenario,
+    length: RunLength,
+    rules: &Rules,
+    trials: Trials,
+    tick: &(dyn Fn() -> bool + Sync),
+) -> Option<Figures> {
     let mut s = s.clone();
     let rules = Arc::new(rules.clone());
     let plan = Arc::make_mut(&mut s.plan);
@@ -106,44 +135,52 @@ pub fn figures(
     s.script.expectations.clear();
     let formed = Formed::default();
     let run = |k: usize| {
-        let run = run_figures(&formed, &s, trials.first_seed.wrapping_add(k as u64));
+        let run = run_figures(&formed, &s, trials.first_seed.wrapping_add(k as u64), length);
         tick().then_some(run).ok_or(())
     };
     let all = try_par_map(trials.count as usize, run).ok()?;
-    let by_seed: Vec<Option<f64>> = all.iter().map(|run| run.outage).collect();
-    let outage: Vec<f64> = by_seed.iter().copied().flatten().collect();
+    let by_seed: Vec<Option<Value>> = all.iter().map(|run| run.outage).collect();
+    let outages: Sample = by_seed.iter().copied().flatten().collect();
     let replaced: usize = all.iter().map(|run| run.replaced).sum();
     Some(Figures {
-        unserved: all.len() - outage.len(),
-        outage: sorted(&outage),
+        unserved: all.len() - outages.exact().len(),
+        outage: outages.exact().to_vec(),
         by_seed,
-        lost: all.iter().filter_map(|run| run.lost).collect(),
+        length,
+        losses: all.iter().filter_map(|run| run.lost).collect(),
+        not_recovered: all.iter().filter(|run| !run.has_recovered).count(),
+        lost: all.iter().filter_map(|run| Some(run.lost?.low())).collect(),
         elections: all.iter().map(|run| run.elections).sum::<usize>() as f64
             / replaced.max(1) as f64,
         messages: all.iter().map(|run| run.messages).sum::<f64>() / all.len().max(1) as f64,
     })
 }
 
-fn run_figures(formed: &Formed, s: &Scenario, seed: u64) -> RunFigures {
-    let outcome = formed.run(s, seed, Level::Notice);
+fn run_figures(formed: &Formed, s: &Scenario, seed: u64, length: RunLength) -> RunFigures {
+    let outcome = formed.run(s, seed, Level::Notice, length);
     let w = &outcome.world;
     let metrics = measure(&outcome);
     let is_won = |name: &str| name == "won" || name.starts_with('#') && name.ends_with(" won");
     let won = metrics.iter().filter(|(name, _)| is_won(name)).filter_map(|(_, ms)| *ms);
     let won: Vec<f64> = won.collect();
-    let get = |name: &str| metrics.get(name).copied().flatten();
-    // With sentinels, the outage ends when the leading sentinel sees that a replica was promoted.
-    let (replaced, latest) = match w.plan.has_sentinels() {
-        true => (get("n_failovers").unwrap_or_default() as usize, get("new_master")),
-        false => (won.len(), won.iter().copied().reduce(f64::max)),
+    let get = |name: &str| metric::get(&metrics, name);
+    let replaced = get("n_failovers").unwrap_or_default() as usize;
+    let latest = won.iter().copied().reduce(f64::max);
+    let outage = match recovery(w) {
+        // With sentinels, the outage ends when the leader sees that a replica was promoted.
+        _ if w.plan.has_sentinels() => metric::value(&metrics, NEW_MASTER),
+        Recovery::Complete | Recovery::ClientsWaiting => latest.map(Value::Exact),
+        state => {
+            let waiting = down_for(w, state).unwrap_or_default();
+            Some(Value::AtLeast(waiting.max(latest.unwrap_or_default())))
+        }
     };
-    let missing =
-        get("n_elections_without_winner").unwrap_or_default() > 0.0 && !w.plan.has_sentinels();
     let elections =
         w.trace.events.iter().filter(|e| matches!(e.fact, Fact::ElectionStarted { .. })).count();
     RunFigures {
-        outage: latest.filter(|_| !missing),
-        lost: get("n_writes_lost"),
+        outage,
+        lost: metric::value(&metrics, "n_writes_lost"),
+        has_recovered: metric::has_recovered(&metrics),
         elections: if w.plan.has_sentinels() { replaced } else { elections },
         replaced,
         messages: get("bus_messages_per_s").unwrap_or_default(),
@@ -167,7 +204,7 @@ pub fn causes(
         let (from, to) = (before.value(rule), after.value(rule));
         let mut taken_back = after.clone();
         taken_back.set(rule.key, &from).unwrap_or_else(|e| unreachable!("{e}"));
-        let without = figures(s, &taken_back, trials, tick)?;
+        let without = figures_of_length(s, usual.length, &taken_back, trials, tick)?;
         if let Some(worth) = without.longer_than(usual).filter(|worth| worth.abs() >= least) {
             found.push(Cause { key: rule.key, from, to, worth });
         }

@@ -241,6 +241,12 @@ pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnos
     Ok(scenario)
 }
 
+/// Returns whether the text of a scenario says when the run ends.
+pub(crate) fn has_end(text: &str) -> bool {
+    let (text, _) = read::without_paste(text.into());
+    text.parse().is_ok_and(|file: toml::Table| file.contains_key("end"))
+}
+
 /// Reads a text file from the disk or from [`library`]. The error message does not contain the
 /// path.
 fn read_text(path: &Path, limit: u64) -> Result<files::Text, String> {

@@ -5,6 +5,7 @@
 mod folder;
 mod interrupted;
 mod model;
+mod recovery;
 mod reports;
 
 use std::path::Path;

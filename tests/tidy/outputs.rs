@@ -273,7 +273,7 @@ fn the_page_of_outputs_is_up_to_date() {
     text.push_str(&table(&facts(&library, &mut reader)));
     let measure = syn::parse_file(&read("src/lab/measure.rs")).expect("Rust");
     let about = doc(&measure.attrs);
-    let (_, metrics) = about.split_once("\n\n").expect("the list of metrics");
+    let (_, metrics) = about.split_once("\n\n").expect("the table of metrics");
     text.push_str(&format!(
         "\n## Metrics\n\nThe metrics of a trial, except for scenarios that repeat a \
          recording.\n\n{}\n",

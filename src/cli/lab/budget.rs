@@ -6,10 +6,11 @@ use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
+use super::{estimate, quantiles_json};
 use crate::cli::output::Out;
 use crate::cli::{Format, Job, explain::no_takeover, finish, output, part};
-use crate::lab::budget::{Cost, Detector, Pauses, budget, recommended};
-use crate::lab::stats::quantile;
+use crate::lab::bounds::Sample;
+use crate::lab::budget::{Cost, Detector, Measured, Pauses, measure_timeouts, recommended};
 use crate::redis::rules::Version;
 use crate::scenario;
 use crate::scenario::vary::{Setting, varied_text};
@@ -62,10 +63,11 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
     let all = args.trials * args.timeouts.len() as u64;
     let job = Job::new(all, "trials");
     let trials = crate::lab::budget::Trials { count: args.trials, first_seed: args.seed };
-    let prices = budget(&source, &args.timeouts, args.pauses, trials, &|| job.advance(1))?;
+    let prices =
+        measure_timeouts(&source, &args.timeouts, args.pauses, trials, &|| job.advance(1))?;
     job.bar.finish_and_clear();
     let stopped = job.is_stopped();
-    if !stopped && prices.iter().all(|p| p.outage.is_empty()) {
+    if !stopped && prices.iter().all(|p| p.cost.outage.is_empty()) {
         let scenario = scenario::read(&source).map_err(|d| d.to_string())?;
         return Err(no_takeover(&scenario, args.seed));
     }
@@ -94,9 +96,18 @@ fn text(
     out: &mut Out,
     args: &BudgetArgs,
     judge: Detector,
-    prices: &[Cost],
+    prices: &[Measured],
     stopped: bool,
 ) -> io::Result<()> {
+    let not_recovered: usize = prices.iter().map(|p| p.not_recovered).sum();
+    if not_recovered > 0 {
+        let runs: usize = prices.iter().map(|p| p.runs).sum();
+        writeln!(
+            out,
+            "warning: {not_recovered} of {runs} runs did not recover within the time limit."
+        )?;
+        writeln!(out, "  Figures that they could raise are lower bounds (≥).")?;
+    }
     let Pauses { per_week, length: q, .. } = args.pauses;
     let (p50, p90, p99, max) = (q.p50(), q.p90(), q.p99(), q.max());
     writeln!(
@@ -105,39 +116,21 @@ fn text(
          {max}\n"
     )?;
     for p in prices {
-        writeln!(out, "{} {} ms", judge.directive(), p.timeout)?;
-        let end = p.outage_at(0.5).unwrap_or(1.0).max(1.0);
-        let mut from = 0.0;
-        writeln!(out, "  {:<15} {:<30} {:>9} {:>9} {:>9}", "phase", "", "median", "p90", "p99")?;
-        for (name, lengths) in &p.phases {
-            let at = |q| quantile(lengths, q).unwrap_or_default();
-            let (lead, width) =
-                ((from / end * BAR).min(BAR), (at(0.5) / end * BAR).ceil().max(1.0));
-            let bar = " ".repeat(lead as usize)
-                + &"#".repeat(width.min(BAR - lead.floor() + 1.0) as usize);
-            writeln!(
-                out,
-                "  {name:<15} {bar:<30} {:>9.1} {:>9.1} {:>9.1}",
-                at(0.5),
-                at(0.9),
-                at(0.99)
-            )?;
-            // These two phases run concurrently with the next one, so they do not advance `from`.
-            if name != "first write" && name != "reconfiguration" {
-                from += at(0.5);
-            }
+        writeln!(out, "{} {} ms", judge.directive(), p.cost.timeout)?;
+        phase_table(out, p)?;
+        if p.not_recovered > 0 {
+            writeln!(out, "  not recovered: {} of {} runs", p.not_recovered, p.runs)?;
         }
-        let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|q| p.outage_at(q).unwrap_or_default());
-        writeln!(out, "  {:<15} {:<30} {p50:>9.1} {p90:>9.1} {p99:>9.1} ms", "outage", "")?;
-        if p.unserved > 0 {
-            writeln!(out, "  no replica took over in {} runs", p.unserved)?;
+        if p.outage.len() < p.runs {
+            let quiet = p.runs - p.outage.len();
+            writeln!(out, "  recovered without a failover: {quiet} of {} runs", p.runs)?;
         }
-        let Cost { false_per_week, failovers, paused, .. } = p;
+        let Cost { false_per_week, failovers, paused, timeout, .. } = p.cost;
         writeln!(
             out,
             "  unnecessary failovers: {false_per_week:.3} per week ({failovers} of {paused} \
              pauses of at least {} ms)\n",
-            p.timeout / 2
+            timeout / 2
         )?;
     }
     if stopped {
@@ -147,34 +140,84 @@ fn text(
         );
     }
     let limit = args.limit;
-    let Some(p) = recommended(prices, limit) else {
+    let Some(p) = choice(prices, limit) else {
+        if prices.iter().any(|p| p.cost.false_per_week <= limit) {
+            return writeln!(
+                out,
+                "No timeout is recommended: with those that stay below {limit} unnecessary \
+                 failovers per week, too many runs end without a new master."
+            );
+        }
         let advice = "Try longer ones, or avoid the pauses.";
         return writeln!(
             out,
             "No timeout stays below {limit} unnecessary failovers per week. {advice}"
         );
     };
-    let (outage, rate) = (p.outage_at(0.99).unwrap_or_default() / 1000.0, p.false_per_week);
-    write!(out, "Use {} {}: the p99 outage is {outage:.1} s, ", judge.directive(), p.timeout)?;
+    let outage = estimate(p.outage.quantile(0.99), |ms| format!("{:.1}", ms / 1000.0));
+    let Cost { timeout, false_per_week: rate, .. } = p.cost;
+    write!(out, "Use {} {timeout}: the p99 outage is {outage} s, ", judge.directive())?;
     writeln!(out, "and pauses cause {rate:.3} unnecessary failovers per week (limit: {limit}).")
 }
 
-fn as_json(args: &BudgetArgs, judge: Detector, prices: &[Cost]) -> Value {
-    let spread = |all: &[f64]| {
-        json!({"median": quantile(all, 0.5), "p90": quantile(all, 0.9), "p99": quantile(all, 0.99),
-               "max": all.last()})
+fn choice(prices: &[Measured], limit: f64) -> Option<&Measured> {
+    let costs: Vec<Cost> = prices.iter().map(|p| p.cost.clone()).collect();
+    let timeout = recommended(&costs, limit)?.timeout;
+    prices.iter().find(|p| p.cost.timeout == timeout)
+}
+
+fn phase_table(out: &mut Out, p: &Measured) -> io::Result<()> {
+    let median = |lengths: &Sample| lengths.quantile(0.5).map_or(0.0, |median| median.low());
+    let columns = |lengths: &Sample| {
+        let cells =
+            [0.5, 0.9, 0.99].map(|q| estimate(lengths.quantile(q), |ms| format!("{ms:.1}")));
+        format!("{:>9} {:>9} {:>9}", cells[0], cells[1], cells[2])
     };
-    let one = |p: &Cost| {
+    writeln!(out, "  {:<15} {:<30} {:>9} {:>9} {:>9}", "phase", "", "median", "p90", "p99")?;
+    let end = median(&p.outage).max(1.0);
+    let mut from = 0.0;
+    for (name, lengths) in &p.phases {
+        let runs = lengths.exact().len();
+        if 2 * runs <= p.cost.outage.len() {
+            // The median failover skips this phase.
+            let remark = format!("in {runs} of {} runs", p.runs);
+            writeln!(out, "  {name:<15} {remark:<30} {}", columns(lengths))?;
+            continue;
+        }
+        let lead = (from / end * BAR).min(BAR);
+        let width = (median(lengths) / end * BAR).ceil().clamp(1.0, BAR - lead.floor() + 1.0);
+        let bar = " ".repeat(lead as usize) + &"#".repeat(width as usize);
+        writeln!(out, "  {name:<15} {bar:<30} {}", columns(lengths))?;
+        // These phases run concurrently with the next one.
+        if !["reconfiguration", "switch", "first write"].contains(name) {
+            from += median(lengths);
+        }
+    }
+    writeln!(out, "  {:<15} {:<30} {} ms", "outage", "", columns(&p.outage))
+}
+
+fn as_json(args: &BudgetArgs, judge: Detector, prices: &[Measured]) -> Value {
+    let spread = |sample: &Sample| {
+        quantiles_json(sample, &[("median", 0.5), ("p90", 0.9), ("p99", 0.99), ("max", 1.0)])
+    };
+    let one = |p: &Measured| {
         let phases: serde_json::Map<_, _> =
-            p.phases.iter().map(|(n, l)| (n.clone(), spread(l))).collect();
-        json!({"timeout_ms": p.timeout, "phases_ms": phases, "outage_ms": spread(&p.outage),
-               "unserved": p.unserved, "pauses_run": p.paused, "pauses_that_failed_over": p.failovers,
-               "false_failovers_per_week": p.false_per_week})
+            p.phases.iter().map(|(name, lengths)| (name.to_string(), spread(lengths))).collect();
+        json!({
+            "timeout_ms": p.cost.timeout,
+            "phases_ms": phases,
+            "outage_ms": spread(&p.outage),
+            "unserved": p.cost.unserved,
+            "not_recovered": p.not_recovered,
+            "pauses_run": p.cost.paused,
+            "pauses_that_failed_over": p.cost.failovers,
+            "false_failovers_per_week": p.cost.false_per_week,
+        })
     };
     json!({
         "directive": judge.directive(),
         "prices": prices.iter().map(one).collect::<Vec<_>>(),
         "limit_per_week": args.limit,
-        "recommended_ms": recommended(prices, args.limit).map(|p| p.timeout),
+        "recommended_ms": choice(prices, args.limit).map(|p| p.cost.timeout),
     })
 }

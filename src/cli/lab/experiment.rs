@@ -1,6 +1,6 @@
 //! Experiments of `slotscope lab`: trials, sweeps, shards and reports.
 
-use std::io::{self, Write};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::{process::ExitCode, sync::OnceLock};
 
@@ -13,7 +13,7 @@ use crate::lab::provenance::shared_clusters;
 use crate::lab::remaining::{Progress, RESAMPLES, Remaining, missing, share};
 use crate::lab::report::experiment::{Results, text};
 use crate::lab::report::rows::{self, TrialRow};
-use crate::lab::report::{html, spark::Glyphs};
+use crate::lab::report::{html, json, spark::Glyphs, verdict};
 use crate::lab::store::{self, Store};
 use crate::scenario::{Source, vary::Setting};
 
@@ -110,6 +110,12 @@ pub(super) fn merge(args: &MergeArgs) -> Result<ExitCode, String> {
         ));
     }
     let mut r = Results::new(&e, rows, RESAMPLES);
+    let known = r.known();
+    if let Some(name) = args.metric.iter().find(|name| !known.contains(&name.as_str())) {
+        let near = crate::params::nearest(name, known);
+        let help = near.map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
+        return Err(format!("no trial has the metric `{name}`{help}"));
+    }
     r.notes.extend(shared_clusters(merged.formations));
     report(&r, args.format, &args.metric, html, None)
 }
@@ -132,6 +138,9 @@ fn prepare(args: &LabArgs, source: Source) -> Result<(Experiment, Shard), String
         precision,
     };
     let e = Experiment::new(&source.dir, identity)?;
+    for name in &a.metric {
+        e.check_metric(name)?;
+    }
     e.notes().into_iter().for_each(|note| complain!("slotscope lab: {note}"));
     let shard = a.shard.as_ref().map(|text| Shard::parse(text, |name| std::env::var(name).ok()));
     Ok((e, shard.unwrap_or(Ok(Shard::WHOLE))?))
@@ -226,46 +235,39 @@ fn report(
     page: Option<&Path>,
     dir: Option<&Path>,
 ) -> Result<ExitCode, String> {
-    let known = r.known();
-    let (metrics, unknown): (Vec<String>, Vec<String>) =
-        metrics.iter().cloned().partition(|m| known.contains(&m.as_str()));
     let mut wrong = Vec::new();
-    for m in &unknown {
-        let near = crate::params::nearest(m, known.iter().copied());
-        let help = near.map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
-        wrong.push(format!("no trial has the metric `{m}`{help}"));
-    }
-    let html = page.map(|path| (path.to_path_buf(), render(r, "report.html", &metrics)));
+    let html = page.map(|path| (path.to_path_buf(), render(r, "report.html", metrics)));
     let all = dir
         .into_iter()
-        .flat_map(|dir| REPORTS.map(|name| (dir.join(name), render(r, name, &metrics))));
+        .flat_map(|dir| REPORTS.map(|name| (dir.join(name), render(r, name, metrics))));
     for (path, bytes) in html.into_iter().chain(all) {
         wrong.extend(bytes.and_then(|bytes| files::write_whole(&path, &bytes)).err());
     }
     let printed = match format {
         Format::Text => {
-            output::print(|out| write!(out, "{}", text(r, &metrics, RESAMPLES, glyphs())))
+            output::print(|out| write!(out, "{}", text(r, metrics, RESAMPLES, glyphs())))
         }
-        Format::Json => output::json_by(|out| write_json(r, out)),
+        Format::Json => output::json_by(|out| json::write(r, out)),
         Format::Jsonl => output::json_by(|out| rows::write_json_lines(out, &r.rows)),
         Format::Csv => output::print(|out| rows::write_csv(out, &r.rows)),
     };
     wrong.extend(printed.err());
+    if format != Format::Text {
+        for paragraph in verdict::paragraphs(r) {
+            complain!("slotscope lab: {paragraph}");
+        }
+    }
     match wrong.is_empty() {
         false => Err(wrong.join("\n")),
         true => Ok(ExitCode::from(u8::from(r.rows.iter().any(|row| !row.ok)))),
     }
 }
 
-fn write_json(r: &Results<'_>, out: &mut impl Write) -> io::Result<()> {
-    rows::write_json_with(out, &r.rows, &r.summary, r.stopped_at(), &r.notes)
-}
-
 /// Returns the contents of one of the [`REPORTS`].
 fn render(r: &Results<'_>, name: &str, metrics: &[String]) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
     let done = match name {
-        "report.json" => write_json(r, &mut bytes),
+        "report.json" => json::write(r, &mut bytes),
         "trials.csv" => rows::write_csv(&mut bytes, &r.rows),
         "report.txt" => {
             write!(bytes, "{}", files::printable(&text(r, metrics, RESAMPLES, Glyphs::Unicode)))

@@ -3,6 +3,7 @@
 use std::{path::PathBuf, process::ExitCode};
 
 use super::{finish, verify::recording::Repeat};
+use crate::lab::bounds::{Sample, Value};
 use crate::lab::{parallel::set_threads, report::spark::Glyphs};
 use crate::scenario;
 
@@ -99,6 +100,25 @@ fn try_run(args: &LabArgs) -> Result<ExitCode, String> {
             .into()),
         _ => experiment::run(args, source),
     }
+}
+
+/// Formats a statistic, with `≥` before a lower bound. `-` if there is none.
+fn estimate(value: Option<Value>, format: impl Fn(f64) -> String) -> String {
+    value.map_or("-".into(), |value| format!("{}{}", value.mark(), format(value.low())))
+}
+
+/// Returns these quantiles by name. Those that are not exact are null, and `at_least` has their
+/// lower bounds.
+fn quantiles_json(sample: &Sample, quantiles: &[(&str, f64)]) -> serde_json::Value {
+    let mut json = serde_json::json!({});
+    for &(name, q) in quantiles {
+        let value = sample.quantile(q);
+        json[name] = value.and_then(Value::exact).into();
+        if let Some(Value::AtLeast(bound)) = value {
+            json["at_least"][name] = bound.into();
+        }
+    }
+    json
 }
 
 /// Returns the chart glyphs that this terminal supports.

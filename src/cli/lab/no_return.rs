@@ -3,11 +3,15 @@
 use std::io::{self, Write};
 use std::{path::PathBuf, process::ExitCode};
 
+use serde::Serialize;
+
 use super::glyphs;
 use crate::cli::{Format, Job, finish, output, part};
 use crate::files::{check_writable, write_whole};
-use crate::lab::no_return::{Answer, Ending, Moment, Named, Question, examine};
-use crate::lab::report::{charts, spark::bar};
+use crate::lab::experiment::run_length;
+use crate::lab::no_return::{Answer, Ending, Moment, Named, Question};
+use crate::lab::no_return::{UnfinishedAt, examine_runs_of_length};
+use crate::lab::report::{charts, spark::bar, verdict::recovery_warning};
 use crate::scenario;
 
 /// Find a run's point of no return
@@ -42,12 +46,23 @@ pub struct NoReturnArgs {
     format: Format,
 }
 
+/// The answer, with counts of the branches from all points in time.
+#[derive(Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    answer: &'a Answer,
+    futures: u64,
+    not_recovered: usize,
+    undecided: usize,
+}
+
 pub fn run(args: &NoReturnArgs) -> ExitCode {
     finish("lab no-return", try_run(args))
 }
 
 fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let scenario = scenario::load(&args.file).map_err(|d| d.to_string())?;
+    let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
     args.svg.as_deref().map_or(Ok(()), check_writable)?;
     let seed = args.seed.unwrap_or(scenario.seed);
     let (futures, moments) = (args.futures, args.moments);
@@ -55,19 +70,39 @@ fn try_run(args: &NoReturnArgs) -> Result<ExitCode, String> {
     let job = Job::new(all, "futures");
     let question =
         Question { scenario: &scenario, seed, ending: args.ending.clone(), futures, moments };
-    let answer = examine(&question, &|n| job.advance(n))?;
+    let answer = examine_runs_of_length(&question, length, &|n| job.advance(n))?;
     job.bar.finish_and_clear();
     let done = part(job.bar.position(), all);
-    let Some(answer) = answer else {
+    let Some((answer, unfinished)) = answer else {
         complain!("slotscope lab no-return: stopped after {done} futures, too early for a result");
         return Ok(ExitCode::from(130));
     };
     let chart = || charts::chances(&args.ending.to_string(), &answer);
     // The result is printed even if the chart cannot be written.
     let written = args.svg.as_ref().map_or(Ok(()), |path| write_whole(path, chart().as_bytes()));
+    let mut report = Report { answer: &answer, futures: 0, not_recovered: 0, undecided: 0 };
+    for moment in &answer.moments {
+        report.futures += u64::from(moment.of);
+        report.not_recovered += unfinished[&moment.at_us].not_recovered as usize;
+        report.undecided += unfinished[&moment.at_us].undecided as usize;
+    }
+    let all = format!("{} futures", report.futures);
+    let warning = recovery_warning(report.not_recovered, &all, length);
     match args.format {
-        Format::Text => output::print(|out| text(out, (&scenario.title, seed), args, &answer))?,
-        Format::Json => output::json(&answer)?,
+        Format::Text => output::print(|out| {
+            writeln!(out, "{}   (seed {seed})", scenario.title)?;
+            writeln!(out, "{}: {}", args.ending, answer.seen)?;
+            if let Some(warning) = &warning {
+                writeln!(out, "{warning}")?;
+            }
+            text(out, args, &answer, &unfinished)
+        })?,
+        Format::Json => {
+            output::json(&report)?;
+            if let Some(warning) = &warning {
+                complain!("slotscope lab no-return: {warning}");
+            }
+        }
     }
     if answer.stopped.is_some() {
         complain!("slotscope lab no-return: stopped after {done} futures");
@@ -80,12 +115,14 @@ const BAR: usize = 20;
 
 fn text(
     out: &mut impl Write,
-    (title, seed): (&str, u64),
     args: &NoReturnArgs,
     a: &Answer,
+    unfinished: &UnfinishedAt,
 ) -> io::Result<()> {
-    writeln!(out, "{title}   (seed {seed})")?;
-    writeln!(out, "{}: {}\n", args.ending, a.seen)?;
+    let is_open = |m: &Moment| unfinished[&m.at_us].undecided > 0;
+    let share =
+        |m: &Moment| format!("{}{:.0}%", if is_open(m) { "≥" } else { "" }, m.share() * 100.0);
+    writeln!(out)?;
     let heading = format!("of {} futures", a.stopped.map_or(args.futures, |s| s.futures_run));
     writeln!(out, "{:>10}  {heading:<BAR$}  {:>4} {:>10}  latest event", "from", "", "95%")?;
     // Of consecutive branch points with equal odds, show only the first and the last.
@@ -93,17 +130,17 @@ fn text(
         i > 0
             && a.moments
                 .get(i - 1..=i + 1)
-                .is_some_and(|three| three.iter().all(|m| m.so == three[0].so))
+                .is_some_and(|three| three.iter().all(|m| share(m) == share(&three[0])))
     };
     for (i, m) in a.moments.iter().enumerate() {
         if !same(i) {
-            writeln!(out, "{}", row(m))?;
+            writeln!(out, "{}", row(m, &share(m), is_open(m)))?;
         } else if !same(i - 1) {
             writeln!(out, "{:>10}", "...")?;
         }
     }
     for leap in &a.leaps {
-        let (from, to) = (percent(leap.before.share()), percent(leap.after.share()));
+        let (from, to) = (share(&leap.before), share(&leap.after));
         let (began, ended) = (seconds(leap.before.at_us as i64), seconds(leap.after.at_us as i64));
         let how = if leap.gradual { "gradually between" } else { "between" };
         writeln!(out, "\nFrom {from} to {to}, {how} {began} s and {ended} s:")?;
@@ -117,6 +154,12 @@ fn text(
     if let Some(s) = a.stopped {
         let (run, all) = (s.futures_run.into(), s.futures.into());
         return writeln!(out, "\nStopped after {} futures from each moment.", part(run, all));
+    }
+    if a.moments.iter().any(is_open) {
+        return writeln!(
+            out,
+            "\nSome futures ended undecided, so the point of no return is unknown."
+        );
     }
     if a.leaps.is_empty() {
         writeln!(
@@ -133,17 +176,15 @@ fn text(
     }
 }
 
-fn row(m: &Moment) -> String {
+/// Formats a branch point. `is_open` says that undecided branches could raise its `share`.
+fn row(m: &Moment, share: &str, is_open: bool) -> String {
     let (low, high) = m.interval();
     let event = m.event.as_ref().map_or_else(String::new, |e| format!("{} {}", e.host, e.text));
     let bar = bar(m.share(), BAR, glyphs());
-    let range = format!("{:.0}-{:.0}", low * 100.0, high * 100.0);
-    let (at, share) = (seconds(m.at_us as i64), percent(m.share()));
+    let high = if is_open { "?".into() } else { format!("{:.0}", high * 100.0) };
+    let range = format!("{:.0}-{high}", low * 100.0);
+    let at = seconds(m.at_us as i64);
     format!("{at:>9}s  {bar:<BAR$}  {share:>4} {range:>10}  {event}").trim_end().to_string()
-}
-
-fn percent(share: f64) -> String {
-    format!("{:.0}%", share * 100.0)
 }
 
 fn seconds(us: i64) -> String {

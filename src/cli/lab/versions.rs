@@ -6,9 +6,13 @@ use std::{path::PathBuf, process::ExitCode};
 
 use serde_json::{Value, json};
 
+use super::{estimate, quantiles_json};
+use crate::check::recovery::RunLength;
 use crate::cli::{Job, explain::no_takeover, finish, output};
 use crate::lab::budget::Trials;
-use crate::lab::versions::{Cause, Figures, causes, figures, killing};
+use crate::lab::experiment::run_length;
+use crate::lab::report::verdict::recovery_warning;
+use crate::lab::versions::{Cause, Figures, causes, figures_of_length, killing};
 use crate::redis::rules::{Rules, Version, rule};
 use crate::scenario::{self, Scenario};
 
@@ -60,6 +64,20 @@ struct Case {
 }
 
 impl Case {
+    /// Returns a sentence for each version in which some of the `runs` had no outage to measure.
+    fn without_failover(&self, runs: u64) -> Vec<String> {
+        let mut remarks = Vec::new();
+        for (version, found, _) in &self.rows {
+            let quiet = runs - found.outages().len() as u64;
+            if quiet > 0 {
+                remarks.push(format!(
+                    "{version}: {quiet} of {runs} runs recovered without a failover."
+                ));
+            }
+        }
+        remarks
+    }
+
     /// Returns the rules that changed the outage, each with the name of its version.
     fn causes(&self) -> impl Iterator<Item = (String, &Cause)> {
         self.rows.iter().flat_map(|(version, _, causes)| causes.iter().map(|c| (version.name(), c)))
@@ -71,6 +89,7 @@ const NOTICEABLE: f64 = 0.03;
 
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
+    let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
     let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
     for &n in &args.killed {
         let wrong =
@@ -89,7 +108,10 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     for (killed, s) in subjects {
         let mut rows: Vec<Row> = Vec::new();
         for &version in &versions {
-            let Some(found) = figures(&s, &Rules::of(version), trials, &tick) else { break };
+            let Some(found) = figures_of_length(&s, length, &Rules::of(version), trials, &tick)
+            else {
+                break;
+            };
             let least = found.outage_at(0.5).unwrap_or_default() * NOTICEABLE;
             let differs = |before: &Figures| {
                 found.longer_than(before).is_some_and(|change| change.abs() >= least)
@@ -106,13 +128,26 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     }
     job.bar.finish_and_clear();
     let stopped = job.is_stopped();
-    if !stopped && cases.iter().flat_map(|c| &c.rows).all(|(_, found, _)| found.outage.is_empty()) {
+    let all = || cases.iter().flat_map(|c| &c.rows).map(|(_, found, _)| found);
+    let not_recovered = all().map(|found| found.not_recovered).sum();
+    // A later `end` might help. Otherwise, the scenario has no failover to compare.
+    let is_cut_short = length == RunLength::Fixed && not_recovered > 0;
+    if !stopped && !is_cut_short && all().all(|found| found.outage.is_empty()) {
         return Err(no_takeover(&s, args.seed));
     }
+    let runs = format!("{} runs", all().count() as u64 * args.trials);
+    let warning = recovery_warning(not_recovered, &runs, length);
     match args.format {
-        Printed::Text => output::print(|out| text(out, &s.title, args.trials, &cases))?,
+        Printed::Text => {
+            output::print(|out| text(out, &s.title, args.trials, warning.as_deref(), &cases))?;
+        }
         Printed::Markdown => output::print(|out| markdown(out, args, &cases))?,
         Printed::Json => output::json(&as_json(&cases))?,
+    }
+    if let Some(warning) = warning
+        && args.format != Printed::Text
+    {
+        complain!("slotscope lab versions: {warning}");
     }
     if stopped {
         complain!("slotscope lab versions: stopped; the results are incomplete");
@@ -121,16 +156,16 @@ fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
 }
 
 const COLUMNS: [&str; 7] =
-    ["version", "outage ms", "p99", "no master", "lost writes", "elections", "messages/s"];
+    ["version", "outage ms", "p99", "not recovered", "lost writes", "elections", "messages/s"];
 
 fn cells((version, found, _): &Row) -> [String; 7] {
-    let ms = |q| found.outage_at(q).map_or("-".into(), |ms| format!("{ms:.0}"));
+    let ms = |q| estimate(found.outages().quantile(q), |ms| format!("{ms:.0}"));
     [
         version.name(),
         ms(0.5),
         ms(0.99),
-        found.unserved.to_string(),
-        found.mean_lost().map_or("-".into(), |n| format!("{n:.1}")),
+        found.not_recovered.to_string(),
+        estimate(found.losses.mean(), |n| format!("{n:.1}")),
         format!("{:.2}", found.elections),
         format!("{:.0}", found.messages),
     ]
@@ -140,18 +175,30 @@ fn masters(n: usize) -> String {
     if n == 1 { "One master dies".into() } else { format!("{n} masters die together") }
 }
 
-fn text(out: &mut impl Write, title: &str, trials: u64, cases: &[Case]) -> io::Result<()> {
+fn text(
+    out: &mut impl Write,
+    title: &str,
+    trials: u64,
+    warning: Option<&str>,
+    cases: &[Case],
+) -> io::Result<()> {
     writeln!(out, "{title}: {trials} runs of each version, with the same seeds")?;
+    if let Some(warning) = warning {
+        writeln!(out, "{warning}")?;
+    }
     let line = |cells: &[String; 7]| {
-        let [version, outage, p99, none, lost, elections, messages] = cells;
+        let [version, outage, p99, open, lost, elections, messages] = cells;
         format!(
-            "{version:<11} {outage:>9} {p99:>7} {none:>9} {lost:>11} {elections:>9} {messages:>10}"
+            "{version:<11} {outage:>9} {p99:>7} {open:>13} {lost:>11} {elections:>9} {messages:>10}"
         )
     };
     for case in cases {
         writeln!(out, "{}", case.killed.map_or(String::new(), |n| format!("\n{}", masters(n))))?;
         writeln!(out, "{}", line(&COLUMNS.map(String::from)))?;
         case.rows.iter().try_for_each(|row| writeln!(out, "{}", line(&cells(row))))?;
+        for remark in case.without_failover(trials) {
+            writeln!(out, "{remark}")?;
+        }
         if case.causes().next().is_some() {
             writeln!(out, "\nRules that changed the median outage:")?;
         }
@@ -175,6 +222,9 @@ fn markdown(out: &mut impl Write, args: &VersionsArgs, cases: &[Case]) -> io::Re
         }
         writeln!(out, "| {} |\n|{}", COLUMNS.join(" | "), " --- |".repeat(COLUMNS.len()))?;
         case.rows.iter().try_for_each(|row| writeln!(out, "| {} |", cells(row).join(" | ")))?;
+        for remark in case.without_failover(args.trials) {
+            writeln!(out, "\n{remark}")?;
+        }
         if case.causes().next().is_some() {
             writeln!(out)?;
         }
@@ -192,8 +242,9 @@ fn as_json(cases: &[Case]) -> Value {
     let cause = |c: &Cause| json!({"rule": c.key, "from": c.from, "to": c.to, "outage_change_without_it_ms": c.worth});
     let one = |(version, found, causes): &Row| {
         json!({"version": version.name(),
-               "outage_ms": {"median": found.outage_at(0.5), "p99": found.outage_at(0.99)},
-               "unserved": found.unserved, "lost_writes_mean": found.mean_lost(),
+               "outage_ms": quantiles_json(&found.outages(), &[("median", 0.5), ("p99", 0.99)]),
+               "unserved": found.unserved, "not_recovered": found.not_recovered,
+               "lost_writes_mean": found.mean_lost(),
                "elections_per_failover": found.elections, "bus_messages_per_s": found.messages,
                "causes": causes.iter().map(cause).collect::<Vec<_>>()})
     };

@@ -9,9 +9,11 @@ use plotters::prelude::*;
 use plotters::style::FontStyle;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
-use super::experiment::{Medians, Results, medians};
+use super::experiment::{Results, median_grid};
+use crate::lab::bounds::{Sample, Value};
+use crate::lab::metric::{PHASE, PHASES};
 use crate::lab::no_return::{Answer, Moment};
-use crate::lab::stats::{Interval, quantile, sorted, wilson};
+use crate::lab::stats::{Interval, wilson};
 use crate::lab::{report::number, samples::Unit};
 
 const COLOURS: [RGBColor; 7] = [
@@ -71,19 +73,20 @@ fn style(size: i32, colour: RGBColor, h: HPos) -> TextStyle<'static> {
     TextStyle { font, color: colour.to_backend_color(), pos: Pos::new(h, VPos::Center) }
 }
 
-/// The index of a grid point, and its values in ascending order.
-type Sample = (usize, Vec<f64>);
+/// The index of a grid point, and its values.
+type Series = (usize, Sample);
 
-/// Returns the first [`MOST`] points that have the metric, with their values, and the range of
-/// these values with a margin. `None` if no point has the metric.
-fn drawn(r: &Results<'_>, metric: &str) -> Option<(Vec<Sample>, f64, f64)> {
-    let points: Vec<Sample> = (0..r.grid.points.len())
-        .map(|p| (p, sorted(r.values(p, metric))))
-        .filter(|(_, v)| !v.is_empty())
+/// Returns the first [`MOST`] points that have the metric, with their values, and the range of the
+/// exact values with a margin. `None` if there are no exact values.
+fn drawn(r: &Results<'_>, metric: &str) -> Option<(Vec<Series>, f64, f64)> {
+    let points: Vec<Series> = (0..r.grid.points.len())
+        .map(|p| (p, r.sample(p, metric)))
+        .filter(|(_, sample)| !sample.is_blank())
         .take(MOST)
         .collect();
-    let low = points.iter().map(|(_, v)| v[0]).reduce(f64::min)?;
-    let high = points.iter().map(|(_, v)| v[v.len() - 1]).reduce(f64::max)?;
+    let values = || points.iter().flat_map(|(_, sample)| sample.exact()).copied();
+    let low = values().reduce(f64::min)?;
+    let high = values().reduce(f64::max)?;
     let room = ((high - low) * 0.03).max(0.5);
     Some((points, low - room, high + room))
 }
@@ -95,8 +98,9 @@ fn axis(metric: &str) -> String {
 /// Maximum number of lines in a chart, limited by the space for the legend.
 const MOST_LINES: usize = 17;
 
-/// Draws the cumulative distribution of a metric, one line per point. `None` if no point has the
-/// metric, or too many do.
+/// Draws the cumulative distribution of a metric, one line per point. A line stops short of 100%
+/// by the share of trials that were not measured in time. `None` if no point has the metric, or too
+/// many do.
 pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
     let (points, low, high) = drawn(r, metric).filter(|(points, ..)| points.len() <= MOST_LINES)?;
     Some(svg((WIDTH, 380), |page| {
@@ -107,20 +111,23 @@ pub fn distributions(r: &Results<'_>, metric: &str) -> Option<String> {
             .y_label_area_size(48)
             .build_cartesian_2d(low..high, 0.0..1.0)?;
         mesh(&mut chart, &axis(metric)).draw()?;
-        for (i, (p, values)) in points.iter().enumerate() {
+        for (i, (p, sample)) in points.iter().enumerate() {
             let colour = COLOURS[i % COLOURS.len()];
+            let values = sample.exact();
             let n = values.len();
             let stride = n.div_ceil(500).max(1);
             let mut line = vec![(low, 0.0)];
             let mut before = 0.0;
             for (k, x) in values.iter().enumerate() {
                 if (k + 1) % stride == 0 || k + 1 == n {
-                    let share = (k + 1) as f64 / n as f64;
+                    let share = (k + 1) as f64 / sample.len() as f64;
                     line.extend([(*x, before), (*x, share)]);
                     before = share;
                 }
             }
-            line.push((high, 1.0));
+            if sample.is_exact() {
+                line.push((high, 1.0));
+            }
             chart.draw_series(LineSeries::new(line, colour.stroke_width(2)))?;
             let y = 24 + 20 * i as i32;
             legend.draw(&PathElement::new([(8, y), (34, y)], colour.stroke_width(3)))?;
@@ -183,7 +190,14 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
         for (i, (p, v)) in points.iter().enumerate() {
             let colour = COLOURS[i % COLOURS.len()];
             let y = points.len() as f64 - i as f64 - 0.5;
-            let q = |at| quantile(v, at).unwrap_or_default();
+            let (left, at) = chart.backend_coord(&(low, y));
+            page.draw_text(&cut(&r.short(*p), 28), &style(12, INK, HPos::Right), (202, at))?;
+            let exact = |at| v.quantile(at).and_then(Value::exact);
+            if [0.01, 0.25, 0.5, 0.75, 0.99].into_iter().any(|at| exact(at).is_none()) {
+                page.draw_text(&unknown(r, *p), &style(12, SOFT, HPos::Left), (left + 8, at))?;
+                continue;
+            }
+            let q = |at| exact(at).unwrap_or_default();
             let line = |a, b| PathElement::new(vec![a, b], colour.stroke_width(2));
             chart.draw_series([
                 line((q(0.01), y), (q(0.25), y)),
@@ -192,11 +206,15 @@ pub fn boxes(r: &Results<'_>, metric: &str) -> Option<String> {
             let corners = [(q(0.25), y - 0.3), (q(0.75), y + 0.3)];
             chart.draw_series([Rectangle::new(corners, colour.mix(0.25).filled())])?;
             chart.draw_series([line((q(0.5), y - 0.3), (q(0.5), y + 0.3))])?;
-            let (_, at) = chart.backend_coord(&(low, y));
-            page.draw_text(&cut(&r.short(*p), 28), &style(12, INK, HPos::Right), (202, at))?;
         }
         Ok(())
     }))
+}
+
+/// Returns the text that replaces a point's box or bar if its length is not known.
+fn unknown(r: &Results<'_>, point: usize) -> String {
+    let open = r.not_recovered(point);
+    format!("unknown: {open} of {} not recovered", super::verdict::trials(r.trials(point).len()))
 }
 
 /// Plots the share of each grid point's trials that met the expectations, with its 95% confidence
@@ -239,18 +257,23 @@ pub(crate) fn shares(r: &Results<'_>) -> Option<String> {
 
 /// Draws one bar per point with the median lengths of the first failover's phases.
 pub fn phases(r: &Results<'_>) -> Option<String> {
-    let phases = r.known().into_iter().filter_map(|metric| metric.strip_prefix("phase: "));
-    let mut names: Vec<&str> = phases.filter(|name| *name != BESIDE).collect();
-    let order = |n: &&str| ORDER.iter().position(|o| o == n).unwrap_or(ORDER.len());
-    names.sort_by_key(order);
-    let median =
-        |p, n: &str| quantile(&sorted(r.values(p, &format!("phase: {n}"))), 0.5).unwrap_or(0.0);
-    let bars: Vec<(usize, Vec<f64>)> = (0..r.grid.points.len())
-        .map(|p| (p, names.iter().map(|n| median(p, n)).collect::<Vec<f64>>()))
-        .filter(|(_, b)| b.iter().sum::<f64>() > 0.0)
+    let points = 0..r.grid.points.len();
+    let measured = |p, name: &str| r.values(p, &format!("{PHASE}{name}")).len();
+    // A phase that most failovers skip, such as a failed attempt, is not part of the median one.
+    let is_usual = |p, name: &str| PHASES.iter().all(|n| 2 * measured(p, name) > measured(p, n));
+    let mut names = PHASES.to_vec();
+    names.retain(|name| !OVERLAPPING.contains(name) && points.clone().any(|p| is_usual(p, name)));
+    let median = |p, name: &str| match is_usual(p, name) {
+        true => r.median(p, &format!("{PHASE}{name}"))?.exact(),
+        false => Some(0.0),
+    };
+    let bars: Vec<(usize, Option<Vec<f64>>)> = points
+        .filter(|&p| names.iter().any(|name| measured(p, name) > 0))
+        .map(|p| (p, names.iter().map(|name| median(p, name)).collect()))
         .take(MOST)
         .collect();
-    let high = bars.iter().map(|(_, b)| b.iter().sum::<f64>()).reduce(f64::max)?;
+    let totals = bars.iter().filter_map(|(_, bar)| Some(bar.as_ref()?.iter().sum::<f64>()));
+    let high = totals.reduce(f64::max).filter(|&high| high > 0.0)?;
     let height = 110 + 26 * bars.len() as u32;
     Some(svg((WIDTH, height), |page| {
         let mut x = 12;
@@ -273,14 +296,17 @@ pub fn phases(r: &Results<'_>) -> Option<String> {
         for (i, (p, lengths)) in bars.iter().enumerate() {
             let y = bars.len() as f64 - i as f64 - 0.5;
             let mut from = 0.0;
-            for (k, length) in lengths.iter().enumerate() {
+            for (k, length) in lengths.iter().flatten().enumerate() {
                 let colour = COLOURS[k % COLOURS.len()];
                 let bar =
                     Rectangle::new([(from, y - 0.35), (from + length, y + 0.35)], colour.filled());
                 chart.draw_series([bar])?;
                 from += length;
             }
-            let (_, at) = chart.backend_coord(&(0.0, y));
+            let (left, at) = chart.backend_coord(&(0.0, y));
+            if lengths.is_none() {
+                page.draw_text(&unknown(r, *p), &style(12, SOFT, HPos::Left), (left + 8, at))?;
+            }
             page.draw_text(&cut(&r.short(*p), 28), &style(12, INK, HPos::Right), (202, at))?;
         }
         Ok(())
@@ -290,11 +316,10 @@ pub fn phases(r: &Results<'_>) -> Option<String> {
 /// Draws a heat map of a metric's medians over two sweeps. Returns `None` if the experiment does
 /// not have exactly two sweeps, or if no trial has the metric.
 pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
-    let Medians { down, across, cells } = medians(r, metric)?;
-    let known: Vec<f64> = cells.iter().flatten().copied().collect();
-    let (low, high) =
-        (known.iter().copied().reduce(f64::min)?, known.iter().copied().reduce(f64::max)?);
+    let (cells, low, high) = median_grid(r, metric)?;
     let [a, b] = &r.grid.identity.sweeps[..] else { return None };
+    let down = &a.values;
+    let across = &b.values;
     let (left, top, tall) = (150, 64, 30);
     let wide = ((WIDTH as i32 - left - 20) / across.len().max(1) as i32).clamp(30, 110);
     let size = (WIDTH, (top + tall * down.len() as i32 + 16) as u32);
@@ -312,13 +337,13 @@ pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
                 let x = left + wide * k as i32;
                 let Some(value) = cells[i * across.len() + k] else {
                     page.draw_text(
-                        "never",
+                        if r.not_recovered(i * across.len() + k) > 0 { "unknown" } else { "never" },
                         &style(12, SOFT, HPos::Center),
                         (x + wide / 2, y + tall / 2),
                     )?;
                     continue;
                 };
-                let share = if high > low { (value - low) / (high - low) } else { 0.0 };
+                let share = if high > low { (value.low() - low) / (high - low) } else { 0.0 };
                 let shade = |light: f64, dark: f64| (light + (dark - light) * share) as u8;
                 let colour = RGBColor(shade(235.0, 8.0), shade(243.0, 64.0), shade(250.0, 129.0));
                 page.draw(&Rectangle::new(
@@ -327,7 +352,7 @@ pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
                 ))?;
                 let ink = if share > 0.5 { WHITE } else { INK };
                 page.draw_text(
-                    &number(value),
+                    &value.to_string(),
                     &style(12, ink, HPos::Center),
                     (x + wide / 2, y + tall / 2),
                 )?;
@@ -337,21 +362,8 @@ pub fn map(r: &Results<'_>, metric: &str) -> Option<String> {
     }))
 }
 
-/// The drawing order of failover phases. Unlisted phases come last.
-const ORDER: &[&str] = &[
-    "silence",
-    "agreement",
-    "failed attempt",
-    "election delay",
-    "request",
-    "offset",
-    "catch-up",
-    "start",
-    "votes",
-    "first write",
-];
-/// A phase that is not drawn, because it overlaps with others.
-const BESIDE: &str = "propagation";
+/// Phases that are not drawn, because they overlap with others.
+const OVERLAPPING: [&str; 3] = ["reconfiguration", "switch", "propagation"];
 
 fn cut(text: &str, most: usize) -> String {
     if text.chars().count() <= most {

@@ -1,6 +1,7 @@
 //! The columns of the tables in a report.
 
 use super::number;
+use crate::lab::bounds::Sample;
 use crate::lab::stats::{Difference, Interval, Summary};
 
 /// A column that shows one statistic of a [`Summary`].
@@ -9,7 +10,7 @@ pub(super) struct Column {
     /// The column's width in a text table, in characters.
     width: usize,
     tables: &'static [Table],
-    pub cell: fn(&Summary) -> String,
+    pub cell: fn(&Summary, &Sample) -> String,
 }
 
 /// The kinds of tables in which a column can appear.
@@ -27,14 +28,17 @@ use Table::{Html, Metrics, Points};
 
 #[rustfmt::skip]
 const COLUMNS: &[Column] = &[
-    Column { head: "n", width: 6, tables: &[Metrics, Points, Html], cell: |s| s.n.to_string() },
-    Column { head: "median", width: 8, tables: &[Metrics, Points, Html], cell: |s| number(s.median) },
-    Column { head: "95% interval", width: 20, tables: &[Metrics, Points, Html], cell: |s| interval(s.median_interval) },
-    Column { head: "p90", width: 8, tables: &[Metrics, Points, Html], cell: |s| number(s.p90) },
-    Column { head: "95% interval", width: 20, tables: &[Metrics, Html], cell: |s| interval(s.p90_interval) },
-    Column { head: "p99", width: 8, tables: &[Points, Html], cell: |s| number(s.p99) },
-    Column { head: "max", width: 8, tables: &[Metrics, Points, Html], cell: |s| number(s.max) },
-    Column { head: "vs. first row, same seeds", width: 29, tables: &[Points, Html], cell: |s| s.difference.map_or_else(String::new, difference) },
+    Column { head: "n", width: 6, tables: &[Metrics, Points, Html], cell: |s, _| s.n.to_string() },
+    Column { head: "median", width: 8, tables: &[Metrics, Points, Html], cell: |_, v| at(v, 0.5) },
+    Column { head: "95% interval", width: 20, tables: &[Metrics, Points, Html],
+             cell: |s, _| interval(s.median_interval) },
+    Column { head: "p90", width: 8, tables: &[Metrics, Points, Html], cell: |_, v| at(v, 0.9) },
+    Column { head: "95% interval", width: 20, tables: &[Metrics, Html],
+             cell: |s, _| interval(s.p90_interval) },
+    Column { head: "p99", width: 8, tables: &[Points, Html], cell: |_, v| at(v, 0.99) },
+    Column { head: "max", width: 8, tables: &[Metrics, Points, Html], cell: |_, v| at(v, 1.0) },
+    Column { head: "vs. first row, same seeds", width: 29, tables: &[Points, Html],
+             cell: |s, _| s.difference.map_or_else(String::new, difference) },
 ];
 
 impl Table {
@@ -48,13 +52,18 @@ impl Table {
     }
 
     /// Returns one row of a text table.
-    pub fn row(self, s: &Summary) -> String {
-        self.columns().map(|c| format!(" {:>1$}", (c.cell)(s), c.width)).collect()
+    pub fn row(self, summary: &Summary, sample: &Sample) -> String {
+        self.columns().map(|c| format!(" {:>1$}", (c.cell)(summary, sample), c.width)).collect()
     }
 }
 
+fn at(sample: &Sample, q: f64) -> String {
+    sample.quantile(q).map_or_else(String::new, |value| value.to_string())
+}
+
 fn interval(i: Interval) -> String {
-    format!("({} .. {})", number(i.low), number(i.high))
+    let end = |x: f64| if x.is_nan() { "?".into() } else { number(x) };
+    format!("({} .. {})", end(i.low), end(i.high))
 }
 
 fn difference(d: Difference) -> String {

@@ -1,7 +1,9 @@
 //! The report of an experiment as one self-contained HTML file with tables and charts.
 
-use super::{charts, columns::Table, experiment::Results};
-use crate::lab::{report::number, samples::Unit, stats::Bootstrap};
+use super::experiment::{Results, share, unit};
+use super::{charts, columns::Table, verdict};
+use crate::lab::metric::{Kind, OUTAGE_AT_LEAST};
+use crate::lab::stats::Bootstrap;
 
 const STYLE: &str = "body{font:15px/1.5 system-ui,sans-serif;color:#222a35;max-width:80rem;margin:2rem auto;padding:0 1rem}\
 h1{font-size:1.5rem}h2{font-size:1.15rem;margin-top:2.2rem;border-top:1px solid #dde1e6;padding-top:1rem}\
@@ -9,7 +11,8 @@ table{border-collapse:collapse;font-variant-numeric:tabular-nums;font-size:14px;
 th,td{padding:.2rem .7rem;text-align:right;border-bottom:1px solid #edf0f2;white-space:nowrap}\
 th:first-child,td:first-child{text-align:left}th{color:#6b7480;font-weight:600}\
 .wide{overflow-x:auto}svg{max-width:100%;height:auto}pre{background:#f6f7f9;padding:.8rem;overflow-x:auto}\
-small{color:#6b7480}";
+small{color:#6b7480}\
+.verdict{white-space:pre-wrap;background:#fff4e5;border-left:4px solid #e69f00;padding:.6rem .9rem}";
 
 /// Renders the page. The bootstrap argument is unused, because `r` already contains all confidence
 /// intervals.
@@ -31,6 +34,9 @@ pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
     if stopped.is_some() {
         out += " <strong>The run was stopped early.</strong>";
     }
+    if verdict::not_recovered(&r.rows) == 0 {
+        out += " All trials recovered.";
+    }
     if !id.settings.is_empty() {
         out += &format!(" Set: <code>{}</code>.", escape(&id.settings.join(" ")));
     }
@@ -38,12 +44,17 @@ pub fn page(r: &Results<'_>, asked: &[String], _: Bootstrap) -> String {
     out.extend(
         r.notes.iter().map(|note| format!("<p><strong>Note:</strong> {}</p>\n", escape(note))),
     );
+    for paragraph in verdict::paragraphs(r) {
+        out += &format!("<p class=\"verdict\">{}</p>\n", escape(&paragraph));
+    }
     out += &chart(charts::shares(r));
     out += &chart(charts::phases(r));
     for metric in r.metrics(asked) {
-        out +=
-            &format!("<h2>{} <small>{}</small></h2>\n", escape(&metric), Unit::of(&metric).label());
+        out += &format!("<h2>{} <small>{}</small></h2>\n", escape(&metric), unit(&metric));
         out += &table(r, &metric);
+        if Kind::of(&metric) == Kind::Flag {
+            continue;
+        }
         for svg in
             [charts::map(r, &metric), charts::distributions(r, &metric), charts::boxes(r, &metric)]
         {
@@ -61,17 +72,26 @@ fn chart(svg: Option<String>) -> String {
 
 fn table(r: &Results<'_>, metric: &str) -> String {
     let keys: Vec<&str> = r.grid.identity.sweeps.iter().map(|s| s.key.as_str()).collect();
-    let heads: String = Table::Html.columns().map(|c| format!("<th>{}</th>", c.head)).collect();
+    let mut heads: String = Table::Html.columns().map(|c| format!("<th>{}</th>", c.head)).collect();
+    let is_flag = Kind::of(metric) == Kind::Flag;
+    if is_flag {
+        heads = "<th>true in</th>".into();
+    }
     let mut out = format!(
-        "<div class=\"wide\"><table><tr><th>{}</th>{heads}</tr>\n",
+        "<div class=\"wide\"><table><tr><th>{}</th><th>not recovered</th>{heads}</tr>\n",
         escape(&keys.join(" x "))
     );
     for p in 0..r.grid.points.len() {
-        let cells = match r.summary_of(p, metric) {
-            Some(s) => Table::Html.columns().map(|c| format!("<td>{}</td>", (c.cell)(s))).collect(),
-            None => "<td>0</td>".to_string(),
-        };
-        out += &format!("<tr><td>{}</td>{cells}</tr>\n", escape(&r.short(p)));
+        let mut cells = vec![escape(&r.short(p)), r.not_recovered(p).to_string()];
+        match r.summary_of(p, metric) {
+            _ if is_flag => cells.push(share(r, p, metric)),
+            Some(summary) => {
+                let sample = r.sample(p, metric);
+                cells.extend(Table::Html.columns().map(|c| (c.cell)(summary, &sample)));
+            }
+            None => cells.push("0".into()),
+        }
+        out += &format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>"));
     }
     out + "</table></div>\n"
 }
@@ -80,19 +100,20 @@ fn table(r: &Results<'_>, metric: &str) -> String {
 fn all_metrics(r: &Results<'_>) -> String {
     let points = r.grid.points.len().min(12);
     let mut out =
-        "<h2>All metrics <small>medians, and the share of trials if it did not happen in all</small></h2>\n\
+        "<h2>All metrics <small>medians, and the share of trials if not all were measured</small></h2>\n\
          <div class=\"wide\"><table><tr><th>metric</th>"
             .to_string();
     out.extend((0..points).map(|p| format!("<th>{}</th>", escape(&r.short(p)))));
     out += "</tr>\n";
-    for metric in r.known() {
+    for metric in r.known().into_iter().filter(|metric| *metric != OUTAGE_AT_LEAST) {
         out += &format!("<tr><td>{}</td>", escape(metric));
         for p in 0..points {
-            let cell = match r.summary_of(p, metric) {
-                Some(s) if s.n < s.trials => {
-                    format!("{} ({:.0}%)", number(s.median), s.share * 100.0)
+            let cell = match r.summary_of(p, metric).zip(r.median(p, metric)) {
+                _ if Kind::of(metric) == Kind::Flag => share(r, p, metric),
+                Some((s, median)) if s.n < s.trials => {
+                    format!("{median} ({:.0}%)", s.share * 100.0)
                 }
-                Some(s) => number(s.median),
+                Some((_, median)) => median.to_string(),
                 None => String::new(),
             };
             out += &format!("<td>{cell}</td>");

@@ -6,8 +6,10 @@ mod columns;
 pub mod experiment;
 mod format;
 pub mod html;
+pub(crate) mod json;
 pub mod rows;
 pub mod spark;
+pub(crate) mod verdict;
 
 use std::io::Write;
 

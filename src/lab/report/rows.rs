@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::spark::{Glyphs, spark};
 use super::{columns::Table, name};
+use crate::lab::bounds::{Sample, Value};
 use crate::lab::samples::{Samples, VariantSamples};
 use crate::lab::stats::{Bootstrap, Summary};
 use crate::lab::{parallel::par_filter_map, remaining::Progress};
@@ -20,7 +21,7 @@ pub struct TrialRow {
     /// Zero-based index of the trial.
     pub trial: u64,
     /// Seed of the trial. Without `--set` and `--sweep`, `slotscope run FILE --seed SEED` repeats
-    /// the trial.
+    /// the trial, but does not wait for recovery.
     pub seed: u64,
     /// The label of the grid point, such as `key=value key=value`. Without a sweep, this is the
     /// scenario's name. For a recording, it is the variant.
@@ -149,16 +150,39 @@ pub fn summary_text(samples: &Samples, table: &SummaryTable, glyphs: Glyphs) -> 
     for (variant, metrics) in table {
         let trials = samples.variants.get(variant).map_or(0, |v| v.trials);
         text += &format!("{variant}: {trials} trials, times in ms\n");
-        text += &format!("  {:<33}{}  min to max\n", "metric", Table::Metrics.heads());
-        for (metric, s) in metrics {
+        text += &metric_heads();
+        for (metric, summary) in metrics {
             let values = samples.variants.get(variant).and_then(|v| v.metrics.get(metric));
-            let sparkline = values.map_or_else(String::new, |v| spark(v, s.min, s.max, 12, glyphs));
-            let row = format!("  {:<33}{}  {sparkline}", name(metric, 33), Table::Metrics.row(s));
-            text += row.trim_end();
-            text += "\n";
+            let sample = values.into_iter().flatten().copied().map(Value::Exact).collect();
+            text += &metric_row(metric, summary, &sample, glyphs);
+        }
+        if metrics.values().any(|summary| summary.n < trials) {
+            text += "A row with a smaller n leaves out the trials that ended without its event.\n";
         }
     }
     text
+}
+
+/// Returns the heading of a table with one row per metric.
+pub(super) fn metric_heads() -> String {
+    format!("  {:<33}{}  min to max\n", "metric", Table::Metrics.heads())
+}
+
+/// Returns one row of such a table.
+pub(super) fn metric_row(
+    metric: &str,
+    summary: &Summary,
+    sample: &Sample,
+    glyphs: Glyphs,
+) -> String {
+    let values = sample.exact();
+    let sparkline = match (values.first(), values.last()) {
+        (Some(&low), Some(&high)) => spark(values, low, high, 12, glyphs),
+        _ => String::new(),
+    };
+    let cells = Table::Metrics.row(summary, sample);
+    let row = format!("  {:<33}{cells}  {sparkline}", name(metric, 33));
+    format!("{}\n", row.trim_end())
 }
 
 // ---- helpers ----

@@ -479,6 +479,12 @@ impl Bus {
         self.nodes.heartbeat(r).pong_received
     }
 
+    /// Returns the time in ms at which the unanswered ping to the node was sent, or 0 if there is
+    /// none.
+    pub fn ping_sent(&self, r: RowIdx) -> u64 {
+        self.nodes.heartbeat(r).ping_sent
+    }
+
     /// Replaces the outbound link to the node, and marks it as not yet connected.
     #[inline]
     pub(super) fn set_link(&mut self, r: RowIdx, conn: ConnId) {

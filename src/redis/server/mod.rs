@@ -633,6 +633,11 @@ impl Server {
         self.apply_replicated(cx, command);
     }
 
+    /// Returns whether this node has accepted a write in its current role, and refused none since.
+    pub fn accepts_writes(&self) -> bool {
+        self.accepts == Some(true)
+    }
+
     /// Records in the trace when this node starts or stops accepting writes. Redirections are
     /// ignored.
     pub(crate) fn note_write(

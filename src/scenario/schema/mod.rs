@@ -50,7 +50,8 @@ table! {
     unix_time: Option<Spanned<i64>> = "unix seconds", "1767225600, which is 2026-01-01",
         "The wall clock of all machines at the start.";
     end: Option<Spanned<Time>> = TIME, "10s after the last step",
-        "The length of the run, counted from the moment the cluster is formed.";
+        "The length of the run, counted from the moment the cluster is formed. Without it, the \
+         trials of `lab` go on until the deployment has recovered.";
     breaks: Vec<Spanned<String>> = "list of invariants", "none",
         "Invariants (see below) that the run must violate, because it shows a known defect. The run fails if one of them holds.";
     cluster: Option<Spanned<Cluster>> = "table", "needed", "The nodes of a cluster; see `[cluster]`.";

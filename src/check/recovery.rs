@@ -1,0 +1,320 @@
+//! Decides whether a deployment has recovered from its faults, so that experiments know which of
+//! their measurements are final.
+//!
+//! A deployment has recovered when a running master serves every slot, the nodes that can reach
+//! each other agree on it, no failover is under way, and clients have written to each new master.
+//! A dead replica, or a minority that is cut off and refuses writes, does not prevent that.
+
+use std::collections::BTreeSet;
+
+use super::judge::running;
+use super::{Run, Script};
+use crate::base::Dur;
+use crate::redis::bus::{Bus, node::RowIdx};
+use crate::redis::sentinel::Sentinel;
+use crate::redis::sentinel::state::{GroupId, State, flag::S_DOWN};
+use crate::redis::tools::clients::{ClientSpec, sentinel::Preset};
+use crate::slot::{SlotSet, key_slot};
+use crate::trace::{Fact, HostId};
+use crate::world::{World, host::Power, plan::Plan};
+
+/// How far a deployment has recovered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Recovery {
+    /// This many masters are dead, frozen or cut off, and stay so unless they are replaced.
+    MastersDown(usize),
+    /// The servers disagree, or something is under way that may still cause a failover.
+    Unsettled,
+    /// The servers have recovered, but a new master has not accepted a write yet.
+    ClientsWaiting,
+    Complete,
+}
+
+/// When a run ends.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum RunLength {
+    /// At the end of its script.
+    #[default]
+    Fixed,
+    /// Once its script is over and the deployment has recovered, or at the [`time_limit`].
+    UntilRecovered,
+}
+
+/// The number of failover attempts that fit into the [`time_limit`].
+pub(crate) const ATTEMPTS: u64 = 4;
+/// Time for everything that does not depend on a timeout, such as clients that reconnect.
+pub(crate) const GRACE: Dur = Dur::secs(60);
+/// How often a run that waits for recovery looks at the deployment.
+const POLL: Dur = Dur::secs(1);
+/// The number of a client's keys that are searched for one that belongs to a given master.
+const KEYS_SEARCHED: u32 = 100_000;
+
+/// Returns how long a run waits for recovery after its script: the time to detect a failure, plus
+/// [`ATTEMPTS`] failover attempts, plus [`GRACE`].
+pub(crate) fn time_limit(plan: &Plan) -> Dur {
+    let mut longest_ms = 0;
+    for node in &plan.nodes {
+        if node.conf.cluster_enabled {
+            let timeout = node.conf.cluster_node_timeout;
+            let retry = (4 * timeout).max(4000);
+            longest_ms = longest_ms.max(2 * timeout + ATTEMPTS * retry);
+        }
+        for master in node.sentinel.iter().flat_map(|conf| &conf.masters) {
+            let retry = 2 * master.failover_timeout_ms.unsigned_abs();
+            longest_ms = longest_ms.max(master.down_after_ms.unsigned_abs() + ATTEMPTS * retry);
+        }
+    }
+    Dur::ms(longest_ms) + GRACE
+}
+
+impl Run {
+    /// Advances to the end of the run, and returns its time since the deployment was formed.
+    pub(crate) fn advance_to_end(&mut self, script: &Script, length: RunLength) -> Dur {
+        let Some(formed) = self.world.formed_at else { return Dur::ZERO };
+        let mut end = script.over().max(self.world.now().since(formed));
+        self.advance(script, end);
+        if length == RunLength::UntilRecovered {
+            let limit = script.over() + time_limit(&self.world.plan);
+            while end < limit && recovery(&self.world) != Recovery::Complete {
+                end = (end + POLL).min(limit);
+                self.advance(script, end);
+            }
+        }
+        end
+    }
+}
+
+/// Returns how far the deployment has recovered. All steps with a fixed time must be over.
+pub(crate) fn recovery(w: &World) -> Recovery {
+    if w.formed_at.is_none() || is_work_under_way(w) {
+        return Recovery::Unsettled;
+    }
+    let servers = if w.plan.nodes.iter().any(|node| node.conf.cluster_enabled) {
+        cluster(w)
+    } else if w.node_hosts().any(|host| live_sentinel(w, host).is_some()) {
+        sentinels(w)
+    } else {
+        replication(w)
+    };
+    if servers == Recovery::Complete && is_new_master_unused(w) {
+        return Recovery::ClientsWaiting;
+    }
+    servers
+}
+
+/// Returns whether a step, a tool or a process has begun something that ends by itself.
+fn is_work_under_way(w: &World) -> bool {
+    let is_changing = |host: HostId| {
+        let machine = &w.hosts[host];
+        let is_handing_over = w.server(host).is_some_and(|s| s.repl.failover.is_some());
+        machine.power == Power::Starting
+            || is_live(w, host) && (machine.exiting.is_some() || is_handing_over)
+            || is_live(w, host) && machine.busy_until > w.now() + POLL
+    };
+    w.node_hosts().any(is_changing)
+        || w.tools().any(|tool| !tool.is_done())
+        || w.waiting.iter().any(|step| step.due.is_some_and(|due| due > w.now()))
+}
+
+fn is_live(w: &World, host: HostId) -> bool {
+    w.hosts[host].is_up() && !w.hosts[host].paused
+}
+
+fn are_connected(w: &World, a: HostId, b: HostId) -> bool {
+    !w.net.is_cut(a, b) && !w.net.is_cut(b, a)
+}
+
+/// Returns the time on a host's clock in ms.
+fn clock_ms(w: &World, host: HostId) -> u64 {
+    w.hosts[host].clock.read(w.now()).ms()
+}
+
+// ---- Cluster ------------------------------------------------------------------------------------
+
+fn cluster(w: &World) -> Recovery {
+    if running(w).next().is_none() {
+        return Recovery::Unsettled;
+    }
+    let voters: Vec<HostId> =
+        running(w).filter(|(_, bus)| bus.me().may_vote()).map(|(host, _)| host).collect();
+    let reaches_majority = |&(host, bus): &(HostId, &Bus)| {
+        voters.iter().filter(|&&voter| are_connected(w, host, voter)).count() as u32 > bus.size / 2
+    };
+    // A node that knows no master with slots is not part of a cluster.
+    let members = running(w).filter(|(_, bus)| bus.rows().iter().any(|row| row.may_vote()));
+    let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
+    let Some(&(_, reference)) = majority.first().or(minority.first()) else {
+        return Recovery::Complete;
+    };
+
+    let mut served = SlotSet::default();
+    for slots in majority.iter().filter_map(|&(host, _)| w.claimed(host)) {
+        served.insert_all(slots);
+    }
+    let masters = reference.rows().iter().filter(|row| row.may_vote());
+    let down = masters.filter(|row| !w.names.slots(row.slots).without(&served).is_empty()).count();
+    if down > 0 {
+        // Without a cut or a stopped node, only the news of a change is missing.
+        let is_damaged = !w.net.cuts.is_empty() || w.node_hosts().any(|host| !is_live(w, host));
+        return if is_damaged { Recovery::MastersDown(down) } else { Recovery::Unsettled };
+    }
+
+    let is_calm = |&(host, bus): &(HostId, &Bus)| {
+        bus.state_ok
+            && bus.manual.end == 0
+            && bus.owners.same_as(&reference.owners)
+            && !doubts_a_master(w, host, bus)
+    };
+    let takes_writes = |(_, bus): &(HostId, &Bus)| bus.me().may_vote() && bus.state_ok;
+    if majority.iter().all(is_calm) && !minority.iter().any(takes_writes) {
+        Recovery::Complete
+    } else {
+        Recovery::Unsettled
+    }
+}
+
+/// Returns whether a node suspects a master that it could reach, or is about to.
+fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
+    let patience_ms = bus.conf.cluster_node_timeout / 2;
+    for (i, row) in bus.rows().iter().enumerate().filter(|(_, row)| row.may_vote()) {
+        if row.failed() {
+            return true;
+        }
+        let ping_sent = bus.ping_sent(i as RowIdx);
+        let is_late = ping_sent != 0 && clock_ms(w, host) > ping_sent + patience_ms;
+        let is_reachable = w.names.owner(row.id).is_some_and(|at| are_connected(w, host, at));
+        if is_reachable && (row.timed_out() || is_late) {
+            return true;
+        }
+    }
+    false
+}
+
+// ---- Sentinel and plain replication -------------------------------------------------------------
+
+/// A sentinel's record of one monitored master.
+#[derive(Clone, Copy)]
+struct Watcher<'a> {
+    host: HostId,
+    sentinel: &'a Sentinel,
+    group: GroupId,
+}
+
+fn live_sentinel(w: &World, host: HostId) -> Option<&Sentinel> {
+    if is_live(w, host) { w.sentinel(host) } else { None }
+}
+
+fn sentinels(w: &World) -> Recovery {
+    let live: Vec<(HostId, &Sentinel)> =
+        w.node_hosts().filter_map(|host| Some((host, live_sentinel(w, host)?))).collect();
+    let mut names = BTreeSet::new();
+    for (_, sentinel) in &live {
+        names.extend(sentinel.order.iter().map(|&group| &sentinel.groups[group].name));
+    }
+    let mut states = Vec::new();
+    for name in names {
+        let watcher = |&(host, sentinel)| {
+            Some(Watcher { host, sentinel, group: Sentinel::group(sentinel, name)? })
+        };
+        let watchers: Vec<Watcher<'_>> = live.iter().filter_map(watcher).collect();
+        states.push(monitored_master(w, &watchers));
+    }
+    match states.iter().filter(|state| matches!(state, Recovery::MastersDown(_))).count() {
+        0 if states.contains(&Recovery::Unsettled) => Recovery::Unsettled,
+        0 => Recovery::Complete,
+        down => Recovery::MastersDown(down),
+    }
+}
+
+fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
+    let newest = watchers.iter().max_by_key(|x| x.sentinel.groups[x.group].config_epoch);
+    let Some(&Watcher { sentinel, group, .. }) = newest else { return Recovery::Complete };
+    let address = sentinel.current_address(group);
+    let Some(master) = w.host_at(address).filter(|&host| is_live(w, host)) else {
+        return Recovery::MastersDown(1);
+    };
+
+    let config = &sentinel.groups[group];
+    let (near, cut_off): (Vec<Watcher<'_>>, Vec<Watcher<'_>>) =
+        watchers.iter().partition(|x| are_connected(w, x.host, master));
+    let can_be_elected = |x: &Watcher<'_>| {
+        let voters = watchers.iter().filter(|other| are_connected(w, x.host, other.host));
+        voters.count() > config.sentinels.len().div_ceil(2)
+    };
+    if cut_off.len() as i64 >= config.quorum && cut_off.iter().any(can_be_elected) {
+        return Recovery::MastersDown(1);
+    }
+
+    let is_calm = |x: &Watcher<'_>| {
+        let theirs = &x.sentinel.groups[x.group];
+        let seen = x.sentinel.master(x.group);
+        let ping_sent = x.sentinel.link(theirs.me).act_ping;
+        let is_late =
+            ping_sent != 0 && clock_ms(w, x.host) as i64 > ping_sent + seen.down_after / 2;
+        seen.addr == address && theirs.state == State::None && !seen.is(S_DOWN) && !is_late
+    };
+    let is_master = |host| is_live(w, host) && w.server(host).is_some_and(|s| !s.repl.is_replica());
+    // A replaced master loses writes until it is demoted. If it is cut off, that takes forever.
+    let is_rival =
+        |host| is_master(host) && (are_connected(w, host, master) || !w.plan.clients.is_empty());
+    let mut replicas =
+        config.replicas.iter().filter_map(|&r| w.host_at(sentinel.instances[r].addr));
+    if is_master(master) && near.iter().all(is_calm) && !replicas.any(is_rival) {
+        Recovery::Complete
+    } else {
+        Recovery::Unsettled
+    }
+}
+
+fn replication(w: &World) -> Recovery {
+    if w.servers().any(|(host, server)| is_live(w, host) && !server.repl.is_replica()) {
+        Recovery::Complete
+    } else {
+        Recovery::MastersDown(1)
+    }
+}
+
+// ---- clients ------------------------------------------------------------------------------------
+
+/// Returns whether a promoted master is still waiting for the first write of a client.
+fn is_new_master_unused(w: &World) -> bool {
+    if w.plan.clients.is_empty() {
+        return false;
+    }
+    let mut promoted = BTreeSet::new();
+    for event in w.trace.events.iter().filter(|event| w.since_formed(event.at) >= 0) {
+        if let Fact::Promoted { .. } | Fact::MasterModeEnabled { .. } = event.fact {
+            promoted.insert(event.host);
+        }
+    }
+    promoted.into_iter().any(|host| {
+        let is_unused = w.server(host).is_some_and(|s| !s.repl.is_replica() && !s.accepts_writes());
+        is_unused && is_live(w, host) && has_writer(w, host)
+    })
+}
+
+/// Returns whether a client that follows failovers has writes for this master, and can reach it.
+fn has_writer(w: &World, master: HostId) -> bool {
+    w.plan.clients.iter().any(|client| {
+        if !w.host(&client.name).is_some_and(|host| are_connected(w, host, master)) {
+            return false;
+        }
+        match (&client.spec, w.claimed(master)) {
+            (ClientSpec::App(app), Some(slots)) if app.reads < 1000 => {
+                let mut keys = 0..app.keys.count.min(KEYS_SEARCHED);
+                keys.any(|n| slots.contains(key_slot(&app.key(&client.name, n))))
+            }
+            (ClientSpec::Sentinel(spec), _) if spec.preset != Preset::Sticky => {
+                is_monitored_as(w, master, &spec.group)
+            }
+            _ => false,
+        }
+    })
+}
+
+/// Returns whether a sentinel tells clients that this host is the master called `name`.
+fn is_monitored_as(w: &World, master: HostId, name: &str) -> bool {
+    let mut sentinels = w.node_hosts().filter_map(|host| live_sentinel(w, host));
+    sentinels
+        .any(|s| s.group(name).is_some_and(|g| w.host_at(s.current_address(g)) == Some(master)))
+}

@@ -1,0 +1,228 @@
+//! Statistics of trials of which some ended too early to be measured.
+//!
+//! Such a trial only gives a lower bound. Every statistic is therefore computed twice: with these
+//! trials at their bounds, and with these trials infinitely long. It is exact if both agree.
+
+use std::fmt;
+
+use super::report::number;
+use super::stats::{Bootstrap, Difference, Interval, Summary, quantile, sorted, wilson};
+
+/// Takes the place of infinity, which would turn into NaN when quantiles are interpolated.
+const UNBOUNDED: f64 = 1e200;
+
+/// A measurement or a statistic.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Value {
+    Exact(f64),
+    /// A lower bound. It is zero if a longer trial might not have had the event at all.
+    AtLeast(f64),
+}
+
+impl Value {
+    pub(crate) fn exact(self) -> Option<f64> {
+        match self {
+            Value::Exact(x) => Some(x),
+            Value::AtLeast(_) => None,
+        }
+    }
+
+    pub(crate) fn low(self) -> f64 {
+        let (Value::Exact(x) | Value::AtLeast(x)) = self;
+        x
+    }
+
+    fn high(self) -> f64 {
+        self.exact().unwrap_or(UNBOUNDED)
+    }
+
+    /// Returns the sign that precedes the number.
+    pub(crate) fn mark(self) -> &'static str {
+        if self.exact().is_some() { "" } else { "≥" }
+    }
+}
+
+impl fmt::Display for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&format!("{}{}", self.mark(), number(self.low())))
+    }
+}
+
+/// The values of one metric in a set of trials.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Sample {
+    /// The exact values, sorted.
+    exact: Vec<f64>,
+    /// The lowest and the highest that each value can be, both sorted.
+    low: Vec<f64>,
+    high: Vec<f64>,
+}
+
+impl FromIterator<Value> for Sample {
+    fn from_iter<I: IntoIterator<Item = Value>>(values: I) -> Sample {
+        let values: Vec<Value> = values.into_iter().filter(|v| v.low().is_finite()).collect();
+        let exact: Vec<f64> = values.iter().filter_map(|v| v.exact()).collect();
+        let low: Vec<f64> = values.iter().map(|v| v.low()).collect();
+        let high: Vec<f64> = values.iter().map(|v| v.high()).collect();
+        Sample { exact: sorted(&exact), low: sorted(&low), high: sorted(&high) }
+    }
+}
+
+impl Sample {
+    /// Returns the number of values, exact or not.
+    pub(crate) fn len(&self) -> usize {
+        self.low.len()
+    }
+
+    /// Returns the exact values in ascending order.
+    pub(crate) fn exact(&self) -> &[f64] {
+        &self.exact
+    }
+
+    pub(crate) fn is_exact(&self) -> bool {
+        self.exact.len() == self.len()
+    }
+
+    /// Returns whether nothing at all is known, not even that the metric applies to any trial.
+    pub(crate) fn is_blank(&self) -> bool {
+        self.exact.is_empty() && self.low.iter().all(|&low| low == 0.0)
+    }
+
+    /// Returns the quantile `q`, from 0 to 1. `None` if there are no values.
+    pub(crate) fn quantile(&self, q: f64) -> Option<Value> {
+        let low = quantile(&self.low, q)?;
+        let high = quantile(&self.high, q)?;
+        Some(if low == high { Value::Exact(low) } else { Value::AtLeast(low) })
+    }
+
+    pub(crate) fn mean(&self) -> Option<Value> {
+        if self.low.is_empty() {
+            return None;
+        }
+        let mean = self.low.iter().sum::<f64>() / self.len() as f64;
+        Some(if self.is_exact() { Value::Exact(mean) } else { Value::AtLeast(mean) })
+    }
+
+    /// Summarises the sample, which comes from `trials` trials. Statistics that are not exact, and
+    /// open ends of intervals, are NaN.
+    pub(crate) fn summary(&self, name: &str, trials: usize, b: Bootstrap) -> Option<Summary> {
+        let low = Summary::of(name, &self.low, trials, b)?;
+        if self.is_exact() {
+            return Some(low);
+        }
+        let high = Summary::of(name, &self.high, trials, b)?;
+        let n = self.exact.len();
+        Some(Summary {
+            n,
+            trials,
+            share: n as f64 / trials as f64,
+            share_interval: wilson(n, trials),
+            min: same(low.min, high.min),
+            p10: same(low.p10, high.p10),
+            median: same(low.median, high.median),
+            median_interval: spanning(low.median_interval, high.median_interval),
+            p90: same(low.p90, high.p90),
+            p90_interval: spanning(low.p90_interval, high.p90_interval),
+            p99: same(low.p99, high.p99),
+            max: same(low.max, high.max),
+            mean: f64::NAN,
+            difference: None,
+        })
+    }
+}
+
+/// The differences between pairs of trials that have the same seed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Differences {
+    /// The lowest and the highest that each difference can be.
+    low: Vec<f64>,
+    high: Vec<f64>,
+}
+
+impl Differences {
+    /// Adds the difference `a - b`.
+    pub(crate) fn push(&mut self, a: Value, b: Value) {
+        self.low.push(a.low() - b.high());
+        self.high.push(a.high() - b.low());
+    }
+
+    /// Returns the differences that are known exactly, in the order in which they were added.
+    pub(crate) fn exact(&self) -> Vec<f64> {
+        let pairs = self.low.iter().zip(&self.high);
+        pairs.filter(|(low, high)| low == high).map(|(low, _)| *low).collect()
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.low.len()
+    }
+
+    /// Returns the median, if it is exact.
+    pub(crate) fn median(&self) -> Option<f64> {
+        let low = quantile(&sorted(&self.low), 0.5)?;
+        let high = quantile(&sorted(&self.high), 0.5)?;
+        (low == high).then_some(low)
+    }
+
+    /// Returns the median with its confidence interval, if the median is exact.
+    pub(crate) fn summary(&self, name: &str, b: Bootstrap) -> Option<Difference> {
+        let median = self.median()?;
+        let low = Difference::of(name, &self.low, b)?;
+        if self.low == self.high {
+            return Some(low);
+        }
+        let high = Difference::of(name, &self.high, b)?;
+        Some(Difference { median, interval: spanning(low.interval, high.interval) })
+    }
+}
+
+fn same(low: f64, high: f64) -> f64 {
+    if low == high { low } else { f64::NAN }
+}
+
+/// Returns the interval that contains both. An end is NaN if it depends on an unbounded value.
+fn spanning(low: Interval, high: Interval) -> Interval {
+    let bounded = |x: f64| if x.abs() < UNBOUNDED.sqrt() { x } else { f64::NAN };
+    Interval { low: bounded(low.low), high: bounded(high.high) }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::Value::{AtLeast, Exact};
+    use super::*;
+
+    #[test]
+    fn a_median_is_exact_until_the_open_trials_reach_it() {
+        let sample = |values: &[Value]| values.iter().copied().collect::<Sample>();
+        let one_open = sample(&[Exact(1.0), Exact(2.0), AtLeast(5.0)]);
+        assert_eq!(one_open.quantile(0.5), Some(Exact(2.0)));
+        assert_eq!(one_open.quantile(1.0), Some(AtLeast(5.0)));
+        let two_open = sample(&[Exact(1.0), AtLeast(5.0), AtLeast(5.0)]);
+        assert_eq!(two_open.quantile(0.5).map(|v| v.to_string()).as_deref(), Some("≥5"));
+        let summary = one_open.summary("x", 3, Bootstrap::default()).expect("values");
+        assert_eq!((summary.n, summary.median), (2, 2.0));
+        assert!(summary.max.is_nan() && summary.median_interval.high.is_nan());
+    }
+
+    proptest! {
+        /// Each trial has a value or none, and may hide it behind a bound.
+        #[test]
+        fn hiding_values_never_gives_a_wrong_quantile(
+            trials in prop::collection::vec((prop::option::weighted(0.9, 0..50u32), 0..400u32), 1..30),
+            q in 0.0..=1.0,
+        ) {
+            let truth: Sample = trials.iter().filter_map(|t| Some(Exact(t.0?.into()))).collect();
+            let seen = |&(value, percent): &(Option<u32>, u32)| match percent {
+                0..=100 => Some(AtLeast(f64::from(value.unwrap_or(0) * percent / 100))),
+                _ => Some(Exact(value?.into())),
+            };
+            let seen: Sample = trials.iter().filter_map(seen).collect();
+            match (seen.quantile(q), truth.quantile(q)) {
+                (Some(Exact(x)), truth) => prop_assert_eq!(truth, Some(Exact(x))),
+                (Some(AtLeast(x)), Some(truth)) => prop_assert!(x <= truth.low() + 1e-9),
+                (seen, truth) => prop_assert!(truth.is_none(), "{seen:?} for {truth:?}"),
+            }
+        }
+    }
+}
