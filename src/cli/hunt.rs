@@ -4,20 +4,22 @@ use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use std::{fs, process::ExitCode, str::FromStr, sync::Arc};
+use std::{process::ExitCode, str::FromStr};
+
+use indicatif::{HumanCount, ProgressBar};
 
 use super::{finish, output, part, progress, stop_on_ctrl_c};
-use crate::base::Dur;
+use crate::base::{Dur, listed};
 use crate::check::Invariant;
 use crate::check::invariant::{INVARIANTS, Kind};
 use crate::fidelity::real::{folder, servers::Program};
 use crate::files::{check_writable, read_text, write_whole};
-use crate::lab::hunt::search::{Found, Search};
-use crate::lab::hunt::shrink::{MOST_RUNS, repeatable, shrink};
-use crate::lab::hunt::{self, Hunt, Known, Verdict, WINDOW, report, smallest, swarm::FAULTS};
+use crate::lab::hunt::results::Results;
+use crate::lab::hunt::search::{Driver, Options, Search, for_saving};
+use crate::lab::hunt::shrink::{MOST_RUNS, shrink};
+use crate::lab::hunt::{self, Known, WINDOW, swarm::FAULTS};
 use crate::lab::parallel::set_threads;
-use crate::scenario::{self, Scenario, lesson::Lang};
-use crate::trace::MODEL;
+use crate::scenario::{self, Scenario};
 
 /// Search for fault sequences that violate an invariant
 ///
@@ -57,7 +59,8 @@ pub struct HuntArgs {
     /// Write a bug report folder for each defect
     ///
     /// Each folder has a report page, the reduced scenario, and a script that reproduces it on real
-    /// servers. Rerun the same command to resume an interrupted search
+    /// servers. Every finished seed is kept in DIR, so the same command continues an interrupted
+    /// search
     #[arg(long, visible_alias = "out", value_name = "DIR")]
     report: Option<PathBuf>,
     /// Run the scripts against this redis-server or valkey-server, and add their success rates to
@@ -80,6 +83,12 @@ pub struct HuntArgs {
 struct Seeds {
     first: u64,
     last: u64,
+}
+
+impl Seeds {
+    fn count(self) -> u64 {
+        self.last - self.first + 1
+    }
 }
 
 /// Maximum number of seeds.
@@ -120,224 +129,204 @@ fn list(out: &mut output::Out) -> io::Result<()> {
     FAULTS.iter().try_for_each(|f| writeln!(out, "fault       {:<22} {}", f.name, f.doc))
 }
 
+impl HuntArgs {
+    fn seeds(&self) -> Seeds {
+        let last = match (self.time, self.orders) {
+            (Some(_), _) => MOST_SEEDS,
+            (None, true) => 10,
+            (None, false) => 200,
+        };
+        self.seeds.unwrap_or(Seeds { first: 1, last })
+    }
+
+    /// Returns the number of seeds to run, or `None` if only the time limits it.
+    fn planned(&self) -> Option<u64> {
+        let is_open_ended = self.time.is_some() && self.seeds.is_none();
+        (!is_open_ended).then(|| self.seeds().count())
+    }
+
+    fn options(&self) -> Result<Options, String> {
+        let known = match &self.known {
+            Some(path) => read_text(path, scenario::MAX_BYTES)
+                .and_then(|file| Known::parse(&file.text))
+                .map_err(|e| format!("{}: {e}", path.display()))?,
+            None => Known::default(),
+        };
+        Ok(Options {
+            first_seed: self.seeds().first,
+            faults: self.faults.clone(),
+            orders: self.orders,
+            targets: self.check.iter().map(|name| hunt::wanted(name)).collect::<Result<_, _>>()?,
+            known,
+        })
+    }
+}
+
 fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
-    let targets =
-        args.check.iter().map(|name| hunt::wanted(name)).collect::<Result<Vec<_>, _>>()?;
+    let options = args.options()?;
     let file = args.file.as_deref().ok_or("no scenario given")?;
-    let base = scenario::load(file).map_err(|d| d.to_string())?;
-    let mut hunt = Hunt::new(&base, &args.faults)?;
+    let source = scenario::source(file).map_err(|d| d.to_string())?;
+    let base = scenario::read(&source).map_err(|d| d.to_string())?;
+    let mut search = Search::new(&base, options)?;
     if let Some(n) = args.threads {
         set_threads(n);
     }
-    let few = if args.orders { 10 } else { 200 };
-    let seeds = args
-        .seeds
-        .unwrap_or(Seeds { first: 1, last: if args.time.is_some() { MOST_SEEDS } else { few } });
+    let seeds = args.seeds();
     if let Some(path) = &args.save {
         check_writable(path)?;
     }
-    let mut subject = format!("model {MODEL}, faults {:?}, checks {:?}\n", args.faults, args.check);
     if args.save.is_some() || args.report.is_some() {
-        // Some deployments cannot be saved as a scenario. Fail now rather than after hours of
-        // searching.
-        subject += &scenario::write(&hunt.scenario(seeds.first))?;
+        search.check_savable(seeds.last)?;
     }
-    let known = match &args.known {
-        Some(path) => read_text(path, scenario::MAX_BYTES)
-            .and_then(|file| Known::parse(&file.text))
-            .map_err(|e| format!("{}: {e}", path.display()))?,
-        None => Known::default(),
-    };
-    if args.orders {
-        hunt.try_orders(&targets, &known, base.plan.steps.is_empty() || !args.faults.is_empty())?;
-        subject += "orders\n";
-    }
-    let programs = args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
+    let programs: Vec<Program> =
+        args.verify.iter().map(|p| Program::find(Some(p))).collect::<Result<_, _>>()?;
     if let Some(dir) = &args.report {
-        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+        let servers = programs.iter().map(|p| format!("{p} (--trials {})", args.trials));
+        for note in search.keep_in(dir, &source, servers.collect())? {
+            complain!("slotscope hunt: {note}");
+        }
     }
-    let saved = args.report.as_ref().map(|dir| dir.join("search.json"));
-    let mut search = Search::open(saved.as_deref(), subject, seeds.first)?;
+
     let stop = stop_on_ctrl_c();
-    let report =
-        |dir| Reports { dir, base: &base, hunt: &hunt, programs, trials: args.trials, stop: &stop };
-    let reports = args.report.as_deref().map(report);
-    let end = args.time.map(|time| Instant::now() + Duration::from_micros(time.0));
-    let goes_on = || !stop.load(Ordering::Relaxed) && end.is_none_or(|end| Instant::now() < end);
     // If the simulator panics, the search continues without that seed.
     std::panic::set_hook(Box::new(|panic| complain!("slotscope hunt: {panic}")));
-    let all = seeds.last - seeds.first + 1;
-    let bar = progress(all, "seeds");
-    let mut first = None;
-    while search.next <= seeds.last && goes_on() {
-        bar.set_position(search.next - seeds.first);
-        let tick = || {
-            bar.inc(1);
-            goes_on()
-        };
-        for verdict in search.batch(&hunt, seeds.last, &tick) {
-            let new = verdict.as_ref().filter(|verdict| !known.has(verdict));
-            if let Some(new) = new
-                && let Some((seed, broken)) = smallest(std::slice::from_ref(new), &targets)
-            {
-                match &reports {
-                    Some(reports) if !stop.load(Ordering::Relaxed) => {
-                        bar.suspend(|| reports.add(&mut search, new, &broken))?;
-                    }
-                    _ => drop(first.get_or_insert((seed, broken))),
-                }
-            }
-            search.add(verdict.as_ref(), &known);
-        }
-        // Don't save after Ctrl-C, because the last report may be incomplete. The next search then
-        // repeats these seeds.
-        if let Some(path) = saved.as_ref().filter(|_| !stop.load(Ordering::Relaxed)) {
-            search.save(path)?;
-        }
-    }
-    bar.finish_and_clear();
-    let planned = if args.time.is_some() { search.next - seeds.first } else { all };
+    let driver = Terminal {
+        bar: progress(seeds.count(), "seeds").with_position(search.finished()),
+        end: args.time.map(|time| Instant::now() + Duration::from_micros(time.0)),
+        programs,
+        trials: args.trials,
+        stop: &stop,
+    };
+    let searched = search.run(seeds.count(), &driver, &stop);
+    driver.bar.finish_and_clear();
+    searched?;
+    conclude(args, &base, &search, &stop)
+}
+
+/// Prints the results, and returns the exit code.
+fn conclude(
+    args: &HuntArgs,
+    base: &Scenario,
+    search: &Search,
+    stop: &AtomicBool,
+) -> Result<ExitCode, String> {
+    let (results, unreported) = search.summary();
+    let found = unreported.is_some() || !results.defects.is_empty();
     let printed = output::print(|out| {
-        table(out, (seeds.first, planned), &base, &hunt, &search)?;
-        if args.known.is_some() {
-            writeln!(
-                out,
-                "{} of them with a known violation, which the table leaves out",
-                search.familiar
-            )?;
-        }
-        if !search.panicked.is_empty() {
-            writeln!(out, "left out, because the simulator panicked: seeds {:?}", search.panicked)?;
-        }
-        for Found { name, seeds, .. } in &search.defects {
-            let page = args
-                .report
-                .iter()
-                .map(|dir| dir.join(name).join("report.md").display().to_string());
-            writeln!(out, "{seeds:>7} seeds show {}", page.collect::<String>())?;
-        }
-        Ok(())
+        heading(out, base, search, &results)?;
+        table(out, &results)?;
+        totals(out, args, &results)
     });
-    let found = first.is_some() || !search.defects.is_empty();
-    let printed = printed.and(match first {
-        Some((seed, broken)) => describe_first(args, &base, &hunt.scenario(seed), &broken, &stop),
+    let described = match unreported {
         None => Ok(()),
-    });
+        Some((seed, broken)) if args.report.is_some() => {
+            let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
+            let advice = "Run the command again to write its report.";
+            output::print(|out| writeln!(out, "Seed {seed} violates {}. {advice}", listed(&names)))
+        }
+        Some((seed, broken)) => describe_first(args, &search.hunt.scenario(seed), &broken, stop),
+    };
     let stopped = stop.load(Ordering::Relaxed);
     if stopped {
-        complain!(
-            "slotscope hunt: stopped after {} seeds",
-            part(search.next - seeds.first, planned)
-        );
+        complain!("slotscope hunt: stopped after {}", seeds_of(results.seeds(), args.planned()));
     }
     if !found {
         let end = if stopped { "nothing found so far" } else { "nothing found" };
         output::print(|out| writeln!(out, "{end}"))?;
     }
-    printed.map(|()| ExitCode::from(if stopped { 130 } else { 3 * u8::from(found) }))
+    printed.and(described)?;
+    Ok(ExitCode::from(if stopped { 130 } else { 3 * u8::from(found) }))
 }
 
-/// Shrinks the first scenario that violated an invariant, and prints a description of the result.
-/// With `--save`, also writes the result to a file, even if printing fails.
-fn describe_first(
-    args: &HuntArgs,
-    base: &Scenario,
-    found: &Scenario,
-    broken: &[&'static Invariant],
-    stop: &AtomicBool,
-) -> Result<(), String> {
-    let small = shrink_with_progress(found, broken, stop);
-    let described = output::print(|out| describe(out, base, found, &small, broken));
-    if let Some(path) = &args.save {
-        let toml = scenario::write(&with_title(base, small.0, broken))?;
-        write_whole(path, toml.as_bytes())?;
-        output::print(|out| writeln!(out, "saved as {}", path.display()))?;
-    }
-    described
-}
-
-/// Writes a folder for each defect.
-struct Reports<'a> {
-    dir: &'a Path,
-    base: &'a Scenario,
-    hunt: &'a Hunt,
+/// Shows the progress of a search, ends it on time, and verifies its reports on real servers.
+struct Terminal<'a> {
+    bar: ProgressBar,
+    end: Option<Instant>,
     /// Real servers to run each script on, `trials` times each.
     programs: Vec<Program>,
     trials: u64,
     stop: &'a AtomicBool,
 }
 
-impl Reports<'_> {
-    /// Writes a folder for the defect that a seed exposes. If the folder exists, its script may
-    /// omit steps that are hard to reproduce on real servers. It is replaced only in that case, and
-    /// only if this seed triggers the defect without those steps.
-    fn add(
-        &self,
-        search: &mut Search,
-        new: &Verdict,
-        broken: &[&'static Invariant],
-    ) -> Result<(), String> {
-        let s = self.hunt.scenario(new.seed);
-        let Some(old) = search.defect(&new.findings).cloned() else {
-            return self.reduce(search, format!("{}-{}", broken[0].name, new.seed), &s, broken);
-        };
-        // The defect's script may omit steps that are hard to reproduce on real servers. Check
-        // whether this seed triggers the same defect without them.
-        let s = repeatable(&s);
-        if old.is_repeatable || !old.is_shown_by(&s) {
-            return Ok(());
-        }
-        self.reduce(search, old.name.clone(), &s, &old.invariants())
+impl Driver for Terminal<'_> {
+    fn has_time(&self) -> bool {
+        self.end.is_none_or(|end| Instant::now() < end)
     }
 
-    fn reduce(
+    fn seed_finished(&self) {
+        self.bar.inc(1);
+    }
+
+    fn shrink(&self, s: &Scenario, broken: &[&'static Invariant]) -> Scenario {
+        self.bar.suspend(|| shrink_with_progress(s, broken, self.stop).0)
+    }
+
+    fn write_report(
         &self,
-        search: &mut Search,
-        name: String,
+        dir: &Path,
         s: &Scenario,
         broken: &[&'static Invariant],
-    ) -> Result<(), String> {
-        let small = shrink_with_progress(s, broken, self.stop).0;
-        let small = with_title(self.base, report::steady(&small, broken, report::RUNS), broken);
-        let is_repeatable = folder::write(
-            &self.dir.join(&name),
-            &small,
-            broken,
-            &self.programs,
-            self.trials,
-            self.stop,
-        )?;
-        search.found(name, &small, broken, is_repeatable);
-        Ok(())
+    ) -> Result<bool, String> {
+        folder::write(dir, s, broken, &self.programs, self.trials, self.stop)
     }
 }
 
-/// Prints the results of each invariant.
-fn table(
+/// Shrinks the first scenario that violated an invariant, and prints a description of the result.
+/// With `--save`, also writes the result to a file, even if printing fails.
+fn describe_first(
+    args: &HuntArgs,
+    found: &Scenario,
+    broken: &[&'static Invariant],
+    stop: &AtomicBool,
+) -> Result<(), String> {
+    let small = shrink_with_progress(found, broken, stop);
+    let described = output::print(|out| describe(out, found, &small, broken));
+    if let Some(path) = &args.save {
+        let toml = scenario::write(&for_saving(small.0, broken))?;
+        write_whole(path, toml.as_bytes())?;
+        output::print(|out| writeln!(out, "saved as {}", path.display()))?;
+    }
+    described
+}
+
+/// Prints what was searched. The seeds are those in the results, which may be fewer than were asked
+/// for, or more if the folder already had them.
+fn heading(
     out: &mut impl Write,
-    (first, planned): (u64, u64),
     base: &Scenario,
-    hunt: &Hunt,
     search: &Search,
+    results: &Results,
 ) -> io::Result<()> {
-    let faults: Vec<&str> = hunt.faults().iter().map(|f| f.name).collect();
-    writeln!(out, "{}   (seeds {} to {})", base.title, first, first + planned - 1)?;
+    let first = search.options.first_seed;
+    let seeds = match results.seeds() {
+        0 => "no seeds".into(),
+        1 => format!("seed {first}"),
+        count => format!("seeds {first} to {}", first + (count - 1)),
+    };
+    writeln!(out, "{}   ({seeds})", base.title)?;
+    let faults: Vec<&str> = search.hunt.faults().iter().map(|f| f.name).collect();
     if !faults.is_empty() {
         writeln!(out, "{WINDOW} of faults each: {}", faults.join(", "))?;
     }
-    if let Some(tried) = hunt.orders_tried() {
+    if search.options.orders {
+        let at_least = if results.has_uncounted_orders { "at least " } else { "" };
         writeln!(
             out,
-            "{tried} orders of messages tried at promotions, new epochs and slot handovers"
+            "{at_least}{} orders of messages tried at promotions, new epochs and slot handovers",
+            results.orders
         )?;
     }
-    writeln!(out)?;
+    writeln!(out)
+}
+
+/// Prints the results of each invariant.
+fn table(out: &mut impl Write, results: &Results) -> io::Result<()> {
     writeln!(
         out,
         "{:<11} {:<22} {:>7} {:>7}  first seed",
         "must hold", "check", "judged", "broken"
     )?;
-    for t in search.tally() {
+    for t in results.tally() {
         let word = if t.kind == Kind::Sometimes { "seen" } else { "" };
         write!(
             out,
@@ -353,11 +342,40 @@ fn table(
             None => writeln!(out)?,
         }
     }
-    let run = search.run;
-    match run < planned {
-        true => writeln!(out, "{} seeds run", part(run, planned)),
-        false => writeln!(out, "{run} seeds run"),
+    Ok(())
+}
+
+/// Prints the number of seeds, those that the table leaves out, and the reports.
+fn totals(out: &mut impl Write, args: &HuntArgs, results: &Results) -> io::Result<()> {
+    writeln!(out, "{} run", seeds_of(results.run, args.planned()))?;
+    if args.known.is_some() {
+        let known = results.known;
+        writeln!(out, "{known} of them with a known violation, which the table leaves out")?;
     }
+    if !results.panicked.is_empty() {
+        writeln!(out, "left out, because the simulator panicked: seeds {:?}", results.panicked)?;
+    }
+    let Some(dir) = &args.report else { return Ok(()) };
+    for defect in &results.defects {
+        let show = if defect.seeds == 1 { "seed shows" } else { "seeds show" };
+        let page = dir.join(&defect.name).join("report.md");
+        writeln!(out, "{:>7} {show} {}", defect.seeds, page.display())?;
+    }
+    Ok(())
+}
+
+/// Returns "5 of 200 seeds", or "5 seeds" if no more were planned.
+fn seeds_of(count: u64, planned: Option<u64>) -> String {
+    match planned {
+        Some(planned) if count < planned => {
+            format!("{} {}", part(count, planned), seed_or_seeds(planned))
+        }
+        _ => format!("{} {}", HumanCount(count), seed_or_seeds(count)),
+    }
+}
+
+fn seed_or_seeds(count: u64) -> &'static str {
+    if count == 1 { "seed" } else { "seeds" }
 }
 
 /// Shrinks the run, showing progress on a terminal. Returns the reduced scenario and the number of
@@ -386,7 +404,6 @@ fn shrink_with_progress(
 
 fn describe(
     out: &mut impl Write,
-    base: &Scenario,
     found: &Scenario,
     (small, runs): &(Scenario, u64),
     broken: &[&'static Invariant],
@@ -406,7 +423,7 @@ fn describe(
     writeln!(
         out,
         "seed {} of {}: {before}; shrunk in {runs} runs to {after}:",
-        found.seed, base.name
+        found.seed, found.name
     )?;
     for (_, step, trigger) in small.plan.scheduled() {
         let text = scenario::step_text(&small.plan, &step.action, trigger.as_ref());
@@ -418,33 +435,9 @@ fn describe(
     Ok(())
 }
 
-/// Adds a title, a description, the model version and the expected violations to the reduced
-/// scenario.
-fn with_title(base: &Scenario, mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
-    let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
-    small.title = format!("{}: {}", base.title, names.join(", "));
-    let translation =
-        [small.title.clone(), format!("{}：{}", base.title_in(Lang::Zh), names.join("、"))];
-    Arc::make_mut(&mut small.plan).translations.push(translation);
-    small.model = Some(MODEL);
-    small.teaches = broken.iter().map(|i| i.doc.to_string()).collect();
-    // The run may also violate other invariants. The saved scenario expects these violations, too,
-    // so that it passes.
-    let all = hunt::run(&small).findings;
-    small.script.breaks = all.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
-    small
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_saved_run_names_the_model() {
-        let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \"nodes.conf\"\n";
-        let base = scenario::parse("t", text, std::path::Path::new("")).expect("a scenario");
-        assert_eq!(with_title(&base, base.clone(), &[]).model, Some(MODEL));
-    }
 
     #[test]
     fn parses_ranges_of_seeds() {

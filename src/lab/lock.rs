@@ -47,7 +47,7 @@ fn refusal(path: &Path, note: &Path) -> String {
         Some((pid, at)) => format!("process {pid} on {at}"),
         None => "another process".into(),
     };
-    format!("{}: {who} is writing it. Use --resume once it has ended", path.display())
+    format!("{}: {who} is writing it", path.display())
 }
 
 /// Returns this machine's host name. The `.pid` file includes it, because the folder may be on a

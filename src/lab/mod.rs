@@ -42,6 +42,7 @@ pub mod budget;
 pub mod experiment;
 mod formed;
 pub mod hunt;
+mod journal;
 mod lock;
 pub mod measure;
 pub(crate) mod metric;

@@ -1,10 +1,13 @@
 //! The provenance of a folder of trials: the experiment, the scenario's configuration files and the
 //! version of the model. Only trials with the same provenance may be combined.
+//!
+//! A saved search for defects has a provenance of its own, which is read and compared with the same
+//! functions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::{fmt::Display, path::Path};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::experiment::{FORMAT, Identity, Sweep};
 use crate::base::rng::hash_name;
@@ -45,7 +48,7 @@ impl Provenance {
     /// Adds the configuration files of the scenario.
     #[must_use]
     pub fn with_files(mut self, files: &[Named]) -> Provenance {
-        self.files = Some(files.iter().map(|f| (f.name.clone(), lines(&f.text))).collect());
+        self.files = Some(settings_of(files));
         self
     }
 
@@ -67,17 +70,7 @@ impl Provenance {
     /// # Errors
     /// If the file is missing, damaged or from a newer version. The message contains the path.
     pub(super) fn read(path: &Path) -> Result<Provenance, String> {
-        let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
-        let mut provenance: Provenance = serde_json::from_str(&text)
-            .map_err(|e| format!("{} is damaged: {e}", path.display()))?;
-        let format = provenance.identity.format;
-        if format > FORMAT {
-            let help = "use that version or another folder";
-            return Err(format!(
-                "{} was written by a newer version of slotscope; {help}",
-                path.display()
-            ));
-        }
+        let mut provenance: Provenance = read_saved(path, FORMAT)?;
         // Format 1 stores trials the same way, so don't let the format version count as a mismatch.
         provenance.identity.format = FORMAT;
         Ok(provenance)
@@ -88,37 +81,136 @@ impl Provenance {
     /// not compared.
     pub(super) fn differences(&self, other: &Provenance, here: &str, there: &str) -> Vec<String> {
         let (a, b) = (&self.identity, &other.identity);
-        let mut found = Vec::new();
-        let mut values = |what: &str, x: String, y: String| {
-            if x != y {
-                found.push(format!("{what}: {x} {here}, {y} {there}"));
-            }
-        };
-        values("the name of the scenario", a.scenario.clone(), b.scenario.clone());
-        values("--set", or_none(&a.settings), or_none(&b.settings));
-        values("--sweep", or_none(&sweeps(&a.sweeps)), or_none(&sweeps(&b.sweeps)));
-        values("--seed", a.first_seed.to_string(), b.first_seed.to_string());
-        values("--trials", a.trials.to_string(), b.trials.to_string());
-        values("--precision", precision(a), precision(b));
+        let mut found = Differences::new(here, there);
+        found.values("the name of the scenario", &a.scenario, &b.scenario);
+        found.words("--set", &a.settings, &b.settings);
+        found.words("--sweep", &sweeps(&a.sweeps), &sweeps(&b.sweeps));
+        found.values("--seed", a.first_seed, b.first_seed);
+        found.values("--trials", a.trials, b.trials);
+        found.values("--precision", precision(a), precision(b));
         if let (Some(x), Some(y)) = (self.model, other.model) {
-            values("the version of the model", x.to_string(), y.to_string());
+            found.model(x, y);
         }
-        // The title doesn't affect the results.
-        let text = |id: &Identity| {
-            let lines = id.text.lines().filter(|line| !line.starts_with("title"));
-            lines.map(|line| line.trim_end().to_string()).collect::<Vec<_>>()
-        };
-        found.extend(lines_differ("the scenario", &text(a), &text(b), here, there));
+        found.scenario(&a.text, &b.text);
         if let (Some(x), Some(y)) = (&self.files, &other.files) {
-            let names: BTreeSet<&String> = x.keys().chain(y.keys()).collect();
-            found.extend(names.into_iter().filter_map(|name| match (x.get(name), y.get(name)) {
-                (Some(x), Some(y)) => lines_differ(name, x, y, here, there),
-                (Some(_), None) => Some(format!("{name}: only {here}")),
-                _ => Some(format!("{name}: only {there}")),
-            }));
+            found.files(x, y);
         }
-        found.iter().map(|sentence| files::printable(sentence).into_owned()).collect()
+        found.sentences
     }
+}
+
+/// The differences between two provenances.
+pub(super) struct Differences<'a> {
+    /// Where the first value of each pair comes from, such as "then".
+    here: &'a str,
+    /// Where the second value comes from.
+    there: &'a str,
+    /// One sentence per difference, safe to print on a terminal.
+    pub sentences: Vec<String>,
+}
+
+impl<'a> Differences<'a> {
+    pub fn new(here: &'a str, there: &'a str) -> Differences<'a> {
+        Differences { here, there, sentences: Vec::new() }
+    }
+
+    fn add(&mut self, sentence: &str) {
+        self.sentences.push(files::printable(sentence).into_owned());
+    }
+
+    pub fn values<T: PartialEq + Display>(&mut self, what: &str, x: T, y: T) {
+        if x != y {
+            self.add(&format!("{what}: {x} {}, {y} {}", self.here, self.there));
+        }
+    }
+
+    pub fn words(&mut self, what: &str, x: &[String], y: &[String]) {
+        self.values(what, or_none(x), or_none(y));
+    }
+
+    pub fn lines(&mut self, what: &str, x: &[String], y: &[String]) {
+        if let Some(sentence) = lines_differ(what, x, y, self.here, self.there) {
+            self.add(&sentence);
+        }
+    }
+
+    pub fn model(&mut self, x: u32, y: u32) {
+        self.values("the version of the model", x, y);
+    }
+
+    /// Compares the texts of two scenarios. Titles, comment lines and blank lines are ignored,
+    /// because they don't affect the results.
+    pub fn scenario(&mut self, x: &str, y: &str) {
+        let matters = |line: &&str| {
+            let is_comment = line.trim_start().starts_with('#');
+            !line.is_empty() && !is_comment && !line.starts_with("title")
+        };
+        let lines = |text: &str| -> Vec<String> {
+            text.lines().map(str::trim_end).filter(matters).map(String::from).collect()
+        };
+        self.lines("the scenario", &lines(x), &lines(y));
+    }
+
+    pub fn files(&mut self, x: &Files, y: &Files) {
+        let names: BTreeSet<&String> = x.keys().chain(y.keys()).collect();
+        for name in names {
+            match (x.get(name), y.get(name)) {
+                (Some(x), Some(y)) => self.lines(name, x, y),
+                (Some(_), None) => self.add(&format!("{name}: only {}", self.here)),
+                _ => self.add(&format!("{name}: only {}", self.there)),
+            }
+        }
+    }
+}
+
+/// Refuses to add results to a folder whose provenance differs. `job` says what the folder is for,
+/// such as "experiment".
+///
+/// # Errors
+/// If there are any differences. The message lists them.
+pub(super) fn refuse_if_different(
+    dir: &Path,
+    job: &str,
+    differences: &[String],
+) -> Result<(), String> {
+    if differences.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "{} belongs to another {job}:\n  {}\nUse a new folder for --out.",
+        dir.display(),
+        differences.join("\n  ")
+    ))
+}
+
+/// Reads a JSON file whose field `format` is at most `newest_format`.
+///
+/// # Errors
+/// If the file is missing, damaged or from a newer version. The message contains the path.
+pub(super) fn read_saved<T: DeserializeOwned>(
+    path: &Path,
+    newest_format: u32,
+) -> Result<T, String> {
+    #[derive(Deserialize)]
+    struct Header {
+        #[serde(default)]
+        format: u32,
+    }
+    let text = std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()))?;
+    let damaged = |e| format!("{} is damaged: {e}", path.display());
+    let header: Header = serde_json::from_str(&text).map_err(damaged)?;
+    if header.format > newest_format {
+        return Err(format!(
+            "{} was written by a newer version of slotscope; use that version or another folder",
+            path.display()
+        ));
+    }
+    serde_json::from_str(&text).map_err(damaged)
+}
+
+/// Returns the settings in each of the files that a scenario refers to.
+pub(super) fn settings_of(files: &[Named]) -> Files {
+    files.iter().map(|f| (f.name.clone(), lines(&f.text))).collect()
 }
 
 // ---- helpers ----

@@ -5,14 +5,14 @@
 //! with one line per trial, appended as soon as the trial finishes. Only one process at a time may
 //! write to it. A line truncated by a crash or a full disk is discarded.
 
-use std::fs::{self, File};
-use std::io::{self, Read as _, Write};
+use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
 use super::experiment::{Experiment, Identity, Shard};
+use super::journal::{Journal, Lines};
+use super::provenance::{Provenance, refuse_if_different};
+use super::remaining::Progress;
 use super::report::{pretty, rows::TrialRow};
-use super::{lock::Lock, provenance::Provenance, remaining::Progress};
 use crate::base::listed;
 use crate::files;
 
@@ -25,21 +25,7 @@ const PROVENANCE: &str = "experiment.json";
 /// An append-only store of finished trials, backed by a folder.
 #[derive(Debug)]
 pub struct Store {
-    /// Must be declared before `part`, so that it is dropped first. Dropping it deletes the `.pid`
-    /// file, which another process could take over as soon as `part` is closed.
-    _lock: Lock,
-    path: PathBuf,
-    part: Mutex<Part>,
-}
-
-/// A shard's results file.
-#[derive(Debug)]
-struct Part {
-    file: File,
-    /// Length of the file up to the end of the last complete line.
-    whole: u64,
-    /// Set after an unrecoverable write error, after which no more rows can be added.
-    broken: Option<String>,
+    journal: Journal,
 }
 
 /// An opened folder with its finished trials.
@@ -88,32 +74,18 @@ impl Store {
         files::write_new(&dir.join(PROVENANCE), text(provenance)?.as_bytes())?;
         let differ =
             Provenance::read(&dir.join(PROVENANCE))?.differences(provenance, "then", "now");
-        if !differ.is_empty() {
-            let (dir, differ) = (dir.display(), differ.join("\n  "));
-            let help = "Use a new folder for --out.";
-            return Err(format!("{dir} belongs to another experiment:\n  {differ}\n{help}"));
-        }
+        refuse_if_different(dir, "experiment", &differ)?;
         let path = dir.join(format!("trials-{}-of-{}.jsonl", shard.index, shard.of));
-        let fail = |e: io::Error| format!("{}: {e}", path.display());
-        let mut file =
-            File::options().read(true).append(true).create(true).open(&path).map_err(fail)?;
-        let lock = Lock::take(&file, &path)?;
-        let mut bytes = Vec::new();
-        file.read_to_end(&mut bytes).map_err(fail)?;
-        if !bytes.is_empty() && !resume {
+        let (journal, lines) = Journal::open(&path, "Use --resume once it has ended")?;
+        if !lines.is_empty() && !resume {
             let help = "add --resume to continue, or use a new folder for --out";
             return Err(format!("{} already has trials; {help}", path.display()));
         }
-        let whole = whole_lines(&bytes);
-        let (rows, damaged) = read_rows(&path, &bytes[..whole])?;
-        if whole < bytes.len() {
-            file.set_len(whole as u64).map_err(fail)?;
-        }
+        let (rows, damaged) = lines.parse("trial")?;
         // If a simulated trial was saved twice, both results must be equal. Trials on real servers
         // are not reproducible.
         let rows = deduplicate(rows, provenance.model.is_some())?;
-        let part = Mutex::new(Part { file, whole: whole as u64, broken: None });
-        let store = Store { _lock: lock, path, part };
+        let store = Store { journal };
         Ok(Opened { store, rows, notes: damaged.into_iter().collect(), mixed: None })
     }
 
@@ -187,24 +159,7 @@ impl Store {
     /// # Errors
     /// If writing fails. The message contains the path, and an incomplete line is removed.
     pub fn add(&self, row: &TrialRow) -> Result<(), String> {
-        let mut line = Vec::new();
-        serde_json::to_writer(&mut line as &mut dyn Write, row).map_err(|e| e.to_string())?;
-        line.push(b'\n');
-        let mut part = self.part.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        if let Some(why) = &part.broken {
-            return Err(why.clone());
-        }
-        if let Err(e) = part.file.write_all(&line) {
-            let why = format!("{}: {e}", self.path.display());
-            // Remove the incomplete line. Otherwise, the next row would be appended to it once disk
-            // space is freed.
-            if part.file.set_len(part.whole).is_err() {
-                part.broken = Some(why.clone());
-            }
-            return Err(why);
-        }
-        part.whole += line.len() as u64;
-        Ok(())
+        self.journal.append(row)
     }
 }
 
@@ -255,8 +210,7 @@ pub fn merge_with_notes(dirs: &[PathBuf]) -> Result<Merged, String> {
         }
         older += usize::from(!provenance.is_complete());
         for path in parts(dir)? {
-            let bytes = fs::read(&path).map_err(|e| format!("{}: {e}", path.display()))?;
-            let (more, damaged) = read_rows(&path, &bytes[..whole_lines(&bytes)])?;
+            let (more, damaged) = Lines::read(&path)?.parse::<TrialRow>("trial")?;
             rows.extend(more);
             notes.extend(damaged);
         }
@@ -289,33 +243,6 @@ fn parts(dir: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(files)
 }
 
-/// Returns the total length of all complete lines, in bytes.
-fn whole_lines(bytes: &[u8]) -> usize {
-    bytes.iter().rposition(|&b| b == b'\n').map_or(0, |i| i + 1)
-}
-
-/// Parses the rows, and also returns a warning if any lines are corrupt. Before format 2, a
-/// truncated row could be followed by another row on the same line. That second row is recovered.
-fn read_rows(path: &Path, bytes: &[u8]) -> Result<(Vec<TrialRow>, Option<String>), String> {
-    const BEGIN: &[u8] = b"{\"trial\":";
-    let (mut rows, mut damaged, mut first) = (Vec::new(), 0, None);
-    for (i, line) in bytes.split(|&b| b == b'\n').enumerate().filter(|(_, line)| !line.is_empty()) {
-        match serde_json::from_slice(line) {
-            Ok(row) => rows.push(row),
-            Err(e) => {
-                damaged += 1;
-                first.get_or_insert_with(|| format!("{}:{}: {e}", path.display(), i + 1));
-                let last = line.windows(BEGIN.len()).rposition(|w| w == BEGIN);
-                rows.extend(last.and_then(|at| serde_json::from_slice(&line[at..]).ok()));
-            }
-        }
-    }
-    match first {
-        Some(e) if rows.is_empty() => Err(e),
-        first => Ok((rows, first.map(|e| format!("skipped {damaged} damaged lines: {e}")))),
-    }
-}
-
 /// Removes duplicate trials, which occur if two processes wrote to the same folder.
 fn deduplicate(rows: Vec<TrialRow>, must_agree: bool) -> Result<Vec<TrialRow>, String> {
     let trial = |i: usize| (&rows[i].variant, rows[i].trial);
@@ -334,6 +261,8 @@ fn deduplicate(rows: Vec<TrialRow>, must_agree: bool) -> Result<Vec<TrialRow>, S
 
 #[cfg(test)]
 mod tests {
+    use std::{fs::File, io::Write};
+
     use super::*;
     use crate::lab::experiment::FORMAT;
 

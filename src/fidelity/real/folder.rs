@@ -20,6 +20,7 @@ pub(crate) fn write(
     stop: &AtomicBool,
 ) -> Result<bool, String> {
     fs::create_dir_all(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
+    report::remove_leftovers(folder);
     let write = |name: &str, text: &str| write_whole(&folder.join(name), text.as_bytes());
     write("scenario.toml", &scenario::write(s)?)?;
     let ports: Vec<u16> = (21_001..).take(s.plan.nodes.len()).collect();

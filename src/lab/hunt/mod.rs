@@ -3,15 +3,18 @@
 //! minimal scenario that still does.
 //!
 //! [`swarm`] draws the faults, [`shrink`](mod@shrink) reduces a scenario, and
-//! [`crate::check::invariant`] lists the invariants. Read first: [`Hunt`], then [`swarm::FAULTS`].
+//! [`crate::check::invariant`] lists the invariants. `search` runs many seeds, `results` adds them
+//! up, and `store` keeps them in a folder. Read first: [`Hunt`], then [`swarm::FAULTS`].
 
 mod orders;
 pub(crate) mod report;
+pub(crate) mod results;
 pub(crate) mod search;
 pub mod shrink;
+mod store;
 pub mod swarm;
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::base::Dur;
@@ -36,8 +39,6 @@ struct Aim {
     /// The invariants that the search tries to violate. Empty means any.
     targets: Vec<&'static Invariant>,
     known: Known,
-    /// Number of message orders that [`Hunt::verdict`] has tried.
-    tried: AtomicU64,
 }
 
 /// The result of one seed. Findings are in the order of [`INVARIANTS`].
@@ -102,18 +103,8 @@ impl Hunt {
                 .into());
         }
         self.faults.retain(|_| with_faults);
-        self.aim = Some(Arc::new(Aim {
-            targets: targets.to_vec(),
-            known: known.clone(),
-            tried: 0.into(),
-        }));
+        self.aim = Some(Arc::new(Aim { targets: targets.to_vec(), known: known.clone() }));
         Ok(())
-    }
-
-    /// Returns the number of message orders tried so far, or `None` if the search does not reorder
-    /// messages.
-    pub(crate) fn orders_tried(&self) -> Option<u64> {
-        self.aim.as_ref().map(|aim| aim.tried.load(Ordering::Relaxed))
     }
 
     /// Returns the kinds of faults to inject.
@@ -132,9 +123,7 @@ impl Hunt {
 
     /// Runs the scenario with this seed's faults and checks the invariants.
     pub fn verdict(&self, seed: u64) -> Verdict {
-        let (_, verdict, tried) = self.search(seed);
-        self.aim.iter().for_each(|aim| _ = aim.tried.fetch_add(tried, Ordering::Relaxed));
-        verdict
+        self.search(seed).1
     }
 
     fn with_faults(&self, seed: u64) -> Scenario {
@@ -229,6 +218,11 @@ fn signature(check: &str, seen: &str) -> String {
 /// Runs a scenario with the seed that it specifies.
 pub fn run(s: &Scenario) -> Outcome {
     s.run(s.seed, Level::Headline)
+}
+
+/// Calls `run`, returning `None` if the simulator panics.
+fn guarded<T>(run: impl FnOnce() -> T) -> Option<T> {
+    catch_unwind(AssertUnwindSafe(run)).ok()
 }
 
 /// Counts the results by invariant.

@@ -2,12 +2,12 @@
 //! versions, the rule that causes it, and a timeline of server log lines.
 
 use std::fmt::Write as _;
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeSet, path::Path, sync::Arc};
 
-use super::{run, search::guarded, signatures};
+use super::{guarded, run, signatures};
 use crate::base::{Dur, SimTime};
 use crate::check::{Expect, Held, Invariant, Outcome, Role, ledger, ledger::longest_gaps, role_of};
-use crate::files::printable;
+use crate::files::{self, printable};
 use crate::lab::parallel::par_filter_map;
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::{Scenario, action_text};
@@ -20,6 +20,13 @@ pub(crate) const RUNS: u64 = 20;
 /// Minimum number of runs that must reproduce a defect before the report attributes it to specific
 /// rules.
 const ENOUGH: usize = 3;
+
+/// Removes the temporary files that a killed process left in the folder of a report.
+pub(crate) fn remove_leftovers(folder: &Path) {
+    for name in ["scenario.toml", "reproduce.sh", "report.md"] {
+        files::remove_leftovers(&folder.join(name));
+    }
+}
 
 /// The impact of a run on its clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,177 +1,316 @@
-//! A search over many seeds. It can be saved and resumed, and gives the same results with any
-//! number of threads.
+//! A search over many seeds.
+//!
+//! Seeds finish in any order, but they are counted, and their reports are written, in the order of
+//! their numbers. The results and the reports therefore depend neither on the number of threads nor
+//! on interruptions.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::{collections::BTreeMap, path::Path};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use serde::{Deserialize, Serialize};
+use super::results::{Checked, Outcome, Results, Row, invariants};
+use super::store::Store;
+use super::{Hunt, Known, guarded, report, run, shrink::repeatable};
+use crate::base::Lang;
+use crate::check::Invariant;
+use crate::lab::parallel::par_while;
+use crate::scenario::{self, Scenario, Source};
+use crate::trace::MODEL;
 
-use super::{Hunt, Known, Tally, Verdict, run, signatures, tally, wanted};
-use crate::check::{Finding, Invariant};
-use crate::files::{read_text, write_whole};
-use crate::lab::{parallel::par_map_while, report::pretty};
-use crate::scenario::Scenario;
+/// Maximum number of seeds that run before their results are added up. This limits memory and the
+/// size of the journal.
+const BATCH: u64 = 1000;
 
-/// Number of seeds to run between saves.
-const BATCH: u64 = 200;
-/// Maximum size of a saved search.
-const MAX_BYTES: u64 = 64 << 20;
+/// The largest seed whose run can be saved. A scenario's seed is a TOML integer, and a report may
+/// choose one of the following seeds instead.
+const MAX_SAVED_SEED: u64 = i64::MAX as u64 - report::RUNS;
 
-/// The results of a search so far.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+/// The options that affect the results of a search.
+pub(crate) struct Options {
+    pub first_seed: u64,
+    /// The kinds of faults to inject. Empty means all that suit the deployment.
+    pub faults: Vec<String>,
+    /// Whether to vary the order of messages.
+    pub orders: bool,
+    /// The invariants that a run must violate to be reported. Empty means any.
+    pub targets: Vec<&'static Invariant>,
+    pub known: Known,
+}
+
+/// The parts of a search that involve the terminal, the clock or real servers.
+pub(crate) trait Driver: Sync {
+    /// Returns whether another seed may start.
+    fn has_time(&self) -> bool;
+
+    /// Is called when a seed has finished.
+    fn seed_finished(&self);
+
+    /// Shrinks a scenario that violates these invariants.
+    fn shrink(&self, s: &Scenario, broken: &[&'static Invariant]) -> Scenario;
+
+    /// Writes the folder of a defect. Returns whether its script covers every step.
+    fn write_report(
+        &self,
+        folder: &Path,
+        s: &Scenario,
+        broken: &[&'static Invariant],
+    ) -> Result<bool, String>;
+}
+
+/// A seed whose run is what the search looks for, and the invariants that it violates.
+pub(crate) type Hit = (u64, Vec<&'static Invariant>);
+
+/// A search and its results so far.
 pub(crate) struct Search {
-    /// Describes the scenario and the options. A saved search can be resumed only if both are
-    /// unchanged.
-    subject: String,
-    /// The next seed to run.
-    pub next: u64,
-    /// Number of seeds run so far.
-    pub run: u64,
-    /// Number of seeds that hit an already known violation.
-    pub familiar: u64,
-    /// Seeds that are left out because the simulator panicked.
-    pub panicked: Vec<u64>,
-    pub defects: Vec<Found>,
-    results: BTreeMap<String, Count>,
-}
-
-/// A defect for which the search has written a folder.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Found {
-    /// Name of the folder.
-    pub name: String,
-    /// Number of seeds that trigger the defect.
-    pub seeds: u64,
-    /// Whether the folder's `reproduce.sh` covers every step. It omits steps that cannot be
-    /// performed with signals or redis-cli.
-    pub is_repeatable: bool,
-    /// The invariants that the reduced scenario must violate.
-    checks: Vec<String>,
-    /// Descriptions of all violations in the reduced scenario, with the numbers removed.
-    violations: Vec<String>,
-}
-
-impl Found {
-    /// Returns the invariants that the reduced scenario must violate.
-    pub(crate) fn invariants(&self) -> Vec<&'static Invariant> {
-        self.checks.iter().filter_map(|name| wanted(name).ok()).collect()
-    }
-
-    /// Returns whether a scenario violates the same invariants as this defect, in the same way.
-    pub(crate) fn is_shown_by(&self, s: &Scenario) -> bool {
-        let found =
-            guarded(|| signatures(&run(s).findings, &self.invariants())).unwrap_or_default();
-        found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
-    }
-}
-
-/// The part of a [`Tally`] that is saved.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Count {
-    judged: u64,
-    hits: u64,
-    first: Option<(u64, String)>,
+    pub hunt: Hunt,
+    pub options: Options,
+    store: Option<Store>,
+    results: Results,
+    /// Finished seeds that are not in `results` yet.
+    pending: BTreeMap<u64, Row>,
+    /// The first hit of a search that has no folder for reports.
+    first_hit: Option<Hit>,
 }
 
 impl Search {
-    /// Resumes the search saved in `file`, if it exists. Otherwise, starts a new search at seed
-    /// `first`.
+    /// # Errors
+    /// If the options don't suit the deployment.
+    pub(crate) fn new(base: &Scenario, options: Options) -> Result<Search, String> {
+        let mut hunt = Hunt::new(base, &options.faults)?;
+        if options.orders {
+            let with_faults = base.plan.steps.is_empty() || !options.faults.is_empty();
+            hunt.try_orders(&options.targets, &options.known, with_faults)?;
+        }
+        Ok(Search {
+            hunt,
+            options,
+            store: None,
+            results: Results::default(),
+            pending: BTreeMap::new(),
+            first_hit: None,
+        })
+    }
+
+    /// Checks that a finding could be saved, so that a search fails now rather than after hours.
     ///
     /// # Errors
-    /// If the file belongs to another search or cannot be read.
-    pub(crate) fn open(file: Option<&Path>, subject: String, first: u64) -> Result<Search, String> {
-        let new = Search { subject, next: first, ..Search::default() };
-        let Some(path) = file.filter(|path| path.exists()) else { return Ok(new) };
-        let fail = |e: &dyn std::fmt::Display| format!("{}: {e}", path.display());
-        let text = read_text(path, MAX_BYTES).map_err(|e| fail(&e))?.text;
-        let saved: Search = serde_json::from_str(&text).map_err(|e| fail(&e))?;
-        match saved.subject == new.subject {
-            true => Ok(saved),
-            false => Err(fail(
-                &"belongs to a search with another scenario or other options; use a new folder",
-            )),
+    /// If a scenario file cannot express the deployment or the seeds up to `last_seed`.
+    pub(crate) fn check_savable(&self, last_seed: u64) -> Result<(), String> {
+        if last_seed > MAX_SAVED_SEED {
+            return Err(format!(
+                "seed {last_seed} is too large to be saved in a scenario. With --save or --out, \
+                 use seeds up to {MAX_SAVED_SEED}"
+            ));
         }
+        scenario::write(&self.hunt.with_faults(self.options.first_seed)).map(drop)
     }
 
+    /// Keeps the results and a report for each defect in `dir`, and continues after the seeds that
+    /// it already has. `source` is the scenario's file, and `servers` describes the real servers
+    /// that the reports are verified on. Returns warnings about the folder.
+    ///
     /// # Errors
-    /// If the file cannot be written.
-    pub(crate) fn save(&self, path: &Path) -> Result<(), String> {
-        write_whole(path, pretty(self).map_err(|e| e.to_string())?.as_bytes())
-    }
-
-    /// Runs the next batch of at most [`BATCH`] seeds, up to `last`. Stops if `go_on` returns
-    /// false. Returns the results in seed order, with `None` for seeds that made the simulator
-    /// panic.
-    pub(crate) fn batch(
-        &self,
-        hunt: &Hunt,
-        last: u64,
-        go_on: &(dyn Fn() -> bool + Sync),
-    ) -> Vec<Option<Verdict>> {
-        let count = BATCH.min(last + 1 - self.next) as usize;
-        par_map_while(count, |i| go_on().then(|| guarded(|| hunt.verdict(self.next + i as u64))))
-    }
-
-    /// Adds the result of the next seed.
-    pub(crate) fn add(&mut self, verdict: Option<&Verdict>, known: &Known) {
-        let Some(verdict) = verdict else {
-            self.panicked.push(self.next);
-            self.next += 1;
-            return;
-        };
-        (self.next, self.run) = (self.next + 1, self.run + 1);
-        if known.has(verdict) {
-            self.familiar += 1;
-            return;
-        }
-        let shown = self.defect(&verdict.findings).map(|defect| defect.name.clone());
-        self.defects
-            .iter_mut()
-            .filter(|defect| Some(&defect.name) == shown.as_ref())
-            .for_each(|d| d.seeds += 1);
-        for t in tally(std::slice::from_ref(verdict)) {
-            let count = self.results.entry(t.invariant.into()).or_default();
-            (count.judged, count.hits) = (count.judged + t.judged, count.hits + t.hits);
-            count.first = count.first.take().or(t.first);
-        }
-    }
-
-    /// Returns the recorded defect that has a violation in common with these findings, or `None` if
-    /// there is none.
-    pub(crate) fn defect(&self, findings: &[Finding]) -> Option<&Found> {
-        let seen = signatures(findings, &[]);
-        self.defects.iter().find(|defect| defect.violations.iter().any(|v| seen.contains(v)))
-    }
-
-    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario `s` to record
-    /// the violations.
-    pub(crate) fn found(
+    /// If the folder can't be written, is in use by another process or belongs to another search.
+    pub(crate) fn keep_in(
         &mut self,
-        name: String,
-        s: &Scenario,
-        checks: &[&'static Invariant],
-        is_repeatable: bool,
-    ) {
-        let old = self.defects.iter().position(|defect| defect.name == name);
-        let seeds = old.map_or(0, |i| self.defects.remove(i).seeds);
-        let checks = checks.iter().map(|check| check.name.into()).collect();
-        let violations = signatures(&run(s).findings, &[]);
-        self.defects.push(Found { name, seeds, is_repeatable, checks, violations });
+        dir: &Path,
+        source: &Source,
+        servers: Vec<String>,
+    ) -> Result<Vec<String>, String> {
+        let opened = Store::open(dir, &self.hunt, &self.options, source, servers)?;
+        self.store = Some(opened.store);
+        self.results = opened.results;
+        self.pending = opened.rows.into_iter().map(|row| (row.seed, row)).collect();
+        Ok(opened.notes)
     }
 
-    /// Returns the results of each invariant.
-    pub(crate) fn tally(&self) -> Vec<Tally> {
-        let filled = |t: Tally| match self.results.get(t.invariant).cloned() {
-            Some(Count { judged, hits, first }) => Tally { judged, hits, first, ..t },
-            None => t,
+    /// Returns the number of seeds that have finished.
+    pub(crate) fn finished(&self) -> u64 {
+        self.results.seeds() + self.pending.len() as u64
+    }
+
+    /// Runs seeds until the first `count` have finished, the time is up, or `stop` is set.
+    ///
+    /// # Errors
+    /// If the folder can't be written.
+    pub(crate) fn run(
+        &mut self,
+        count: u64,
+        driver: &dyn Driver,
+        stop: &AtomicBool,
+    ) -> Result<(), String> {
+        let goes_on = || !stop.load(Ordering::Relaxed) && driver.has_time();
+        self.add_pending(driver, stop)?;
+        while self.results.seeds() < count && goes_on() {
+            self.run_batch(count, driver, &goes_on)?;
+            self.add_pending(driver, stop)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the results of all seeds up to the first unfinished one, and the first hit among
+    /// them that has no report.
+    pub(crate) fn summary(&self) -> (Results, Option<Hit>) {
+        let mut results = self.results.clone();
+        let mut unreported = self.first_hit.clone();
+        // These seeds are left over if the search was stopped before a report was complete.
+        while let Some(row) = self.next_row(&results) {
+            if unreported.is_none()
+                && let Some(hit) = row.hit()
+                && results.defect(&hit.violations).is_none()
+            {
+                unreported = Some((row.seed, invariants(&hit.to_report)));
+            }
+            results.add(row);
+        }
+        (results, unreported)
+    }
+
+    /// Returns the seed that follows those in `results`, if it has finished.
+    fn next_row(&self, results: &Results) -> Option<&Row> {
+        self.pending.get(&self.options.first_seed.checked_add(results.seeds())?)
+    }
+
+    /// Runs the next seeds in parallel, and saves each one as soon as it has finished. Ends early
+    /// at a new defect, so that its report doesn't wait for the rest of the batch.
+    fn run_batch(
+        &mut self,
+        count: u64,
+        driver: &dyn Driver,
+        goes_on: &(dyn Fn() -> bool + Sync),
+    ) -> Result<(), String> {
+        let done = self.results.seeds();
+        let seeds: Vec<u64> = (done..count.min(done + BATCH))
+            .map(|i| self.options.first_seed + i)
+            .filter(|seed| !self.pending.contains_key(seed))
+            .collect();
+        let finished = Mutex::new(Vec::new());
+        par_while(usize::MAX, seeds.len(), &|i| {
+            if !goes_on() {
+                return false;
+            }
+            let row = self.run_seed(seeds[i]);
+            let saved = self.store.as_ref().map_or(Ok(()), |store| store.add(&row));
+            let ends_batch = saved.is_err() || self.needs_new_report(&row);
+            finished.lock().unwrap_or_else(PoisonError::into_inner).push(saved.map(|()| row));
+            driver.seed_finished();
+            !ends_batch
+        });
+        for row in finished.into_inner().unwrap_or_else(PoisonError::into_inner) {
+            let row = row?;
+            self.pending.insert(row.seed, row);
+        }
+        Ok(())
+    }
+
+    fn run_seed(&self, seed: u64) -> Row {
+        let Some((_, verdict, orders)) = guarded(|| self.hunt.search(seed)) else {
+            return Row { seed, orders: 0, outcome: Outcome::Panicked };
         };
-        tally(&[]).into_iter().map(filled).collect()
+        let outcome = Outcome::of(&verdict, &self.options.targets, &self.options.known);
+        Row { seed, orders, outcome }
+    }
+
+    fn needs_new_report(&self, row: &Row) -> bool {
+        let is_new = |hit: &Checked| self.results.defect(&hit.violations).is_none();
+        self.store.is_some() && row.hit().is_some_and(is_new)
+    }
+
+    /// Moves finished seeds to the results in order, and writes their reports. If `stop` interrupts
+    /// a report, its seed stays pending, so that the next search writes the report again.
+    fn add_pending(&mut self, driver: &dyn Driver, stop: &AtomicBool) -> Result<(), String> {
+        while let Some(row) = self.next_row(&self.results).cloned() {
+            let mut has_report = false;
+            if let Some(hit) = row.hit() {
+                match self.report(row.seed, hit, driver, stop)? {
+                    Report::Stopped => break,
+                    Report::Written => has_report = true,
+                    Report::NotNeeded => {}
+                }
+            }
+            self.results.add(&row);
+            self.pending.remove(&row.seed);
+            if has_report {
+                self.save()?;
+            }
+        }
+        self.save()
+    }
+
+    fn save(&self) -> Result<(), String> {
+        let Some(store) = &self.store else { return Ok(()) };
+        store.save(&self.results)?;
+        if self.pending.is_empty() {
+            store.clear_journal()?;
+        }
+        Ok(())
+    }
+
+    /// Writes a folder for the defect that a seed exposes. If the defect has a folder, its script
+    /// may omit steps that are hard to reproduce on real servers. It is replaced only in that case,
+    /// and only if this seed triggers the defect without those steps.
+    fn report(
+        &mut self,
+        seed: u64,
+        hit: &Checked,
+        driver: &dyn Driver,
+        stop: &AtomicBool,
+    ) -> Result<Report, String> {
+        let is_stopped = || stop.load(Ordering::Relaxed);
+        let Some(store) = &self.store else {
+            self.first_hit.get_or_insert_with(|| (seed, invariants(&hit.to_report)));
+            return Ok(Report::NotNeeded);
+        };
+        let (name, s, broken) = match self.results.defect(&hit.violations) {
+            Some(old) if old.is_repeatable => return Ok(Report::NotNeeded),
+            _ if is_stopped() => return Ok(Report::Stopped),
+            Some(old) => {
+                let s = repeatable(&self.hunt.scenario(seed));
+                if !old.is_shown_by(&s) {
+                    return Ok(Report::NotNeeded);
+                }
+                (old.name.clone(), s, invariants(&old.checks))
+            }
+            None => {
+                let name = format!("{}-{seed}", hit.to_report[0]);
+                (name, self.hunt.scenario(seed), invariants(&hit.to_report))
+            }
+        };
+        let small = driver.shrink(&s, &broken);
+        if is_stopped() {
+            return Ok(Report::Stopped);
+        }
+        let small = for_saving(report::steady(&small, &broken, report::RUNS), &broken);
+        let is_repeatable = driver.write_report(&store.dir.join(&name), &small, &broken)?;
+        if is_stopped() {
+            return Ok(Report::Stopped);
+        }
+        self.results.add_defect(name, &small, &broken, is_repeatable);
+        Ok(Report::Written)
     }
 }
 
-/// Calls `run`, returning `None` if the simulator panics.
-pub(super) fn guarded<T>(run: impl FnOnce() -> T) -> Option<T> {
-    catch_unwind(AssertUnwindSafe(run)).ok()
+enum Report {
+    Written,
+    NotNeeded,
+    Stopped,
+}
+
+/// Adds the violations to the title and the description of a reduced scenario, makes it expect
+/// them, and records the version of the model.
+pub(crate) fn for_saving(mut small: Scenario, broken: &[&'static Invariant]) -> Scenario {
+    let names: Vec<&str> = broken.iter().map(|i| i.name).collect();
+    let chinese = format!("{}：{}", small.title_in(Lang::Zh), names.join("、"));
+    small.title = format!("{}: {}", small.title, names.join(", "));
+    Arc::make_mut(&mut small.plan).translations.push([small.title.clone(), chinese]);
+    small.model = Some(MODEL);
+    small.teaches = broken.iter().map(|i| i.doc.to_string()).collect();
+    // The run may also violate other invariants. The saved scenario expects these violations, too,
+    // so that it passes.
+    let all = run(&small).findings;
+    small.script.breaks = all.iter().filter(|f| f.is_broken()).map(|f| f.invariant).collect();
+    small
 }
 
 #[cfg(test)]
@@ -179,11 +318,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_costs_only_its_own_seed() {
-        assert_eq!(guarded(|| 1), Some(1));
-        assert_eq!(guarded(|| panic!("a defect of the simulator")), None::<u32>);
-        let mut search = Search::open(None, String::new(), 7).expect("a new search");
-        search.add(None, &Known::default());
-        assert_eq!((search.next, search.run, search.panicked), (8, 0, vec![7]));
+    fn a_saved_run_names_the_model() {
+        let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 3\nform = \"nodes.conf\"\n";
+        let base = scenario::parse("t", text, Path::new("")).expect("a scenario");
+        assert_eq!(for_saving(base, &[]).model, Some(MODEL));
     }
 }

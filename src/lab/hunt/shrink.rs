@@ -15,7 +15,7 @@ use crate::scenario::Scenario;
 use crate::world::plan::{Action, Formation, Plan, Step};
 use crate::world::trigger::Trigger;
 
-use super::{run, search::guarded, signatures};
+use super::{guarded, run, signatures};
 
 /// Maximum number of runs to spend on shrinking a scenario.
 pub const MOST_RUNS: u64 = 3000;

@@ -1,0 +1,217 @@
+//! The result of one seed, and the sum of the results of consecutive seeds. Both are saved in the
+//! folder of a search.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Known, Tally, Verdict, guarded, run, signatures, smallest, tally, wanted};
+use crate::check::Invariant;
+use crate::scenario::Scenario;
+
+/// The result of one seed.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Row {
+    pub seed: u64,
+    /// Number of message orders tried.
+    pub orders: u64,
+    pub outcome: Outcome,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Outcome {
+    /// The simulator panicked.
+    Panicked,
+    /// The run shows a violation that the user already knows.
+    Known,
+    Checked(Checked),
+}
+
+/// The findings of a run that has no known violation.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Checked {
+    /// The invariants that could be checked. Those that count as a hit in their [`Tally`] have its
+    /// description.
+    judged: BTreeMap<String, Option<String>>,
+    /// Descriptions of all violations, with the numbers removed.
+    pub violations: Vec<String>,
+    /// The invariants to report the run for. Empty if it is not what the search looks for.
+    pub to_report: Vec<String>,
+}
+
+impl Outcome {
+    /// Classifies a run for a search that looks for violations of `targets`.
+    pub fn of(verdict: &Verdict, targets: &[&'static Invariant], known: &Known) -> Outcome {
+        if known.has(verdict) {
+            return Outcome::Known;
+        }
+        let verdicts = std::slice::from_ref(verdict);
+        let mut judged = BTreeMap::new();
+        for t in tally(verdicts).into_iter().filter(|t| t.judged > 0) {
+            judged.insert(t.invariant.into(), t.first.map(|(_, seen)| seen));
+        }
+        let to_report = smallest(verdicts, targets).map_or(Vec::new(), |(_, all)| names(&all));
+        Outcome::Checked(Checked {
+            judged,
+            violations: signatures(&verdict.findings, &[]),
+            to_report,
+        })
+    }
+}
+
+impl Row {
+    /// Returns the findings if the run is what the search looks for.
+    pub fn hit(&self) -> Option<&Checked> {
+        match &self.outcome {
+            Outcome::Checked(checked) if !checked.to_report.is_empty() => Some(checked),
+            _ => None,
+        }
+    }
+}
+
+/// The results of consecutive seeds, beginning with the first seed of the search.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Results {
+    /// Number of seeds that ran to their end.
+    pub run: u64,
+    /// Number of seeds that showed a known violation.
+    #[serde(rename = "familiar")]
+    pub known: u64,
+    /// Seeds that are left out because the simulator panicked.
+    pub panicked: Vec<u64>,
+    /// Number of message orders tried.
+    #[serde(default)]
+    pub orders: u64,
+    /// Whether `orders` lacks the orders of seeds from a folder in format 1.
+    #[serde(default)]
+    pub has_uncounted_orders: bool,
+    pub defects: Vec<Found>,
+    #[serde(rename = "results")]
+    counts: BTreeMap<String, Count>,
+}
+
+/// The part of a [`Tally`] that is saved.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Count {
+    judged: u64,
+    hits: u64,
+    first: Option<(u64, String)>,
+}
+
+impl Results {
+    /// Returns the number of seeds that these results cover.
+    pub(crate) fn seeds(&self) -> u64 {
+        self.run + self.panicked.len() as u64
+    }
+
+    /// Adds the result of the next seed.
+    pub(super) fn add(&mut self, row: &Row) {
+        self.orders += row.orders;
+        match &row.outcome {
+            Outcome::Panicked => self.panicked.push(row.seed),
+            Outcome::Known => {
+                self.run += 1;
+                self.known += 1;
+            }
+            Outcome::Checked(checked) => {
+                self.run += 1;
+                self.count(row.seed, checked);
+            }
+        }
+    }
+
+    fn count(&mut self, seed: u64, checked: &Checked) {
+        if let Some(defect) = self.defects.iter_mut().find(|d| d.matches(&checked.violations)) {
+            defect.seeds += 1;
+        }
+        for (invariant, hit) in &checked.judged {
+            let count = self.counts.entry(invariant.clone()).or_default();
+            count.judged += 1;
+            if let Some(seen) = hit {
+                count.hits += 1;
+                count.first.get_or_insert_with(|| (seed, seen.clone()));
+            }
+        }
+    }
+
+    /// Returns the recorded defect that has one of these violations.
+    pub(super) fn defect(&self, violations: &[String]) -> Option<&Found> {
+        self.defects.iter().find(|defect| defect.matches(violations))
+    }
+
+    /// Adds a defect, or replaces the one with this name. Runs its reduced scenario `s` to record
+    /// the violations.
+    pub(super) fn add_defect(
+        &mut self,
+        name: String,
+        s: &Scenario,
+        checks: &[&'static Invariant],
+        is_repeatable: bool,
+    ) {
+        let old = self.defects.iter().position(|defect| defect.name == name);
+        let seeds = old.map_or(0, |i| self.defects.remove(i).seeds);
+        let violations = signatures(&run(s).findings, &[]);
+        self.defects.push(Found { name, seeds, is_repeatable, checks: names(checks), violations });
+    }
+
+    /// Returns the results of each invariant.
+    pub(crate) fn tally(&self) -> Vec<Tally> {
+        let filled = |t: Tally| match self.counts.get(t.invariant).cloned() {
+            Some(Count { judged, hits, first }) => Tally { judged, hits, first, ..t },
+            None => t,
+        };
+        tally(&[]).into_iter().map(filled).collect()
+    }
+}
+
+/// A defect for which the search has written a folder.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Found {
+    /// Name of the folder.
+    pub name: String,
+    /// Number of seeds that trigger the defect.
+    pub seeds: u64,
+    /// Whether the folder's `reproduce.sh` covers every step. It omits steps that cannot be
+    /// performed with signals or redis-cli.
+    pub(super) is_repeatable: bool,
+    /// The invariants that the reduced scenario must violate.
+    pub(super) checks: Vec<String>,
+    /// Descriptions of all violations in the reduced scenario, with the numbers removed.
+    violations: Vec<String>,
+}
+
+impl Found {
+    fn matches(&self, violations: &[String]) -> bool {
+        self.violations.iter().any(|v| violations.contains(v))
+    }
+
+    /// Returns whether a scenario violates the same invariants as this defect, in the same way.
+    pub(super) fn is_shown_by(&self, s: &Scenario) -> bool {
+        let checks = invariants(&self.checks);
+        let found = guarded(|| signatures(&run(s).findings, &checks)).unwrap_or_default();
+        found.len() == self.checks.len() && found.iter().all(|v| self.violations.contains(v))
+    }
+}
+
+pub(super) fn names(invariants: &[&'static Invariant]) -> Vec<String> {
+    invariants.iter().map(|i| i.name.into()).collect()
+}
+
+pub(super) fn invariants(names: &[String]) -> Vec<&'static Invariant> {
+    names.iter().filter_map(|name| wanted(name).ok()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_panic_costs_only_its_own_seed() {
+        assert_eq!(guarded(|| 1), Some(1));
+        assert_eq!(guarded(|| panic!("a defect of the simulator")), None::<u32>);
+        let mut results = Results::default();
+        results.add(&Row { seed: 7, orders: 0, outcome: Outcome::Panicked });
+        assert_eq!((results.seeds(), results.run, results.panicked), (1, 0, vec![7]));
+    }
+}

@@ -1,0 +1,94 @@
+//! Continues a search that was saved in format 1. Its results have today's fields, but its
+//! provenance is a single text that lacks the known violations and the real servers.
+
+use std::path::Path;
+
+use serde::Deserialize;
+
+use super::{Provenance, SAVED};
+use crate::check::invariant::Kind;
+use crate::lab::hunt::{Hunt, results::Results, search::Options, signature};
+use crate::lab::provenance::{Differences, refuse_if_different};
+use crate::scenario;
+
+/// The contents of `search.json`.
+#[derive(Deserialize)]
+pub(super) struct Saved {
+    /// A line such as `model 9, faults ["kill"], checks []`, then the scenario with the faults of
+    /// the first seed, and then the line `orders` if message orders were varied.
+    subject: String,
+    /// The next seed to run.
+    next: u64,
+    #[serde(flatten)]
+    results: Results,
+}
+
+impl Saved {
+    /// Returns the results, and a warning about what could not be compared.
+    ///
+    /// # Errors
+    /// If the file is damaged or belongs to another search.
+    pub fn migrate(
+        self,
+        dir: &Path,
+        now: &Provenance,
+        hunt: &Hunt,
+        options: &Options,
+    ) -> Result<(Results, Vec<String>), String> {
+        let Some((then, first_run)) = self.provenance(now) else {
+            let path = dir.join(SAVED);
+            return Err(format!("{} is damaged: its `subject` is invalid", path.display()));
+        };
+        // Format 1 has the faults as they were given, so an empty list means the default.
+        let now = Provenance { faults: options.faults.clone(), ..now.clone() };
+        let mut found = then.differences(&now);
+        // Other options would draw other faults, which would look like a change of the scenario.
+        if found.sentences.is_empty() {
+            let with_all_faults = Hunt::new(&hunt.base, &options.faults)?;
+            found.scenario(first_run, &scenario::write(&with_all_faults.scenario(now.first_seed))?);
+        }
+        self.compare_known(&now.known, &mut found);
+        refuse_if_different(dir, "search", &found.sentences)?;
+
+        let note = format!(
+            "{} was written by an older version, which did not save --known and --verify. The \
+             search assumes that they are unchanged.",
+            dir.display()
+        );
+        let mut results = self.results;
+        results.has_uncounted_orders = now.tries_orders;
+        Ok((results, vec![note]))
+    }
+
+    /// Returns the provenance and the scenario of the first seed. Whatever format 1 lacks is taken
+    /// from `now`.
+    fn provenance(&self, now: &Provenance) -> Option<(Provenance, &str)> {
+        let (header, rest) = self.subject.split_once('\n')?;
+        let (model, lists) = header.strip_prefix("model ")?.split_once(", faults ")?;
+        let (faults, checks) = lists.split_once(", checks ")?;
+        let before_orders = rest.strip_suffix("\norders\n");
+        let provenance = Provenance {
+            model: model.parse().ok()?,
+            first_seed: self.next.checked_sub(self.results.seeds())?,
+            faults: serde_json::from_str(faults).ok()?,
+            tries_orders: before_orders.is_some(),
+            checks: serde_json::from_str(checks).ok()?,
+            ..now.clone()
+        };
+        Some((provenance, before_orders.unwrap_or(rest)))
+    }
+
+    /// Adds the differences in known violations that the results reveal.
+    fn compare_known(&self, known: &[String], found: &mut Differences) {
+        if self.results.known > 0 && known.is_empty() {
+            found.values("--known", "given", "none");
+        }
+        for t in self.results.tally().into_iter().filter(|t| t.kind != Kind::Sometimes) {
+            let Some((_, seen)) = t.first else { continue };
+            let counted = signature(t.invariant, &seen);
+            if known.contains(&counted) {
+                found.lines("--known", &[], &[counted]);
+            }
+        }
+    }
+}

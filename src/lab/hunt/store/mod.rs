@@ -1,0 +1,186 @@
+//! Keeps the work of a search in a folder, so that an interrupted search can continue.
+//!
+//! `search.json` holds the provenance and the results of the first seeds, added up. Each later seed
+//! is appended to the journal `seeds.jsonl` as soon as it finishes. The journal is emptied once
+//! `search.json` includes all of its seeds, so the folder doesn't grow with the number of seeds.
+
+mod format1;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::results::{Results, Row, names};
+use super::{Hunt, report, search::Options};
+use crate::files;
+use crate::lab::provenance::{Differences, Files, read_saved, refuse_if_different, settings_of};
+use crate::lab::{journal::Journal, report::pretty};
+use crate::scenario::{self, Source};
+use crate::trace::MODEL;
+
+const SAVED: &str = "search.json";
+const JOURNAL: &str = "seeds.jsonl";
+/// Version of the format of both files.
+const FORMAT: u32 = 2;
+
+/// The folder of a search, locked by this process.
+pub(super) struct Store {
+    pub dir: PathBuf,
+    provenance: Provenance,
+    journal: Journal,
+}
+
+/// An opened folder with its finished seeds.
+pub(super) struct Opened {
+    pub store: Store,
+    pub results: Results,
+    /// The finished seeds that are not in `results`.
+    pub rows: Vec<Row>,
+    /// Warnings about the folder.
+    pub notes: Vec<String>,
+}
+
+/// The contents of `search.json`.
+#[derive(Serialize, Deserialize)]
+struct Saved {
+    format: u32,
+    #[serde(flatten)]
+    provenance: Provenance,
+    #[serde(flatten)]
+    results: Results,
+}
+
+/// Everything that affects the results of a search or its reports. The last seed is not part of it,
+/// so a finished search can be extended.
+#[derive(Clone, Serialize, Deserialize)]
+struct Provenance {
+    model: u32,
+    first_seed: u64,
+    /// The kinds of faults that are injected.
+    faults: Vec<String>,
+    tries_orders: bool,
+    checks: Vec<String>,
+    /// The known violations, with the numbers removed.
+    known: Vec<String>,
+    /// The real servers that reports are verified on.
+    servers: Vec<String>,
+    /// The text of the scenario.
+    scenario: String,
+    files: Files,
+}
+
+impl Provenance {
+    /// Compares the provenance of a folder with that of the search that is about to start.
+    fn differences(&self, now: &Provenance) -> Differences<'static> {
+        let orders = |p: &Provenance| if p.tries_orders { "on" } else { "off" };
+        let mut found = Differences::new("then", "now");
+        found.model(self.model, now.model);
+        found.values("the first seed", self.first_seed, now.first_seed);
+        found.words("--faults", &self.faults, &now.faults);
+        found.values("--orders", orders(self), orders(now));
+        found.words("--check", &self.checks, &now.checks);
+        found.lines("--known", &self.known, &now.known);
+        found.words("--verify", &self.servers, &now.servers);
+        found.scenario(&self.scenario, &now.scenario);
+        found.files(&self.files, &now.files);
+        found
+    }
+}
+
+impl Store {
+    /// Opens or creates the folder of a search. A folder that is refused keeps its results.
+    ///
+    /// # Errors
+    /// If the folder can't be written, is in use by another process or belongs to another search.
+    pub fn open(
+        dir: &Path,
+        hunt: &Hunt,
+        options: &Options,
+        source: &Source,
+        servers: Vec<String>,
+    ) -> Result<Opened, String> {
+        let provenance = Provenance {
+            model: MODEL,
+            first_seed: options.first_seed,
+            faults: hunt.faults().iter().map(|f| f.name.into()).collect(),
+            tries_orders: options.orders,
+            checks: names(&options.targets),
+            known: options.known.0.iter().cloned().collect(),
+            servers,
+            scenario: source.text.clone(),
+            files: settings_of(&scenario::named(source).map_err(|e| e.to_string())?),
+        };
+        let read = || read_results(dir, &provenance, hunt, options);
+        fs::create_dir_all(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
+        // Don't create a journal in a folder that is then refused.
+        if !dir.join(JOURNAL).exists() {
+            read()?;
+        }
+        let (journal, lines) = Journal::open(&dir.join(JOURNAL), "Wait until it has ended")?;
+        let (results, notes, mut rows) = match read()? {
+            Some((results, mut notes)) => {
+                let (rows, damaged) = lines.parse::<Row>("seed")?;
+                notes.extend(damaged);
+                (results, notes, rows)
+            }
+            None => {
+                // Without `search.json`, nothing says which search the journal belongs to.
+                journal.clear()?;
+                Default::default()
+            }
+        };
+        // A process may have been killed after it saved the results, but before it emptied the
+        // journal.
+        let is_later = |i: u64| i >= results.seeds();
+        rows.retain(|row| row.seed.checked_sub(provenance.first_seed).is_some_and(is_later));
+
+        files::remove_leftovers(&dir.join(SAVED));
+        for defect in &results.defects {
+            report::remove_leftovers(&dir.join(&defect.name));
+        }
+        let store = Store { dir: dir.into(), provenance, journal };
+        store.save(&results)?;
+        Ok(Opened { store, results, rows, notes })
+    }
+
+    /// Saves a finished seed. Once this returns, the seed survives a crash of the process.
+    pub fn add(&self, row: &Row) -> Result<(), String> {
+        self.journal.append(row)
+    }
+
+    /// Replaces the saved results.
+    pub fn save(&self, results: &Results) -> Result<(), String> {
+        let provenance = self.provenance.clone();
+        let saved = Saved { format: FORMAT, provenance, results: results.clone() };
+        let text = pretty(&saved).map_err(|e| e.to_string())?;
+        files::write_whole(&self.dir.join(SAVED), text.as_bytes())
+    }
+
+    /// Empties the journal. The saved results must include all of its seeds.
+    pub fn clear_journal(&self) -> Result<(), String> {
+        self.journal.clear()
+    }
+}
+
+/// Returns the results in the folder and warnings about them, or `None` if the folder is new.
+///
+/// # Errors
+/// If the results can't be read or belong to another search.
+fn read_results(
+    dir: &Path,
+    now: &Provenance,
+    hunt: &Hunt,
+    options: &Options,
+) -> Result<Option<(Results, Vec<String>)>, String> {
+    let path = dir.join(SAVED);
+    if !path.exists() {
+        return Ok(None);
+    }
+    if let Ok(old) = read_saved::<format1::Saved>(&path, FORMAT) {
+        return old.migrate(dir, now, hunt, options).map(Some);
+    }
+    let saved: Saved = read_saved(&path, FORMAT)?;
+    refuse_if_different(dir, "search", &saved.provenance.differences(now).sentences)?;
+    Ok(Some((saved.results, Vec::new())))
+}
