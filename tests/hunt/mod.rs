@@ -2,6 +2,9 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
+mod folder;
+mod interrupted;
+
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -252,39 +255,6 @@ fn known_violations_are_only_counted() {
     std::fs::write(&file, "one-win: n4\n").expect("written");
     let (code, text) = slotscope(words);
     assert!(code == Some(2) && text.contains("no check `one-win`"), "{text}");
-}
-
-#[test]
-fn an_interrupted_search_continues() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let folder = dir.path().display().to_string();
-    let search = |seeds, fault| {
-        let check = "one-vote-per-epoch";
-        let words = [
-            "hunt",
-            "scenarios/hunt/cluster.toml",
-            "--faults",
-            fault,
-            "--check",
-            check,
-            "--seeds",
-            seeds,
-        ];
-        slotscope(words.into_iter().chain(["--report", &*folder]))
-    };
-    let (code, text) = search("1..2", "kill");
-    assert!(code == Some(0) && text.contains("\n2 seeds run"), "{text}");
-    let whole = search("1..4", "kill");
-    assert!(whole.1.contains("\n4 seeds run"), "{}", whole.1);
-    assert_eq!(search("1..4", "kill"), whole, "nothing is left to do");
-    let (code, text) = search("1..4", "pause");
-    assert!(
-        code == Some(2) && text.contains("belongs to a search with another scenario"),
-        "{text}"
-    );
-    // A fresh search gives the same results at once.
-    std::fs::remove_file(dir.path().join("search.json")).expect("the saved search");
-    assert_eq!(search("1..4", "kill"), whole);
 }
 
 #[test]

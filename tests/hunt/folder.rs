@@ -1,0 +1,354 @@
+//! The folder of `hunt --out` belongs to one search, and to one process at a time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+use slotscope::trace::MODEL;
+use tempfile::TempDir;
+
+use crate::support::program::{Output, output, program};
+
+const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/hunt");
+
+/// Of the first 20 seeds, only seed 7 violates an invariant. `known.txt` lists that violation.
+pub const PAIR: &str = "pair.toml --faults force,restart";
+
+/// A working directory with the fixtures. Searches keep their results in its folder `out`.
+pub struct Workdir(TempDir);
+
+impl Workdir {
+    pub fn new() -> Workdir {
+        let dir = tempfile::tempdir().expect("a folder");
+        for name in ["pair.toml", "failover.toml", "known.txt"] {
+            fs::copy(Path::new(FIXTURES).join(name), dir.path().join(name)).expect("copied");
+        }
+        Workdir(dir)
+    }
+
+    /// Returns a working directory whose folder `out` was saved in format 1.
+    fn format1(name: &str) -> Workdir {
+        let dir = Workdir::new();
+        fs::create_dir(dir.path("out")).expect("a folder");
+        let fixture = format!("{FIXTURES}/format1-{name}.json");
+        fs::copy(fixture, dir.path("out/search.json")).expect("copied");
+        dir
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn command(&self, words: &str) -> Command {
+        let mut command = program(["hunt", "--out", "out"]);
+        command.args(words.split(' ')).current_dir(self.0.path());
+        command
+    }
+
+    pub fn hunt(&self, words: &str) -> Output {
+        output(&mut self.command(words))
+    }
+
+    fn start(&self, words: &str) -> Child {
+        let mut command = self.command(words);
+        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("it starts")
+    }
+
+    fn edit(&self, name: &str, old: &str, new: &str) {
+        let text = fs::read_to_string(self.path(name)).expect("a file");
+        assert!(text.contains(old), "no {old:?} in:\n{text}");
+        fs::write(self.path(name), text.replace(old, new)).expect("written");
+    }
+
+    /// Returns the seeds that are saved, for a search that begins with seed 1.
+    pub fn saved_seeds(&self) -> BTreeSet<u64> {
+        // Seeds move from the journal to `search.json`, so the journal is read first.
+        let journal = fs::read_to_string(self.path("out/seeds.jsonl")).unwrap_or_default();
+        let saved = fs::read_to_string(self.path("out/search.json")).unwrap_or_default();
+        let number = |json: &str, field: &str| {
+            serde_json::from_str::<serde_json::Value>(json).ok()?[field].as_u64()
+        };
+        let later = journal.split_inclusive('\n').filter(|line| line.ends_with('\n'));
+        let later = later.filter_map(|line| number(line, "seed"));
+        (1..=number(&saved, "run").unwrap_or(0)).chain(later).collect()
+    }
+
+    /// Returns the text of every file in `out`, including hidden ones.
+    pub fn files(&self) -> BTreeMap<PathBuf, String> {
+        let mut files = BTreeMap::new();
+        let mut folders = vec![self.path("out")];
+        while let Some(folder) = folders.pop() {
+            for entry in fs::read_dir(folder).expect("a folder") {
+                let path = entry.expect("an entry").path();
+                if path.is_dir() {
+                    folders.push(path);
+                } else {
+                    let name = path.strip_prefix(self.0.path()).expect("a file in the folder");
+                    files.insert(name.into(), fs::read_to_string(&path).expect("a text"));
+                }
+            }
+        }
+        files
+    }
+
+    /// Checks that the search is refused with these texts, and that the folder stays as it is.
+    #[track_caller]
+    fn refuses(&self, words: &str, texts: &[&str]) {
+        let before = self.files();
+        let refused = self.hunt(words);
+        assert_eq!(refused.code, Some(2), "{}", refused.text());
+        refused.has(texts);
+        assert_eq!(self.files(), before);
+    }
+}
+
+/// Waits until the condition holds or the process has ended.
+pub fn wait_until(child: &mut Child, condition: impl Fn() -> bool) {
+    while !condition() && child.try_wait().expect("a child").is_none() {
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
+
+/// Sends a signal to a running search, and returns its output.
+fn stop(child: Child, signal: Signal) -> Output {
+    kill_process(Pid::from_child(&child), signal).expect("it runs");
+    let out = child.wait_with_output().expect("it ends");
+    let text = |bytes| String::from_utf8(bytes).expect("UTF-8");
+    Output { code: out.status.code(), out: text(out.stdout), err: text(out.stderr) }
+}
+
+#[test]
+fn every_option_that_changes_the_results_is_compared() {
+    let dir = Workdir::new();
+    let same = format!("{PAIR} --seeds 6..7 --known known.txt");
+    let first = dir.hunt(&same);
+    first.has(&["2 seeds run\n1 of them with a known violation", "nothing found"]);
+    fs::write(dir.path("other.txt"), "epoch-grows: n1 went from 2 to 1").expect("written");
+    for (words, difference) in [
+        (
+            format!("{PAIR} --seeds 6..7"),
+            "--known: `one-win-per-epoch: n# won with the votes of epoch # a second time` only then",
+        ),
+        (same.replace("known.txt", "other.txt"), "then, `epoch-grows: n# went from # to` now"),
+        (same.replace("6..7", "5..7"), "the first seed: 6 then, 5 now"),
+        (same.replace("force,restart", "kill"), "--faults: force restart then, kill now"),
+        (format!("{same} --check epoch-grows"), "--check: none then, epoch-grows now"),
+        (format!("{same} --orders"), "--orders: off then, on now"),
+    ] {
+        dir.refuses(&words, &["out belongs to another search:\n", difference]);
+    }
+
+    // None of this changes the results.
+    dir.edit("known.txt", "epoch 3", "epoch 9");
+    dir.edit("pair.toml", "[cluster]", "# A comment.\n\n[cluster]");
+    assert_eq!(dir.hunt(&format!("{same} --threads 1 --for 1h")).text(), first.text());
+
+    dir.edit("pair.toml", "masters = 1", "masters = 3");
+    dir.refuses(&same, &["the scenario: `masters = 1` then, `masters = 3` now"]);
+}
+
+#[test]
+fn the_servers_that_verify_reports_are_compared() {
+    if let Some(why) = slotscope::fidelity::real::servers::missing() {
+        return crate::support::skip(&why);
+    }
+    let dir = Workdir::new();
+    let words = format!("{PAIR} --seeds 1..1");
+    assert_eq!(dir.hunt(&words).code, Some(0));
+    dir.refuses(&format!("{words} --verify redis-server"), &["--verify: none then, redis-server"]);
+}
+
+#[test]
+fn the_files_of_the_scenario_are_compared() {
+    let dir = Workdir::new();
+    let conf = |port: u16| {
+        format!("port {port}\ncluster-enabled yes\nrequirepass hunter2\ninclude common.conf\n")
+    };
+    fs::write(dir.path("a.conf"), conf(7000)).expect("written");
+    fs::write(dir.path("common.conf"), "cluster-node-timeout 1000\n").expect("written");
+    let scenario = "title = \"t\"\n[cluster]\nmasters = 1\nreplicas-per-master = 0\n\
+                    form = \"nodes.conf\"\nconf-files = [\"a.conf\"]\n";
+    fs::write(dir.path("own.toml"), scenario).expect("written");
+    let words = "own.toml --faults pause --seeds 1..1";
+    dir.hunt(words).has(&["1 seed run"]);
+    assert!(dir.files().values().all(|text| !text.contains("hunter2")));
+    dir.edit("common.conf", "1000", "2000");
+    dir.refuses(words, &["a.conf: `cluster-node-timeout 1000` then, `cluster-node-timeout 2000`"]);
+}
+
+#[test]
+fn another_model_or_format_is_named() {
+    let dir = Workdir::new();
+    let words = format!("{PAIR} --seeds 1..1");
+    assert_eq!(dir.hunt(&words).code, Some(0));
+    dir.edit("out/search.json", &format!("\"model\": {MODEL}"), "\"model\": 8");
+    dir.refuses(&words, &[&format!("the version of the model: 8 then, {MODEL} now")]);
+    dir.edit("out/search.json", "\"format\": 2", "\"format\": 3");
+    dir.refuses(&words, &["written by a newer version"]);
+    dir.edit("out/search.json", "{", "");
+    dir.refuses(&words, &["search.json is damaged"]);
+}
+
+#[test]
+fn a_second_process_is_told_who_has_the_folder() {
+    let dir = Workdir::new();
+    let endless = format!("{PAIR} --check epoch-grows --threads 1 --for 1h");
+    let mut first = dir.start(&endless);
+    wait_until(&mut first, || !dir.saved_seeds().is_empty());
+    let others = [endless, format!("{PAIR} --seeds 50..55")].map(|words| dir.hunt(&words));
+    let owner = format!("process {} is writing it", first.id());
+    assert_eq!(stop(first, Signal::TERM).code, Some(130));
+    for other in others {
+        assert_eq!(other.code, Some(2), "{}", other.text());
+        other.has(&[&owner]);
+    }
+}
+
+#[test]
+fn a_stopped_search_keeps_its_finished_seeds() {
+    let dir = Workdir::new();
+    for signal in [Signal::INT, Signal::TERM] {
+        let before = dir.saved_seeds().len();
+        let mut child = dir.start("failover.toml --orders --threads 1 --for 1h");
+        wait_until(&mut child, || dir.saved_seeds().len() >= before + 2);
+        let stopped = stop(child, signal);
+        let kept = dir.saved_seeds().len();
+        assert_eq!(stopped.code, Some(130), "{}", stopped.text());
+        let lines = [format!("(seeds 1 to {kept})"), format!("\n{} orders of messages", 2 * kept)];
+        stopped.has(&[&lines[0], &lines[1], &format!("stopped after {kept} seeds")]);
+        dir.hunt("failover.toml --orders --for 1us").has(&[&lines[0], &lines[1]]);
+    }
+}
+
+#[test]
+fn a_finding_is_mentioned_even_if_its_report_was_interrupted() {
+    let dir = Workdir::new();
+    let mut child = dir.start(&format!("{PAIR} --threads 1 --seeds 1..20"));
+    wait_until(&mut child, || dir.saved_seeds().contains(&7));
+    let stopped = stop(child, Signal::INT);
+    stopped.lacks(&["nothing found"]);
+    // On a busy machine, the signal may arrive after the report is complete.
+    if !stopped.out.contains("report.md") {
+        stopped.has(&["Seed 7 violates one-win-per-epoch", "stopped after 7 of 20 seeds"]);
+    }
+}
+
+#[test]
+fn the_heading_names_the_seeds_in_the_table() {
+    let dir = Workdir::new();
+    let search = |more: &str| dir.hunt(&format!("{PAIR} {more}"));
+    search("--seeds 0..5 --for 1us").has(&["(no seeds)", "\n0 of 6 seeds run"]);
+    search("--seeds 0..0").has(&["(seed 0)", "\n1 seed run"]);
+    let all = search("--seeds 0..5");
+    all.has(&["(seeds 0 to 5)", "\n6 seeds run"]);
+    assert_eq!(search("--seeds 0..1").text(), all.text());
+    search("--seeds 0..9 --for 1us").has(&["(seeds 0 to 5)", "\n6 of 10 seeds run"]);
+}
+
+#[test]
+fn an_extended_search_equals_one_that_ran_at_once() {
+    let [extended, whole] = [(); 2].map(|()| Workdir::new());
+    let words = |seeds: &str| format!("{PAIR} --known known.txt --seeds {seeds}");
+    let expected = whole.hunt(&words("1..8")).text();
+    extended.hunt(&words("1..3 --threads 1")).has(&["\n3 seeds run"]);
+    assert_eq!(extended.hunt(&words("1..8 --threads 3")).text(), expected);
+    assert_eq!(extended.files(), whole.files());
+}
+
+#[test]
+fn the_journal_is_used_only_for_its_own_search_and_only_once() {
+    let dir = Workdir::new();
+    let words = |seeds: &str| format!("{PAIR} --seeds {seeds}");
+    let row = |seed: u64| format!("{{\"seed\":{seed},\"orders\":0,\"outcome\":\"panicked\"}}\n");
+    assert_eq!(dir.hunt(&words("1..2")).code, Some(0));
+    // Seed 2 is already counted, seed 4 finished before seed 3, and seed 5 was cut off.
+    let journal = [&row(2), &row(4), "damaged\n", &row(4), &row(5)[..12]].concat();
+    fs::write(dir.path("out/seeds.jsonl"), journal).expect("written");
+    let resumed = dir.hunt(&words("1..5"));
+    resumed.has(&["\n4 of 5 seeds run", "panicked: seeds [4]\n", "skipped 1 damaged line:"]);
+
+    fs::write(dir.path("out/seeds.jsonl"), row(1)).expect("written");
+    fs::remove_file(dir.path("out/search.json")).expect("removed");
+    dir.hunt(&words("1..2")).has(&["\n2 seeds run"]);
+}
+
+#[test]
+fn the_next_search_removes_temporary_files() {
+    let dir = Workdir::new();
+    let report = "out/one-win-per-epoch-7";
+    fs::create_dir_all(dir.path(report)).expect("a folder");
+    // The first search writes the report, and the second one has nothing to do.
+    for _ in 0..2 {
+        for name in ["scenario.toml", "reproduce.sh", "report.md"] {
+            fs::write(dir.path(&format!("{report}/.{name}.a1b2c3.part")), "").expect("written");
+        }
+        fs::write(dir.path("out/.search.json.a1b2c3.part"), "").expect("written");
+        assert_eq!(dir.hunt(&format!("{PAIR} --seeds 7..7")).code, Some(3));
+        assert_eq!(dir.files().len(), 5, "{:?}", dir.files().keys());
+    }
+}
+
+#[test]
+fn the_largest_seeds_are_searched_or_rejected() {
+    let dir = Workdir::new();
+    let max = u64::MAX;
+    for more in [&[][..], &["--for", "1h"], &["--orders"]] {
+        let search = |first: u64| {
+            let mut command = program(["hunt", "failover.toml", "--seeds"]);
+            output(command.arg(format!("{first}..{max}")).args(more).current_dir(dir.path("")))
+        };
+        search(max).has(&[&format!("(seed {max})"), "\n1 seed run"]);
+        search(max - 1).has(&[&format!("(seeds {} to {max})", max - 1), "\n2 seeds run"]);
+        search(0).has(&["more than 10000000 seeds"]);
+    }
+    // A scenario's seed is a signed number, so these searches could not save what they find.
+    let signed = i64::MAX as u64;
+    for seeds in [format!("{max}..{max}"), format!("{}..{}", signed - 1000, signed + 1)] {
+        let rejected = dir.hunt(&format!("{PAIR} --seeds {seeds}"));
+        rejected.has(&["too large to be saved"]);
+        assert!(rejected.code == Some(2) && !dir.path("out").exists());
+    }
+}
+
+/// The model that wrote the fixtures in format 1. Later models must refuse them.
+const FORMAT1_MODEL: u32 = 9;
+
+#[test]
+fn a_folder_in_format_1_is_continued() {
+    let old = Workdir::format1("with-known");
+    let words = format!("{PAIR} --seeds 3..12 --known known.txt");
+    if MODEL != FORMAT1_MODEL {
+        return old.refuses(&words, &["the version of the model: 9 then"]);
+    }
+    let opened = old.hunt(&format!("{words} --for 1us"));
+    opened.has(&["(seeds 3 to 10)", "older version, which did not save --known"]);
+    let new = Workdir::new();
+    assert_eq!(old.hunt(&words).text(), new.hunt(&words).text());
+    old.refuses(&format!("{PAIR} --seeds 3..12"), &["a second time` only then"]);
+
+    let with_report = Workdir::format1("with-report").hunt(&format!("{PAIR} --seeds 1..21"));
+    with_report.has(&["\n21 seeds run", "1 seed shows out/one-win-per-epoch-7/report.md"]);
+    let with_orders = Workdir::format1("with-orders").hunt("failover.toml --orders --seeds 1..3");
+    with_orders.has(&["\n3 seeds run", "\nat least 2 orders of messages"]);
+}
+
+#[test]
+fn a_folder_in_format_1_is_compared() {
+    let words = format!("{PAIR} --seeds 1..21");
+    Workdir::format1("with-known").refuses(&words, &["--known: given then, none now"]);
+    Workdir::format1("with-orders").refuses("failover.toml", &["--orders: on then, off now"]);
+    let dir = Workdir::format1("with-report");
+    dir.refuses(&format!("{words} --known known.txt"), &["a second time` only now"]);
+    dir.refuses(&format!("{words} --check epoch-grows"), &["--check: none then, epoch-grows now"]);
+    dir.refuses(&words.replace("1..", "2.."), &["the first seed: 1 then, 2 now"]);
+    dir.refuses("pair.toml --faults kill", &["--faults: force restart then, kill now"]);
+    if MODEL == FORMAT1_MODEL {
+        dir.edit("pair.toml", "masters = 1", "masters = 3");
+        dir.refuses(&words, &["the scenario: `masters = 1`"]);
+    }
+    dir.edit("out/search.json", "model 9", "model 8");
+    dir.refuses(&words, &["the version of the model: 8 then"]);
+}
