@@ -8,7 +8,7 @@ use super::{guarded, run, signatures};
 use crate::base::{Dur, SimTime};
 use crate::check::{Expect, Held, Invariant, Outcome, Role, ledger, ledger::longest_gaps, role_of};
 use crate::files::{self, printable};
-use crate::lab::parallel::par_filter_map;
+use crate::lab::parallel::{par_filter_map, par_map};
 use crate::redis::rules::{Rule, Rules, Version, all};
 use crate::scenario::{Scenario, action_text};
 use crate::trace::{Fact, Level, LogLevel, Names as _, log::Logger};
@@ -17,9 +17,13 @@ use crate::world::plan::{Action, Plan, Step};
 
 /// Number of runs per version.
 pub(crate) const RUNS: u64 = 20;
-/// Minimum number of runs that must reproduce a defect before the report attributes it to specific
-/// rules.
+/// Minimum number of runs that must reproduce a defect before the report looks for its cause.
 const ENOUGH: usize = 3;
+/// Number of runs with fresh seeds that must reproduce a defect before a rule counts as its cause.
+/// A rule that only halves the frequency passes this test less than once in 400 times.
+const FRESH_HITS: usize = 15;
+/// Maximum number of fresh seeds to try.
+const MAX_FRESH_SEEDS: u64 = 400;
 
 /// Removes the temporary files that a killed process left in the folder of a report.
 pub(crate) fn remove_leftovers(folder: &Path) {
@@ -95,33 +99,118 @@ impl<'a> Defect<'a> {
         })
     }
 
-    /// Returns the rules that cause the defect. Each is paired with the values from other versions
-    /// that prevent the defect.
-    fn rules(&self, seeds: &[(u64, u64)]) -> Vec<(&'static Rule, Vec<String>)> {
+    /// Returns the seeds after the first `runs` that are needed to reproduce the defect
+    /// [`FRESH_HITS`] times, or `None` if it is too rare for that.
+    fn fresh_seeds(&self, runs: u64) -> Option<Vec<u64>> {
+        let mut seeds = Vec::new();
+        let mut hits = 0;
+        for start in (0..MAX_FRESH_SEEDS).step_by(RUNS as usize) {
+            let seed = |i: usize| self.scenario.seed.wrapping_add(runs + start + i as u64);
+            let shown = par_map(RUNS as usize, |i| self.lost(seed(i), &|_| ()).is_some());
+            for (i, is_shown) in shown.into_iter().enumerate() {
+                seeds.push(seed(i));
+                hits += usize::from(is_shown);
+                if hits == FRESH_HITS {
+                    return Some(seeds);
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns each rule with each value that it has in another version.
+    fn possible_changes(&self) -> Vec<Change> {
         let Some(node) = self.scenario.plan.nodes.first() else { return Vec::new() };
-        let others = |rule: &'static Rule| {
-            let values = Version::ALL.into_iter().map(move |v| Rules::of(v).value(rule));
-            let others: BTreeSet<String> =
-                values.filter(|value| *value != node.rules.value(rule)).collect();
-            others.into_iter().map(move |value| (rule, value))
-        };
-        let changes: Vec<(&Rule, String)> = all().flat_map(others).collect();
-        let prevent = par_filter_map(changes.len(), |i| {
+        let mut changes = Vec::new();
+        for rule in all() {
+            let mut values = BTreeSet::from(Version::ALL.map(|v| Rules::of(v).value(rule)));
+            values.remove(&node.rules.value(rule));
+            changes.extend(values.into_iter().map(|value| (rule, value)));
+        }
+        changes
+    }
+
+    /// Returns the changes with which none of these seeds reproduces the defect.
+    fn preventing(&self, changes: &[Change], seeds: &[u64]) -> Vec<Change> {
+        par_filter_map(changes.len(), |i| {
             let (rule, value) = &changes[i];
             let set = |rules: &mut Rules| {
                 rules.set(rule.key, value).unwrap_or_else(|e| unreachable!("{e}"))
             };
-            let prevents = seeds.iter().all(|&(seed, _)| self.lost(seed, &set).is_none());
+            let prevents = seeds.iter().all(|&seed| self.lost(seed, &set).is_none());
             prevents.then(|| changes[i].clone())
-        });
-        let mut rules: Vec<(&'static Rule, Vec<String>)> = Vec::new();
-        for (rule, value) in prevent {
-            match rules.last_mut().filter(|(last, _)| last.key == rule.key) {
-                Some((_, values)) => values.push(value),
-                None => rules.push((rule, vec![value])),
-            }
+        })
+    }
+
+    /// Finds out which of the `changes` prevent the defect. `shown` lists those of the first `runs`
+    /// seeds that reproduce it. A change that merely shifts the timing can make the defect vanish
+    /// from these few seeds by chance, so it must also prevent the defect with fresh seeds.
+    fn cause(&self, changes: &[Change], shown: &[u64], runs: u64) -> Cause {
+        if shown.len() < ENOUGH {
+            return Cause::TooRare;
         }
-        rules
+        let suspects = self.preventing(changes, shown);
+        if suspects.is_empty() {
+            return Cause::NoRule;
+        }
+        let Some(fresh) = self.fresh_seeds(runs) else { return Cause::TooRare };
+        let changes = self.preventing(&suspects, &fresh);
+        if changes.is_empty() {
+            return Cause::NoRule;
+        }
+        Cause::Rules { changes, fresh_seeds: fresh.len() }
+    }
+}
+
+/// A rule and another value for it.
+type Change = (&'static Rule, String);
+
+/// The result of looking for the rules behind a defect.
+enum Cause {
+    /// Too few runs reproduce the defect to tell a cause from chance.
+    TooRare,
+    NoRule,
+    /// Each of these changes prevents the defect, also with this number of fresh seeds.
+    Rules {
+        changes: Vec<Change>,
+        fresh_seeds: usize,
+    },
+}
+
+impl Cause {
+    /// Describes the cause of the defect in a scenario.
+    fn markdown(&self, s: &Scenario) -> String {
+        let (changes, fresh_seeds) = match self {
+            Cause::TooRare => {
+                return "The defect depends on exact timing, so too few runs show it to find the \
+                        rule behind it."
+                    .into();
+            }
+            Cause::NoRule => {
+                return "No single rule of another version prevents the defect.".into();
+            }
+            Cause::Rules { changes, fresh_seeds } => (changes, fresh_seeds),
+        };
+        let own = &s.plan.nodes[0].rules;
+        let mut out = format!(
+            "With {fresh_seeds} fresh seeds, this scenario shows the defect {FRESH_HITS} times, \
+             and never after one of these changes:\n"
+        );
+        for group in changes.chunk_by(|(a, _), (b, _)| a.key == b.key) {
+            let rule = group[0].0;
+            let values: Vec<&str> = group.iter().map(|(_, value)| value.as_str()).collect();
+            let _ = write!(
+                out,
+                "\n- `{}` from `{}`, as in {}, to `{}`. {} Source: {}.",
+                rule.key,
+                own.value(rule),
+                own.version,
+                values.join("` or `"),
+                rule.doc,
+                source(rule.source)
+            );
+        }
+        out
     }
 }
 
@@ -177,26 +266,8 @@ pub(crate) fn markdown(s: &Scenario, invariants: &[&'static Invariant], runs: u6
     }
 
     line("\n## Cause\n".into());
-    let rules = if usual.len() < ENOUGH { Vec::new() } else { defect.rules(&usual) };
-    for (rule, values) in &rules {
-        let (key, now) = (rule.key, s.plan.nodes[0].rules.value(rule));
-        let (values, source) = (values.join("` or `"), source(rule.source));
-        line(format!(
-            "- `{key}` is `{now}` in {own}. With `{values}`, the defect does not occur. {} \
-             Source: {source}.",
-            rule.doc
-        ));
-    }
-    if rules.is_empty() {
-        let why = match usual.len() < ENOUGH {
-            true => {
-                "The defect depends on exact timing, so too few runs show it to find the rule \
-                 behind it."
-            }
-            false => "No single rule of another version prevents the defect.",
-        };
-        line(why.into());
-    }
+    let shown: Vec<u64> = usual.iter().map(|&(seed, _)| seed).collect();
+    line(defect.cause(&defect.possible_changes(), &shown, runs).markdown(s));
     line(format!("\n## Timeline\n\n{}\n", setup(s)));
     let ids = if s.plan.nodes.iter().any(|n| n.conf.cluster_enabled) {
         " `<n1>` is the id of n1."
@@ -235,7 +306,8 @@ fn summary(
         true => format!("# {own}: {seen}\n\n"),
         false => format!("# {own}: {}\n\n{}\n", plain(&s.title), story.concat()),
     };
-    if !seen.is_empty() {
+    // If the scenario expects a cost, that is the defect. A violation only leads to it.
+    if !seen.is_empty() && defect.least == Cost::default() {
         let _ = write!(out, "**Expected:** {}\n\n**Observed:** {seen}.\n\n", rules.join(" "));
     }
     let (Cost { lost, gap }, acked) =
@@ -435,6 +507,43 @@ mod tests {
         assert!(lost > 1 && defect.least.lost == lost.div_ceil(2));
         defect.least.lost = lost + 1;
         assert_eq!(defect.lost(s.seed, &|_| ()), None);
+    }
+
+    /// Returns the seeds among the first `runs` that reproduce the defect.
+    fn shown(defect: &Defect, runs: u64) -> Vec<u64> {
+        defect.seeds(runs, &|_| ()).into_iter().map(|(seed, _)| seed).collect()
+    }
+
+    fn change(key: &str, value: &str) -> [Change; 1] {
+        [(all().find(|rule| rule.key == key).expect("a rule"), value.into())]
+    }
+
+    #[test]
+    fn a_rule_that_only_shifts_the_timing_is_no_cause() {
+        let s = load("tests/fixtures/hunt/timing.toml".as_ref()).expect("a scenario");
+        let defect = Defect::new(&s, &s.script.breaks, &run(&s));
+        let shown = shown(&defect, RUNS);
+        let changes = change("repl.download-apart", "yes");
+        assert_eq!(defect.preventing(&changes, &shown).len(), 1, "these seeds suggest the rule");
+        assert!(matches!(defect.cause(&changes, &shown, RUNS), Cause::NoRule));
+    }
+
+    #[test]
+    fn a_rule_that_prevents_the_defect_with_fresh_seeds_is_its_cause() {
+        let s = load("scenarios/regressions/old-votes-forced.toml".as_ref()).expect("a scenario");
+        let defect = Defect::new(&s, &s.script.breaks, &run(&s));
+        let changes = change("election.reset-on-new-master", "following-or-winning");
+        let text = defect.cause(&changes, &shown(&defect, 10), 10).markdown(&s);
+        assert!(text.contains("15 times") && text.contains("- `election.reset-on-new"), "{text}");
+    }
+
+    #[test]
+    fn a_violation_that_only_leads_to_the_cost_is_not_the_defect() {
+        let s = load("scenarios/regressions/coordinated-pause.toml".as_ref()).expect("a scenario");
+        let outcome = run(&s);
+        let defect = Defect::new(&s, &s.script.breaks, &outcome);
+        let text = summary(&defect, Version::default(), &outcome, &[], 0);
+        assert!(text.contains("CLIENT PAUSE") && !text.contains("**Observed:**"), "{text}");
     }
 
     #[test]
