@@ -75,7 +75,7 @@ invariants! {
     ReturnsByVote Always "returns-by-vote" "A master that lost slots takes them back only after an election."
     NoLoops Always "no-replication-loops" "No node of a Valkey cluster follows a node that follows it."
     OneLeader Always "one-leader-per-epoch" "No two sentinels lead a failover of the same master in the same epoch."
-    ChosenHasData Always "chosen-has-data" "A replica that a sentinel promotes has been in sync with a master since its start."
+    ChosenHasData Always "chosen-has-data" "A replica that a sentinel selects for promotion has been in sync with a master since its start."
     LossesExplained Always "losses-explained" "Every acknowledged write that is lost has one of the documented causes."
     EpochsUnique Eventually "config-epochs-unique" "After the last fault all masters have different configEpochs."
     ViewsConverge Eventually "views-converge" "After the last fault all running nodes agree on the owner of every slot."

@@ -62,5 +62,5 @@ fn evidence(outputs: &[String]) -> String {
     };
     let lines = first.lines().skip_while(|line| !line.starts_with("Logs: ")).skip(1);
     let lines: String = lines.map(|line| format!("\n    {}", printable(line))).collect();
-    format!(" showed the defect.{lost} The first one printed:\n{lines}")
+    format!(" showed the defect.{lost} The first one, on other ports, printed:\n{lines}")
 }

@@ -100,6 +100,7 @@ pub(crate) fn script(s: &Scenario, broken: &[&Invariant], ports: &[u16]) -> Scri
             ("@FORM@", &form(&formed, &plan)),
             ("@WRITERS@", &writers(s, &plan, &formed, &outcome)),
             ("@STEPS@", &body),
+            ("@ENDED@", if cost.is_empty() { "" } else { "ended=$(date +%s)\n" }),
             ("@COST@", &cost),
         ],
     );
@@ -298,8 +299,7 @@ impl Steps<'_> {
         })
     }
 
-    /// Quotes the words for the shell. Placeholders such as `{n3.id}` become the shell variable
-    /// with the node's cluster id.
+    /// Quotes the words for the shell. Placeholders such as `{n3.id}` become the node's cluster id.
     fn words(&self, words: &[String]) -> String {
         let words = words.iter().map(|word| {
             let id = self.plan.nodes.iter().find_map(|n| {
@@ -307,7 +307,7 @@ impl Steps<'_> {
                 let quoted = |part: &str| {
                     if part.is_empty() { String::new() } else { shell_quote(part).into_owned() }
                 };
-                Some(format!("{}\"$id_{}\"{}", quoted(before), n.conf.port, quoted(after)))
+                Some(format!("{}\"$(node_id {})\"{}", quoted(before), n.conf.port, quoted(after)))
             });
             id.unwrap_or_else(|| shell_quote(word).into_owned())
         });
@@ -333,10 +333,11 @@ fn form(w: &World, plan: &Plan) -> String {
     let nodes = || plan.nodes.iter().filter(|n| n.start.is_by_itself());
     let clustered = || nodes().filter(|n| n.conf.cluster_enabled);
     let ports: Vec<String> = nodes().map(|n| n.conf.port.to_string()).collect();
-    let each = format!("for p in {}; do", ports.join(" "));
+    let each = "for p in $started; do";
     let mut lines = vec![
-        format!("{each} start $p; done"),
-        format!("{each} logged 'Ready to accept|Sentinel ID' $p; done"),
+        format!("started=\"{}\"", ports.join(" ")),
+        format!("{each} start \"$p\"; done"),
+        format!("{each} logged 'Ready to accept|Sentinel ID' \"$p\"; done"),
     ];
     if let Some(password) = plan.password() {
         lines.insert(0, format!("export REDISCLI_AUTH={}", shell_quote(&password)));
@@ -349,7 +350,7 @@ fn form(w: &World, plan: &Plan) -> String {
             if let Role::ReplicaOf(master) = role_of(w, &n.name) {
                 let master =
                     plan.nodes.iter().find(|other| other.name == master).map_or(0, |n| n.conf.port);
-                replicas.push(format!("await {port} OK cluster replicate \"$id_{master}\""));
+                replicas.push(format!("await {port} OK cluster replicate \"$(node_id {master})\""));
                 synced.push(format!("await {port} master_link_status:up info replication"));
                 continue;
             }
@@ -365,14 +366,14 @@ fn form(w: &World, plan: &Plan) -> String {
                 ));
             }
         }
-        lines.push(format!("{each} ask $p cluster meet 127.0.0.1 {}; done", first.conf.port));
+        lines.push(format!("{each} ask \"$p\" cluster meet 127.0.0.1 {}; done", first.conf.port));
         lines.push(format!(
-            "{each} await $p cluster_known_nodes:{} cluster info; done",
+            "{each} await \"$p\" cluster_known_nodes:{} cluster info; done",
             clustered().count()
         ));
-        lines.push(format!("{each} eval \"id_$p=$(ask $p cluster myid)\"; done"));
+        lines.push(format!("{each} ask \"$p\" cluster myid > \"$dir/$p/id\"; done"));
         lines.extend(replicas.into_iter().chain(synced));
-        lines.push(format!("{each} await $p cluster_state:ok cluster info; done"));
+        lines.push(format!("{each} await \"$p\" cluster_state:ok cluster info; done"));
         // Each node hears from all others within half a node timeout.
         calm = Dur::ms(first.conf.cluster_node_timeout / 2) + Dur::secs(3);
     } else if plan.formation != Formation::None {
@@ -505,9 +506,9 @@ const QUESTIONS: &[(&[&str], &str)] = &[
         r#"
     for p in $ports; do
         ask "$p" info sentinel 2>/dev/null | sed -n "s/^master.*:name=\([^,]*\),.*address=[^,]*:\([0-9]*\),.*/$p \1 \2/p"
-    done | while read -r p name master; do
+    done | while read -r sentinel name master; do
         role=$(ask "$master" role 2>/dev/null < /dev/null | head -n 1)
-        echo "sentinel $p says that $name is $master, which is ${role:-down}"
+        echo "sentinel $sentinel says that $name is $master, which is ${role:-down}"
     done | awk '
         { all = all $0 "\n"; if ($NF != "master" || ($5 in master) && master[$5] != $7) wrong = 1; master[$5] = $7 }
         END { if (wrong) printf "%s", all }'"#,
@@ -554,9 +555,12 @@ const SHELL: &str = r#"#!/bin/sh
 # Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
 # Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
 # valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
-@LEFT OUT@ports="@PORTS@" # @NAMES@
+@LEFT OUT@#
+# shellcheck disable=SC2016 # a `$` in the scenario's commands and passwords must not expand
+ports="@PORTS@" # @NAMES@
 server=${1:?the path of redis-server or valkey-server is missing}
-cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 2; }
+cli=$(command -v redis-cli || command -v valkey-cli)
+[ -n "$cli" ] || { echo "redis-cli is not installed" >&2; exit 2; }
 dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
 
 conf() { # conf PORT: print the configuration of a server
@@ -607,6 +611,9 @@ logged() { # logged PATTERN PORT: wait until the server logs such a line. With t
     echo "$dir/$2/log has no line with: $1" >&2
     exit 2
 }
+node_id() { # node_id PORT: print the id that a cluster node had at the start
+    cat "$dir/$1/id"
+}
 logs() { # print all logs in the order of time, with the port before each line
     for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
 }
@@ -624,7 +631,10 @@ violations() {
 @QUESTION@
 }
 
-trap 'for p in $ports; do signal KILL "$p"; done' EXIT
+stop_all() {
+    for each in $ports; do signal KILL "$each"; done
+}
+trap stop_all EXIT
 trap 'exit 2' HUP INT TERM
 
 form() { # start the servers and connect them
@@ -632,16 +642,14 @@ form() { # start the servers and connect them
 form > "$dir/form.txt"
 
 @WRITERS@@STEPS@
-ended=$(date +%s)
-found=$(violations)
+@ENDED@found=$(violations)
 echo "Logs: $dir"
-@COST@if [ -n "$found" ]; then
-    echo "The defect occurred:"
-    echo "$found"
-    exit 0
+@COST@if [ -z "$found" ]; then
+    echo "The defect did not occur."
+    exit 1
 fi
-echo "The defect did not occur."
-exit 1
+echo "The defect occurred:"
+echo "$found"
 "#;
 
 #[cfg(test)]
@@ -703,6 +711,47 @@ mod tests {
         assert_eq!(after.lines().nth(2), Some("ask \"$who\" SENTINEL RESET mymaster"));
     }
 
+    /// Returns the script for a scenario as `explain --report` writes it.
+    fn script_of(s: &Scenario) -> String {
+        let ports: Vec<u16> = (21_001..).take(s.plan.nodes.len()).collect();
+        script(s, &s.script.breaks, &ports).text
+    }
+
+    /// Panics if shellcheck is installed and has a complaint about the script.
+    fn shellcheck(text: &str) {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(&file, text).expect("written");
+        match Command::new("shellcheck").arg(file.path()).output() {
+            Ok(out) => assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stdout)),
+            Err(e) => assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{e}"),
+        }
+    }
+
+    #[test]
+    fn the_scripts_in_the_book_are_up_to_date() {
+        for folder in std::fs::read_dir("book/src/found").expect("the reports") {
+            let folder = folder.expect("an entry").path();
+            let s = crate::scenario::load(&folder.join("scenario.toml")).expect("a scenario");
+            let path = folder.join("reproduce.sh");
+            let text = script_of(&s);
+            if std::env::var_os("SLOTSCOPE_BLESS").is_some() {
+                std::fs::write(&path, &text).expect("written");
+            }
+            assert_eq!(std::fs::read_to_string(&path).expect("a script"), text, "{path:?}");
+            shellcheck(&text);
+        }
+    }
+
+    #[test]
+    fn every_question_passes_shellcheck() {
+        let text = "title = \"t\"\nend = \"1s\"\n[cluster]\nmasters = 1\nform = \"nodes.conf\"\n";
+        let mut s = parse("t", text, Path::new("")).unwrap_or_else(|e| panic!("{e}"));
+        for (names, _) in QUESTIONS {
+            s.script.breaks = vec![hunt::wanted(names[0]).expect("a check")];
+            shellcheck(&script_of(&s));
+        }
+    }
+
     #[test]
     fn the_texts_of_users_stay_text() {
         let text = r#"
@@ -731,7 +780,7 @@ mod tests {
         };
         assert_eq!(
             line("ask 21001 SET"),
-            ["ask", "21001", "SET", "$(id) @STEPS@", "x$id_21002", "&"]
+            ["ask", "21001", "SET", "$(id) @STEPS@", "x$(node_id 21002)", "&"]
         );
         assert_eq!(line("export"), ["export", "REDISCLI_AUTH=a'b$(id)"]);
         assert!(
@@ -744,5 +793,6 @@ mod tests {
         );
         let shell = Command::new("sh").args(["-n", "-c", &made.text]).status();
         assert!(shell.expect("sh runs").success(), "{}", made.text);
+        shellcheck(&made.text);
     }
 }

@@ -4,9 +4,12 @@
 # Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
 # Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
 # valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
+#
+# shellcheck disable=SC2016 # a `$` in the scenario's commands and passwords must not expand
 ports="21001 21002 21003 21004 21005" # n1=21001 n2=21002 s1=21003 s2=21004 s3=21005
 server=${1:?the path of redis-server or valkey-server is missing}
-cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 2; }
+cli=$(command -v redis-cli || command -v valkey-cli)
+[ -n "$cli" ] || { echo "redis-cli is not installed" >&2; exit 2; }
 dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
 
 conf() { # conf PORT: print the configuration of a server
@@ -72,6 +75,9 @@ logged() { # logged PATTERN PORT: wait until the server logs such a line. With t
     echo "$dir/$2/log has no line with: $1" >&2
     exit 2
 }
+node_id() { # node_id PORT: print the id that a cluster node had at the start
+    cat "$dir/$1/id"
+}
 logs() { # print all logs in the order of time, with the port before each line
     for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
 }
@@ -84,7 +90,7 @@ wins() { # print the epoch of each election that was won
              /election won/ { print epoch }' "$dir/$p/log"
     done
 }
-# The script looks for a violation of this rule: A replica that a sentinel promotes has been in sync with a master since its start. The clients must also be unable to write for at least 10024 ms.
+# The script looks for a violation of this rule: A replica that a sentinel selects for promotion has been in sync with a master since its start. The clients must also be unable to write for at least 10024 ms.
 violations() {
     logs | awk '
         /Ready to accept/ { synced[$1] = 0 }
@@ -92,12 +98,16 @@ violations() {
         /[+]selected-slave/ && !synced[$12] { print "sentinel " $1 " chose " $12 ", which has not been in sync since its start" }'
 }
 
-trap 'for p in $ports; do signal KILL "$p"; done' EXIT
+stop_all() {
+    for each in $ports; do signal KILL "$each"; done
+}
+trap stop_all EXIT
 trap 'exit 2' HUP INT TERM
 
 form() { # start the servers and connect them
-    for p in 21001 21002 21003 21004 21005; do start $p; done
-    for p in 21001 21002 21003 21004 21005; do logged 'Ready to accept|Sentinel ID' $p; done
+    started="21001 21002 21003 21004 21005"
+    for p in $started; do start "$p"; done
+    for p in $started; do logged 'Ready to accept|Sentinel ID' "$p"; done
     sleep 15
 }
 form > "$dir/form.txt"
@@ -136,10 +146,9 @@ set -- $(grep -h '^[0-9]' "$dir"/*.writes | sort -n | awk -v end="$ended" '
     }')
 echo "Lost writes: $1 of $2 acknowledged. Longest time without a write to a shard: $3 ms."
 [ "$1" -ge 0 ] && [ "$3" -ge 10024 ] || found=
-if [ -n "$found" ]; then
-    echo "The defect occurred:"
-    echo "$found"
-    exit 0
+if [ -z "$found" ]; then
+    echo "The defect did not occur."
+    exit 1
 fi
-echo "The defect did not occur."
-exit 1
+echo "The defect occurred:"
+echo "$found"

@@ -4,9 +4,12 @@
 # Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
 # Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
 # valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
+#
+# shellcheck disable=SC2016 # a `$` in the scenario's commands and passwords must not expand
 ports="21001 21002 21003 21004 21005 21006 21007 21008 21009" # n1=21001 n2=21002 n3=21003 n4=21004 n5=21005 n6=21006 n7=21007 n8=21008 n9=21009
 server=${1:?the path of redis-server or valkey-server is missing}
-cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 2; }
+cli=$(command -v redis-cli || command -v valkey-cli)
+[ -n "$cli" ] || { echo "redis-cli is not installed" >&2; exit 2; }
 dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
 
 conf() { # conf PORT: print the configuration of a server
@@ -63,6 +66,9 @@ logged() { # logged PATTERN PORT: wait until the server logs such a line. With t
     echo "$dir/$2/log has no line with: $1" >&2
     exit 2
 }
+node_id() { # node_id PORT: print the id that a cluster node had at the start
+    cat "$dir/$1/id"
+}
 logs() { # print all logs in the order of time, with the port before each line
     for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
 }
@@ -98,34 +104,38 @@ END
     diff "$dir/simulated" "$dir/real" >&2 && cat "$dir/real"
 }
 
-trap 'for p in $ports; do signal KILL "$p"; done' EXIT
+stop_all() {
+    for each in $ports; do signal KILL "$each"; done
+}
+trap stop_all EXIT
 trap 'exit 2' HUP INT TERM
 
 form() { # start the servers and connect them
-    for p in 21001 21002 21003 21004 21005 21006 21007 21008 21009; do start $p; done
-    for p in 21001 21002 21003 21004 21005 21006 21007 21008 21009; do logged 'Ready to accept|Sentinel ID' $p; done
+    started="21001 21002 21003 21004 21005 21006 21007 21008 21009"
+    for p in $started; do start "$p"; done
+    for p in $started; do logged 'Ready to accept|Sentinel ID' "$p"; done
     ask 21001 cluster set-config-epoch 1
     ask 21001 cluster addslots $(seq 0 5460)
     ask 21002 cluster set-config-epoch 2
     ask 21002 cluster addslots $(seq 5461 10922)
     ask 21003 cluster set-config-epoch 3
     ask 21003 cluster addslots $(seq 10923 16383)
-    for p in 21001 21002 21003 21004 21005 21006 21007 21008 21009; do ask $p cluster meet 127.0.0.1 21001; done
-    for p in 21001 21002 21003 21004 21005 21006 21007 21008 21009; do await $p cluster_known_nodes:9 cluster info; done
-    for p in 21001 21002 21003 21004 21005 21006 21007 21008 21009; do eval "id_$p=$(ask $p cluster myid)"; done
-    await 21004 OK cluster replicate "$id_21001"
-    await 21005 OK cluster replicate "$id_21002"
-    await 21006 OK cluster replicate "$id_21003"
-    await 21007 OK cluster replicate "$id_21001"
-    await 21008 OK cluster replicate "$id_21002"
-    await 21009 OK cluster replicate "$id_21003"
+    for p in $started; do ask "$p" cluster meet 127.0.0.1 21001; done
+    for p in $started; do await "$p" cluster_known_nodes:9 cluster info; done
+    for p in $started; do ask "$p" cluster myid > "$dir/$p/id"; done
+    await 21004 OK cluster replicate "$(node_id 21001)"
+    await 21005 OK cluster replicate "$(node_id 21002)"
+    await 21006 OK cluster replicate "$(node_id 21003)"
+    await 21007 OK cluster replicate "$(node_id 21001)"
+    await 21008 OK cluster replicate "$(node_id 21002)"
+    await 21009 OK cluster replicate "$(node_id 21003)"
     await 21004 master_link_status:up info replication
     await 21005 master_link_status:up info replication
     await 21006 master_link_status:up info replication
     await 21007 master_link_status:up info replication
     await 21008 master_link_status:up info replication
     await 21009 master_link_status:up info replication
-    for p in 21001 21002 21003 21004 21005 21006 21007 21008 21009; do await $p cluster_state:ok cluster info; done
+    for p in $started; do await "$p" cluster_state:ok cluster info; done
     sleep 5.5
 }
 form > "$dir/form.txt"
@@ -177,10 +187,9 @@ set -- $(grep -h '^[0-9]' "$dir"/*.writes | sort -n | awk -v end="$ended" '
     }')
 echo "Lost writes: $1 of $2 acknowledged. Longest time without a write to a shard: $3 ms."
 [ "$1" -ge 609 ] && [ "$3" -ge 4119 ] || found=
-if [ -n "$found" ]; then
-    echo "The defect occurred:"
-    echo "$found"
-    exit 0
+if [ -z "$found" ]; then
+    echo "The defect did not occur."
+    exit 1
 fi
-echo "The defect did not occur."
-exit 1
+echo "The defect occurred:"
+echo "$found"

@@ -4,9 +4,12 @@
 # Usage: sh reproduce.sh PATH-OF-SERVER [FOLDER]
 # Starts real servers on 127.0.0.1, at the ports below and, for the cluster bus, at these plus 10000. Needs redis-cli or
 # valkey-cli. The logs stay in a new folder within FOLDER. Ends with 0 if the defect occurs, 1 if not, 2 after an error.
+#
+# shellcheck disable=SC2016 # a `$` in the scenario's commands and passwords must not expand
 ports="21001 21002 21003 21004 21005 21006" # n1=21001 n2=21002 n3=21003 s1=21004 s2=21005 s3=21006
 server=${1:?the path of redis-server or valkey-server is missing}
-cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 2; }
+cli=$(command -v redis-cli || command -v valkey-cli)
+[ -n "$cli" ] || { echo "redis-cli is not installed" >&2; exit 2; }
 dir=$(mktemp -d "${2:-${TMPDIR:-/tmp}}/reproduce.XXXXXX") && dir=$(cd "$dir" && pwd) || exit 2
 
 conf() { # conf PORT: print the configuration of a server
@@ -72,6 +75,9 @@ logged() { # logged PATTERN PORT: wait until the server logs such a line. With t
     echo "$dir/$2/log has no line with: $1" >&2
     exit 2
 }
+node_id() { # node_id PORT: print the id that a cluster node had at the start
+    cat "$dir/$1/id"
+}
 logs() { # print all logs in the order of time, with the port before each line
     for p in $ports; do sed "s/^/$p /" "$dir/$p/log" 2>/dev/null; done | sort -s -k3,3n -k6,6
 }
@@ -88,20 +94,24 @@ wins() { # print the epoch of each election that was won
 violations() {
     for p in $ports; do
         ask "$p" info sentinel 2>/dev/null | sed -n "s/^master.*:name=\([^,]*\),.*address=[^,]*:\([0-9]*\),.*/$p \1 \2/p"
-    done | while read -r p name master; do
+    done | while read -r sentinel name master; do
         role=$(ask "$master" role 2>/dev/null < /dev/null | head -n 1)
-        echo "sentinel $p says that $name is $master, which is ${role:-down}"
+        echo "sentinel $sentinel says that $name is $master, which is ${role:-down}"
     done | awk '
         { all = all $0 "\n"; if ($NF != "master" || ($5 in master) && master[$5] != $7) wrong = 1; master[$5] = $7 }
         END { if (wrong) printf "%s", all }'
 }
 
-trap 'for p in $ports; do signal KILL "$p"; done' EXIT
+stop_all() {
+    for each in $ports; do signal KILL "$each"; done
+}
+trap stop_all EXIT
 trap 'exit 2' HUP INT TERM
 
 form() { # start the servers and connect them
-    for p in 21001 21002 21003 21004 21005 21006; do start $p; done
-    for p in 21001 21002 21003 21004 21005 21006; do logged 'Ready to accept|Sentinel ID' $p; done
+    started="21001 21002 21003 21004 21005 21006"
+    for p in $started; do start "$p"; done
+    for p in $started; do logged 'Ready to accept|Sentinel ID' "$p"; done
     sleep 15
 }
 form > "$dir/form.txt"
@@ -116,13 +126,11 @@ sleep 0.342
 ask "$who" SENTINEL RESET mymaster
 sleep 46.5
 
-ended=$(date +%s)
 found=$(violations)
 echo "Logs: $dir"
-if [ -n "$found" ]; then
-    echo "The defect occurred:"
-    echo "$found"
-    exit 0
+if [ -z "$found" ]; then
+    echo "The defect did not occur."
+    exit 1
 fi
-echo "The defect did not occur."
-exit 1
+echo "The defect occurred:"
+echo "$found"
