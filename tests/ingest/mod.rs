@@ -5,6 +5,7 @@
 mod formats;
 mod lasting;
 mod lines;
+mod simulated;
 
 use std::path::{Path, PathBuf};
 

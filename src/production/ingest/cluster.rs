@@ -11,7 +11,7 @@ use crate::trace::text::{denied, headline};
 use crate::trace::{
     CantFailover, DenyReason, Event, Fact, FactId, FailClearReason, HostId, NodeId, Trace,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const SECOND: u64 = 1_000_000;
 
@@ -49,7 +49,7 @@ struct Said {
     elections: Vec<u64>,
     /// The epoch of the last election.
     epoch: u64,
-    /// Votes received in the last election.
+    /// Votes in the last election, according to the logs of the voters or the node's own count.
     votes: u32,
     /// The most recent reason the node logged for being unable to fail over.
     hindered: Option<CantFailover>,
@@ -68,6 +68,7 @@ struct Reader<'a> {
     node_timeout: u64,
     nodes: BTreeMap<NodeId, Watched>,
     hosts: BTreeMap<HostId, Said>,
+    voters: Voters,
     /// The cluster state that each node last reported. True means ok.
     states: BTreeMap<HostId, bool>,
     /// When each running node began to report that the cluster is down.
@@ -87,6 +88,23 @@ struct Reader<'a> {
     out: Vec<Outage>,
 }
 
+/// The masters that voted for a candidate in an epoch.
+type Voters = BTreeMap<(HostId, u64), BTreeSet<HostId>>;
+
+/// Collects all votes in advance. Logs have a resolution of a millisecond and clocks differ, so a
+/// vote can be sorted before the start of its election, or after the win.
+fn voters(trace: &Trace, names: &Registry) -> Voters {
+    let mut voters = Voters::new();
+    for e in &trace.events {
+        if let Fact::VoteGranted { to, epoch } = e.fact
+            && let Some(candidate) = names.owner(to)
+        {
+            voters.entry((candidate, epoch)).or_default().insert(e.host);
+        }
+    }
+    voters
+}
+
 /// Returns the outages in the logs, which end at `end`. `timeout` is `cluster-node-timeout` in ms.
 pub(super) fn outages(
     trace: &Trace,
@@ -102,6 +120,7 @@ pub(super) fn outages(
         node_timeout: timeout * 1000,
         nodes: BTreeMap::new(),
         hosts: BTreeMap::new(),
+        voters: voters(trace, names),
         states: BTreeMap::new(),
         failing: BTreeMap::new(),
         is_minority: false,
@@ -196,7 +215,8 @@ impl Reader<'_> {
             }
             Fact::ElectionStarted { epoch, .. } => {
                 said.elections.push(now);
-                (said.votes, said.epoch) = (0, *epoch);
+                said.epoch = *epoch;
+                said.votes = self.voters.get(&(host, *epoch)).map_or(0, |all| all.len() as u32);
             }
             Fact::VoteDenied { to, why } => {
                 if let Some(candidate) = self.names.owner(*to) {
@@ -208,9 +228,6 @@ impl Reader<'_> {
             Fact::VotesCounted { votes, .. } => said.votes = said.votes.max(*votes),
             Fact::VoteGranted { to, .. } => {
                 let candidate = self.names.owner(*to);
-                if let Some(candidate) = candidate {
-                    self.hosts.entry(candidate).or_default().votes += 1;
-                }
                 if !candidate.is_some_and(|host| self.signs.wrote(host)) {
                     self.granted = Some((now, *to));
                 }

@@ -1,0 +1,89 @@
+//! `ingest` with the logs of simulated runs, whose true course is known, and with damaged files.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use flate2::{Compression, write::GzEncoder};
+use serde_json::Value;
+
+use crate::support::program::{Output, output, program};
+
+fn in_folder(folder: &Path, args: &[&str]) -> Output {
+    output(program(args).current_dir(folder))
+}
+
+#[test]
+fn counts_the_votes_of_the_run() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    for seed in 1..=24 {
+        // The logs are read in the order of their names, so vary which node is the candidate.
+        let masters = [3, 5][seed % 2];
+        let victim = seed % masters + 1;
+        let scenario = format!(
+            "title = \"t\"\nend = \"6s\"\nseed = {seed}\n[cluster]\nform = \"nodes.conf\"\n\
+             masters = {masters}\nconfig = {{ cluster-node-timeout = 1000, loglevel = \"notice\", \
+             repl-diskless-sync-delay = 0 }}\n[[step]]\nat = \"1s\"\ndo.kill = \"n{victim}\"\n"
+        );
+        std::fs::write(folder.join("s.toml"), scenario).expect("written");
+        let logs = format!("logs-{seed}");
+        in_folder(folder, &["run", "s.toml", "--log", &logs, "--trace", "trace"]);
+        let trace = std::fs::read_to_string(folder.join("trace")).expect("a trace");
+        let events = trace.lines().filter(|line| line.contains("VoteGranted"));
+        let votes: Vec<Value> = events.map(|e| serde_json::from_str(e).expect("JSON")).collect();
+        let last = votes.last().expect("an election");
+        let count = votes.iter().filter(|vote| vote["epoch"] == last["epoch"]).count();
+        let wanted = format!("{count} votes for {}", last["to"].as_str().expect("a name"));
+        in_folder(folder, &["ingest", "--brief", &logs]).has(&[&wanted]);
+        let mut args = vec!["ingest".to_string(), "--brief".into()];
+        args.extend((1..=2 * masters).rev().map(|n| format!("{logs}/n{n}.log")));
+        output(program(args).current_dir(folder)).has(&[&wanted]);
+    }
+}
+
+const FIRST: &str = "1:S 20 Dec 2026 10:00:00.000 # Start of election delayed for 750 milliseconds \
+                     (rank #0, offset 1).\n";
+const SECOND: &str = "1:S 20 Dec 2026 10:00:00.800 # Starting a failover election for epoch 77.\n";
+
+fn gzip(text: &str, level: Compression) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), level);
+    encoder.write_all(text.as_bytes()).expect("written");
+    encoder.finish().expect("compressed")
+}
+
+fn ingest_gzip(bytes: &[u8]) -> Output {
+    let folder = tempfile::tempdir().expect("a folder");
+    std::fs::write(folder.path().join("n1.log.gz"), bytes).expect("written");
+    in_folder(folder.path(), &["ingest", "n1.log.gz"])
+}
+
+#[test]
+fn reads_gzip_files_with_several_members_and_padding() {
+    let [first, second, empty] = [FIRST, SECOND, ""].map(|text| gzip(text, Compression::best()));
+    for padding in [0, 1, 512, 100_000] {
+        let output = ingest_gzip(&[&first[..], &empty, &second, &vec![0; padding]].concat());
+        assert_eq!(output.code, Some(0), "{}", output.err);
+        output.has(&["750", "epoch 77"]);
+    }
+}
+
+#[test]
+fn rejects_damaged_gzip_files() {
+    let whole = gzip(&[FIRST, SECOND].concat(), Compression::none());
+    let rejects = |bytes: &[u8], why: &str| {
+        let output = ingest_gzip(bytes);
+        assert_eq!(output.code, Some(2), "{}", output.out);
+        output.has(&["n1.log.gz", why]);
+    };
+    let delay = whole.windows(3).position(|bytes| bytes == b"750").expect("stored as it is");
+    // In the text, the checksum and the length.
+    for at in [delay, whole.len() - 8, whole.len() - 4] {
+        let mut flipped = whole.clone();
+        flipped[at] ^= 1;
+        rejects(&flipped, "corrupt");
+    }
+    for length in [2, 9, 12, delay, whole.len() - 8, whole.len() - 1] {
+        rejects(&whole[..length], "truncated");
+    }
+    rejects(&[&whole, SECOND.as_bytes()].concat(), "corrupt");
+}
