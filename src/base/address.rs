@@ -76,6 +76,13 @@ pub fn shown(ip: Ipv4Addr) -> String {
     text
 }
 
+/// Serialises the address as Redis prints it. Every serialised address field needs this, or it
+/// would show the placeholder.
+#[cfg(feature = "engine")]
+pub(crate) fn serialize<S: serde::Serializer>(ip: &Ipv4Addr, s: S) -> Result<S::Ok, S::Error> {
+    s.serialize_str(&shown(*ip))
+}
+
 /// Appends the address to `out`. Ten times as fast as `write!`.
 pub fn show(ip: Ipv4Addr, out: &mut String) {
     if let Some(text) = text_of(ip) {

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::sentinel::{SentinelEvent, SentinelNote};
 use super::{HostId, NodeId, thought::SentinelThought};
-use crate::base::Dur;
+use crate::base::{Dur, address};
 
 fn is_none(number: &u64) -> bool {
     *number == 0
@@ -138,7 +138,10 @@ pub enum Fact {
     /// open.
     Crashed,
     /// The machine's address changed.
-    Moved { ip: Ipv4Addr },
+    Moved {
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+    },
     /// The node was restarted with a different server version.
     Upgraded { release: Arc<str> },
     /// The process received SIGSTOP, or its virtual machine stalled.
@@ -175,11 +178,24 @@ pub enum Fact {
 
     // ---- links and membership ------------------------------------------------------------------
     /// This node learned its own address from the socket of a MEET or PING.
-    IpLearned { ip: Ipv4Addr },
+    IpLearned {
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+    },
     /// Another node's address changed.
-    AddressUpdated { node: NodeId, ip: Ipv4Addr, port: u16 },
+    AddressUpdated {
+        node: NodeId,
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        port: u16,
+    },
     /// This node added a placeholder with a random id for an address it wants to meet.
-    HandshakeStarted { node: NodeId, ip: Ipv4Addr, port: u16 },
+    HandshakeStarted {
+        node: NodeId,
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        port: u16,
+    },
     /// The reply to a MEET revealed the node's real id.
     Renamed { from: NodeId, to: NodeId },
     /// The node replied, which completes the handshake.
@@ -196,15 +212,29 @@ pub enum Fact {
     /// address.
     WrongNode { node: NodeId, age_ms: u64, flags: u16 },
     /// The link to another node's bus port is up.
-    LinkConnected { node: NodeId, ip: Ipv4Addr, cport: u16 },
+    LinkConnected {
+        node: NodeId,
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        cport: u16,
+    },
     /// The other node's bus port refused the connection.
-    LinkRefused { node: NodeId, ip: Ipv4Addr, cport: u16 },
+    LinkRefused {
+        node: NodeId,
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        cport: u16,
+    },
     /// The other end closed the link.
     LinkLost { node: NodeId },
     /// This node closed a link because no reply came for half the node timeout.
     LinkDropped { node: NodeId },
     /// Another node connected to this node's bus port.
-    LinkAccepted { ip: Ipv4Addr, port: u16 },
+    LinkAccepted {
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        port: u16,
+    },
     /// This node sent its once-per-second PING, to whichever of five random nodes had the oldest
     /// PONG.
     Pinged { node: NodeId },
@@ -350,7 +380,12 @@ pub enum Fact {
     /// partial resynchronisation.
     MasterCached,
     /// This replica is about to connect to its master.
-    ConnectingToMaster { ip: Ipv4Addr, port: u16, again: bool },
+    ConnectingToMaster {
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        port: u16,
+        again: bool,
+    },
     /// This replica started connecting to its master.
     SyncStarted,
     /// The connection to the master is up.
@@ -432,7 +467,11 @@ pub enum Fact {
     /// The replica was disconnected because its output buffer exceeded a limit.
     ReplicaOverfull { addr: Arc<str> },
     /// The synchronisation failed, and this replica reconnects to its master immediately.
-    ReconnectingToMaster { ip: Ipv4Addr, port: u16 },
+    ReconnectingToMaster {
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        port: u16,
+    },
     /// The connection broke during the transfer of the dump.
     SyncBroken { error: &'static str },
     /// The connection broke during the handshake.
@@ -446,7 +485,12 @@ pub enum Fact {
     /// This node was promoted, and its history continues under a new replication id.
     SecondaryReplid { old: [u8; 20], offset: i64, new: [u8; 20] },
     /// An operator or a sentinel made this node a replica of the given address.
-    ReplicaofEnabled { ip: Ipv4Addr, port: u16, by: Arc<str> },
+    ReplicaofEnabled {
+        #[serde(serialize_with = "address::serialize")]
+        ip: Ipv4Addr,
+        port: u16,
+        by: Arc<str>,
+    },
     /// An operator, a sentinel, or the old master's FAILOVER made this node a master.
     MasterModeEnabled { request: &'static str, by: Arc<str> },
     /// FAILOVER: writes are paused until the given replica (or any replica, if none is given) has
@@ -549,7 +593,11 @@ pub enum Fact {
     /// redis-cli exited.
     ToolEnded { code: u8 },
     /// This node received a command.
-    CommandRead { from: Ipv4Addr, text: Arc<str> },
+    CommandRead {
+        #[serde(serialize_with = "address::serialize")]
+        from: Ipv4Addr,
+        text: Arc<str>,
+    },
 }
 
 impl Fact {

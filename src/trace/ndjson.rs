@@ -17,7 +17,7 @@ use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::Value;
 
 use super::{Event, FactId, HostId, NodeId, Trace, text::Names};
-use crate::base::{Dur, SimTime, address};
+use crate::base::{Dur, SimTime};
 
 /// Key of the temporary object that wraps an id until it is replaced with a name. No real field
 /// name starts with `$`.
@@ -78,8 +78,7 @@ impl<N: Names> Serialize for Line<'_, N> {
     }
 }
 
-/// Replaces tagged ids with names, 20-byte arrays with hex strings, and placeholder addresses with
-/// the real IPv6 address or host name.
+/// Replaces tagged ids with names, and 20-byte arrays with hex strings.
 fn named(value: Value, names: &impl Names) -> Value {
     match value {
         Value::Object(mut map) => {
@@ -93,17 +92,12 @@ fn named(value: Value, names: &impl Names) -> Value {
             map.values_mut().for_each(|v| *v = named(v.take(), names));
             Value::Object(map)
         }
-        Value::Array(bytes) if bytes.len() == 20 => bytes
+        Value::Array(bytes) if bytes.len() == 20 && bytes.iter().all(Value::is_u64) => bytes
             .iter()
             .map(|b| format!("{:02x}", b.as_u64().unwrap_or(0)))
             .collect::<String>()
             .into(),
-        // IPv6 addresses and host names are stored as placeholders, which are IPv4 addresses in
-        // 240.0.0.0/4.
-        Value::String(text) if text.starts_with("2") => match text.parse() {
-            Ok(ip) => address::shown(ip).into(),
-            Err(_) => text.into(),
-        },
+        Value::Array(items) => items.into_iter().map(|item| named(item, names)).collect(),
         other => other,
     }
 }

@@ -6,11 +6,12 @@ use serde::Serialize;
 
 use super::text::{Names, Topic, sentences};
 use super::{Level, LogLevel, read::is_id};
-use crate::base::{Lang, Localized, address::shown, localized};
+use crate::base::{Lang, Localized, address, address::shown, localized};
 
 /// Address and port of an instance. Port 0 means that the address is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Place {
+    #[serde(serialize_with = "address::serialize")]
     pub ip: Ipv4Addr,
     pub port: u16,
 }
@@ -49,8 +50,7 @@ pub struct Subject {
     pub group: Arc<str>,
     /// The address of the monitored master.
     pub master: Place,
-    /// The host as written in the event, if it is not an IPv4 address. In that case, the IP in `at`
-    /// is unset.
+    /// The host as written in the event, if it was read from a log and is not an IPv4 address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<Arc<str>>,
 }

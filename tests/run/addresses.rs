@@ -153,3 +153,46 @@ fn finds_a_pod_that_changed_its_address() {
     meets_expectations("addresses", "moves-by-name.toml");
     meets_expectations("addresses", "moves-without-name.toml");
 }
+
+/// Returns the addresses in a text that no machine has: placeholders, which are in 240.0.0.0/4, and
+/// the unspecified address as that of a node.
+fn invented_addresses(text: &str) -> Vec<&str> {
+    let words = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+    let is_placeholder = |word: &&str| {
+        let ip = word.trim_matches('.').parse::<std::net::Ipv4Addr>();
+        ip.is_ok_and(|ip| ip.octets()[0] >= 240)
+    };
+    let unspecified = text.matches("\"ip\":\"0.0.0.0\"").chain(text.matches(" 0.0.0.0:"));
+    words.filter(is_placeholder).chain(unspecified).collect()
+}
+
+#[test]
+fn no_output_has_an_invented_address() {
+    for name in ["ipv6-cluster", "ipv6-sentinel", "names", "cluster-names", "moves-by-name"] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let path = |name: &str| folder.path().join(name).to_str().expect("a path").to_string();
+        let scenario = format!("{name}.toml");
+        let [logs, trace, read] = ["logs", "trace", "read"].map(path);
+        let mut outputs = Vec::new();
+        for args in [
+            &["run", &scenario, "--log", &logs, "--trace", &trace][..],
+            &["run", &scenario, "--format", "json"],
+            &["explain", &scenario],
+            &["explain", &scenario, "--format", "json"],
+            &["ingest", &logs, "--trace", &read],
+        ] {
+            let output = in_inputs("addresses", args);
+            assert_eq!(output.code, Some(0), "{args:?}: {}", output.err);
+            outputs.push((format!("{args:?}"), output.text()));
+        }
+        let logs = std::fs::read_dir(logs).expect("logs").map(|file| file.expect("a log").path());
+        for file in logs.chain([trace.into(), read.into()]) {
+            let text = std::fs::read_to_string(&file).expect("a text");
+            outputs.push((file.display().to_string(), text));
+        }
+        for (what, text) in outputs {
+            assert_eq!(invented_addresses(&text).first(), None, "{name}: {what}");
+            assert!(!text.contains("\"$host\"") && !text.contains("\"$node\""), "{name}: {what}");
+        }
+    }
+}

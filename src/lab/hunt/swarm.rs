@@ -230,7 +230,7 @@ pub(super) fn mend(plan: &Plan, steps: &[Step], at: Dur) -> Vec<Step> {
     // Since Redis 7.2, CLUSTER FORGET propagates to all nodes, so every node needs a MEET.
     let lost = plan.nodes.iter().filter(|n| forgotten.contains(&format!("{{{}.id}}", n.name)));
     let meet = lost.flat_map(|lost| {
-        let line = format!("CLUSTER MEET {} {}", lost.ip, lost.conf.port);
+        let line = format!("CLUSTER MEET {} {}", address::shown(lost.ip), lost.conf.port);
         let others = plan.nodes.iter().filter(|n| n.name != lost.name && n.start.is_by_itself());
         others.map(move |n| Step { at: at + BAN, action: command(&n.name, &line) })
     });
@@ -548,7 +548,11 @@ impl Draw<'_> {
         let how = if self.one_in(2) { "HARD" } else { "SOFT" };
         self.command(at, &node.name, &format!("CLUSTER RESET {how}"));
         let met = self.later(at, 2000);
-        self.command(met, &node.name, &format!("CLUSTER MEET {} {}", master.ip, master.conf.port));
+        self.command(
+            met,
+            &node.name,
+            &format!("CLUSTER MEET {} {}", address::shown(master.ip), master.conf.port),
+        );
         let then = self.later(met, 5000);
         self.command(then, &node.name, &format!("CLUSTER REPLICATE {{{}.id}}", master.name));
     }

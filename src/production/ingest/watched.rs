@@ -5,8 +5,11 @@ use std::sync::Arc;
 
 use super::outage::{Outage, Sign, UNKNOWN, time_of_day};
 use super::{causes::node_of, sentinel::what};
-use crate::base::{Id, listed};
-use crate::explain::watch::{KEEP_NAMES, in_tilt, promote_by_hand, slow_lookups, votes_needed};
+use crate::base::{Id, address::shown, listed};
+use crate::explain::restart::{Advice, Condition, Files};
+use crate::explain::watch::{
+    KEEP_NAMES, in_tilt, monitor_again, promote_by_hand, slow_lookups, votes_needed,
+};
 use crate::redis::registry::Registry;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 use crate::trace::{Fact, HostId, Trace};
@@ -148,7 +151,7 @@ pub(super) fn outages(trace: &Trace, names: &Registry, end: u64) -> Vec<Outage> 
 }
 
 fn address(at: &Place) -> String {
-    format!("{}:{}", at.ip, at.port)
+    format!("{}:{}", shown(at.ip), at.port)
 }
 
 /// Detects ids accidentally shared by two sentinels, which appear in the logs as one sentinel
@@ -367,7 +370,7 @@ impl Reader<'_> {
         /// Maximum time for other sentinels to learn of a failover, in microseconds.
         const LATE: u64 = 300_000_000;
         let to = match detail {
-            Detail::Switch { to, .. } => format!("{}:{}", to.ip, to.port),
+            Detail::Switch { to, .. } => address(to),
             Detail::Words(words) => words.rsplit(' ').next().unwrap_or("").into(),
             _ => return,
         };

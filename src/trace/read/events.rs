@@ -3,6 +3,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use super::{clock::clock, phrases::is_id};
+use crate::base::address;
 use crate::trace::sentinel::{Detail, Kind, Place, SentinelEvent, SentinelNote, Subject, Watched};
 
 /// Returns whether the text starts with the name of a sentinel event, such as `+sdown`.
@@ -10,15 +11,15 @@ pub(super) fn is_known(text: &str) -> bool {
     text.starts_with(['+', '-']) && Kind::named(text.split(' ').next().unwrap_or(text)).is_some()
 }
 
-/// Parses a host and port. If the host is not an IPv4 address, it is returned as a string and the
-/// [`Place`] has no IP.
+/// Parses a host and port. If the host is not an IPv4 address, it is also returned as it was
+/// written.
 fn place(host: &str, port: &str) -> Option<(Place, Option<Arc<str>>)> {
     let port = port.parse().ok()?;
     let is_host = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_' | ':' | '%');
     match host.parse::<Ipv4Addr>() {
         Ok(ip) => Some((Place { ip, port }, None)),
         Err(_) if !host.is_empty() && host.chars().all(is_host) => {
-            Some((Place { ip: Ipv4Addr::UNSPECIFIED, port }, Some(host.into())))
+            Some((Place { ip: address::host(host), port }, Some(host.into())))
         }
         Err(_) => None,
     }

@@ -9,6 +9,7 @@
 //! in 2.8 to 8.0, and those in Valkey 7.2 to 9.1
 
 use crate::base::Hex;
+use crate::base::address;
 use crate::trace::{
     CantFailover, DenyReason, EpochCause, Fact, FailClearReason, FailoverKind, NodeId,
 };
@@ -190,7 +191,8 @@ fn epoch_set(told: &Told<'_>, cause: EpochCause) -> Fact {
 }
 
 fn follows(told: &Told<'_>) -> Option<Fact> {
-    let (ip, port) = (told.words[0].parse().ok()?, told.number(0) as u16);
+    let ip = address::told(told.words[0])?;
+    let port = told.number(0) as u16;
     Some(Fact::ReplicaofEnabled { ip, port, by: "".into() })
 }
 
