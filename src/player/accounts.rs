@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use crate::base::{Dur, SimTime};
-use crate::check::{Book, Ledger, ledger, ledger::longest_gaps};
+use crate::base::{Dur, Localized, SimTime};
+use crate::check::{Book, Cause, Ledger, ledger, ledger::longest_gaps};
 use crate::explain::sentinel::{self, Outcome};
 use crate::explain::{self, Failover};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
@@ -110,6 +110,14 @@ impl Accounts {
 
     pub fn takeovers(&self, t: SimTime) -> &[Takeover] {
         &self.takeovers[..self.takeovers.partition_point(|o| o.at <= t)]
+    }
+
+    /// Returns what would have prevented the writes that were lost for this reason.
+    pub(crate) fn prevention(&self, cause: Cause) -> Localized {
+        match &self.run {
+            Some((world, book)) => book.prevention(world, cause),
+            None => cause.advice(),
+        }
     }
 
     /// Returns all write count snapshots with their timestamps.

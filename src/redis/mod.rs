@@ -102,6 +102,10 @@ impl Addr {
 /// Provides the addresses of all nodes, for clients that have no seed addresses.
 pub trait ClusterShape {
     fn addresses(&self) -> Vec<Addr>;
+    /// Returns how applications find their masters.
+    fn discovery(&self) -> tools::clients::Discovery {
+        tools::clients::Discovery::Cluster
+    }
 }
 
 /// A message on a connection.

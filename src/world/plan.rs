@@ -128,6 +128,22 @@ impl crate::redis::ClusterShape for Plan {
     fn addresses(&self) -> Vec<Addr> {
         self.nodes.iter().map(NodeSpec::addr).collect()
     }
+
+    fn discovery(&self) -> crate::redis::tools::clients::Discovery {
+        use crate::redis::tools::clients::Discovery;
+        if self.nodes.iter().any(|n| n.conf.cluster_enabled) {
+            return Discovery::Cluster;
+        }
+        let sentinels = self.nodes.iter().filter(|n| n.sentinel.is_some());
+        let confs = self.nodes.iter().filter_map(|n| n.sentinel.as_ref());
+        match confs.flat_map(|conf| &conf.masters).next() {
+            Some(master) => Discovery::Sentinel {
+                group: master.name.clone(),
+                sentinels: sentinels.map(NodeSpec::addr).collect(),
+            },
+            None => Discovery::Replication,
+        }
+    }
 }
 
 /// One `redis-server`, possibly in sentinel mode.

@@ -2,6 +2,7 @@
 
 mod addresses;
 mod after;
+mod clients;
 mod encodings;
 mod large;
 

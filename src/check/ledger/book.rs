@@ -6,7 +6,7 @@
 //! has, and all later ones are lost. Between checks, a write is safe if the owner of its slot
 //! acknowledged it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use smallvec::SmallVec;
 
@@ -46,13 +46,17 @@ struct Page {
 
 /// Slots that moved from one owner to another at the same time.
 #[derive(Clone, Debug)]
-struct Cut {
+pub(super) struct Cut {
     at: SimTime,
     from: Option<Process>,
-    to: Process,
+    pub to: Process,
     /// In ascending order.
     slots: Vec<u16>,
-    cause: Cause,
+    pub cause: Cause,
+    /// Whether the old owner was running, and connected to the new one.
+    pub was_reachable: bool,
+    /// Whether the new owner had restarted, and not synchronised with a master since.
+    pub was_restarted: bool,
 }
 
 /// The kind of a node's last fault.
@@ -78,7 +82,11 @@ pub struct Book {
     strangers: Vec<HostId>,
     shards: Shards,
     pages: BTreeMap<HostId, Page>,
-    cuts: Vec<Cut>,
+    pub(super) cuts: Vec<Cut>,
+    /// Nodes that have not synchronised with a master since their last restart.
+    restarted: BTreeSet<HostId>,
+    /// The largest number of replicas that a master has had.
+    pub(super) most_replicas: usize,
     /// For each write by a client without a [`History`], the number of leading entries in `cuts`
     /// that it is known to have survived.
     survived: BTreeMap<HostId, Vec<usize>>,
@@ -98,6 +106,7 @@ impl Book {
             return;
         }
         let (mut deleted, mut given_up, mut moved) = (false, false, false);
+        let mut synced = false;
         for e in &events[self.seen..] {
             if !self.shards.see(w, e) {
                 self.strangers.push(e.host);
@@ -119,6 +128,13 @@ impl Book {
                 Fact::Command { text, .. } => deleted |= may_delete(text),
                 Fact::DirtySlotsDeleted { .. } => given_up = true,
                 Fact::Moved { .. } => moved = true,
+                Fact::Started { boot: 2.., .. } => {
+                    self.restarted.insert(e.host);
+                }
+                Fact::SyncDone | Fact::PartialResync { .. } => {
+                    self.restarted.remove(&e.host);
+                    synced = true;
+                }
                 _ => {}
             }
         }
@@ -129,6 +145,9 @@ impl Book {
             apps(w).for_each(|(host, app)| self.pages.entry(host).or_default().read(w, app));
         }
         let moves = self.owners.update(w);
+        if w.formed_at.is_some() && (synced || !self.begun) {
+            self.most_replicas = self.most_replicas.max(most_replicas(w));
+        }
         if !self.begun {
             self.begun = w.formed_at.is_some();
         } else if !moves.is_empty() {
@@ -167,12 +186,19 @@ impl Book {
                 Some(c) => c.slots.extend(m.slots.clone()),
                 None => {
                     let cause = self.cause(w, m.from, m.to);
+                    let was_reachable = m.from.is_some_and(|from| {
+                        let [old, new] = [from.host, m.to.host];
+                        let is_cut = w.net.is_cut(old, new) || w.net.is_cut(new, old);
+                        w.hosts[old].is_active() && !is_cut
+                    });
                     groups.push(Cut {
                         at: w.now(),
                         from: m.from,
                         to: m.to,
                         slots: m.slots.clone().collect(),
                         cause,
+                        was_reachable,
+                        was_restarted: self.restarted.contains(&m.to.host),
                     });
                 }
             }
@@ -403,6 +429,11 @@ impl Book {
         }
     }
 
+    /// Returns whether an application has lost writes for this reason.
+    pub(super) fn has_lost(&self, client: HostId, cause: Cause) -> bool {
+        self.pages.get(&client).is_some_and(|page| page.lost_by_cause.contains_key(&cause))
+    }
+
     fn survived(&self, client: HostId, write: usize) -> usize {
         self.survived.get(&client).and_then(|all| all.get(write)).copied().unwrap_or(0)
     }
@@ -512,6 +543,15 @@ impl Page {
             self.lost.get(&key).into_iter().flatten().map(|&(a, b)| h.acked_between(key, a, b));
         h.acked_between(key, 0, u32::MAX) - lost.sum::<u64>()
     }
+}
+
+/// Returns the largest number of running replicas that follow the same master.
+fn most_replicas(w: &World) -> usize {
+    let mut counts = BTreeMap::new();
+    for master in w.servers().filter_map(|(_, s)| s.repl.masterhost) {
+        *counts.entry(master).or_insert(0) += 1;
+    }
+    counts.into_values().max().unwrap_or(0)
 }
 
 fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {

@@ -11,6 +11,7 @@
 
 mod book;
 mod owners;
+mod prevention;
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -142,15 +143,14 @@ impl Cause {
                 "用 FAILOVER 代替 REPLICAOF：主节点先暂停写入，交出全部数据，再变成从节点",
             ),
             Cause::EmptyRestart => localized(
-                "set appendonly yes. With a replica, restart the master only after \
-                 cluster-node-timeout, so that the replica takes over first",
-                "设置 appendonly yes。有从节点时，也可以过了 cluster-node-timeout \
-                 再重启主节点：从节点会先接管",
+                "set appendonly yes, or have a replica replace the master before its process is \
+                 back",
+                "设置 appendonly yes，或在主节点的进程恢复之前，先让从节点取代它",
             ),
             Cause::OldFile => localized(
-                "set appendonly yes and appendfsync always, or restart the master only after the \
-                 failover",
-                "设置 appendonly yes 和 appendfsync always，或在故障转移之后再重启主节点",
+                "set appendonly yes and appendfsync always, or have a replica replace the master \
+                 before its process is back",
+                "设置 appendonly yes 和 appendfsync always，或在主节点的进程恢复之前，先让从节点取代它",
             ),
             Cause::Deleted => localized("restore a backup", "从备份恢复"),
             Cause::Overtaken => localized(
@@ -256,8 +256,7 @@ pub fn clients(w: &World) -> impl Iterator<Item = (HostId, &Client)> {
 }
 
 /// Returns each client and its longest gap between successful writes so far. An application tracks
-/// gaps per shard and reports the longest. If no write has ever succeeded, the gap is zero for an
-/// application and `None` for other clients.
+/// gaps per shard and reports the longest. If no write has ever succeeded, the gap is `None`.
 pub fn longest_gaps(w: &World) -> impl Iterator<Item = (HostId, Option<Dur>)> {
     w.hosts.enumerate().filter_map(|(host, h)| {
         let now = h.clock.read(w.now());

@@ -227,8 +227,11 @@ fn write_writes(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
     for (host, gap) in &each {
         let name = w.names.host_name(*host);
         let l = check::ledger(w, &outcome.book, Some(name));
-        let gap =
-            gap.map_or(String::new(), |d| format!("{}.{:03}s", d.0 / 1_000_000, d.0 / 1000 % 1000));
+        let gap = match gap {
+            Some(d) => format!("{}.{:03}s", d.0 / 1_000_000, d.0 / 1000 % 1000),
+            None if l.sent > 0 => "whole run".into(),
+            None => String::new(),
+        };
         if l.sent > 0 || l.reads > 0 {
             line(name, &l, gap)?;
         }
@@ -240,11 +243,10 @@ fn write_writes(out: &mut impl Write, outcome: &Outcome) -> io::Result<()> {
         writeln!(out, "\nlost writes by cause")?;
         let other = outcome.book.on_other_replica;
         let own = |cause| if cause == check::Cause::DiedFirst { other } else { 0 };
-        let causes = all.lost_by_cause.iter().map(|(&c, n)| (n - own(c), c.name(), c.remedy()));
-        let remedy = "run WAIT with the number of all replicas after the write, because any of \
-                      them may be promoted";
-        let rows =
-            causes.chain([(other, "a replica had it, but another one was promoted", remedy)]);
+        let remedy = |cause| outcome.book.prevention(w, cause).en;
+        let causes = all.lost_by_cause.iter().map(|(&c, n)| (n - own(c), c.name(), remedy(c)));
+        let elsewhere = "a replica had it, but another one was promoted";
+        let rows = causes.chain([(other, elsewhere, remedy(check::Cause::DiedFirst))]);
         for (n, cause, remedy) in rows.filter(|(n, ..)| *n > 0) {
             writeln!(out, "{n:>9}  {cause}")?;
             if !remedy.is_empty() {

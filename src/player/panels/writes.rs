@@ -2,7 +2,7 @@
 
 use super::{Ink, Line, Moment};
 use crate::base::{Localized, localized};
-use crate::check::{Ledger, ledger::Cause};
+use crate::check::Ledger;
 use crate::player::text::padded;
 use crate::world::plan::ClientPlan;
 
@@ -12,20 +12,6 @@ const UNKNOWN: Localized = localized("unknown", "未知");
 const REFUSED: Localized = localized("refused", "被拒绝");
 /// Width of the bars.
 const BAR: usize = 16;
-
-/// Returns advice on preventing writes from being lost for this reason. Omits settings that the
-/// deployment already uses.
-fn advice(m: &Moment<'_>, cause: Cause) -> Localized {
-    let is_set = || m.timeline.world().servers().any(|(_, s)| s.conf.min_replicas_to_write > 0);
-    match cause {
-        Cause::Partitioned if is_set() => localized(
-            "run WAIT 1 after the write. min-replicas-to-write takes effect only after \
-             min-replicas-max-lag",
-            "写入后执行 WAIT 1。min-replicas-to-write 要过了 min-replicas-max-lag 才起作用",
-        ),
-        _ => cause.advice(),
-    }
-}
 
 pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     if m.accounts.clients() == 0 {
@@ -78,7 +64,7 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
         let lost = localized(" lost {0}: {1}", " 丢失 {0}：{1}")
             .with(m.lang, &[n, &cause.text().get(m.lang)]);
         out.push(vec![(lost, Ink::Bad)]);
-        let advice = advice(m, *cause).get(m.lang);
+        let advice = m.accounts.prevention(*cause).get(m.lang);
         if !advice.is_empty() {
             let text =
                 localized("How to prevent this: {0}.", "怎样避免：{0}。").with(m.lang, &[&advice]);

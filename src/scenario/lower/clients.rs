@@ -104,7 +104,7 @@ impl Lower {
         let sentinels = watching.clone().map(NodeSpec::addr).collect::<Vec<_>>();
         let group = watching.flat_map(|n| n.sentinel.iter().flat_map(|s| &s.masters)).next();
         let Some(group) = group.map(|m| m.name.clone()) else {
-            let help = "a client finds its master through sentinels: add a [sentinel] table";
+            let help = "add a [sentinel] table, or use kind = \"app\", which needs no sentinels";
             return self.reject(place, "there is no sentinel to ask", help);
         };
         let window = self.number(&c.in_flight, 1..=10_000, "number of commands");
@@ -150,6 +150,13 @@ impl Lower {
         let message = format!("a {kind} stays with one node");
         let node = self.need(&c.node, place, message, "add: node = \"n1\"")?;
         let index = self.node_index(node)?;
+        if self.nodes[index].sentinel.is_some() {
+            let name = &self.nodes[index].name;
+            self.notes.push(format!(
+                "{name} is a sentinel, so it refuses every write of the {kind}. A client with \
+                 kind = \"sentinel-writer\" asks the sentinels for the master"
+            ));
+        }
         let key = c.key.as_ref().map_or_else(|| self.key_of(index), |key| key.get_ref().clone());
         let node = self.nodes[index].addr();
         Some(match kind {
@@ -161,6 +168,15 @@ impl Lower {
     fn app(&mut self, c: &schema::Client, many: bool) -> Option<ClientSpec> {
         only_for!(self, c, "writer and prober": key);
         let rules = self.rules(c);
+        if let Some(library) = &c.library
+            && !self.nodes.iter().any(|n| n.conf.cluster_enabled)
+        {
+            self.notes.push(format!(
+                "outside a cluster, an app takes only the timeouts and retries from the library \
+                 `{}`. A sentinel-writer follows a library's rules for sentinels",
+                library.get_ref()
+            ));
+        }
         let load = self.load(c, many);
         let reads = self.number(&c.reads, 0..=100, "percentage of reads");
         let keys = self.number(&c.keys, 1..=10_000_000, "number of keys");

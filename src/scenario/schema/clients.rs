@@ -9,7 +9,7 @@ table! {
     Client = "[[client]]",
         "A program that reads and writes from the moment the cluster is formed. Each client has its own keys.";
     kind: Option<Spanned<String>> = "word", "needed",
-        "`app`: an application with a cluster client library. `cluster-writer`: an `app` with at most one command in flight. `sentinel-writer`: writes to the master that the sentinels name. `writer`: writes one key on one node at a fixed rate, without waiting for replies. `prober`: sends one write at a time to one node, and records when the reply changes. `outside`: external programs whose requests were recorded by `slotscope serve`.";
+        "`app`: an application with a client library. In a cluster it follows the slot map. Otherwise it writes to the master that the sentinels name or, without sentinels, to the first server whose ROLE is master, and looks again after each failure. `cluster-writer`: an `app` with at most one command in flight. `sentinel-writer`: writes to the master that the sentinels name. `writer`: writes one key on one node at a fixed rate, without waiting for replies. `prober`: sends one write at a time to one node, and records when the reply changes. `outside`: external programs whose requests were recorded by `slotscope serve`.";
     name: Option<Spanned<String>> = "name", "client1, ...", "Its name.";
     count: Option<Spanned<i64>> = "1 to 1000", "one, without a number",
         "Number of clients, named `name-1`, `name-2`, and so on.";

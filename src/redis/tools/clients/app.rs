@@ -1,4 +1,4 @@
-//! An application with a cluster-aware client library.
+//! An application with a client library. Outside a cluster, its slot map has a single shard.
 //!
 //! Each in-flight command occupies a `Lane`. The command is routed to a node using the slot map,
 //! waits for a connection, is sent, and then either gets a reply or fails. [`Rules`] decide whether
@@ -6,6 +6,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
+use super::discovery::Discovery;
 use super::history::{self, History};
 use super::library::{Backoff, OnBusy, OnFailure, OnMoved, Rules};
 use super::topology::{NOBODY, Node, Topology};
@@ -103,6 +104,9 @@ pub(super) struct Lane {
     began: NodeTime,
 }
 
+/// Minimum interval between searches for the master while the known one replies READONLY.
+const DEMOTED_REFRESH: Dur = Dur::ms(100);
+
 /// A deadline that never expires.
 pub(super) const NEVER: NodeTime = NodeTime(u64::MAX);
 
@@ -148,6 +152,7 @@ pub(super) enum Why {
 #[derive(Clone, Debug)]
 pub struct App {
     pub(super) spec: Arc<AppSpec>,
+    pub(super) discovery: Discovery,
     pub topology: Topology,
     pub history: History,
     pub(super) links: Links,
@@ -173,7 +178,7 @@ pub struct App {
 }
 
 impl App {
-    pub fn new(cx: &mut Cx<'_>, spec: &AppSpec) -> App {
+    pub fn new(cx: &mut Cx<'_>, spec: &AppSpec, discovery: Discovery) -> App {
         let mut topology = Topology::default();
         for &seed in &spec.seeds {
             topology.node(seed);
@@ -200,6 +205,7 @@ impl App {
             keys: cx.stream("keys"),
             chance: cx.stream("retries"),
             running: true,
+            discovery,
             topology,
             names,
             spec: Arc::new(spec.clone()),
@@ -421,6 +427,11 @@ impl App {
             moved @ ("MOVED" | "ASK") => self.redirected(cx, at, moved == "ASK", text),
             "CLUSTERDOWN" => self.busy(cx, at, self.spec.rules.cluster_down, true, text),
             "TRYAGAIN" | "LOADING" => self.busy(cx, at, self.spec.rules.try_again, false, text),
+            // The master has become a replica.
+            "READONLY" if self.discovery != Discovery::Cluster => {
+                self.refresh_in_background(cx, DEMOTED_REFRESH);
+                self.end(cx, at, Outcome::Refused, text);
+            }
             _ => self.end(cx, at, Outcome::Refused, text),
         }
     }

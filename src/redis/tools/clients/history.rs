@@ -61,6 +61,7 @@ pub struct Change {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Outage {
     last_ok: Option<NodeTime>,
+    first_failure: Option<NodeTime>,
     pub longest: Dur,
     /// Whether the last write succeeded. `None` before the first one.
     pub ok: Option<bool>,
@@ -88,6 +89,10 @@ impl History {
     /// Assigns each key to a group based on its slot. [`History::outages`] are measured per group.
     pub fn group(&mut self, part: impl Fn(u16) -> u16) {
         self.registers.iter_mut().for_each(|r| r.part = part(r.slot));
+        // Until now, the first group stood for all slots.
+        if let Some(all) = self.outages.first_mut() {
+            all.first_failure = None;
+        }
     }
 
     /// Begins a write and returns its number.
@@ -141,13 +146,16 @@ impl History {
                 o.longest = o.longest.max(now.since(last));
             }
             o.last_ok = Some(now);
+        } else {
+            o.first_failure.get_or_insert(now);
         }
         o.ok.replace(ok) != Some(ok)
     }
 
-    /// Returns the longest period that any group of slots went without a successful write.
+    /// Returns the longest period that any group of slots went without a successful write. If a
+    /// group never had one, the period begins with its first failure.
     pub fn longest_outage(&self, now: NodeTime) -> Dur {
-        let open = |o: &Outage| o.last_ok.map_or(Dur::ZERO, |last| now.since(last));
+        let open = |o: &Outage| o.last_ok.or(o.first_failure).map_or(Dur::ZERO, |at| now.since(at));
         self.outages.iter().map(|o| o.longest.max(open(o))).max().unwrap_or_default()
     }
 

@@ -15,7 +15,7 @@ pub enum Expected {
     Command { lane: u32, serial: u32 },
     /// ASKING or READONLY, whose reply is ignored.
     Nothing,
-    /// CLUSTER SLOTS, sent to refresh the slot map.
+    /// CLUSTER SLOTS, or another question that refreshes the slot map.
     Map,
 }
 

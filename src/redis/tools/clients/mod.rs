@@ -5,6 +5,7 @@
 //! simple clients used when recording real clusters. Start with [`AppSpec`], then read `library`.
 
 pub mod app;
+mod discovery;
 pub mod history;
 pub mod library;
 mod links;
@@ -25,6 +26,7 @@ use crate::resp::Value;
 use crate::trace::ConnId;
 
 pub use app::{App, AppSpec, ReadFrom};
+pub use discovery::Discovery;
 pub use history::{Counts, History};
 pub use library::Rules;
 
@@ -38,7 +40,7 @@ pub enum ClientSpec {
     /// Sends one write at a time to one node, every `period`, and records when the kind of reply
     /// changes.
     Prober { node: Addr, key: String, period: Dur },
-    /// An application with a cluster-aware library.
+    /// An application with a library that finds the masters.
     App(Box<AppSpec>),
     /// A writer that finds its master through sentinels.
     Sentinel(Box<sentinel::SentinelClientSpec>),
@@ -85,6 +87,7 @@ pub struct Client {
     /// Every change in a prober's outcome, as (time, new outcome).
     pub changes: Vec<(NodeTime, Answer)>,
     probe: probe::State,
+    discovery: Discovery,
     app: Option<Box<App>>,
     running: bool,
     began: bool,
@@ -100,10 +103,14 @@ const WAKE: u8 = 2;
 impl Client {
     pub fn new(spec: &ClientSpec, shape: &impl ClusterShape) -> Client {
         let mut spec = spec.clone();
-        if let ClientSpec::App(app) = &mut spec
-            && app.seeds.is_empty()
-        {
-            app.seeds = shape.addresses();
+        let discovery = shape.discovery();
+        if let ClientSpec::App(app) = &mut spec {
+            discovery.adapt(&mut app.rules);
+            if let Discovery::Sentinel { sentinels, .. } = &discovery {
+                app.seeds.clone_from(sentinels);
+            } else if app.seeds.is_empty() {
+                app.seeds = shape.addresses();
+            }
         }
         Client {
             spec,
@@ -112,6 +119,7 @@ impl Client {
             writes: Vec::new(),
             changes: Vec::new(),
             probe: probe::State::new(),
+            discovery,
             app: None,
             running: false,
             began: false,
@@ -141,11 +149,10 @@ impl Client {
         let acked = |w: &Write| matches!(w.done, Some((_, Outcome::Acked)));
         self.writes.iter().enumerate().filter(move |(_, w)| acked(w)).map(|(i, _)| i)
     }
-    /// Returns the longest time without a successful write. If no write ever succeeded, returns
-    /// zero for an application and `None` for other clients.
+    /// Returns the longest time without a successful write, or `None` if no write ever succeeded.
     pub fn longest_gap(&self, now: NodeTime) -> Option<Dur> {
         if let Some(app) = &self.app {
-            return Some(app.history.longest_outage(now));
+            return (app.history.counts.acked > 0).then(|| app.history.longest_outage(now));
         }
         let successes = self.acked().filter_map(|i| self.writes[i].done).map(|(at, _)| at);
         let ends = successes.clone().skip(1).chain([now]);
@@ -173,7 +180,7 @@ impl Client {
         self.running = true;
         match &self.spec {
             ClientSpec::App(spec) => {
-                let mut app = Box::new(App::new(cx, spec));
+                let mut app = Box::new(App::new(cx, spec, self.discovery.clone()));
                 app.begin(cx);
                 self.app = Some(app);
             }

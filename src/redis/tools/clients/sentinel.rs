@@ -3,6 +3,7 @@
 //!
 //! Each client writes numbered keys and records which address acknowledged each write.
 
+use super::discovery::host_and_port;
 use super::{Addr, ConnId, Cx, Dur, Input, Message, NodeTime, Timer, Value, address};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -310,7 +311,7 @@ impl SentinelClient {
         }
         let found = match self.spec.preset {
             Preset::RedisPy => self.in_masters(value),
-            _ => address(value),
+            _ => host_and_port(value),
         };
         let Some(addr) = found else { return self.ask(cx, i + 1) };
         if self.spec.preset == Preset::RedisPy {
@@ -503,10 +504,4 @@ impl SentinelClient {
             }
         }
     }
-}
-
-/// Parses the reply `[ip, port]`.
-fn address(value: &Value) -> Option<Addr> {
-    let [ip, port] = value.as_array()? else { return None };
-    Some(Addr { ip: address::told(ip.as_str()?)?, port: port.as_str()?.parse().ok()? })
 }

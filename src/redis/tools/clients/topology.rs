@@ -112,6 +112,18 @@ impl Topology {
         if shards.is_empty() {
             return false;
         }
+        self.set(shards, ranges);
+        true
+    }
+
+    /// Assigns all slots to one master, as in a deployment that is not a cluster.
+    pub fn set_only_shard(&mut self, master: Addr, replicas: &[Addr]) {
+        let master = self.node(master);
+        let replicas = replicas.iter().map(|&addr| self.node(addr)).collect();
+        self.set(vec![Shard { master, replicas }], vec![(0..usize::from(SLOTS), 0)]);
+    }
+
+    fn set(&mut self, shards: Vec<Shard>, ranges: Vec<(std::ops::Range<usize>, u16)>) {
         self.shards = shards;
         // Rebuild the per-slot table only if the ranges have changed, which is rare.
         if ranges != self.ranges {
@@ -124,7 +136,6 @@ impl Topology {
             self.of_slot = Arc::new(of_slot);
             self.ranges = ranges;
         }
-        true
     }
 }
 

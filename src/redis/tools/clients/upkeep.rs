@@ -1,6 +1,7 @@
 //! Maintains the connections, the slot map and the timers of a simulated application.
 
 use super::app::{App, NEVER, ReadFrom, Refresh, Stage, Wake, Why};
+use super::discovery::{Discovery, host_and_port, replicas_of_master};
 use super::library::{OnFailure, Sharing, Sources};
 use super::topology::{NOBODY, Node};
 use super::{
@@ -49,7 +50,7 @@ impl App {
         l.up = true;
         l.attempts = 0;
         let waiting = std::mem::take(&mut l.waiting);
-        if self.spec.read_from == ReadFrom::Replica {
+        if self.spec.read_from == ReadFrom::Replica && self.discovery == Discovery::Cluster {
             self.links.words(cx, tag, &["READONLY"], Expected::Nothing);
         }
         if self.refresh.as_ref().is_some_and(|r| r.link == tag) {
@@ -162,6 +163,10 @@ impl App {
     /// Asks each node in turn for the slot map until one replies, starting with `first` if given.
     pub(super) fn start_refresh(&mut self, cx: &mut Cx<'_>, first: Option<Node>) {
         let mut queue: Vec<Node> = (0..self.topology.nodes.len() as Node).collect();
+        if let Discovery::Sentinel { sentinels, .. } = &self.discovery {
+            // A former master may still report that role, so only sentinels can be trusted.
+            queue.truncate(sentinels.len());
+        }
         if self.spec.rules.sources == Sources::Random {
             for i in (1..queue.len()).rev() {
                 queue.swap(i, self.chance.below(i as u32 + 1) as usize);
@@ -205,7 +210,8 @@ impl App {
         if let Some(r) = &mut self.refresh {
             r.deadline = deadline;
         }
-        self.links.words(cx, link, &["CLUSTER", "SLOTS"], Expected::Map);
+        let question = self.discovery.question(self.addr(self.links.get(link).node));
+        self.links.words(cx, link, &question, Expected::Map);
         self.expire_by(cx, deadline);
     }
 
@@ -215,7 +221,7 @@ impl App {
             return;
         }
         let from = self.addr(self.links.get(link).node);
-        if !self.topology.replace(v, from) {
+        if !self.apply_map(v, from) {
             return self.ask_next(cx);
         }
         if !std::mem::replace(&mut self.grouped, true) {
@@ -224,6 +230,24 @@ impl App {
         self.history.counts.refreshes += 1;
         self.refreshed_at = cx.now;
         self.refreshed(cx, true);
+    }
+
+    /// Applies a reply to [`Discovery::question`]. Returns false if another node must be asked.
+    fn apply_map(&mut self, reply: &Value, from: Addr) -> bool {
+        if self.discovery == Discovery::Cluster {
+            return self.topology.replace(reply, from);
+        }
+        if let Some(replicas) = replicas_of_master(reply) {
+            self.topology.set_only_shard(from, &replicas);
+            return true;
+        }
+        // A sentinel has named the master, which is asked next.
+        if let (Some(master), Some(refresh)) = (host_and_port(reply), &mut self.refresh)
+            && master != from
+        {
+            refresh.queue.push(self.topology.node(master));
+        }
+        false
     }
 
     /// Resumes the commands waiting for a slot map once the refresh has succeeded or failed.

@@ -1,0 +1,147 @@
+//! Every kind of client in every kind of deployment, and the advice about their lost writes.
+
+use serde_json::Value;
+
+use crate::support::program::{Output, output, program};
+
+const CLUSTER: &str = "[cluster]\nform = \"nodes.conf\"\nconfig = { cluster-node-timeout = 1000 }";
+const PLAIN: &str = "[replication]\nreplicas = 2";
+const SENTINEL: &str = "[replication]\nreplicas = 2\n[sentinel]\ndown-after-milliseconds = 1000";
+
+fn run(deployment: &str, client: &str, steps: &[(&str, &str)], args: &[&str]) -> Output {
+    let mut text =
+        format!("title = \"t\"\nend = \"12s\"\n{deployment}\n[[client]]\nname = \"c\"\n{client}\n");
+    for (at, action) in steps {
+        text += &format!("[[step]]\nat = \"{at}\"\ndo.{action}\n");
+    }
+    let folder = tempfile::tempdir().expect("a folder");
+    std::fs::write(folder.path().join("s.toml"), text).expect("written");
+    output(program(["run", "s.toml"]).args(args).current_dir(folder.path()))
+}
+
+/// Returns the client's counts.
+fn writes(deployment: &str, client: &str, steps: &[(&str, &str)]) -> Value {
+    let output = run(deployment, client, steps, &["--format", "json"]);
+    let all: Value = serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{}", output.err));
+    all["writes"]["clients"]["c"].clone()
+}
+
+#[test]
+fn applications_write_to_every_kind_of_deployment() {
+    for deployment in [CLUSTER, PLAIN, SENTINEL, "[replication]\nreplicas = 0"] {
+        for kind in ["\"app\"\nreads = 20\nread-from = \"replica\"", "\"cluster-writer\""] {
+            let counts = writes(deployment, &format!("kind = {kind}\nrate = 20"), &[]);
+            assert!(counts["kept"].as_u64() > Some(150), "{deployment} {kind}: {counts}");
+            assert_eq!(counts["refused"], 0, "{deployment} {kind}");
+        }
+    }
+}
+
+#[test]
+fn applications_follow_a_new_master() {
+    let command = |node, run| format!("command = {{ node = \"{node}\", run = \"{run}\" }}");
+    let promote = command("n2", "REPLICAOF NO ONE");
+    let demote = command("n1", "REPLICAOF 127.0.0.1 7001");
+    let by_sentinel = command("s1", "SENTINEL FAILOVER mymaster");
+    for (deployment, steps) in [
+        (SENTINEL, vec![("2s", "kill = \"n1\"")]),
+        (SENTINEL, vec![("2s", "kill = \"s1\""), ("2s", "kill = \"n1\"")]),
+        (SENTINEL, vec![("2s", &*by_sentinel), ("4s", "kill = \"n1\"")]),
+        (PLAIN, vec![("2s", "kill = \"n1\""), ("3s", &*promote)]),
+        (PLAIN, vec![("2s", &*promote), ("3s", &*demote)]),
+    ] {
+        for library in ["plain", "redis-py", "jedis", "lettuce"] {
+            let client = format!("kind = \"app\"\nrate = 20\nlibrary = \"{library}\"");
+            let counts = writes(deployment, &client, &steps);
+            let gap = counts["longest_gap_ms"].as_f64().expect("a gap");
+            assert!(gap < 5000.0, "{library} {steps:?}: {counts}");
+            assert_eq!(counts["lost_by_cause"].get("unexplained"), None, "{library} {steps:?}");
+        }
+    }
+}
+
+#[test]
+fn says_when_a_client_cannot_work() {
+    run(CLUSTER, "kind = \"sentinel-writer\"", &[], &[]).has(&["no sentinel", "kind = \"app\""]);
+    run(SENTINEL, "kind = \"writer\"\nnode = \"s1\"\nrate = 1", &[], &[])
+        .has(&["s1 is a sentinel, so it refuses every write"]);
+}
+
+#[test]
+fn a_gap_without_any_success_is_not_zero() {
+    let client = "kind = \"app\"\nrate = 5\nwait = { replicas = 5, timeout = \"10ms\" }";
+    assert_eq!(writes(CLUSTER, client, &[])["longest_gap_ms"], Value::Null);
+    let output = run(CLUSTER, client, &[], &[]);
+    output.has(&["whole run"]);
+    // One shard never accepts a write, and the others always do.
+    let refuses = format!("{CLUSTER}\n[[node]]\nname = \"n1\"\nconfig.min-replicas-to-write = 5");
+    let counts = writes(&refuses, "kind = \"app\"\nrate = 20", &[]);
+    assert!(counts["longest_gap_ms"].as_f64() > Some(10_000.0), "{counts}");
+}
+
+/// Returns what `run` recommends against the lost writes.
+fn prevention(output: &Output) -> String {
+    output.has(&["lost writes by cause"]);
+    output.out.lines().filter_map(|l| l.trim().strip_prefix("how to prevent this: ")).collect()
+}
+
+#[test]
+fn does_not_recommend_wait_1_for_writes_lost_with_it() {
+    let advice = prevention(&output(&mut program(["run", "wait-is-no-promise"])));
+    assert!(advice.contains("all replicas") && !advice.contains("WAIT 1"), "{advice}");
+}
+
+#[test]
+fn recommends_only_what_is_new_and_would_have_helped() {
+    let app = "kind = \"app\"\nrate = 50";
+    let waits = "kind = \"app\"\nrate = 50\nwait = { replicas = 1 }";
+    let with = |config: &str| format!("[replication]\nreplicas = 1\nconfig = {{ {config} }}");
+    let command = |node, run| format!("command = {{ node = \"{node}\", run = \"{run}\" }}");
+    let cut = ("2s", "cut = { from = \"n1\", to = \"n4\" }");
+    let force = command("n4", "CLUSTER FAILOVER FORCE");
+    let promote = command("n2", "REPLICAOF NO ONE");
+    let save = command("n2", "SAVE");
+    let always = "appendonly = \"yes\", appendfsync = \"always\"";
+    for (deployment, client, steps, wanted, unwanted) in [
+        (CLUSTER, app, vec![cut, ("3s", "kill = \"n1\"")], "WAIT 1", "all replicas"),
+        // No orderly failover is possible with a dead master.
+        (CLUSTER, app, vec![cut, ("3s", "kill = \"n1\""), ("3.1s", &force)], "WAIT 1", "FORCE"),
+        (
+            &with("appendonly = \"yes\", appendfsync = \"no\""),
+            app,
+            vec![("3s", "crash = \"n1\""), ("4s", "start = \"n1\"")],
+            "appendfsync always",
+            "appendonly",
+        ),
+        (
+            &with(always),
+            app,
+            vec![("3s", "kill = \"n1\""), ("4s", "start-empty = \"n1\"")],
+            "replace the master",
+            "append",
+        ),
+        (
+            &with("save = \"\""),
+            app,
+            vec![("3s", "kill = \"n1\""), ("4s", "start-empty = \"n1\"")],
+            "replace the master",
+            "append",
+        ),
+        // The replica had confirmed the writes, and forgot them.
+        (
+            &with("save = \"\""),
+            waits,
+            vec![
+                ("2s", &save),
+                ("3s", "kill = \"all\""),
+                ("4s", "start = \"n2\""),
+                ("5s", &promote),
+            ],
+            "restarted replica",
+            "WAIT 1",
+        ),
+    ] {
+        let advice = prevention(&run(deployment, client, &steps, &[]));
+        assert!(advice.contains(wanted) && !advice.contains(unwanted), "{steps:?}: {advice}");
+    }
+}
