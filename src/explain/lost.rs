@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::copies;
 use super::obstacle::{LostMaster, MasterState, Replica};
+use super::restart::{Condition, Files};
 use crate::base::Id as _;
 use crate::redis::bus::node::{Row, flag};
 use crate::redis::{Addr, bus::Bus, bus::failover::is_too_old, registry::ClaimId};
@@ -50,16 +52,27 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     let mut lost = LostMaster {
         name: w.names.host_name(host).into(),
         state: MasterState::Down,
+        condition: Condition::Down(Files::Unknown),
         voters: 0,
         votes: 0,
         replicas: Vec::new(),
         rules,
     };
     let Some((bus, node)) = node.and_then(|node| Some((observer(now, host, node)?, node))) else {
-        let at = w.plan.nodes[host.index()].addr();
-        let follows = |h: &HostId| w.server(*h).is_some_and(|s| s.repl.masterhost == Some(at));
-        let replica = |h| Replica { name: w.names.host_name(h).into(), ..Replica::default() };
-        lost.replicas = w.node_hosts().filter(follows).map(replica).collect();
+        let mut replicas = match node {
+            Some(node) => copies::cluster_followers(w, node),
+            None => copies::followers(w, host),
+        };
+        copies::sort_by_data(w, &mut replicas);
+        let replica = |&h: &HostId| Replica {
+            name: w.names.host_name(h).into(),
+            is_down: !now.runs(h),
+            preparation: copies::preparation(w, h),
+            address: node.is_none().then(|| copies::address_words(w, h)),
+            ..Replica::default()
+        };
+        lost.replicas = replicas.iter().map(replica).collect();
+        lost.condition = copies::condition(w, host, &replicas);
         if w.is_cluster() {
             lost.state = MasterState::Alone;
         } else if w.plan.has_sentinels() {
@@ -75,7 +88,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     lost.voters = may_vote().count();
     let voters: Vec<HostId> = may_vote().filter_map(|n| now.host(n)).collect();
     let row = bus.find(node)?;
-    let replicas: Vec<HostId> = bus.replicas_of(row).filter_map(|r| now.host(bus.row(r))).collect();
+    let mut replicas: Vec<HostId> =
+        bus.replicas_of(row).filter_map(|r| now.host(bus.row(r))).collect();
     let reached =
         |by: HostId| voters.iter().copied().filter(move |&v| now.runs(v) && now.can_talk(by, v));
     let majority = lost.voters / 2 + 1;
@@ -97,7 +111,19 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     } else if bus.row(row).is(flag::NOADDR) && !bus.row(row).failed() {
         lost.state = MasterState::NoAddress;
     }
+    copies::sort_by_data(w, &mut replicas);
+    lost.condition = match lost.state {
+        MasterState::Emptied if replicas.iter().any(|&h| copies::has_data(w, h)) => {
+            Condition::Down(Files::Behind)
+        }
+        MasterState::Emptied => Condition::Emptied,
+        _ => copies::condition(w, host, &replicas),
+    };
     let replica = |&h: &HostId| {
+        // A replica that takes over behind a cut serves nobody, and competes with the other side.
+        let is_cut_off = voters.iter().any(|&v| v != host && now.runs(v) && now.is_cut(h, v));
+        let connect = (is_cut_off && !now.runs(host) && !has_majority(reached(h).count()))
+            .then(|| format!("connect {} to the other masters again", w.names.host_name(h)));
         let server = w.server(h);
         let epoch =
             |h: HostId| w.bus(h).and_then(|bus| Some(bus.row(bus.find(node)?).config_epoch));
@@ -112,6 +138,8 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
                 s.cluster_enabled && is_too_old(&s.conf, age)
             }),
             epoch_too_old: has_majority(reached(h).count()) && !has_majority(votes),
+            preparation: copies::preparation(w, h).or(connect),
+            address: None,
         }
     };
     lost.replicas = replicas.iter().map(replica).collect();

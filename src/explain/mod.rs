@@ -26,10 +26,12 @@
 
 mod absence;
 mod anatomy;
+mod copies;
 mod formation;
 mod lost;
 mod mechanism;
 pub(crate) mod obstacle;
+pub(crate) mod restart;
 pub mod sentinel;
 mod story;
 mod votes;

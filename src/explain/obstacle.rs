@@ -1,9 +1,10 @@
-//! Determines why an outage persists, and finds the least drastic command that ends it.
+//! Determines why an outage persists, and how to end it without losing the data.
 //!
 //! A [`LostMaster`] can be created from a simulated world, from CLUSTER NODES or from a log.
 //! [`LostMaster::obstacles`] then returns what prevents a failover, and [`LostMaster::advice`] says
 //! how to end the outage.
 
+use super::restart::{Advice, Condition, Files, Promotion};
 use crate::redis::rules::{Cluster, Rules, Version};
 
 /// A master whose slots are not served, with the facts that decide whether a replica can replace
@@ -12,10 +13,12 @@ use crate::redis::rules::{Cluster, Rules, Version};
 pub(crate) struct LostMaster<'a> {
     pub name: String,
     pub state: MasterState,
+    pub condition: Condition,
     /// Number of masters with slots, including the lost one.
     pub voters: usize,
     /// How many of the `voters` can vote for a replica.
     pub votes: usize,
+    /// The best replica to promote comes first.
     pub replicas: Vec<Replica>,
     /// The rules of the version that the replicas run.
     pub rules: &'a Cluster,
@@ -54,6 +57,10 @@ pub(crate) struct Replica {
     /// Masters refuse to vote for the replica, because they have seen a newer configEpoch for its
     /// master.
     pub epoch_too_old: bool,
+    /// What must happen before the replica can be promoted, such as starting it.
+    pub preparation: Option<String>,
+    /// The address as `IP PORT`, for a replica outside a cluster.
+    pub address: Option<String>,
 }
 
 /// A reason why no replica takes over, with the names of the nodes involved.
@@ -75,7 +82,7 @@ pub(crate) enum Obstacle {
 /// Ways to end an outage, ordered from the least to the most drastic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cure {
-    /// Start the master or one of its replicas.
+    /// Start the master, which has no replica.
     Start,
     /// CLUSTER MEET with the new addresses.
     Meet,
@@ -85,6 +92,34 @@ pub(crate) enum Cure {
     Takeover,
     /// REPLICAOF NO ONE.
     Promote,
+}
+
+/// The advice for nodes that all have new addresses.
+pub(crate) const MEET: &str =
+    "on one node, run CLUSTER MEET with the new address of each other node";
+
+impl Cure {
+    /// Returns the option of CLUSTER FAILOVER, or `None` for other cures.
+    pub fn option(self) -> Option<&'static str> {
+        match self {
+            Cure::Force => Some("FORCE"),
+            Cure::Takeover => Some("TAKEOVER"),
+            Cure::Start | Cure::Meet | Cure::Promote => None,
+        }
+    }
+
+    /// Returns the instruction to run CLUSTER FAILOVER on `replicas`, or `None` for other cures.
+    pub fn failover_on(self, replicas: &str) -> Option<String> {
+        let votes = match self {
+            Cure::Force => "The masters can still vote",
+            _ => "TAKEOVER needs no votes",
+        };
+        Some(format!(
+            "run CLUSTER FAILOVER {} on {replicas}. {votes}, and the replica then serves the data \
+             that it has",
+            self.option()?
+        ))
+    }
 }
 
 impl Obstacle {
@@ -141,22 +176,6 @@ impl Obstacle {
             }
         }
     }
-
-    /// Returns the least drastic fix that overcomes this obstacle.
-    pub fn cure(&self) -> Cure {
-        match self {
-            Obstacle::Alone
-            | Obstacle::Emptied { .. }
-            | Obstacle::NoReplica { .. }
-            | Obstacle::ReplicasDown { .. } => Cure::Start,
-            Obstacle::Moved => Cure::Meet,
-            Obstacle::NoAddress { .. }
-            | Obstacle::NoFailover { .. }
-            | Obstacle::DataTooOld { .. } => Cure::Force,
-            Obstacle::TooFewVotes { .. } | Obstacle::EpochTooOld { .. } => Cure::Takeover,
-            Obstacle::Unwatched { .. } => Cure::Promote,
-        }
-    }
 }
 
 impl LostMaster<'_> {
@@ -204,51 +223,63 @@ impl LostMaster<'_> {
         [no_failover, data, epoch].into_iter().flatten().collect()
     }
 
-    /// Returns the running replica that needs the least drastic intervention to take over.
+    /// Returns a running replica, preferably one that can take over without help.
     pub fn candidate(&self) -> Option<&Replica> {
-        let cure = |r: &&Replica| self.obstacles_of(r).iter().map(Obstacle::cure).max();
-        self.replicas.iter().filter(|r| !r.is_down).min_by_key(cure)
+        let running = self.replicas.iter().filter(|r| !r.is_down);
+        running.min_by_key(|r| !self.obstacles_of(r).is_empty())
     }
 
-    /// Returns the least drastic way to end the outage. `None` if a replica will take over without
-    /// help.
+    /// Returns the least drastic command that gives the slots a master without starting the lost
+    /// one, if there is such a command. `None` if a replica will take over without help.
     pub fn cure(&self) -> Option<Cure> {
-        let strongest = self.obstacles().iter().map(Obstacle::cure).max()?;
-        let needs_replica = matches!(strongest, Cure::Force | Cure::Takeover | Cure::Promote);
-        Some(if needs_replica && self.candidate().is_none() { Cure::Start } else { strongest })
+        if self.obstacles().is_empty() {
+            return None;
+        }
+        let best = self.replicas.first();
+        let is_refused = best.is_some_and(|r| {
+            self.obstacles_of(r).iter().any(|o| matches!(o, Obstacle::EpochTooOld { .. }))
+        });
+        Some(match best {
+            _ if self.state == MasterState::Moved => Cure::Meet,
+            // Logs may not show the replicas.
+            None if self.condition != Condition::Down(Files::Unknown) => Cure::Start,
+            Some(replica) if replica.address.is_some() => Cure::Promote,
+            _ if is_refused || self.votes <= self.voters / 2 => Cure::Takeover,
+            _ => Cure::Force,
+        })
     }
 
-    /// Returns advice for the operator, without a trailing full stop. `None` if a replica will take
-    /// over without help.
-    pub fn advice(&self) -> Option<String> {
-        let replica = self.candidate().map_or("", |r| &r.name);
-        let start = match (self.state, &self.replicas[..]) {
-            (MasterState::Alone, _) => "start the nodes again".into(),
-            (MasterState::CutOff, _) => format!("connect {} again", self.name),
-            (MasterState::Emptied, [first, ..]) if replica.is_empty() => {
-                format!("start {} again", first.name)
-            }
-            (MasterState::Emptied, _) => format!("start {} with its old files", self.name),
-            _ => format!("start {} again", self.name),
+    /// Returns advice for the operator. `None` if a replica will take over without help.
+    pub fn advice(&self) -> Option<Advice> {
+        let cure = self.cure()?;
+        if cure == Cure::Meet {
+            return Some(Advice::of(MEET.into()));
+        }
+        if self.state == MasterState::Alone && self.condition != Condition::Down(Files::Behind) {
+            return Some(Advice::for_masters(&["the nodes of these slots"], self.condition, None));
+        }
+        Some(Advice::for_masters(&[&self.name], self.condition, self.promotion(cure)))
+    }
+
+    fn promotion(&self, cure: Cure) -> Option<Promotion> {
+        let Some((best, others)) = self.replicas.split_first() else {
+            let start = "start its replica, if that is down too".to_string();
+            return Some(Promotion::of(cure.failover_on("its replica")?).after(Some(start)));
         };
-        Some(match self.cure()? {
-            Cure::Start => start,
-            Cure::Meet => {
-                "on one node, run CLUSTER MEET with the new address of each other node".into()
+        let promotion = match &best.address {
+            Some(at) => {
+                let others: Vec<String> = others.iter().map(|r| r.name.clone()).collect();
+                Promotion::by_replicaof(&best.name, at, &others)
+                    .then(format!("connect the clients to {}", best.name))
             }
-            Cure::Force => format!(
-                "{start}, or run CLUSTER FAILOVER FORCE on {replica}. The masters can still vote, \
-                 and the replica then serves the data that it has"
-            ),
-            Cure::Takeover => format!(
-                "{start}. If it is lost permanently, run CLUSTER FAILOVER TAKEOVER on {replica}. \
-                 TAKEOVER needs no votes, and the replica then serves the data that it has"
-            ),
-            Cure::Promote => format!(
-                "{start}, or run REPLICAOF NO ONE on {replica} and connect the clients to it. It \
-                 then serves the data that it has"
-            ),
-        })
+            None => Promotion::of(cure.failover_on(&best.name)?),
+        };
+        let is_at_risk =
+            self.state == MasterState::Emptied && self.condition == Condition::Down(Files::Behind);
+        let stop = is_at_risk.then(|| {
+            format!("stop {}, so that {} cannot copy its empty dataset", self.name, best.name)
+        });
+        Some(promotion.after(best.preparation.clone()).after(stop))
     }
 }
 
@@ -260,10 +291,14 @@ mod tests {
     fn advice(state: MasterState, votes: usize, version: Version, replica: Replica) -> String {
         let rules = Rules::of(version).cluster;
         let replicas = vec![Replica { name: "r".into(), ..replica }];
-        let lost =
-            LostMaster { name: "m".into(), state, voters: 3, votes, replicas, rules: &rules };
+        let condition = match state {
+            MasterState::CutOff => Condition::CutOff,
+            _ => Condition::Down(Files::Current),
+        };
+        let name = "m".into();
+        let lost = LostMaster { name, state, condition, voters: 3, votes, replicas, rules: &rules };
         assert_eq!(lost.obstacles().is_empty(), lost.advice().is_none());
-        lost.advice().unwrap_or_default()
+        lost.advice().unwrap_or_default().notes().join("\n")
     }
 
     #[test]
@@ -271,6 +306,7 @@ mod tests {
         use MasterState::{CutOff, Down, Moved, NoAddress, Unwatched};
         let fine = Replica::default;
         let old = || Replica { data_too_old: true, ..fine() };
+        let plain = || Replica { address: Some("10.0.0.2 6379".into()), ..fine() };
         let refused = || Replica { epoch_too_old: true, ..fine() };
         for (state, votes, version, replica, wanted) in [
             (Down, 2, Version::REDIS_70, fine(), ""),
@@ -280,7 +316,8 @@ mod tests {
                 2,
                 Version::REDIS_70,
                 Replica { no_failover: true, ..fine() },
-                "connect m again, or run CLUSTER FAILOVER FORCE on r",
+                "connect m again. If it is lost permanently, make sure that it stays down. Then \
+                 run CLUSTER FAILOVER FORCE on r",
             ),
             (Down, 2, Version::REDIS_70, old(), "FORCE on r"),
             (Down, 2, Version::REDIS_70, refused(), "TAKEOVER on r"),
@@ -289,7 +326,7 @@ mod tests {
             (NoAddress, 2, Version::VALKEY_80, fine(), "FORCE on r"),
             (NoAddress, 2, Version::VALKEY_81, fine(), ""),
             (Moved, 0, Version::REDIS_70, fine(), "CLUSTER MEET"),
-            (Unwatched, 0, Version::REDIS_70, fine(), "REPLICAOF NO ONE on r"),
+            (Unwatched, 0, Version::REDIS_70, plain(), "REPLICAOF NO ONE on r"),
         ] {
             let text = advice(state, votes, version, replica);
             assert!(

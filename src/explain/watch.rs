@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
-use crate::base::{Dur, address, listed};
-use crate::redis::Addr;
+use super::restart::{Advice, Condition, Promotion};
+use crate::base::{Dur, listed};
 
 /// A master as seen by its sentinels.
 #[derive(Clone, Debug, Default)]
@@ -18,8 +18,20 @@ pub(crate) struct Watch {
     pub sentinels: Vec<Sentinel>,
     /// The master's host name as known to the sentinels, if it no longer resolves.
     pub lost_name: Option<LostName>,
-    /// Running replicas that could be promoted by hand, with their addresses.
-    pub followers: Vec<(String, Addr)>,
+    /// The replicas of the master, whether or not a sentinel knows them. The one with the most data
+    /// comes first.
+    pub followers: Vec<Follower>,
+}
+
+/// A replica that could be promoted by hand.
+#[derive(Clone, Debug)]
+pub(crate) struct Follower {
+    pub name: String,
+    /// The address as `IP PORT`.
+    pub address: String,
+    pub has_data: bool,
+    /// What must happen before the replica can be promoted, such as starting it.
+    pub preparation: Option<String>,
 }
 
 /// A host name that does not resolve while its node is down.
@@ -45,6 +57,8 @@ pub(crate) struct Sentinel {
     pub replicas: Vec<Heir>,
     pub sees_down: bool,
     pub tilt: bool,
+    /// Whether SENTINEL FAILOVER finds no suitable replica once the master has been down for long.
+    pub refuses_late_failover: bool,
     /// Time of the sentinel's last SENTINEL RESET, in microseconds since the deployment was formed.
     pub reset_at: Option<i64>,
 }
@@ -129,19 +143,36 @@ pub(crate) fn slow_lookups(name: &str, lookup: Option<Dur>) -> String {
 pub(crate) const KEEP_NAMES: &str = "give the sentinels IP addresses, or let names resolve while \
                                      a node is down (publishNotReadyAddresses in Kubernetes)";
 
-/// Returns instructions for promoting a replica without the sentinels. `at` is its address as
-/// `IP PORT`.
+/// Returns the commands that make `sentinels` monitor the master at `at`, which is `IP PORT`.
+pub(crate) fn monitor_again(group: &str, at: &str, quorum: &str, sentinels: &str) -> [String; 2] {
+    [
+        format!(
+            "run SENTINEL REMOVE {group} and SENTINEL MONITOR {group} {at} {quorum} on {sentinels}"
+        ),
+        format!(
+            "restore what REMOVE forgets with SENTINEL SET {group}: auth-user, auth-pass, \
+             down-after-milliseconds, failover-timeout, parallel-syncs and any scripts"
+        ),
+    ]
+}
+
+/// Returns the steps that promote a replica without the sentinels. `at` is its address as
+/// `IP PORT`, and `others` are the other replicas.
 pub(crate) fn promote_by_hand(
     group: &str,
-    replica: &str,
-    at: &str,
+    (replica, at): (&str, &str),
+    others: &[String],
     quorum: &str,
-    sentinels: &str,
-) -> String {
-    format!(
-        "run REPLICAOF NO ONE on {replica}. Then run SENTINEL REMOVE {group} and SENTINEL MONITOR \
-         {group} {at} {quorum} on {sentinels}"
-    )
+) -> Promotion {
+    // A sentinel that still has the old master in its file would undo the promotion.
+    let everywhere = "every sentinel, after starting those that are down";
+    let [monitor, restore] = monitor_again(group, at, quorum, everywhere);
+    Promotion::by_replicaof(replica, at, others).then(monitor).then(restore)
+}
+
+/// Returns the instruction to run SENTINEL FAILOVER on the sentinel `by`.
+pub(crate) fn failover_on(group: &str, by: &str) -> String {
+    format!("run SENTINEL FAILOVER {group} on {by}, which needs no other sentinel")
 }
 
 impl Watch {
@@ -186,7 +217,7 @@ impl Watch {
             heirs: by
                 .replicas
                 .iter()
-                .filter(|r| r.why_not.is_none() && reaches(&r.name, &r.name))
+                .filter(|r| r.why_not.is_none() && reaches(&by.name, &r.name))
                 .count(),
         }
     }
@@ -256,36 +287,55 @@ impl Watch {
             out.push(Obstacle::NoReplica { master: master.clone() }.cause());
         } else if best.heirs == 0 {
             let unfit = |r: &Heir| {
-                format!("{} cannot be promoted: {}", r.name, r.why_not.unwrap_or("it is down"))
+                let absent = if reaches(&r.name, &r.name) { "it is cut off" } else { "it is down" };
+                format!("{} cannot be promoted: {}", r.name, r.why_not.unwrap_or(absent))
             };
             out.extend(best.by.replicas.iter().map(unfit));
         }
         out
     }
 
-    /// Returns the least drastic way to end the outage, without a trailing full stop. `again`
-    /// describes how to bring the old master back.
-    pub fn advice(&self, reaches: &dyn Fn(&str, &str) -> bool, again: &str) -> String {
-        let (group, master) = (&self.group, &self.master);
+    /// Returns how to end the outage of a master that is in this condition.
+    pub fn advice(&self, reaches: &dyn Fn(&str, &str) -> bool, condition: Condition) -> Advice {
+        let promotion = self.by_sentinel(reaches).or_else(|| self.by_hand());
+        let mut advice = Advice::for_masters(&[&self.master], condition, promotion);
         if self.lost_name.is_some() {
-            return format!("{again}. To prevent this, {KEEP_NAMES}");
+            advice.then(format!("to prevent this, {KEEP_NAMES}"));
         }
-        if let Some(best) = self.best(reaches).filter(|best| best.heirs > 0) {
-            if best.by.tilt {
-                return format!("{again}, or wait until TILT ends, 30 s after its last cause");
-            }
-            let by = &best.by.name;
-            return format!(
-                "{again}, or run SENTINEL FAILOVER {group} on {by}, which needs no other sentinel"
-            );
+        advice
+    }
+
+    /// Returns how to have a sentinel promote a replica, if one can promote a replica with data.
+    fn by_sentinel(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Promotion> {
+        let by = self.best(reaches).filter(|best| best.heirs > 0)?.by;
+        if self.lost_name.is_some() {
+            return None;
         }
-        let Some((replica, at)) = self.followers.first() else { return again.to_string() };
-        let quorum = self.sentinels.first().map_or(1, |s| s.quorum);
-        let all: Vec<&str> = self.sentinels.iter().map(|s| s.name.as_str()).collect();
-        let everywhere = if all.is_empty() { "each sentinel".to_string() } else { listed(&all) };
-        let at = format!("{} {}", address::shown(at.ip), at.port);
-        let promote = promote_by_hand(group, replica, &at, &quorum.to_string(), &everywhere);
-        format!("{again}. If {master} is lost permanently, {promote}")
+        let is_fit = |f: &&Follower| {
+            let is_heir = by.replicas.iter().any(|r| r.name == f.name && r.why_not.is_none());
+            is_heir && reaches(&by.name, &f.name)
+        };
+        // The sentinel ranks by priority first, so it could choose any of the fit replicas.
+        let may_choose_empty = self.followers.iter().filter(is_fit).any(|f| !f.has_data);
+        let is_best_unfit = self.followers.first().is_some_and(|best| !is_fit(&best));
+        let has_data = self.followers.iter().any(|f| f.has_data);
+        if has_data && (may_choose_empty || is_best_unfit) {
+            return None;
+        }
+        if by.tilt {
+            return Some(Promotion::of(
+                "wait until TILT ends, 30 s after its last cause".to_string(),
+            ));
+        }
+        (!by.refuses_late_failover).then(|| Promotion::of(failover_on(&self.group, &by.name)))
+    }
+
+    fn by_hand(&self) -> Option<Promotion> {
+        let (best, others) = self.followers.split_first()?;
+        let others: Vec<String> = others.iter().map(|f| f.name.clone()).collect();
+        let quorum = self.sentinels.first().map_or(1, |s| s.quorum).to_string();
+        let promotion = promote_by_hand(&self.group, (&best.name, &best.address), &others, &quorum);
+        Some(promotion.after(best.preparation.clone()))
     }
 }
 

@@ -106,7 +106,10 @@ impl Server {
                 None if self.programs.is_some()
                     && ["start", "restart"].contains(&verb.as_str()) =>
                 {
-                    Err("this node is a process: start redis-server again".into())
+                    let rule = crate::explain::restart::RESTART_RULE.en;
+                    Err(format!(
+                        "this node is a process. {rule}. To go ahead, start redis-server again"
+                    ))
                 }
                 None => self.line(node.unwrap_or(0), words, &verb),
             },

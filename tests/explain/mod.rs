@@ -4,6 +4,7 @@ mod leftovers;
 mod names;
 mod outages;
 mod regressions;
+mod restarts;
 mod sentinel;
 
 use crate::support::program::slotscope;

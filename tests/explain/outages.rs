@@ -96,7 +96,7 @@ fn explains_who_stands_in_the_way() {
     for (steps, wanted, unwanted) in [
         (
             vec![("5s", "kill = [\"n1\", \"n4\"]"), ("15s", "start-empty = \"n1\"")],
-            ["n1 was started with an empty disk", "what helps: start n4 again"],
+            ["n1 was started with an empty disk", "what helps: start n1 with its old files"],
             "it is back",
         ),
         // n2 and n3 are fine, although they cannot reach n1.
@@ -107,7 +107,7 @@ fn explains_who_stands_in_the_way() {
         ),
         (
             vec![("5s", "kill = \"all\"")],
-            ["n1, n2, n3 did not serve", "start the nodes again"],
+            ["n1, n2, n3 did not serve", "start the nodes of these slots again"],
             "watches",
         ),
         (

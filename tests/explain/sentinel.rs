@@ -72,8 +72,9 @@ fn explains_a_reset_while_the_master_is_down() {
     text.has(&[
         "s1, s2 and s3 forgot the other sentinels and all replicas at SENTINEL RESET, 2.0 s after \
          the start",
-        "run REPLICAOF NO ONE on n2. Then run SENTINEL REMOVE mymaster and SENTINEL MONITOR \
-         mymaster 10.0.0.2 6379 2",
+        "run REPLICAOF NO ONE on n2, and REPLICAOF 10.0.0.2 6379 on n3",
+        "run SENTINEL REMOVE mymaster and SENTINEL MONITOR mymaster 10.0.0.2 6379 2",
+        "SENTINEL SET mymaster: auth-user, auth-pass",
         "n1                               3  no      no         no failover",
     ]);
     // One sentinel without memory does not prevent a failover.
@@ -129,4 +130,30 @@ fn says_who_made_the_master_a_replica() {
         ],
     );
     text.has(&["A command made n1 a replica of n2 at 2.0 s."]);
+}
+
+/// Returns the verdict for the loss of these hosts.
+fn verdict(report: &Output, lost: &str) -> String {
+    let (_, table) = report.out.split_once("lost hosts").expect("a table");
+    let row = table.lines().find(|row| row.get(..26).is_some_and(|name| name.trim() == lost));
+    row.unwrap_or_else(|| panic!("no row `{lost}`:\n{table}")).into()
+}
+
+#[test]
+fn nodes_that_are_gone_are_no_candidates() {
+    let others = r#"["n1", "n3", "s1", "s2", "s3"]"#;
+    let cut = format!("cut = {{ from = \"n2\", to = {others} }}");
+    for fault in ["kill = \"n2\"", "crash = \"n2\"", "pause = \"n2\"", &cut] {
+        let report = explain_steps("", &[("1s", fault)]);
+        assert!(verdict(&report, "n1").ends_with(" failover"), "{fault}");
+        let both = if report.out.contains("n1, n3 ") { "n1, n3" } else { "n3, n1" };
+        assert!(verdict(&report, both).ends_with("no replica can be promoted"), "{fault}");
+    }
+    let cut = r#"cut = { from = "s3", to = ["s1", "s2"] }"#;
+    for fault in ["kill = \"s3\"", "pause = \"s3\"", cut] {
+        let report = explain_steps("", &[("1s", fault)]);
+        assert!(verdict(&report, "n1, s1").ends_with("the sentinels cannot agree"), "{fault}");
+    }
+    let report = explain_steps("", &[("1s", "kill = [\"n1\", \"s1\", \"s2\"]")]);
+    assert!(verdict(&report, "none").ends_with("the sentinels cannot agree"));
 }

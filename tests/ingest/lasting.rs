@@ -24,8 +24,9 @@ fn sentinels_that_disagree_leave_nobody_as_master() {
     output.has(&["cache has no master", "10:00:12.000 to 10:00:20.000"]);
     output.has(&["10.0.0.2:6379 follows 10.0.0.1:6379, which s2 considers the master"]);
     output.has(&[
-        "SENTINEL MONITOR cache 10.0.0.2 6379 QUORUM to s2",
-        "REPLICAOF NO ONE to 10.0.0.2:6379",
+        "SENTINEL MONITOR cache 10.0.0.2 6379 QUORUM on s2",
+        "SENTINEL SET cache",
+        "REPLICAOF NO ONE on 10.0.0.2:6379",
     ]);
     ingest(&[("s1.log", &s1)], &["--brief"]).lacks(&["has no master"]);
 }
@@ -49,7 +50,9 @@ fn sentinels_in_tilt_do_not_notice_that_the_master_is_gone() {
     output.has(&[
         "s1 and s2 are in TILT",
         "cache-0.test does not resolve any more",
+        "its replicas copy what it loaded",
         "run REPLICAOF NO ONE on n2",
+        "start the master only after it has been replaced",
     ]);
     // Without a sentinel, too.
     let output = ingest(&[("n2.log", &replica)], &["--brief"]);

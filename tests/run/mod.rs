@@ -32,7 +32,7 @@ fn marked(log: &str, mark: &str) -> usize {
 #[test]
 fn recommends_force_if_a_majority_can_vote() {
     let output = explain("takeover-advice.toml");
-    output.has(&["n3 was not replaced", "start n3 again, or run CLUSTER FAILOVER FORCE on n6"]);
+    output.has(&["n3 was not replaced", "run CLUSTER FAILOVER FORCE on n6"]);
     output.lacks(&["TAKEOVER"]);
     // The advice works.
     let followed = run("force-helps.toml");

@@ -263,12 +263,25 @@ fn names_the_node_that_has_to_be_started() {
     for line in ["kill n4", "kill n1", "start n4"] {
         v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
     }
-    v.until("n4 does not take over, because its data is too old. Press K on n1");
+    v.until("n4 does not take over, because its data is too old.");
+    v.sees("A master that restarts before it has been replaced").sees("n1 to start it.");
     v.type_in(":start n1")
         .press(KeyCode::Enter)
         .press(KeyCode::Esc)
         .press(KeyCode::Esc)
         .until("healthy");
+}
+
+#[test]
+fn recommends_a_promotion_if_a_start_would_erase_the_data() {
+    let mut v = Visitor::new(Lang::En, (80, 24));
+    let enter = |v: &mut Visitor, line: &str| {
+        v.type_in(":").type_in(line).press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
+    };
+    enter(&mut v, "n1> SET b 1");
+    v.until("Press K to kill a master.");
+    enter(&mut v, "kill n1 n2");
+    v.until("If n1 starts now, it is still the master").sees("FAILOVER TAKEOVER");
 }
 
 #[test]

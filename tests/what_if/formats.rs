@@ -57,10 +57,7 @@ fn assumes_the_worst_host_for_a_loopback_address() {
 #[test]
 fn lists_failed_nodes_first() {
     let output = what_if(&["--single", "one-master-down.nodes"]);
-    output.has(&[
-        "already failing, and treated as lost: 10.0.0.1:7000",
-        "First bring back 10.0.0.1:7000",
-    ]);
+    output.has(&["already failing, and treated as lost: 10.0.0.1:7000", "First end the outage"]);
     output.lacks(&["No single loss is fatal"]);
     let (first, losses) = (output.out.find("already failing"), output.out.find("single losses:"));
     assert!(first < losses, "{}", output.out);

@@ -40,7 +40,7 @@ fn never_recommends_fix_while_a_master_is_missing() {
                   slave\n   replicates 0202020202020202020202020202020202020202\n";
     let missing = [
         "10923 slots have no owner",
-        "Next: start it",
+        "its replicas copy what it loaded",
         "-h 10.0.0.1 -p 6379 cluster nodes",
         "Do not run `redis-cli --cluster fix`",
     ];
@@ -64,7 +64,10 @@ fn down(flags: &str, seconds: i64) -> String {
 
 #[test]
 fn begins_with_the_present_outage() {
-    let force = ["start 10.0.0.2:6379 again, or", "-h 10.0.0.5 -p 6379 cluster failover force"];
+    let force = [
+        "start 10.0.0.2:6379 only after it has been replaced",
+        "-h 10.0.0.5 -p 6379 cluster failover force",
+    ];
     for (flags, seconds, has) in [
         ("master", 1, &["10.0.0.2:6379 does not answer the node that was asked"][..]),
         (
@@ -112,8 +115,8 @@ fn begins_with_the_present_outage_of_a_watched_master() {
     says(
         &down("s_down,o_down,master", "60000"),
         0,
-        &["should have followed", "sentinel failover mymaster"],
-        &[],
+        &["should have followed", "Warning: A master that", "sentinel failover mymaster"],
+        &[" again\n", "Next: start", "shutdown\n"],
     );
     says(
         &down("s_down,master", "60000"),

@@ -190,12 +190,13 @@ pub(super) fn hindrances(f: &Failover, w: &World) -> Vec<String> {
 
 fn causes_and_advice(lost: &LostMaster<'_>) -> Vec<String> {
     let mut out: Vec<String> = lost.obstacles().iter().map(Obstacle::cause).collect();
-    out.push(match lost.advice() {
-        Some(advice) => format!("what helps: {advice}"),
-        None => {
-            "the run ends before a replica takes over. Set a later `end` to see the failover".into()
-        }
-    });
+    match lost.advice() {
+        Some(advice) => out.extend(advice.notes()),
+        None => out.push(
+            "the run ends before a replica takes over. Set a later `end` to see the failover"
+                .into(),
+        ),
+    }
     out
 }
 

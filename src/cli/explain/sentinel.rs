@@ -149,9 +149,14 @@ fn placement(out: &mut impl Write, p: &Placement, w: &World) -> io::Result<()> {
         "\n{group} when the run ends: {sentinels} sentinel{s}{gone}, quorum {quorum} to detect, \
          {needed} vote{votes} to authorise"
     )?;
-    let state = |name: &String| match w.host(name).is_some_and(|h| w.hosts[h].is_up()) {
-        true => name.clone(),
-        false => format!("{name} (down)"),
+    let state = |name: &String| match w.host(name) {
+        Some(h) if w.hosts[h].is_active() => {
+            let is_cut =
+                w.node_hosts().any(|other| w.net.is_cut(h, other) || w.net.is_cut(other, h));
+            if is_cut { format!("{name} (has cut links)") } else { name.clone() }
+        }
+        Some(h) if w.hosts[h].is_up() => format!("{name} (paused)"),
+        _ => format!("{name} (down)"),
     };
     for (host, what) in &p.hosts {
         writeln!(out, "  {host:<12} {}", what.iter().map(state).collect::<Vec<_>>().join(", "))?;

@@ -161,6 +161,10 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
         l.units().iter().filter(|u| shards.toll(&u.nodes).class == Class::Fatal).count()
     };
     let (l, before) = (survey.layout, fatal(survey.layout));
+    let now = survey.singles.iter().filter(|c| c.toll.class == Class::Fatal).count();
+    if l.voters().any(|k| l.members[k].failing) {
+        return Ok(Advice { is_outage: true, now, fatal: (before, before), ..Advice::default() });
+    }
     let repair = |base: &Layout| repair_while(base, MOST_MOVES, &|| run.goes_on());
     let (mut commands, mut base) =
         grow(l).filter(|_| before > 0).unwrap_or_else(|| (Vec::new(), l.clone()));
@@ -173,20 +177,15 @@ fn advice(args: &WhatIfArgs, survey: &Survey<'_>, run: &Job) -> Result<Advice, S
             (commands, base, moves, after) = (lines, wide, more, wider);
         }
     }
-    let mut now = base;
     for m in &moves {
-        commands.push(m.command(&now));
-        m.apply(&mut now);
+        commands.push(m.command(&base));
+        m.apply(&mut base);
     }
     let proof =
         if commands.is_empty() { (0, 0) } else { survey.prove(&after, args.node_timeout, run)? };
     Ok(Advice {
-        down: l
-            .voters()
-            .filter(|&k| l.members[k].failing)
-            .map(|k| l.members[k].addr.clone())
-            .collect(),
-        now: survey.singles.iter().filter(|c| c.toll.class == Class::Fatal).count(),
+        is_outage: false,
+        now,
         fatal: (before, fatal(&after)),
         relapse: if commands.is_empty() { None } else { relapse(&after, run) },
         needs_host,

@@ -8,7 +8,6 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::{WhatIfArgs, named, shown, title};
-use crate::base::listed;
 use crate::lab::stats::quantile;
 use crate::production::what_if::survey::{Case, MOST_NODES, Survey};
 use crate::production::what_if::{Class, loss::Unit, now::Present};
@@ -30,8 +29,9 @@ pub(super) struct Advice {
     /// Whether a third host is needed. With only two hosts, one of them always runs at least half
     /// of the masters.
     pub needs_host: bool,
-    /// Masters that own slots but are down. The commands only work once these masters are back.
-    pub down: Vec<String>,
+    /// Whether a master with slots is down. No commands are proposed then, because moving its
+    /// replica would erase the last copy of its data.
+    pub is_outage: bool,
     /// Number of single points of failure in the current state.
     pub now: usize,
     /// Number of single points of failure before and after the commands, assuming that all masters
@@ -54,6 +54,10 @@ pub(super) fn print_version(out: &mut impl Write, version: Version) -> io::Resul
     writeln!(out, "note: outages are simulated with {version}; --version selects another version")?;
     version.substitute_note().map_or(Ok(()), |note| writeln!(out, "note: {note}"))
 }
+
+/// Replaces the proposed changes while a master is down.
+pub(super) const OUTAGE_FIRST: &str =
+    "First end the outage as described above. Then run what-if again, to see which changes help.";
 
 const CLASSES: [(Class, &str); 3] =
     [(Class::Fatal, "FATAL"), (Class::Degraded, "outage"), (Class::Survivable, "ok")];
@@ -177,24 +181,16 @@ impl Report<'_> {
     }
 
     fn advice(&self, out: &mut impl Write) -> io::Result<()> {
-        let Advice { commands, needs_host, down, now, relapse, .. } = &self.advice;
+        let Advice { commands, needs_host, is_outage, now, relapse, .. } = &self.advice;
         let ((before, after), (cases, served)) = (self.advice.fatal, self.advice.proof);
+        if *is_outage {
+            return writeln!(out, "\n{OUTAGE_FIRST}");
+        }
         if *now == 0 && before == 0 {
             let no = if self.present.lines.is_empty() { "No" } else { "After that, no" };
             return writeln!(out, "\n{no} single loss is fatal.");
         }
         writeln!(out)?;
-        if !down.is_empty() {
-            let or = self
-                .present
-                .heals
-                .then_some(", or wait until a replica has taken over and try again");
-            writeln!(out, "First bring back {}{}.", listed(down), or.unwrap_or(""))?;
-            if before == 0 {
-                return writeln!(out, "After that, no single loss is fatal.");
-            }
-            write!(out, "Then: ")?;
-        }
         if *needs_host {
             writeln!(
                 out,

@@ -113,7 +113,9 @@ pub(super) fn run(
 }
 
 fn advice(watch: &Watch) -> Advice {
-    let (changes, after) = repair(watch, MOST_MOVES);
+    // While the master is down, moving a replica would erase the last copy of the data.
+    let most = if watch.is_master_down() { 0 } else { MOST_MOVES };
+    let (changes, after) = repair(watch, most);
     Advice {
         commands: commands(watch, &changes),
         fatal: fatal(&after),
@@ -166,6 +168,9 @@ impl Report<'_> {
     }
 
     fn advice(&self, out: &mut impl Write) -> io::Result<()> {
+        if self.watch.is_master_down() {
+            return writeln!(out, "\n{}", super::report::OUTAGE_FIRST);
+        }
         let advice = &self.advice;
         let now = self.singles.iter().filter(|c| c.judged.class == Class::Fatal).count();
         if now == 0 {

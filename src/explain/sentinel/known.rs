@@ -2,7 +2,9 @@
 
 use super::attempt::event;
 use crate::base::{Id as _, address};
-use crate::explain::watch::{Heir, LostName, Other, Sentinel, Watch};
+use crate::explain::copies;
+use crate::explain::restart::{Condition, Files};
+use crate::explain::watch::{Follower, Heir, LostName, Other, Sentinel, Watch};
 use crate::params::{MonitorConf, SentinelConf};
 use crate::redis::{Addr, sentinel::state::flag::S_DOWN};
 use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent};
@@ -49,15 +51,10 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
         watch.master = newest.map_or_else(|| watch.master.clone(), |s| s.master.clone());
         let master = w.host(&watch.master);
         let runs = master.is_some_and(|h| w.hosts[h].is_active());
-        let has_observers = watch
-            .sentinels
-            .iter()
-            .any(|s| w.host(&s.name).is_some_and(|h| w.sentinel(h).is_some()));
         // A sentinel that mistakenly monitors a replica reports it as down even while it is
         // running.
         let is_replica = master.and_then(|h| w.server(h)).is_some_and(|s| s.repl.is_replica());
-        let seems_down =
-            if has_observers { watch.sentinels.iter().any(|s| s.sees_down) } else { !runs };
+        let seems_down = !runs || watch.sentinels.iter().any(|s| s.sees_down);
         watch.is_down = seems_down && !(runs && is_replica);
         watch.followers = followers(w, &watch.master);
         watch.lost_name = w.node_hosts().find_map(|h| {
@@ -76,9 +73,13 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
     let name = w.names.host_name(h).to_string();
     let running = w.sentinel(h).and_then(|s| Some((s, s.group(&m.name)?)));
     let now = w.hosts[h].clock.read(w.now()).ms() as i64;
+    let master = w.host_at(Addr { ip: address::host(&m.host), port: m.port });
     let heir = |(host, port): &(String, u16)| {
         let node = w.host_at(Addr { ip: address::host(host), port: *port });
-        let unfit = running.filter(|_| when == When::Now).and_then(|(s, g)| {
+        // While a replica is cut off from its master, its data only gets older.
+        let is_cut_off = node.zip(master).is_some_and(|(a, b)| is_cut(w, a, b));
+        let judge = if when == When::Now || is_cut_off { running } else { None };
+        let unfit = judge.and_then(|(s, g)| {
             let is = |x: &&_| s.announced(**x) == Addr { ip: address::host(host), port: *port };
             s.unfit(g, *s.groups[g].replicas.iter().find(is)?, now)
         });
@@ -109,6 +110,7 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         replicas: m.replicas.iter().map(heir).collect(),
         sees_down: running.is_some_and(|(s, g)| s.master(g).is(S_DOWN)),
         tilt: when == When::Now && running.is_some_and(|(s, _)| s.tilt),
+        refuses_late_failover: w.hosts[h].rules.sentinel.marks_sdown,
         reset_at: reset.map(|e| w.since_formed(e.at)),
     }
 }
@@ -119,23 +121,26 @@ fn called(w: &World, host: &str, port: u16) -> String {
     node.map_or_else(|| format!("{host}:{port}"), |h| w.names.host_name(h).to_string())
 }
 
-/// Returns the running replicas of a master, with their addresses, whether or not a sentinel knows
-/// them.
-fn followers(w: &World, master: &str) -> Vec<(String, Addr)> {
-    let Some(at) = w.host(master).map(|h| w.plan.nodes[h.index()].addr()) else {
-        return Vec::new();
+fn followers(w: &World, master: &str) -> Vec<Follower> {
+    let Some(master) = w.host(master) else { return Vec::new() };
+    let follower = |host| Follower {
+        name: w.names.host_name(host).into(),
+        address: copies::address_words(w, host),
+        has_data: copies::has_data(w, host),
+        preparation: copies::preparation(w, host),
     };
-    let follows = w.servers().filter(|(_, s)| s.repl.masterhost == Some(at));
-    follows
-        .map(|(h, _)| (w.names.host_name(h).to_string(), w.plan.nodes[h.index()].addr()))
-        .collect()
+    copies::followers(w, master).into_iter().map(follower).collect()
+}
+
+fn is_cut(w: &World, a: HostId, b: HostId) -> bool {
+    w.net.is_cut(a, b) || w.net.is_cut(b, a)
 }
 
 /// Returns whether two nodes are running and can reach each other. If `a` and `b` are the same
 /// node, returns whether it is running.
-fn reaches(w: &World, a: &str, b: &str) -> bool {
+pub(super) fn reaches(w: &World, a: &str, b: &str) -> bool {
     let (Some(a), Some(b)) = (w.host(a), w.host(b)) else { return false };
-    w.hosts[a].is_active() && w.hosts[b].is_active() && !w.net.is_cut(a, b) && !w.net.is_cut(b, a)
+    w.hosts[a].is_active() && w.hosts[b].is_active() && !is_cut(w, a, b)
 }
 
 /// Returns a clause such as `n1, the master of mymaster, is down` for each master that the
@@ -145,10 +150,11 @@ pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
     let reasons = |watch: &Watch| {
         let mut reasons = watch.obstacles(&reaches);
         if !reasons.is_empty() {
-            let is_up = w.host(&watch.master).is_some_and(|h| w.hosts[h].is_up());
-            let again =
-                format!("{} {} again", if is_up { "connect" } else { "start" }, watch.master);
-            reasons.push(format!("what helps: {}", watch.advice(&reaches, &again)));
+            let condition = match w.host(&watch.master) {
+                Some(master) => copies::condition(w, master, &copies::followers(w, master)),
+                None => Condition::Down(Files::Unknown),
+            };
+            reasons.extend(watch.advice(&reaches, condition).notes());
         }
         (format!("{}, the master of {}, is down", watch.master, watch.group), reasons)
     };

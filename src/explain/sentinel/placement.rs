@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::known::{When, watches};
+use super::known::{When, reaches, watches};
 use crate::base::address;
 use crate::explain::watch::{Attempt, Other, Sentinel, Watch};
 use crate::trace::Level;
@@ -45,7 +45,7 @@ pub struct Row {
     pub detects: bool,
     /// Whether enough sentinels remain to elect a leader.
     pub authorises: bool,
-    /// Whether the master is on a lost host.
+    /// Whether the master is on a lost host, or is down, paused or cut off from the sentinels.
     pub master_lost: bool,
     /// Number of remaining replicas that can be promoted.
     pub replicas_left: usize,
@@ -74,7 +74,8 @@ pub fn placements(plan: &Plan) -> Vec<Placement> {
     placements_now(&w)
 }
 
-/// Like [`placements`], but based on the sentinels' current knowledge in a running world.
+/// Like [`placements`], but based on the sentinels' current knowledge in a running world. Nodes
+/// that are down, paused or cut off stay so in every row.
 pub(crate) fn placements_now(w: &World) -> Vec<Placement> {
     watches(w, When::Later).iter().map(|watch| placement(w, watch)).collect()
 }
@@ -119,8 +120,13 @@ fn placement(w: &World, watch: &Watch) -> Placement {
         }
     }
     let row = |lost: Vec<&str>| {
-        let is_left = |name: &str| node(name).is_some_and(|n| !lost.contains(&host_of(n)));
-        let best = watch.best(&|a, b| is_left(a) && is_left(b));
+        let is_left = |name: &str| {
+            reaches(w, name, name) && node(name).is_some_and(|n| !lost.contains(&host_of(n)))
+        };
+        let best = watch.best(&|a, b| is_left(a) && is_left(b) && reaches(w, a, b));
+        let is_unreachable = best
+            .as_ref()
+            .is_some_and(|best| best.detects() && !reaches(w, &best.by.name, &watch.master));
         let heirs = |s: &Sentinel| {
             s.replicas.iter().filter(|r| r.why_not.is_none() && is_left(&r.name)).count()
         };
@@ -128,7 +134,7 @@ fn placement(w: &World, watch: &Watch) -> Placement {
             sentinels_left: watch.sentinels.iter().filter(|s| is_left(&s.name)).count(),
             detects: best.as_ref().is_some_and(Attempt::detects),
             authorises: best.as_ref().is_some_and(Attempt::authorises),
-            master_lost: !is_left(&watch.master),
+            master_lost: !is_left(&watch.master) || is_unreachable,
             replicas_left: best
                 .map_or_else(|| watch.sentinels.iter().map(heirs).max(), |b| Some(b.heirs))
                 .unwrap_or(0),

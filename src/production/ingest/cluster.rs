@@ -4,7 +4,8 @@ use super::causes::node_of;
 use super::outage::{Outage, Sign, Signs, UNKNOWN, time_of_day};
 use crate::base::Id;
 use crate::explain::failed_node;
-use crate::explain::obstacle::{LostMaster, MasterState, Obstacle, Replica};
+use crate::explain::obstacle::{Cure, LostMaster, MEET, MasterState, Obstacle, Replica};
+use crate::explain::restart::{Advice, Condition, Files, Promotion};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
 use crate::trace::text::{denied, headline};
@@ -476,25 +477,19 @@ impl Reader<'_> {
         let running_for =
             |host: &HostId| self.failing[host].checked_sub(*self.restarted.get(host)?);
         let is_restarted = |host: &&HostId| running_for(host).is_some_and(|time| time < soon);
-        let rules = Rules::of(Version::default()).cluster;
-        let lost = |state: MasterState| LostMaster {
-            name: names(&gone),
-            state,
-            voters: masters.len(),
-            votes: masters.len() - gone.len(),
-            replicas: Vec::new(),
-            rules: &rules,
-        };
         if 2 * gone.len() >= masters.len() && !gone.is_empty() {
-            let lost = lost(MasterState::Down);
-            out.remarks.extend(lost.obstacles().first().map(Obstacle::cause));
-            out.remarks.extend(lost.advice());
+            let votes = masters.len() - gone.len();
+            out.remarks.push(Obstacle::TooFewVotes { votes, voters: masters.len() }.cause());
+            let gone: Vec<&str> = gone.iter().map(|&host| self.names.host_name(host)).collect();
+            let replicas = if gone.len() == 1 { "its replica" } else { "one replica of each" };
+            let promotion = Cure::Takeover.failover_on(replicas).map(Promotion::of);
+            let advice = Advice::for_masters(&gone, Condition::Down(Files::Unknown), promotion);
+            out.remarks.extend(advice.notes());
         } else if failing.iter().filter(is_restarted).count() * 2 > failing.len() {
             out.remarks.push(
                 "most of them had just been restarted, and they do not reach each other".into(),
             );
-            let meet = lost(MasterState::Moved).advice().unwrap_or_default();
-            out.remarks.push(format!("if their addresses have changed: {meet}"));
+            out.remarks.push(format!("if their addresses have changed: {MEET}"));
         } else {
             out.remarks.push("`redis-cli --cluster check` shows which slots have no master".into());
         }
@@ -524,6 +519,7 @@ impl Reader<'_> {
         let lost = LostMaster {
             name: if out.master == UNKNOWN { "the master".into() } else { out.master.clone() },
             state: MasterState::Down,
+            condition: Condition::Down(Files::Unknown),
             // Dummy counts that only encode whether there are enough votes. Marking this master
             // FAIL took a majority, so assume that a majority can vote unless a node has since
             // reported that it cannot reach one.
@@ -544,7 +540,7 @@ impl Reader<'_> {
             }
             obstacle => Some(obstacle.cause()),
         }));
-        out.remarks.push(advice);
+        out.remarks.extend(advice.notes());
     }
 
     /// Explains why a replica did not take over.

@@ -498,12 +498,13 @@ impl Reader<'_> {
         let wrong = self.names.host_name(last.by);
         let master =
             group.orders.iter().find(|(_, order)| order.at == last.at).map_or("", |(at, _)| at);
-        let words = master.replace(':', " ");
-        out.remarks.push(format!(
-            "to repair it, send SENTINEL REMOVE {name} and SENTINEL MONITOR {name} {words} QUORUM \
-             to {wrong},"
-        ));
-        out.remarks.push(format!("then REPLICAOF NO ONE to {master}"));
+        let words =
+            master.rsplit_once(':').map_or(String::new(), |(ip, port)| format!("{ip} {port}"));
+        let [monitor, restore] = monitor_again(name, &words, "QUORUM", wrong);
+        let mut advice = Advice::of(monitor);
+        advice.then(restore);
+        advice.then(format!("run REPLICAOF NO ONE on {master}"));
+        out.remarks.extend(advice.notes());
         Some(out)
     }
 
@@ -537,9 +538,11 @@ impl Reader<'_> {
         let idle = self.idle_sentinels();
         if let (Some((name, _)), false) = (group, idle.is_empty()) {
             out.remarks.extend(idle);
-            let promote = promote_by_hand(name, replica, "ITS-IP PORT", "QUORUM", "each sentinel");
-            out.remarks
-                .push(format!("start the master again. If it is lost permanently, {promote}"));
+            let others = ["any other replicas".into()];
+            let promotion = promote_by_hand(name, (replica, "ITS-IP PORT"), &others, "QUORUM");
+            let condition = Condition::Down(Files::Unknown);
+            let advice = Advice::for_masters(&["the master"], condition, Some(promotion));
+            out.remarks.extend(advice.notes());
         }
         Some(out)
     }

@@ -7,6 +7,7 @@ use super::compare::time;
 use super::layout::{Layout, Member};
 use crate::base::listed;
 use crate::explain::obstacle::{Cure, LostMaster, MasterState, Obstacle, Replica};
+use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
 use crate::params::Config;
 use crate::redis::bus::failover::is_too_old;
 use crate::redis::rules::{Cluster, Rules};
@@ -19,10 +20,8 @@ const SHOWN: usize = 4;
 /// A summary of which nodes are down, whether replicas will take over, and what to do next.
 #[derive(Debug, Default)]
 pub(crate) struct Present {
-    /// At most four lines. Empty if no node is down and no master is disconnected.
+    /// Empty if no node is down and no master is disconnected.
     pub lines: Vec<String>,
-    /// Whether replicas will take over for all masters that are down.
-    pub heals: bool,
 }
 
 /// A layout and the node table that it was parsed from.
@@ -33,6 +32,18 @@ struct Now<'a> {
     /// table was printed.
     asked_at: i64,
     node_timeout_ms: u64,
+}
+
+/// A failing master with slots.
+struct Failing<'a> {
+    /// The master's index in the layout.
+    index: usize,
+    lost: LostMaster<'a>,
+    /// `None` if nothing should be done to the shard yet.
+    cure: Option<Cure>,
+    /// Whether the other masters have had time to agree that it is down, and have not.
+    is_disputed: bool,
+    why: String,
 }
 
 /// Describes the nodes that are down, and whether replicas will take over for them.
@@ -46,7 +57,7 @@ impl Now<'_> {
         let l = self.layout;
         let down = l.failing();
         if down.is_empty() {
-            return Present { lines: self.disconnected().into_iter().collect(), heals: true };
+            return Present { lines: self.disconnected().into_iter().collect() };
         }
         let names: Vec<&str> =
             down.iter().take(SHOWN).map(|&k| l.members[k].addr.as_str()).collect();
@@ -58,65 +69,130 @@ impl Now<'_> {
         let mut lines =
             vec![format!("already failing, and treated as lost: {}{more}", names.join(", "))];
         let rules = Rules::of(l.version).cluster;
-        let masters =
-            l.voters().filter(|&k| l.members[k].failing).map(|k| (k, self.lost(k, &rules)));
+        let failing = l.voters().filter(|&k| l.members[k].failing);
+        let masters: Vec<Failing<'_>> = failing.map(|k| self.failing(k, &rules)).collect();
         // The failed master that needs the most drastic repair.
-        let worst = masters.max_by_key(|(k, lost)| (lost.cure(), self.silence(*k)));
-        let Some((k, lost)) = worst else {
+        let worst = masters.iter().max_by_key(|m| (m.cure, m.is_disputed, self.silence(m.index)));
+        let Some(worst) = worst else {
             lines.push("  ok     every slot has a master".into());
             lines.push(format!(
                 "Next: start {} again.",
                 if down.len() == 1 { "it" } else { "them" }
             ));
-            return Present { lines, heals: true };
+            return Present { lines };
         };
         let slots: u32 = down.iter().map(|&k| l.members[k].owned()).sum();
-        let (mut cure, mut advice) = (lost.cure(), lost.advice());
-        let mut why = lost.obstacles().iter().map(Obstacle::cause).collect::<Vec<_>>().join("; ");
-        let candidate = lost.candidate().and_then(|r| l.members.iter().find(|m| m.addr == r.name));
-        if let (None, Some(replica)) = (cure, candidate) {
+        let class = if worst.cure.is_none() && !worst.is_disputed { "outage" } else { "FATAL " };
+        let since = self.since(worst.index, down.len() > 1);
+        lines.push(format!("  {class} {slots:>5} slots  {since}{}", worst.why));
+        let advice = if l.members.len() > 2 && down.len() + 1 == l.members.len() {
+            Advice::before_any_start(
+                "this node reaches no other, so it is probably cut off, or the addresses have \
+                 changed. Run CLUSTER NODES on another node. If they really are all down, start \
+                 the replicas and ask again, so that you can promote them before any master starts"
+                    .into(),
+            )
+        } else if worst.cure.is_some() {
+            self.repair(&masters)
+        } else if worst.is_disputed {
+            let ask = worst.lost.candidate().and_then(|r| self.member(r)).map(Member::ask);
+            Advice::before_any_start(format!(
+                "run `{} cluster nodes` to see whether others can reach it",
+                ask.unwrap_or_default()
+            ))
+        } else {
+            Advice::before_any_start(
+                "wait until a replica has taken over, then run CLUSTER NODES again".into(),
+            )
+        };
+        lines.extend(advice.sentences());
+        Present { lines }
+    }
+
+    fn member(&self, replica: &Replica) -> Option<&Member> {
+        self.layout.members.iter().find(|m| m.addr == replica.name)
+    }
+
+    /// Determines whether a failing master will be replaced without help, and why.
+    fn failing<'r>(&self, index: usize, rules: &'r Cluster) -> Failing<'r> {
+        let lost = self.lost(index, rules);
+        let causes: Vec<String> = lost.obstacles().iter().map(Obstacle::cause).collect();
+        let mut why = causes.join("; ");
+        let mut cure = lost.cure();
+        let mut is_disputed = false;
+        if let Some(Replica { name, .. }) = lost.candidate() {
             let usual = self.usual_outage_s();
-            why = format!("{} takes over, usually within {usual} s of the loss", replica.addr);
-            let (is_late, addr) = (self.silence(k).is_some_and(|s| s > usual), &replica.addr);
-            if is_late && self.has(k, NodeFlags::FAIL) {
-                cure = Some(Cure::Force);
-                why = format!(
-                    "{addr} should have taken over within {usual} s: its log says why it has not"
-                );
-                advice = Some(format!(
-                    "start {} again, or run CLUSTER FAILOVER FORCE on {addr}",
-                    lost.name
-                ));
-            } else if is_late {
+            let is_late = self.silence(index).is_some_and(|s| s > usual);
+            let is_agreed = self.has(index, NodeFlags::FAIL);
+            let could_agree = lost.votes > lost.voters / 2 && lost.state == MasterState::Down;
+            if is_late && !is_agreed && could_agree {
+                is_disputed = true;
+                cure = None;
                 why = "marked `fail?` only: the other masters have not agreed, so no replica \
                        takes over yet"
                     .into();
-                let ask = replica.ask();
-                advice =
-                    Some(format!("run `{ask} cluster nodes` to see whether others can reach it"));
+            } else if cure.is_none() && is_late {
+                cure = Some(Cure::Force);
+                why = format!(
+                    "{name} should have taken over within {usual} s: its log says why it has not"
+                );
+            } else if cure.is_none() {
+                why = format!("{name} takes over, usually within {usual} s of the loss");
             }
         }
-        let heals = advice.is_none();
-        let class = if heals { "outage" } else { "FATAL " };
-        let since = self.since(k, down.len() > 1);
-        lines.push(format!("  {class} {slots:>5} slots  {since}{why}"));
-        lines.push(format!(
-            "Next: {}.",
-            advice.unwrap_or("wait, then run CLUSTER NODES again".into())
-        ));
-        let option = match cure {
-            Some(Cure::Force) => Some("force"),
-            Some(Cure::Takeover) => Some("takeover"),
-            _ => None,
+        Failing { index, lost, cure, is_disputed, why }
+    }
+
+    /// Returns the steps that give every failing master's slots a master again.
+    fn repair(&self, masters: &[Failing<'_>]) -> Advice {
+        let (alone, replicated): (Vec<&Failing<'_>>, Vec<&Failing<'_>>) =
+            masters.iter().partition(|m| m.lost.replicas.is_empty());
+        let names = |masters: &[&Failing<'_>]| -> Vec<String> {
+            masters.iter().map(|m| m.lost.name.clone()).collect()
         };
-        if let Some((option, replica)) = option.zip(candidate) {
-            let ask = replica.ask();
-            lines.push(format!(
-                "  if it cannot be started: {ask} cluster failover {option}   # loses writes that \
-                 this replica has not received"
-            ));
+        if replicated.is_empty() {
+            return Advice::for_masters(&names(&alone), Condition::Down(Files::OnlyCopy), None);
         }
-        Present { lines, heals }
+        let mut promotion = Promotion::default();
+        for master in &replicated {
+            promotion.steps.extend(master.lost.replicas[0].preparation.clone().map(Step::from));
+        }
+        for cure in [Cure::Takeover, Cure::Force] {
+            let stuck = replicated.iter().filter(|m| m.cure == Some(cure));
+            promotion
+                .steps
+                .extend(self.failover(cure, &stuck.map(|m| &m.lost).collect::<Vec<_>>()));
+        }
+        let condition = Condition::Down(Files::Unknown);
+        let mut advice = Advice::for_masters(&names(&replicated), condition, Some(promotion));
+        if !alone.is_empty() {
+            let alone = listed(&names(&alone));
+            advice.then(format!("start {alone} again. Without a replica, files are the only copy"));
+        }
+        advice
+    }
+
+    /// Returns the step that promotes a replica of each of these masters, if there are any.
+    fn failover(&self, cure: Cure, masters: &[&LostMaster<'_>]) -> Option<Step> {
+        let option = cure.option()?.to_lowercase();
+        let mut replicas = Vec::new();
+        let mut commands = Vec::new();
+        for master in masters {
+            let (best, others) = master.replicas.split_first()?;
+            let ask = self.member(best)?.ask();
+            let mut command =
+                format!("{ask} cluster failover {option}   # replaces {}", master.name);
+            if !others.is_empty() {
+                let others: Vec<&str> = others.iter().map(|r| r.name.as_str()).collect();
+                command += &format!("; compare with {} first", listed(&others));
+            }
+            replicas.push(&best.name);
+            commands.push(command);
+        }
+        if replicas.is_empty() {
+            return None;
+        }
+        Some(Step { text: cure.failover_on(&listed(&replicas))?, commands })
     }
 
     /// Warns about masters that have just stopped answering. CLUSTER NODES marks them as failing
@@ -177,15 +253,20 @@ impl Now<'_> {
             is_down: m.failing,
             no_failover: m.no_failover,
             data_too_old,
-            epoch_too_old: false,
+            preparation: m.failing.then(|| format!("start the replica {}", m.addr)),
+            ..Replica::default()
         };
+        let mut replicas: Vec<Replica> = l.replicas(k).map(|r| replica(&l.members[r])).collect();
+        replicas.sort_by_key(|r| r.is_down);
+        let files = if replicas.is_empty() { Files::OnlyCopy } else { Files::Unknown };
         let is_unmarked = self.has(k, NodeFlags::NOADDR) && !self.has(k, NodeFlags::FAIL);
         LostMaster {
             name: l.members[k].addr.clone(),
             state: if is_unmarked { MasterState::NoAddress } else { MasterState::Down },
             voters: l.voters().count(),
             votes: l.voters().filter(|&v| !l.members[v].failing).count(),
-            replicas: l.replicas(k).map(|r| replica(&l.members[r])).collect(),
+            condition: Condition::Down(files),
+            replicas,
             rules,
         }
     }

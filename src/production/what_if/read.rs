@@ -166,17 +166,20 @@ fn mistakes(file: &str, nodes: &[&NodeLine]) -> Vec<String> {
 /// `redis-cli --cluster fix`, which would assign that master's slots to other nodes.
 fn incomplete(node: &NodeLine, nodes: &[&NodeLine]) -> String {
     let ask = member(node, None).ask();
+    let warning = crate::explain::restart::Files::Unknown.warning();
     let next = if nodes.iter().any(|n| n.flags.has(NodeFlags::MYSELF)) {
         format!(
             "Either the text is cut off, or a master was removed. Next: `{ask} cluster info`. \
-             With cluster_known_nodes above {}, paste the complete text. Otherwise start the node \
-             that had the slots, and add it again with `cluster meet`.",
+             With cluster_known_nodes above {}, paste the complete text. Otherwise, copy the \
+             data of its replicas before anything else.\n{warning}.\nThen start the node that had \
+             the slots, and add it again with `cluster meet`.",
             nodes.len()
         )
     } else {
         format!(
             "Their master is probably down, because `--cluster check` leaves out nodes that it \
-             cannot reach. Next: start it. `{ask} cluster nodes` shows its address."
+             cannot reach.\n{warning}.\nNext: pass the output of `{ask} cluster nodes` to what-if, \
+             which shows the replica to promote."
         )
     };
     format!(

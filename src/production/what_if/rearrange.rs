@@ -260,6 +260,7 @@ impl Change {
                 };
                 w.processes.iter().filter(|p| p.greets).map(admit).collect()
             }
+            Change::Start(i) if w.processes[*i].part == Part::Master => w.repair().notes(),
             Change::Start(i) => vec![format!("start {} again", w.processes[*i].addr)],
             Change::Quorum(n) => tell(None, &format!("sentinel set {name} quorum {n}")),
             Change::Allow(i) => {

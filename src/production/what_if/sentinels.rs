@@ -11,8 +11,9 @@ use super::answers::{ANSWERS, read};
 use super::loss::{Class, Kind as UnitKind, Placed, Unit, units_of};
 use super::places::{Key, places_of};
 use super::records::records;
-use crate::base::{Dur, listed};
-use crate::explain::watch::votes_needed;
+use crate::base::Dur;
+use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
+use crate::explain::watch::{failover_on, promote_by_hand, votes_needed};
 use crate::files::shell_quote;
 use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
@@ -176,44 +177,69 @@ impl Watch {
         }
         let since = self.down_s.map_or(String::new(), |s| format!("master down for {s} s: "));
         let is_late = self.down_s.is_some_and(|s| s > USUAL_FAILOVER_S);
-        let start = format!("start {} again", master.addr);
-        let sentinels: Vec<&str> =
-            down.iter().filter(|p| p.part == Part::Sentinel).map(|p| &*p.addr).collect();
-        let has_heir = (0..self.processes.len()).any(|i| self.is_heir(i));
-        let (class, why, next) = match now.class {
-            Class::Fatal if !has_heir => ("FATAL ", now.why, start),
-            Class::Fatal => {
-                let or = if sentinels.is_empty() {
-                    ""
-                } else {
-                    &format!(", or the sentinels {}", listed(&sentinels))
-                };
-                ("FATAL ", now.why, format!("{start}{or}. SENTINEL FAILOVER needs no votes"))
-            }
+        let (class, why, advice) = match now.class {
+            Class::Fatal => ("FATAL ", now.why, self.repair()),
             _ if is_late && !self.is_agreed => {
                 let why = "only the sentinel that was asked says so, and no failover follows \
                            until the quorum agrees";
                 let next =
                     "run `sentinel master` on another sentinel, and check the network between them";
-                ("FATAL ", why.into(), next.into())
+                ("FATAL ", why.into(), Advice::before_any_start(next.into()))
             }
             _ if is_late => {
                 let why =
                     "a failover should have followed: the logs of the sentinels say why it has not";
-                ("FATAL ", why.into(), format!("{start}, or run SENTINEL FAILOVER"))
+                ("FATAL ", why.into(), self.repair())
             }
-            _ => ("outage", now.why, "wait, then ask the sentinel again".into()),
+            _ => {
+                let next = "wait until a replica has taken over, then ask the sentinel again";
+                ("outage", now.why, Advice::before_any_start(next.into()))
+            }
         };
         lines.push(format!("  {class} {since}{why}"));
-        lines.push(format!("Next: {next}."));
-        if next.contains("SENTINEL FAILOVER") {
-            lines.push(format!(
-                "  if it cannot be started: redis-cli -p 26379 sentinel failover {}   # loses \
-                 writes that the new master has not received",
-                shell_quote(&self.name)
-            ));
-        }
+        lines.extend(advice.sentences());
         lines
+    }
+
+    pub(crate) fn is_master_down(&self) -> bool {
+        self.of(Part::Master).any(|p| p.down)
+    }
+
+    /// Returns the steps that end an outage which the sentinels do not end by themselves.
+    pub(super) fn repair(&self) -> Advice {
+        let master: Vec<&str> = self.of(Part::Master).map(|p| p.addr.as_str()).collect();
+        let promotion = self.by_sentinel().or_else(|| self.by_hand());
+        let files = if promotion.is_some() { Files::Unknown } else { Files::OnlyCopy };
+        Advice::for_masters(&master, Condition::Down(files), promotion)
+    }
+
+    fn by_sentinel(&self) -> Option<Promotion> {
+        let has_heir = (0..self.processes.len()).any(|i| self.is_heir(i));
+        if !has_heir || Rules::of(self.version).sentinel.marks_sdown {
+            return None;
+        }
+        // The replies do not show the port of the sentinel that was asked.
+        let others = self.of(Part::Sentinel).filter_map(|p| p.addr.rsplit_once(':'));
+        let ports: BTreeSet<&str> = others.map(|(_, port)| port).collect();
+        let port = match ports.first() {
+            Some(&"26379") if ports.len() == 1 => "26379",
+            _ => "ITS-PORT",
+        };
+        let command = format!("redis-cli -p {port} sentinel failover {}", shell_quote(&self.name));
+        let text = failover_on(&self.name, "the sentinel that was asked");
+        Some(Promotion::of(Step { text, commands: vec![command] }))
+    }
+
+    fn by_hand(&self) -> Option<Promotion> {
+        let mut replicas: Vec<&Process> = self.of(Part::Replica).collect();
+        replicas.sort_by_key(|p| (p.down, p.stale, p.priority == 0));
+        let (best, others) = replicas.split_first()?;
+        let (ip, port) = best.addr.rsplit_once(':')?;
+        let at = format!("{ip} {port}");
+        let others: Vec<String> = others.iter().map(|p| p.addr.clone()).collect();
+        let promotion =
+            promote_by_hand(&self.name, (&best.addr, &at), &others, &self.quorum.to_string());
+        Some(promotion.after(best.down.then(|| format!("start the replica {}", best.addr))))
     }
 
     /// Determines the effect of losing `units`. If the loss is fatal and involves a process whose

@@ -83,6 +83,17 @@ impl NodesFile {
         };
         Some((me.id, me.flags | flag::MYSELF))
     }
+    /// Returns the master of the file's `myself` node, or `NONE`.
+    pub fn my_master(&self) -> NodeId {
+        match self {
+            NodesFile::Image(image) => {
+                let me = image.nodes.iter().find(|n| n.flags & flag::MYSELF != 0);
+                me.map_or(NodeId::NONE, |me| me.master)
+            }
+            NodesFile::Shared(image, me) => image.nodes[*me].master,
+            NodesFile::Saved(table) => table.my_master(),
+        }
+    }
 }
 
 impl NodesImage {

@@ -52,6 +52,12 @@ impl SavedTable {
         (self.row(ME).id, self.row(ME).flags)
     }
 
+    /// Returns the master of the node that saved this table, or `NONE`.
+    pub fn my_master(&self) -> NodeId {
+        let master = self.row(ME).slaveof;
+        if master == NO_ROW { NodeId::NONE } else { self.row(master).id }
+    }
+
     /// Returns the content of nodes.conf: all nodes that are not in a handshake, in table order.
     pub fn image(&self) -> NodesImage {
         let known = self.order.iter().filter(|&&r| self.row(r).flags & flag::HANDSHAKE == 0);

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 
 use super::{Model, SPEEDS};
 use crate::base::{Dur, Id, SimTime};
-use crate::explain::{last_owners, lost_master, obstacle::Obstacle};
+use crate::explain::obstacle::{LostMaster, Obstacle};
+use crate::explain::{last_owners, lost_master};
 use crate::redis::tools::clients::ClientSpec;
 use crate::scenario::lesson::text::reading_time;
 use crate::trace::{Event, Fact, HostId, NodeId};
@@ -337,6 +338,14 @@ impl Model {
             .filter_map(|(_, fact)| self.record().get(fact.index()))
             .map(|e| e.at);
         down.max(cut.max().filter(|_| self.is_cut_off(node)))
+    }
+
+    /// Returns the masters that no replica will replace without help.
+    pub(crate) fn stuck_masters(&self) -> Vec<LostMaster<'_>> {
+        let w = self.timeline.world();
+        let owners = last_owners(w).0.into_iter();
+        let lost = owners.filter_map(|(host, node)| lost_master(w, host, Some(node)));
+        lost.filter(|lost| lost.cure().is_some()).collect()
     }
 
     /// Returns a replica that cannot take over from this failed master because its data is too

@@ -7,6 +7,7 @@ use ratatui::{Frame, layout::Rect, style::Modifier};
 
 use super::{put, put_line, shorten};
 use crate::base::{Dur, Id};
+use crate::explain::restart::{Condition, Files, RESTART_RULE};
 use crate::trace::HostId;
 use crate::tui::layout::{Areas, Picture};
 use crate::tui::lesson::wrap::{width, wrap};
@@ -89,6 +90,7 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
         return wrap(said, room).into_iter().map(|line| (line, Ink::Voice)).collect();
     }
     let scene = &m.scene;
+    let stale = if let Scene::Failed(master) = *scene { m.stale_replica(master) } else { None };
     let now = match *scene {
         Scene::Forming => localized(
             "Slotscope starts Redis nodes, which form a cluster…",
@@ -117,6 +119,10 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
             "{0} has been silent for too long, so others suspect it (PFAIL).",
             "{0} 沉默太久：其他节点怀疑它已下线（PFAIL）。",
         ),
+        Scene::Failed(_) if stale.is_some() => localized(
+            "{0} has failed. {1} does not take over, because its data is too old.",
+            "{0} 已下线。{1} 不会接管，因为它的数据太旧。",
+        ),
         Scene::Failed(_) => localized(
             "A majority of the masters agrees that {0} has failed (FAIL).",
             "多数主节点达成一致：{0} 已下线（FAIL）。",
@@ -142,12 +148,13 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
             "拥有这些槽的节点都宕机了，没有节点可以接管。",
         ),
         Scene::NoMajority => localized(
-            "At least half of the masters are down. The others are too few to elect a new one.",
+            "At least half of the masters are down, so no election can succeed.",
             "至少一半主节点宕机了，剩下的不够选出新的主节点。",
         ),
     };
     // `{0}` is the node that has the problem, and `{1}` the replica that replaces it.
     let [victim, successor] = match *scene {
+        Scene::Failed(v) if let Some(replica) = &stale => [m.node_name(v), replica],
         Scene::Forming | Scene::Healthy | Scene::ShardLost(_) | Scene::NoMajority => [""; 2],
         Scene::CutOff(v)
         | Scene::Silent(v)
@@ -163,7 +170,9 @@ fn guide(m: &Model, room: usize) -> Vec<(String, Ink)> {
     if let Scene::Recovered { took, .. } = scene {
         now += &where_time_went(m, *took);
     }
-    let more = hint(m).into_iter().chain(lesson(m, scene)).map(|text| (text, Ink::Voice));
+    let is_stuck = stale.is_some() || matches!(scene, Scene::ShardLost(_) | Scene::NoMajority);
+    let next = if is_stuck { repair(m) } else { hint(m) };
+    let more = next.into_iter().chain(lesson(m, scene)).map(|text| (text, Ink::Voice));
     let all = [(now, Ink::Text)].into_iter().chain(more);
     let lines =
         |(text, ink): (String, Ink)| wrap(&text, room).into_iter().map(move |line| (line, ink));
@@ -197,6 +206,40 @@ fn where_time_went(m: &Model, took: Dur) -> String {
     )
 }
 
+/// Suggests the next step in an outage that does not end by itself. Shards whose data is at risk
+/// come first.
+fn repair(m: &Model) -> Option<String> {
+    let stuck = m.stuck_masters();
+    let at_risk = stuck.iter().find(|lost| lost.condition == Condition::Down(Files::Behind));
+    if let Some(lost) = at_risk {
+        let replica = lost.replicas.first()?;
+        let text = if replica.is_down {
+            localized(
+                "If {0} starts now, it is still the master, and {1} copies its old data. Bring \
+                 {1} back first.",
+                "现在启动 {0}，它仍是主节点，{1} 会照搬它的旧数据。先让 {1} 恢复运行。",
+            )
+        } else {
+            localized(
+                "If {0} starts now, it is still the master, and {1} copies its old data. Press : \
+                 and enter {1}> CLUSTER FAILOVER {2}",
+                "现在启动 {0}，它仍是主节点，{1} 会照搬它的旧数据。先按 : 再输入 {1}> CLUSTER \
+                 FAILOVER {2}",
+            )
+        };
+        return Some(text.with(m.lang, &[&lost.name, &replica.name, &lost.cure()?.option()?]));
+    }
+    let lost = stuck.first()?;
+    let text = match lost.condition {
+        Condition::Paused => localized("Press S on {1} to resume it.", "选中 {1}，按 S 让它继续。"),
+        Condition::Down(_) => {
+            localized("{0}. Press K on {1} to start it.", "{0}。选中 {1}，按 K 启动它。")
+        }
+        Condition::Emptied | Condition::CutOff => return None,
+    };
+    Some(text.with(m.lang, &[&RESTART_RULE.get(m.lang), &lost.name]))
+}
+
 /// Suggests what to do or watch for next.
 fn hint(m: &Model) -> Option<String> {
     let text = match m.scene {
@@ -214,14 +257,6 @@ fn hint(m: &Model) -> Option<String> {
             "Watch: a majority of the masters must agree.",
             "注意看：多数主节点要达成一致。",
         ),
-        Scene::Failed(master) if let Some(replica) = m.stale_replica(master) => {
-            let text = localized(
-                "{0} does not take over, because its data is too old. Press K on {1} to start it \
-                 again.",
-                "{0} 不会接管，因为它的数据太旧。选中 {1}，按 K 重新启动它。",
-            );
-            return Some(text.with(m.lang, &[&replica, &m.node_name(master)]));
-        }
         Scene::Failed(_) if m.failover.as_ref().is_some_and(|f| f.refuses) => localized(
             "Watch: all masters refuse writes now, and a replica waits a moment before it asks \
              for votes.",
@@ -241,11 +276,12 @@ fn hint(m: &Model) -> Option<String> {
         Scene::ReplicaDown(_) => {
             localized("Now select a master with ↑ ↓ and press K.", "再用 ↑ ↓ 选一个主节点，按 K。")
         }
-        Scene::ShardLost(_) | Scene::NoMajority => localized(
-            "Press K on a node that is down to start it again.",
-            "选中宕机的节点，按 K 重新启动它。",
-        ),
-        Scene::Forming | Scene::CutOff(_) | Scene::Recovered { .. } | Scene::Returned { .. } => {
+        Scene::Forming
+        | Scene::CutOff(_)
+        | Scene::Recovered { .. }
+        | Scene::Returned { .. }
+        | Scene::ShardLost(_)
+        | Scene::NoMajority => {
             return None;
         }
     };
