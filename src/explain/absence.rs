@@ -44,5 +44,11 @@ pub fn absences(trace: &Trace, names: &Registry, plan: &Plan, told: &[Failover])
             _ => {}
         }
     }
+    // A failover by command begins with the command, which comes after the fault.
+    let was_replaced = |away: &Absence| {
+        let ends_it = |won: SimTime| away.from <= won && away.to.is_none_or(|to| won <= to);
+        told.iter().any(|f| f.victim == away.host && f.times.won.is_some_and(ends_it))
+    };
+    out.retain(|away| !was_replaced(away));
     out
 }

@@ -22,6 +22,20 @@ fn with_scenario(command: &[&str], deployment: &str, steps: &[(&str, &str)]) -> 
 const SAVED: &str = "form = \"nodes.conf\"\nips = \"10.0.0.N\"";
 
 #[test]
+fn a_dead_master_that_a_command_replaced_is_no_lasting_outage() {
+    for option in ["FORCE", "TAKEOVER"] {
+        let failover =
+            format!("command = {{ node = \"n4\", run = \"CLUSTER FAILOVER {option}\" }}");
+        let steps = [("5s", "kill = \"n1\""), ("5.5s", &failover), ("20s", "start = \"n1\"")];
+        for steps in [&steps[..2], &steps] {
+            let explained = with_cluster(&["explain"], SAVED, steps);
+            explained.has(&["n1 was replaced by n4"]);
+            explained.lacks(&["did not serve", "no replica replaced it", "what helps"]);
+        }
+    }
+}
+
+#[test]
 fn recommends_takeover_if_masters_refuse_to_vote() {
     let steps = [
         ("5s", "cut = { from = \"n1\", to = \"n4\" }"),
