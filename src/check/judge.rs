@@ -232,7 +232,7 @@ pub(crate) fn last_reply<'a>(w: &'a World, node: &str) -> Option<&'a str> {
 }
 
 /// Returns the cluster nodes that are running and not paused.
-pub(super) fn running(w: &World) -> impl Iterator<Item = (HostId, &Bus)> {
+pub(crate) fn running(w: &World) -> impl Iterator<Item = (HostId, &Bus)> {
     w.servers().filter(|(h, _)| !w.hosts[*h].paused).filter_map(|(h, s)| Some((h, s.bus.as_ref()?)))
 }
 

@@ -31,8 +31,6 @@ mod instead;
 pub mod invariant;
 mod judge;
 pub mod ledger;
-#[cfg(feature = "lab")]
-pub(crate) mod recovery;
 mod shards;
 
 use std::{fmt, sync::Arc};
@@ -46,7 +44,7 @@ pub use happening::{Happening, Pattern};
 pub use instead::untrue;
 pub use invariant::{Finding, Held, Invariant, Monitor};
 pub use judge::judge;
-pub(crate) use judge::{judge_in, last_reply, role_of};
+pub(crate) use judge::{judge_in, last_reply, role_of, running};
 pub use ledger::{Book, Cause, Ledger, ledger};
 
 /// The expectations and the length of a run.

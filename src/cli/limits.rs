@@ -5,10 +5,10 @@ use std::fmt::Write;
 use indicatif::HumanCount;
 
 use super::{export::length, slot};
-use crate::check::recovery;
 use crate::fidelity::{real, recording};
 use crate::files::{size, table};
 use crate::lab::experiment;
+use crate::lab::recovery;
 use crate::production::{ingest, what_if};
 use crate::tui::{cast, html};
 use crate::world::timeline;

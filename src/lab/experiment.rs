@@ -11,11 +11,11 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::metric::{self, RECOVERED};
+use super::recovery::RunLength;
 use super::{
     formed::Formed, measure::measure, provenance::Provenance, report::rows::TrialRow,
     samples::Samples,
 };
-use crate::check::recovery::RunLength;
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{Named, Scenario, Source, named};
 

@@ -4,7 +4,8 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use crate::check::{Outcome, Run, recovery::RunLength};
+use super::recovery::RunLength;
+use crate::check::{Outcome, Run};
 use crate::scenario::Scenario;
 use crate::trace::Level;
 use crate::world::plan::Plan;

@@ -28,9 +28,9 @@ use std::collections::BTreeMap;
 
 use super::metric::{self, HELD, LOST_BY, MECHANISM, NEW_MASTER, NOT_VIOLATED, PHASE};
 use super::metric::{OUTAGE_AT_LEAST, RECOVERED, SLOTS_SERVED, VIOLATED};
+use super::recovery::{Recovery, recovery};
 use crate::base::{Dur, SimTime};
 use crate::check;
-use crate::check::recovery::{Recovery, recovery};
 use crate::explain::sentinel::{Outcome, attempts};
 use crate::explain::{self, Failover, Phase, is_trouble};
 use crate::trace::{Fact, sentinel};
@@ -94,8 +94,7 @@ pub fn measure(outcome: &check::Outcome) -> Metrics {
 /// Returns how long the masters that are down have been down at least, in ms. `None` unless only a
 /// failover can end that.
 pub(super) fn down_for(w: &World, state: Recovery) -> Option<f64> {
-    let is_step_pending = w.waiting.iter().any(|step| step.due.is_none());
-    if is_step_pending || !matches!(state, Recovery::MastersDown(_)) {
+    if !matches!(state, Recovery::MastersDown(_)) {
         return None;
     }
     Some(ms(w.now().since(last_trouble(w)?)))

@@ -49,6 +49,7 @@ pub(crate) mod metric;
 pub mod no_return;
 pub(crate) mod parallel;
 pub mod provenance;
+pub(crate) mod recovery;
 pub mod remaining;
 pub mod report;
 pub mod samples;

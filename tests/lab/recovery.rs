@@ -1,4 +1,5 @@
-//! Every trial counts: those that have not recovered are reported, and never make a statistic wrong.
+//! Every trial counts: those that have not recovered are reported, and never make a statistic
+//! wrong.
 
 use std::path::Path;
 
@@ -103,6 +104,15 @@ fn no_end_falsifies_the_statistics_of_two_failovers() {
 fn no_end_falsifies_the_statistics_of_a_pause_that_may_cause_a_failover() {
     let steps = "[[step]]\nat = '1s'\ndo.pause = 'n1'\n[[step]]\nat = '3200ms'\ndo.resume = 'n1'\n";
     check_random_ends("pause", &format!("{CLUSTER}{APP}{steps}"), 3200, 3000);
+}
+
+#[test]
+fn no_end_falsifies_the_statistics_of_a_shutdown_or_a_forced_failover() {
+    let stop = KILL.replace("kill", "stop");
+    check_random_ends("shutdown", &format!("{CLUSTER}{APP}{stop}"), 1000, 4000);
+    let force =
+        "[[step]]\nat = '1100ms'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER FORCE' }\n";
+    check_random_ends("force", &format!("{CLUSTER}{KILL}{force}"), 1100, 2000);
 }
 
 #[test]

@@ -7,10 +7,10 @@ use std::{path::PathBuf, process::ExitCode};
 use serde_json::{Value, json};
 
 use super::{estimate, quantiles_json};
-use crate::check::recovery::RunLength;
 use crate::cli::{Job, explain::no_takeover, finish, output};
 use crate::lab::budget::Trials;
 use crate::lab::experiment::run_length;
+use crate::lab::recovery::RunLength;
 use crate::lab::report::verdict::recovery_warning;
 use crate::lab::versions::{Cause, Figures, causes, figures_of_length, killing};
 use crate::redis::rules::{Rules, Version, rule};

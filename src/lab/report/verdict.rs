@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::experiment::Results;
 use super::rows::TrialRow;
-use crate::check::recovery::RunLength;
 use crate::lab::metric::{self, HELD, NOT_VIOLATED, VIOLATED};
+use crate::lab::recovery::RunLength;
 
 /// The number of reasons for failed trials that a report lists.
 const REASONS: usize = 10;

@@ -633,6 +633,11 @@ impl Server {
         self.apply_replicated(cx, command);
     }
 
+    /// Returns whether a shutdown, a FAILOVER or an atomic slot migration is in progress.
+    pub fn is_handing_over(&self) -> bool {
+        self.shutdown.is_some() || self.repl.failover.is_some() || self.slot_migrations.under_way
+    }
+
     /// Returns whether this node has accepted a write in its current role, and refused none since.
     pub fn accepts_writes(&self) -> bool {
         self.accepts == Some(true)

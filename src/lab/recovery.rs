@@ -7,16 +7,19 @@
 
 use std::collections::BTreeSet;
 
-use super::judge::running;
-use super::{Run, Script};
-use crate::base::Dur;
+use crate::base::{Dur, SimTime};
+use crate::check::{Run, Script, running};
+use crate::explain::is_trouble;
+use crate::redis::ClusterShape as _;
 use crate::redis::bus::{Bus, node::RowIdx};
 use crate::redis::sentinel::Sentinel;
 use crate::redis::sentinel::state::{GroupId, State, flag::S_DOWN};
-use crate::redis::tools::clients::{ClientSpec, sentinel::Preset};
+use crate::redis::server::Server;
+use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
 use crate::slot::{SlotSet, key_slot};
-use crate::trace::{Fact, HostId};
-use crate::world::{World, host::Power, plan::Plan};
+use crate::trace::{Fact, HostId, NodeId};
+use crate::world::plan::{Action, Plan, Step};
+use crate::world::{World, host::Power};
 
 /// How far a deployment has recovered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,18 +109,31 @@ pub(crate) fn recovery(w: &World) -> Recovery {
 fn is_work_under_way(w: &World) -> bool {
     let is_changing = |host: HostId| {
         let machine = &w.hosts[host];
-        let is_handing_over = w.server(host).is_some_and(|s| s.repl.failover.is_some());
-        machine.power == Power::Starting
-            || is_live(w, host) && (machine.exiting.is_some() || is_handing_over)
-            || is_live(w, host) && machine.busy_until > w.now() + POLL
+        let is_occupied = w.server(host).is_some_and(Server::is_handing_over)
+            || machine.exiting.is_some()
+            || machine.busy_until > w.now() + POLL;
+        machine.power == Power::Starting || machine.is_active() && is_occupied
     };
+    let is_recent = |(at, step): (SimTime, &Step)| w.now() < at + time_to_take_effect(&step.action);
     w.node_hosts().any(is_changing)
         || w.tools().any(|tool| !tool.is_done())
-        || w.waiting.iter().any(|step| step.due.is_some_and(|due| due > w.now()))
+        || w.step_times().any(is_recent)
+        || w.waiting.iter().any(|step| step.due.is_none())
 }
 
-fn is_live(w: &World, host: HostId) -> bool {
-    w.hosts[host].is_up() && !w.hosts[host].paused
+/// Returns how long it can take until the state of the servers shows what an action has begun.
+fn time_to_take_effect(action: &Action) -> Dur {
+    match action {
+        // A signal waits for the next cron, and data that was held up has yet to be read.
+        Action::Terminate { .. }
+        | Action::Restart { .. }
+        | Action::Move { .. }
+        | Action::Upgrade { .. }
+        | Action::Resume { .. }
+        | Action::Heal { .. } => Dur::secs(1),
+        Action::Command { .. } => Dur::ms(10),
+        _ => Dur::ZERO,
+    }
 }
 
 fn are_connected(w: &World, a: HostId, b: HostId) -> bool {
@@ -155,12 +171,18 @@ fn cluster(w: &World) -> Recovery {
     let down = masters.filter(|row| !w.names.slots(row.slots).without(&served).is_empty()).count();
     if down > 0 {
         // Without a cut or a stopped node, only the news of a change is missing.
-        let is_damaged = !w.net.cuts.is_empty() || w.node_hosts().any(|host| !is_live(w, host));
+        let is_damaged =
+            !w.net.cuts.is_empty() || w.node_hosts().any(|host| !w.hosts[host].is_active());
         return if is_damaged { Recovery::MastersDown(down) } else { Recovery::Unsettled };
     }
 
+    // After a forced failover, the nodes have yet to notice that the old master is dead.
+    let mut dead = replaced_since_last_fault(w);
+    dead.retain(|&node| w.names.owner(node).is_some_and(|host| !w.hosts[host].is_active()));
     let is_calm = |&(host, bus): &(HostId, &Bus)| {
+        let has_failed = |&node: &NodeId| bus.find(node).is_none_or(|row| bus.row(row).failed());
         bus.state_ok
+            && dead.iter().all(has_failed)
             && bus.manual.end == 0
             && bus.owners.same_as(&reference.owners)
             && !doubts_a_master(w, host, bus)
@@ -171,6 +193,17 @@ fn cluster(w: &World) -> Recovery {
     } else {
         Recovery::Unsettled
     }
+}
+
+/// Returns the masters that were replaced after the last fault or failover command.
+fn replaced_since_last_fault(w: &World) -> Vec<NodeId> {
+    let mut replaced = Vec::new();
+    for event in w.trace.events.iter().rev().take_while(|event| !is_trouble(&event.fact)) {
+        if let Fact::Promoted { from } = event.fact {
+            replaced.push(from);
+        }
+    }
+    replaced
 }
 
 /// Returns whether a node suspects a master that it could reach, or is about to.
@@ -201,7 +234,7 @@ struct Watcher<'a> {
 }
 
 fn live_sentinel(w: &World, host: HostId) -> Option<&Sentinel> {
-    if is_live(w, host) { w.sentinel(host) } else { None }
+    if w.hosts[host].is_active() { w.sentinel(host) } else { None }
 }
 
 fn sentinels(w: &World) -> Recovery {
@@ -230,7 +263,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
     let newest = watchers.iter().max_by_key(|x| x.sentinel.groups[x.group].config_epoch);
     let Some(&Watcher { sentinel, group, .. }) = newest else { return Recovery::Complete };
     let address = sentinel.current_address(group);
-    let Some(master) = w.host_at(address).filter(|&host| is_live(w, host)) else {
+    let Some(master) = w.host_at(address).filter(|&host| w.hosts[host].is_active()) else {
         return Recovery::MastersDown(1);
     };
 
@@ -253,7 +286,8 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
             ping_sent != 0 && clock_ms(w, x.host) as i64 > ping_sent + seen.down_after / 2;
         seen.addr == address && theirs.state == State::None && !seen.is(S_DOWN) && !is_late
     };
-    let is_master = |host| is_live(w, host) && w.server(host).is_some_and(|s| !s.repl.is_replica());
+    let is_master =
+        |host| w.hosts[host].is_active() && w.server(host).is_some_and(|s| !s.repl.is_replica());
     // A replaced master loses writes until it is demoted. If it is cut off, that takes forever.
     let is_rival =
         |host| is_master(host) && (are_connected(w, host, master) || !w.plan.clients.is_empty());
@@ -267,7 +301,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
 }
 
 fn replication(w: &World) -> Recovery {
-    if w.servers().any(|(host, server)| is_live(w, host) && !server.repl.is_replica()) {
+    if w.servers().any(|(host, server)| w.hosts[host].is_active() && !server.repl.is_replica()) {
         Recovery::Complete
     } else {
         Recovery::MastersDown(1)
@@ -289,7 +323,7 @@ fn is_new_master_unused(w: &World) -> bool {
     }
     promoted.into_iter().any(|host| {
         let is_unused = w.server(host).is_some_and(|s| !s.repl.is_replica() && !s.accepts_writes());
-        is_unused && is_live(w, host) && has_writer(w, host)
+        is_unused && w.hosts[host].is_active() && has_writer(w, host)
     })
 }
 
@@ -300,10 +334,16 @@ fn has_writer(w: &World, master: HostId) -> bool {
             return false;
         }
         match (&client.spec, w.claimed(master)) {
-            (ClientSpec::App(app), Some(slots)) if app.reads < 1000 => {
+            (ClientSpec::App(app), _) if app.reads >= 1000 => false,
+            (ClientSpec::App(app), Some(slots)) => {
                 let mut keys = 0..app.keys.count.min(KEYS_SEARCHED);
                 keys.any(|n| slots.contains(key_slot(&app.key(&client.name, n))))
             }
+            (ClientSpec::App(_), None) => match w.plan.discovery() {
+                Discovery::Sentinel { group, .. } => is_monitored_as(w, master, &group),
+                // Nothing tells clients which of several masters is the right one.
+                Discovery::Replication | Discovery::Cluster => false,
+            },
             (ClientSpec::Sentinel(spec), _) if spec.preset != Preset::Sticky => {
                 is_monitored_as(w, master, &spec.group)
             }
