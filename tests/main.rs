@@ -11,6 +11,7 @@ mod lessons;
 mod run;
 mod serve;
 mod slot;
+mod typed;
 mod verify;
 mod what_if;
 

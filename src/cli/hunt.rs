@@ -13,7 +13,7 @@ use crate::base::{Dur, listed};
 use crate::check::Invariant;
 use crate::check::invariant::{INVARIANTS, Kind};
 use crate::fidelity::real::{folder, servers::Program};
-use crate::files::{check_writable, read_text, write_whole};
+use crate::files::{check_writable, lookalike, read_text, write_whole};
 use crate::lab::hunt::results::Results;
 use crate::lab::hunt::search::{Driver, Options, Search, for_saving};
 use crate::lab::hunt::shrink::{MOST_RUNS, shrink};
@@ -148,7 +148,7 @@ impl HuntArgs {
     fn options(&self) -> Result<Options, String> {
         let known = match &self.known {
             Some(path) => read_text(path, scenario::MAX_BYTES)
-                .and_then(|file| Known::parse(&file.text))
+                .and_then(|file| Known::parse(&lookalike::plain_sentences(&file.text)))
                 .map_err(|e| format!("{}: {e}", path.display()))?,
             None => Known::default(),
         };

@@ -5,14 +5,15 @@ use std::sync::{
     Arc, LazyLock,
     atomic::{AtomicBool, Ordering},
 };
-use std::{ffi::OsString, path::Path, process::ExitCode};
+use std::{path::Path, process::ExitCode};
 
 use clap::error::{ContextKind, ContextValue};
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
 
-use crate::files::{acts, printable, shell_quote};
+use crate::files::{acts, decode, printable, read_limited, read_text, shell_quote};
 use crate::scenario::{lesson::Lang, library};
+use crate::text::{MAX_TEXT_BYTES, check_limits};
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
 
@@ -33,6 +34,7 @@ pub mod play;
 pub mod run;
 pub mod serve;
 pub mod slot;
+mod typed;
 pub mod verify;
 pub mod what_if;
 
@@ -121,8 +123,12 @@ pub fn main() -> ExitCode {
         return play::open(global.lang, global.palette);
     };
     let mut all = subcommands().into_iter().flat_map(|(_, group)| group);
-    all.find(|subcommand| subcommand.name == name)
-        .map_or(ExitCode::FAILURE, |found| (found.run)(options))
+    let subcommand = all.find(|subcommand| subcommand.name == name);
+    let code = subcommand.map_or(ExitCode::FAILURE, |found| (found.run)(options));
+    if code == ExitCode::from(2) {
+        typed::print_hints();
+    }
+    code
 }
 
 /// Returns the clap definition from which the reference page, man pages and shell completions are
@@ -155,13 +161,14 @@ pub fn command() -> clap::Command {
 /// Parses the arguments. A number without a subcommand is passed to `play`, which opens the file of
 /// that name or, if there is none, the lesson with that number.
 fn arguments() -> ArgMatches {
-    command().try_get_matches().unwrap_or_else(|mut error| {
+    let program = command();
+    let mut words = typed::plain_arguments(&program, std::env::args_os().collect());
+    program.try_get_matches_from(&words).unwrap_or_else(|mut error| {
         let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand).cloned()
         else {
             exit(&error)
         };
         if word.bytes().all(|b| b.is_ascii_digit()) {
-            let mut words: Vec<OsString> = std::env::args_os().collect();
             let at = words.iter().position(|w| *w == *word).unwrap_or(words.len());
             words.insert(at, "play".into());
             return command().try_get_matches_from(words).unwrap_or_else(|error| exit(&error));
@@ -192,6 +199,9 @@ fn exit(message: &clap::Error) -> ! {
     } else {
         message.print().and_then(|()| io::stdout().flush())
     };
+    if message.use_stderr() {
+        typed::print_hints();
+    }
     match written {
         Err(e) if !message.use_stderr() && e.kind() != io::ErrorKind::BrokenPipe => {
             complain!("slotscope: standard output: {e}");
@@ -208,6 +218,20 @@ fn finish(command: &str, result: Result<ExitCode, String>) -> ExitCode {
         complain!("slotscope {command}: {}", e.trim_end());
         ExitCode::from(2)
     })
+}
+
+/// Reads pasted text from a file or, for `-`, standard input. The error includes the path.
+fn read_paste(path: &Path) -> Result<String, String> {
+    let limit = MAX_TEXT_BYTES as u64;
+    let text = if path == Path::new("-") {
+        read_limited(io::stdin(), limit).and_then(decode)
+    } else {
+        read_text(path, limit)
+    };
+    let fail = |why: String| format!("{}: {why}", path.display());
+    let text = text.map_err(fail)?.text;
+    check_limits(text.as_bytes()).map_err(fail)?;
+    Ok(text)
 }
 
 /// Returns a progress bar that counts `unit`s. It is hidden unless stderr is a terminal.

@@ -1,7 +1,9 @@
-//! L0: safe handling of users' files and text. Decodes the encodings that editors write, replaces
-//! files atomically, and escapes text for terminals and shells.
+//! L0: safe handling of users' files and text. Decodes the encodings that editors write, reads
+//! invisible and full-width characters, replaces files atomically, and escapes text for terminals
+//! and shells.
 
 mod lock;
+pub(crate) mod lookalike;
 mod read;
 pub mod table;
 mod utf16;
@@ -12,6 +14,7 @@ use std::fmt::Write as _;
 
 pub use lock::lock_within;
 pub use read::{Text, decode, read_text, size};
+pub(crate) use read::{decode_lossy, read_bytes, read_limited};
 pub use utf16::Utf16;
 pub(crate) use write::remove_leftovers;
 pub use write::{Output, check_writable, write_by, write_new, write_soon, write_whole};

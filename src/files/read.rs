@@ -1,10 +1,11 @@
 //! Reads text in the encodings that editors and spreadsheets use.
 
+use std::borrow::Cow;
 use std::fs::{self, File};
-use std::io::Read as _;
+use std::io::{self, Read};
 use std::path::Path;
 
-use encoding_rs::{Encoding, GB18030, UTF_16BE, UTF_16LE};
+use encoding_rs::{Encoding, GB18030, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 /// Decoded text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,22 +20,33 @@ pub struct Text {
 /// # Errors
 /// If the file cannot be read, is too large, or is not text. The message does not include the path.
 pub fn read_text(path: &Path, limit: u64) -> Result<Text, String> {
-    let refuse = |e: std::io::Error| format!("cannot be read: {e}");
-    let meta = fs::metadata(path).map_err(refuse)?;
-    if meta.is_dir() {
+    decode(read_bytes(path, limit)?)
+}
+
+/// Like [`read_text`], without decoding.
+pub(crate) fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, String> {
+    if fs::metadata(path).map_err(unreadable)?.is_dir() {
         return Err("is a directory: name a file in it".into());
     }
+    read_limited(File::open(path).map_err(unreadable)?, limit)
+}
+
+/// Reads a stream to its end. More than `limit` bytes are an error, never a shortened result.
+pub(crate) fn read_limited(input: impl Read, limit: u64) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
-    let file = File::open(path).map_err(refuse)?;
-    file.take(limit + 1).read_to_end(&mut bytes).map_err(refuse)?;
+    input.take(limit.saturating_add(1)).read_to_end(&mut bytes).map_err(unreadable)?;
     if bytes.len() as u64 > limit {
         return Err(format!("larger than {}", size(limit)));
     }
-    decode(bytes)
+    Ok(bytes)
 }
 
-/// Decodes UTF-8, UTF-16 with or without a byte order mark, and GB 18030 (which includes GBK and GB
-/// 2312).
+fn unreadable(e: io::Error) -> String {
+    format!("cannot be read: {e}")
+}
+
+/// Decodes UTF-8, UTF-16 with or without a byte order mark, GB 18030 (which includes GBK and GB
+/// 2312), and Windows-1252.
 ///
 /// # Errors
 /// If the bytes are not text. The message says why.
@@ -57,10 +69,28 @@ pub fn decode(bytes: Vec<u8>) -> Result<Text, String> {
         }),
         Err(e) => {
             let at = e.utf8_error().valid_up_to();
-            strictly(GB18030, e.as_bytes())
+            strictly(legacy_encoding(e.as_bytes()), e.as_bytes())
                 .map_err(|_| format!("neither UTF-8 nor GB 18030 from byte {at} on"))
         }
     }
+}
+
+/// Decodes a few words, such as a cell of a table, in UTF-8 or a legacy encoding.
+pub(crate) fn decode_lossy(bytes: &[u8]) -> Cow<'_, str> {
+    match str::from_utf8(bytes) {
+        Ok(text) => Cow::Borrowed(text),
+        Err(_) => legacy_encoding(bytes).decode_without_bom_handling(bytes).0,
+    }
+}
+
+/// Chooses the encoding of text that is not UTF-8. Chinese text has non-ASCII bytes in pairs. In
+/// Western text, a no-break space or an umlaut stands alone, and GB 18030 would take it and the
+/// next letter for one Chinese character.
+fn legacy_encoding(bytes: &[u8]) -> &'static Encoding {
+    let has_pair = bytes.windows(2).any(|two| matches!(two, [0x80..=0xff, 0xa1..=0xff]));
+    let is_four_byte_form =
+        |four: &[u8]| matches!(four, [0x81..=0xff, b'0'..=b'9', 0x81..=0xff, b'0'..=b'9']);
+    if has_pair || bytes.windows(4).any(is_four_byte_form) { GB18030 } else { WINDOWS_1252 }
 }
 
 /// Detects UTF-16 without a byte order mark. Most of the first 32 code units must contain a zero
@@ -123,6 +153,8 @@ mod tests {
         assert_eq!(read(&[b"\xfe\xff", &*big].concat()), (text.into(), Some("UTF-16BE")));
         assert_eq!((read(&little).0, read(&big).0), (text.into(), text.into()));
         assert_eq!(read(&GB18030.encode(text).0), (text.into(), Some("gb18030")));
+        assert_eq!(read(b"a \xa0h1 M\xfcnchen").0, "a \u{a0}h1 M\u{fc}nchen");
+        assert_eq!(read(&GB18030.encode("a\u{a0}b").0).0, "a\u{a0}b");
     }
 
     #[test]

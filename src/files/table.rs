@@ -8,6 +8,8 @@ use std::io::{self, BufRead};
 
 use memchr::{memchr, memchr_iter, memchr3, memrchr};
 
+use super::{decode_lossy, lookalike};
+
 /// Maximum length of a row in bytes. A spreadsheet allows 32,767 characters per cell.
 pub const MAX_ROW_BYTES: usize = 16 << 20;
 
@@ -214,10 +216,11 @@ impl<R: BufRead> Rows<R> {
         let more = self.rest_of_cell(line)?;
         let after = &self.bytes[closed..];
         if !after.trim_ascii().is_empty() {
-            let after = after[..after.len().min(20)].escape_ascii();
+            let after = &after[..after.len().min(20)];
+            let shown = after.escape_ascii();
             let what =
-                format!("`{after}` follows a closing quote; a quote in a cell is written twice");
-            return Err(wrong(line, what));
+                format!("`{shown}` follows a closing quote; a quote in a cell is written twice");
+            return Err(wrong(line, lookalike::with_fix(what, &String::from_utf8_lossy(after))));
         }
         self.bytes.truncate(closed);
         Ok(more)
@@ -336,12 +339,12 @@ fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
     let mut titled = separator == SEPARATORS[0] || separator_line(start) == Some(separator);
     for _ in 0..ROWS_ABOVE {
         let row = rows.next().ok()??;
-        let names: Vec<String> = row.cells().map(plain_name).collect();
+        let names: Vec<String> = row.cells().flat_map(|cell| names_in(cell, wanted)).collect();
         let place = |known: &&[&str]| names.iter().position(|n| known.contains(&n.as_str()));
         let columns: Vec<Option<usize>> = wanted.iter().map(place).collect();
         if columns.first()?.is_some() && (titled || columns.iter().flatten().count() > 1) {
             let padded = row.len() > 1 && row.cells().skip(1).all(|cell| cell.starts_with(b" "));
-            let header = Some(Header { columns, width: row.width() });
+            let header = Some(Header { columns, width: row.width() + names.len() - row.len() });
             return Some(Shape { separator, padded, above: rows.line - 1, fits: false, header });
         }
         titled &= names
@@ -351,11 +354,24 @@ fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
     None
 }
 
+/// Returns the name in a cell of a header, or several if a full-width separator joins a wanted name
+/// to others.
+fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
+    let text = decode_lossy(cell);
+    let parts: Vec<String> = text.split(lookalike::is_wide_separator).map(plain_name).collect();
+    let is_wanted = |part: &String| wanted.iter().any(|names| names.contains(&part.as_str()));
+    if parts.iter().any(is_wanted) && !text.contains(['(', '（']) {
+        parts
+    } else {
+        vec![plain_name(&text)]
+    }
+}
+
 /// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals
 /// `size_in_bytes`.
-fn plain_name(cell: &[u8]) -> String {
-    let text = String::from_utf8_lossy(cell).to_lowercase().replace(['_', '-'], " ");
-    text.split(['(', '[', '\u{ff08}']).next().unwrap_or("").trim().to_string()
+fn plain_name(cell: &str) -> String {
+    let text = lookalike::normalized(cell).to_lowercase().replace(['_', '-'], " ");
+    text.split(['(', '[']).next().unwrap_or("").trim().to_string()
 }
 
 /// Parses a whole number in the formats that people and spreadsheets use: `1234`, `1 234`,
@@ -364,8 +380,11 @@ fn plain_name(cell: &[u8]) -> String {
 /// # Errors
 /// If the cell is not a whole number, or is ambiguous, like `1.234`.
 pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
-    let text = String::from_utf8_lossy(cell);
-    let text = text.trim();
+    let typed = decode_lossy(cell);
+    plain_number(lookalike::plain(&typed).trim()).map_err(|why| lookalike::with_fix(why, &typed))
+}
+
+fn plain_number(text: &str) -> Result<u64, String> {
     if let Ok(number) = text.parse() {
         return Ok(number);
     }
@@ -387,7 +406,7 @@ pub fn whole_number(cell: &[u8]) -> Result<u64, String> {
     let mut groups = whole.split(mark);
     let first = groups.next().unwrap_or("");
     let three = |group: &str| group.len() == 3 && group.bytes().all(|b| b.is_ascii_digit());
-    let known = matches!(mark, ' ' | '\u{a0}' | '\u{202f}' | '\'' | '\u{2019}' | '.' | ',');
+    let known = matches!(mark, ' ' | '\'' | '.' | ',');
     if !known || !(1..=3).contains(&first.len()) || !groups.all(three) {
         return Err(no_number());
     }

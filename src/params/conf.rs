@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
+use crate::files::lookalike;
 use crate::resp::split_words;
 
 /// Maximum size of a configuration file, about ten times the size of the largest one that ships
@@ -85,7 +86,8 @@ pub struct ConfError {
 /// Takes linear time. `file` is only used in messages.
 ///
 /// deviates: does not follow `include` lines, because `follow_includes` does that first. Does not
-/// check the rules of `user` lines or the command names of `rename-command` lines. redis: config.c
+/// check the rules of `user` lines or the command names of `rename-command` lines. Rejects
+/// invisible and full-width characters in names, which Redis takes literally. redis: config.c
 /// loadServerConfigFromString @7.0.15
 pub fn parse_conf(file: &str, text: impl AsRef<[u8]>) -> Result<ConfFile, Vec<ConfError>> {
     parse(Reader::new(file, text.as_ref()))
@@ -221,7 +223,8 @@ struct Reader<'a> {
     errors: Vec<ConfError>,
     /// The `sentinel` lines of a sentinel.conf. `None` for a redis.conf.
     sentinel: Option<Vec<Line>>,
-    /// Whether a `sentinel` line was dropped because of unbalanced quotes.
+    /// Whether a `sentinel` line may have been dropped, because of unbalanced quotes or a
+    /// lookalike.
     sentinel_cut: bool,
 }
 
@@ -252,6 +255,14 @@ impl<'a> Reader<'a> {
         }
         let place = Place { line, start, len: bytes.len() };
         let at = |from: usize, to: usize| Place { line, start: start + from, len: to - from };
+        if let Ok(text) = str::from_utf8(bytes)
+            && let Some((from, found)) = lookalike::strays(&text[..checked_len(text)]).next()
+        {
+            self.sentinel_cut = true;
+            let place = at(from, from + found.found.len_utf8());
+            self.fail(place, format!("unexpected character {found}")).help = Some(found.fix());
+            return;
+        }
         let words = match split_words(bytes) {
             Ok(words) => words,
             Err(unbalanced) => {
@@ -321,8 +332,7 @@ impl<'a> Reader<'a> {
         place: Place,
     ) -> Result<(), Mistake> {
         const BAD: &str = "Bad directive or wrong number of arguments";
-        let of_module =
-            name.contains('.') || OF_MODULES.iter().any(|start| name.starts_with(start));
+        let of_module = is_of_module(name);
         let why = match SPECIAL.iter().find(|special| special.0 == name) {
             Some(&(_, least, most, why)) if (least..=most).contains(&values.len()) => why,
             Some(&(_, least, most, _)) => {
@@ -349,7 +359,7 @@ impl<'a> Reader<'a> {
                     Some(help),
                 ));
             }
-            None => return Err((name_place, BAD, None)),
+            None => return Err((name_place, BAD, numbered_help(name))),
         };
         self.unmodelled(name, place.line, why);
         Ok(())
@@ -362,16 +372,6 @@ impl<'a> Reader<'a> {
     }
 
     fn finish(mut self) -> Result<ConfFile, Vec<ConfError>> {
-        for error in &mut self.errors {
-            let place = error.place;
-            let text = String::from_utf8_lossy(&self.text[place.start..place.start + place.len]);
-            let Some(blank) = text.chars().find(|c| is_foreign_blank(*c)).map(u32::from) else {
-                continue;
-            };
-            let help =
-                format!("replace the character U+{blank:04X} with a space: it only looks like one");
-            (error.help, error.nearest) = (Some(help), None);
-        }
         if self.errors.is_empty()
             && let Err(message) = self.config.check_start()
         {
@@ -382,9 +382,8 @@ impl<'a> Reader<'a> {
             let place = self.settings.iter().rev().find(is_culprit).map(|setting| setting.place);
             self.fail(place.unwrap_or(Place { line: 1, start: 0, len: 0 }), message);
         }
-        // If a `sentinel` line has unbalanced quotes, skip all `sentinel` lines. The broken line
-        // may define a master, in which case every other line about that master would produce a
-        // spurious error.
+        // If a `sentinel` line was dropped, skip all of them. The broken line may define a master,
+        // in which case every other line about that master would produce a spurious error.
         let read =
             self.sentinel.take().filter(|_| !self.sentinel_cut).map(|lines| sentinel::read(&lines));
         let (sentinel, mistakes) =
@@ -397,6 +396,15 @@ impl<'a> Reader<'a> {
             let error = self.fail(place, message);
             error.nearest = name.filter(|_| help.is_none());
             error.help = help;
+        }
+        for error in &mut self.errors {
+            let Place { start, len, .. } = error.place;
+            if let Some(found) =
+                lookalike::first(&String::from_utf8_lossy(&self.text[start..start + len]))
+            {
+                error.help = Some(found.fix());
+                error.nearest = None;
+            }
         }
         let Reader { config, settings, unmodelled, errors, .. } = self;
         if errors.is_empty() {
@@ -438,11 +446,48 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Returns whether `c` is an invisible or space-like character that Redis treats as part of a word.
-/// These often appear in text copied from web pages and word processors.
-fn is_foreign_blank(c: char) -> bool {
-    !c.is_ascii() && c.is_whitespace()
-        || matches!(c, '\u{200b}'..='\u{200d}' | '\u{2060}' | '\u{feff}')
+/// Directives and options of `sentinel` whose values are passwords or paths. Any character may be
+/// meant there.
+pub(crate) fn takes_exact_bytes(name: &str) -> bool {
+    const OTHERS: [&str; 6] =
+        ["auth-pass", "sentinel-pass", "user", "dir", "include", "loadmodule"];
+    OTHERS.iter().any(|other| other.eq_ignore_ascii_case(name))
+        || directive(name).is_some_and(Directive::is_sensitive)
+}
+
+/// Returns the length of the part of a line in which lookalikes are mistakes: the directive with
+/// its names and numbers, up to any password or path.
+fn checked_len(line: &str) -> usize {
+    let words: Vec<&str> = line.split_ascii_whitespace().take(3).collect();
+    let is_sentinel = |word: &str| word.eq_ignore_ascii_case("sentinel");
+    let last = match words[..] {
+        [name, ..] if takes_exact_bytes(name) => name,
+        [name, option, master] if is_sentinel(name) && option.eq_ignore_ascii_case("auth-pass") => {
+            master
+        }
+        [name, option, _] if is_sentinel(name) && takes_exact_bytes(option) => option,
+        _ => return line.len(),
+    };
+    last.as_ptr() as usize - line.as_ptr() as usize + last.len()
+}
+
+/// Returns whether a name has the form `module.setting`, or belongs to a module of Redis 8.
+fn is_of_module(name: &str) -> bool {
+    let is_word = |word: &str| {
+        !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
+    };
+    let is_dotted = name.split_once('.').is_some_and(|(module, setting)| {
+        module.starts_with(|c: char| c.is_ascii_alphabetic()) && is_word(module) && is_word(setting)
+    });
+    is_dotted || OF_MODULES.iter().any(|start| name.starts_with(start))
+}
+
+/// Returns help for a line that was copied together with its number.
+fn numbered_help(name: &str) -> Option<String> {
+    let rest = name.trim_start_matches(|c: char| c.is_ascii_digit());
+    let digits = name.len() - rest.len();
+    let number = &name[..digits + usize::from(rest.starts_with(['.', ')', ':']))];
+    (digits > 0).then(|| format!("remove the line number `{number}`"))
 }
 
 /// Maximum number of characters that an error message quotes from a line of the file.
@@ -476,10 +521,7 @@ mod tests {
             ("\u{3000}port 7000", "U+3000"),
         ] {
             let found = errors(line);
-            assert!(
-                found[0].contains(&format!("replace the character {code} with a space")),
-                "{found:?}"
-            );
+            assert!(found[0].contains(&format!("unexpected character {code}")), "{found:?}");
             assert!(!found[0].contains("did you mean"), "{found:?}");
         }
     }

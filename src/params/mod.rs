@@ -27,6 +27,7 @@ pub mod sentinel;
 mod strange;
 mod table;
 
+pub(crate) use conf::takes_exact_bytes;
 pub use conf::{
     ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
     Unmodelled, parse_conf, parse_sentinel_conf, without_effect,

@@ -11,6 +11,7 @@
 use crate::base::{Dur, Localized, address, localized};
 #[doc(hidden)]
 pub use crate::deprecated::player::console::*;
+use crate::files::lookalike;
 use crate::redis::{Addr, server::command, tools::cli::Line as CliLine};
 use crate::resp::split_args;
 use crate::scenario::lesson::Lang;
@@ -184,8 +185,13 @@ pub fn named(line: &str) -> Option<(&str, &str)> {
 /// Returns a message that explains what is wrong with the line.
 pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Request, String> {
     let line = line.trim();
+    let plain = lookalike::plain(line);
+    let is_verb = |word: &str| VERBS.iter().any(|verb| verb.word == word);
+    // A command for a node may contain keys, which keep their bytes.
+    let line =
+        if plain.split_whitespace().next().is_some_and(is_verb) { plain.trim() } else { line };
     let (node, rest) = match named(line) {
-        Some((name, rest)) => (find(plan, name, lang)?, rest.trim()),
+        Some((name, rest)) => (find(plan, lookalike::plain(name).trim(), lang)?, rest.trim()),
         None => (selected, line),
     };
     let named = !std::ptr::eq(rest, line);
@@ -199,7 +205,7 @@ pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Requ
         "请输入给节点的命令或故障；`help` 列出全部",
     );
     let first = words.first().ok_or(empty.get(lang))?;
-    if !named && VERBS.iter().any(|v| v.word == first) {
+    if !named && is_verb(first) {
         return verb_line(first, &words[1..], rest, plan, lang);
     }
     let node = plan.nodes[node].name.clone();

@@ -20,7 +20,7 @@ use serde_spanned::Spanned;
 
 use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
 use super::schema::{self, Words};
-use super::{Lesson, Oracle, Question, Scenario, read::read};
+use super::{Lesson, Oracle, Question, Scenario, lookalikes, read::read};
 use crate::base::{Dur, Lang};
 use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
@@ -54,6 +54,7 @@ pub(super) fn scenario(
         lenient: !read.cut.is_empty(),
         names_unsure: read.cut.iter().any(|top| NAMING.contains(&top.as_str())),
         problems: read.problems,
+        notes: read.note.iter().map(|note| format!("{shown}:{note}")).collect(),
         ..Lower::default()
     };
     let made = if read.usable { l.file(name, &read.file) } else { None };
@@ -63,6 +64,9 @@ pub(super) fn scenario(
     }
     problems.sort_by_key(|p| (p.source != 0, p.source, p.span.start));
     problems.truncate(MAX_PROBLEMS);
+    for problem in &mut problems {
+        lookalikes::add_help(problem);
+    }
     Err(Box::new(Diagnostics { sources, problems }))
 }
 
@@ -135,6 +139,7 @@ impl Lower {
         let network = self.network(&file.network);
         self.note_names(&network);
         self.clients(&file.client);
+        self.reject_twins();
         for slow in &file.network.slow {
             let slow = self.slow(slow, 0..0);
             self.steps.extend(slow.map(|action| Step { at: Dur::ZERO, action }));

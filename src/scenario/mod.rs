@@ -39,6 +39,7 @@ mod amend;
 mod diagnostics;
 pub mod lesson;
 pub mod library;
+mod lookalikes;
 mod lower;
 mod manual;
 mod named;
@@ -61,6 +62,8 @@ use crate::world::plan::Plan;
 pub use amend::{Remarks, amended};
 pub use diagnostics::{Diagnostics, Problem};
 pub use lesson::Lesson;
+#[cfg(all(feature = "lab", feature = "terminal"))]
+pub(crate) use lookalikes::is_verbatim;
 pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
 pub use manual::reference_markdown;
 pub use named::{Named, named};

@@ -7,9 +7,9 @@ use serde_spanned::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::diagnostics::{MAX_PROBLEMS, Problem};
-use super::{schema::File, table::Key};
+use super::{lookalikes, schema::File, table::Key};
 use crate::params::{directive, nearest};
-use crate::text::paste::clean;
+use crate::text::paste::clean_verbatim;
 
 /// A TOML value with its position.
 pub(super) type Value<'a> = Spanned<DeValue<'a>>;
@@ -28,6 +28,7 @@ pub(super) fn read_into<T: FromValue>(field: &mut T, value: &Value<'_>, r: &mut 
 }
 
 /// The parsed file and any errors found in it.
+#[derive(Default)]
 pub(super) struct Read {
     pub file: File,
     pub problems: Vec<Problem>,
@@ -37,15 +38,25 @@ pub(super) struct Read {
     /// Whether the result is worth validating further. False after a TOML syntax error, or if there
     /// are already too many errors.
     pub usable: bool,
+    /// A note that begins with its line number.
+    pub note: Option<String>,
 }
 
 /// Strips copy-and-paste debris, such as a shell prompt or a Markdown fence, and returns a note if
 /// anything was removed. Valid TOML is left alone, because its strings may contain text that looks
 /// like a prompt.
 pub(super) fn without_paste(text: String) -> (String, Option<String>) {
-    let pasted = clean(&text);
     let mistakes = |text: &str| DeTable::parse_recoverable(text).1.len();
-    if pasted.text == text || mistakes(&pasted.text) >= mistakes(&text) {
+    let before = mistakes(&text);
+    if before == 0 {
+        return (text, None);
+    }
+    let spaced = lookalikes::without_pasted_blanks(&text);
+    if mistakes(&spaced) == 0 {
+        return (spaced, None);
+    }
+    let pasted = clean_verbatim(&spaced);
+    if mistakes(&pasted.text) >= before {
         return (text, None);
     }
     let note = pasted.note();
@@ -59,15 +70,24 @@ pub(super) fn read(text: &str) -> Read {
     if let Some((kind, key)) = conf_kind(text).filter(|_| !errors.is_empty()) {
         let help = format!("name it in {key} of a scenario");
         r.wrong(0..0, format!("this is a {kind}, not a scenario"), Some(help));
-        return Read { file: File::default(), problems: r.problems, cut: r.cut, usable: false };
+        return Read { problems: r.problems, ..Read::default() };
     }
-    for e in &errors {
-        r.wrong(e.span().unwrap_or(0..0), e.message().trim().replace('\n', "; "), None);
+    if !errors.is_empty() {
+        for e in &errors {
+            r.wrong(e.span().unwrap_or(0..0), e.message().trim().replace('\n', "; "), None);
+        }
+        lookalikes::blame_syntax(text, &mut r.problems);
+        return Read { problems: r.problems, ..Read::default() };
     }
     let tree = Spanned::new(tree.span(), DeValue::Table(tree.into_inner()));
-    let file = if errors.is_empty() { File::from_value(&tree, &mut r) } else { None };
+    let found = lookalikes::Found::of(&tree);
+    if !found.problems.is_empty() {
+        return Read { problems: found.problems, ..Read::default() };
+    }
+    let file = File::from_value(&tree, &mut r);
     let usable = file.is_some() && r.problems.len() < MAX_PROBLEMS;
-    Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable }
+    let note = found.note(text);
+    Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable, note }
 }
 
 /// Detects a configuration file passed as a scenario. Returns its kind and the scenario key used to

@@ -61,7 +61,10 @@ pub fn vary(name: &str, text: &str, dir: &Path, settings: &[Setting]) -> Result<
 /// # Errors
 /// Returns a message if a setting is invalid.
 pub fn varied_text(name: &str, text: &str, settings: &[Setting]) -> Result<String, String> {
-    let mut file: Table = text.parse().map_err(|e| format!("{name}: {e}"))?;
+    let mut file: Table = text.parse().map_err(|e| match parse(name, text, Path::new("")) {
+        Err(diagnostics) => diagnostics.to_string(),
+        Ok(_) => format!("{name}: {e}"),
+    })?;
     for s in settings {
         let mut path = path_of(&s.key, &file).map_err(|why| format!("--set {s}: {why}"))?;
         let last = path.pop().ok_or_else(|| format!("`{s}` has no key"))?;

@@ -41,6 +41,8 @@ pub use replies::{
 
 use std::fmt;
 
+use crate::files::{lookalike, size};
+
 /// Maximum input size in bytes for every parser in this module.
 pub const MAX_TEXT_BYTES: usize = 16 << 20;
 
@@ -102,7 +104,7 @@ impl<'a> Line<'a> {
             column: column + 1,
             start: self.start + from,
             len: end - from,
-            message: message.into(),
+            message: lookalike::with_fix(message.into(), &self.text[from..end]),
             line_text: self.text.chars().skip(skip).take(SCREEN).map(tidy).collect(),
             caret: (column - skip, width),
         }
@@ -115,6 +117,19 @@ impl<'a> Line<'a> {
     }
 }
 
+/// Checks [`MAX_TEXT_BYTES`] and [`MAX_TEXT_LINES`].
+pub(crate) fn check_limits(text: &[u8]) -> Result<(), String> {
+    if text.len() > MAX_TEXT_BYTES {
+        return Err(format!("larger than {}", size(MAX_TEXT_BYTES as u64)));
+    }
+    let end = if text.contains(&b'\n') { b'\n' } else { b'\r' };
+    let complete = text.strip_suffix(&[end]).unwrap_or(text);
+    if memchr::memchr_iter(end, complete).count() >= MAX_TEXT_LINES {
+        return Err(format!("more than {MAX_TEXT_LINES} lines"));
+    }
+    Ok(())
+}
+
 /// Splits the input into lines. Fails if it is too large or is binary data.
 fn lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
     let refuse = |start: usize, message: String| {
@@ -122,13 +137,7 @@ fn lines(text: &[u8]) -> Result<Vec<Line<'_>>, TextError> {
         let text = "";
         TextError { start, ..Line { number: line, start, text }.error(0, 0, message) }
     };
-    if text.len() > MAX_TEXT_BYTES {
-        return Err(refuse(0, format!("larger than {} MiB", MAX_TEXT_BYTES >> 20)));
-    }
-    let complete = text.strip_suffix(b"\n").unwrap_or(text);
-    if complete.iter().filter(|&&b| b == b'\n').count() >= MAX_TEXT_LINES {
-        return Err(refuse(0, format!("more than {MAX_TEXT_LINES} lines")));
-    }
+    check_limits(text).map_err(|why| refuse(0, why))?;
     let binary = |&b: &u8| b < 0x20 && !matches!(b, b'\t' | b'\n' | b'\r' | 0x0b | 0x0c | 0x1b);
     if let Some(at) = text.iter().position(binary) {
         return Err(refuse(at, format!("not a text: it has the byte 0x{:02x}", text[at])));

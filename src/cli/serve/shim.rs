@@ -16,7 +16,7 @@ use signal_hook::iterator::Signals;
 
 use super::universe;
 use crate::cli::output;
-use crate::files::{Text, read_text};
+use crate::files::{Text, decode, read_limited, read_text};
 use crate::params::{Config, MAX_CONF_BYTES, follow_includes, without_effect};
 use crate::redis::rules::Version;
 use crate::resp::{ReplyReader, Value, encode_command, quote, split_args};
@@ -206,7 +206,8 @@ fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     let line = read_line(name, words);
     let mut input = std::env::var(INPUT).unwrap_or_default();
     if line.input && !titled {
-        io::stdin().read_to_string(&mut input).map_err(|e| format!("standard input: {e}"))?;
+        let read = read_limited(io::stdin(), MAX_CONF_BYTES as u64).and_then(decode);
+        input += &read.map_err(|e| format!("standard input: {e}"))?.text;
     }
     let settings = Settings::read(&line, &input)?;
     if titled {

@@ -38,6 +38,10 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
     {
         terminal::count_shown(list.input(), threads)
     } else if csv {
+        if list.is_pasted() {
+            list.clean();
+            notes.clone_from(&list.notes);
+        }
         count_csv(list.input())
     } else {
         list.clean();
@@ -80,6 +84,7 @@ fn lines(
     };
     kept(if counted.crlf { 0 } else { counted.returns }, "a CR", "tr -d '\\r'");
     kept(counted.blanks, "a blank", "sed 's/[[:blank:]]*$//'");
+    notes.extend(counted.odd.nul_note());
     Ok(counted)
 }
 

@@ -7,7 +7,9 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use serde::ser::{Error as _, SerializeMap as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
-use super::{GroupRow, braces::Proposal, key_row, layout::Layout};
+use super::{GroupRow, braces::Proposal, key_row, layout::Layout, odd::OddKeys};
+use crate::files::decode_lossy;
+use crate::files::lookalike::{Lookalike, ascii};
 use crate::slot::key_slot;
 
 /// Maximum length of a group of keys, in bytes.
@@ -23,12 +25,71 @@ pub struct Groups<'a, R> {
     /// Number of groups whose keys are in more than one slot.
     crossing: Cell<u64>,
     failed: RefCell<Option<String>>,
+    doubts: RefCell<Doubts>,
+}
+
+/// Signs that the lines were not split into the keys that their author meant.
+#[derive(Default)]
+struct Doubts {
+    odd: OddKeys,
+    has_two_keys: bool,
+    /// The first line that seems to have another separator, and that character.
+    separator: Option<(u64, char)>,
+}
+
+impl Doubts {
+    fn add<'a>(&mut self, line: u64, keys: impl Iterator<Item = &'a [u8]> + Clone) {
+        let is_alone = keys.clone().nth(1).is_none();
+        self.has_two_keys |= !is_alone;
+        for key in keys {
+            self.odd.add(key);
+            if self.separator.is_none() {
+                self.separator = separator_in(key, is_alone).map(|found| (line, found));
+            }
+        }
+    }
+}
+
+/// Returns the comma, quote or other separator that ends a key. If the key is alone on its line,
+/// the separator may be anywhere.
+fn separator_in(key: &[u8], is_alone: bool) -> Option<char> {
+    let is_separator = |c: &char| matches!(ascii(*c), ',' | ';' | '|' | ' ' | '"' | '\'');
+    let key = decode_lossy(key);
+    if is_alone {
+        key.chars().find(is_separator)
+    } else {
+        key.chars().next_back().filter(is_separator)
+    }
 }
 
 impl<'a, R: Read> Groups<'a, R> {
     pub fn new(input: R, layout: &'a Layout) -> Groups<'a, R> {
-        let (seen, crossing, failed) = Default::default();
-        Groups { input: RefCell::new(BufReader::new(input)), layout, seen, crossing, failed }
+        Groups {
+            input: RefCell::new(BufReader::new(input)),
+            layout,
+            seen: Cell::new(0),
+            crossing: Cell::new(0),
+            failed: RefCell::default(),
+            doubts: RefCell::default(),
+        }
+    }
+
+    /// Returns notes about the groups that have been read.
+    pub fn notes(&self) -> Vec<String> {
+        let doubts = self.doubts.borrow();
+        let mut notes = Vec::new();
+        if !doubts.has_two_keys && self.seen.get() > 0 {
+            notes.push("no group has two keys, so none can cross slots".into());
+        }
+        if let Some((line, found)) = doubts.separator {
+            let name = Lookalike::of(found).map_or(format!("`{found}`"), |l| l.to_string());
+            notes.push(format!(
+                "line {line}: {name} counts as part of a key; only spaces and tabs separate keys"
+            ));
+        }
+        notes.extend(doubts.odd.lookalike_note());
+        notes.extend(doubts.odd.nul_note());
+        notes
     }
 
     /// Returns the number of groups whose keys are in more than one slot, or the read error that
@@ -56,6 +117,7 @@ impl<'a, R: Read> Groups<'a, R> {
             let keys = || line.split(u8::is_ascii_whitespace).filter(|k| !k.is_empty());
             let Some(first) = keys().next().map(key_slot) else { continue };
             self.seen.set(self.seen.get() + 1);
+            self.doubts.borrow_mut().add(number, keys());
             if keys().all(|key| key_slot(key) == first) {
                 continue;
             }

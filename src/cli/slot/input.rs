@@ -6,7 +6,7 @@ use std::{num::NonZeroUsize, sync::Mutex};
 
 use memchr::{memchr, memchr_iter, memrchr};
 
-use super::{long::LongKey, tags::TopTags};
+use super::{long::LongKey, odd::OddKeys, tags::TopTags};
 use crate::files::table::TableError;
 use crate::slot::{Keys, Load, Tally, key_slot, key_slots};
 
@@ -34,6 +34,7 @@ pub struct Counted {
     pub crlf: bool,
     /// 1 if the last key is followed by neither a newline nor a carriage return, otherwise 0.
     open_end: u64,
+    pub odd: OddKeys,
     /// Notes on how the list was interpreted.
     pub notes: Vec<String>,
 }
@@ -264,6 +265,11 @@ impl Counter {
             self.counted.tally.add(slot, Load { keys: 1, bytes: u64::from(end - start) });
         }
         self.count_tags(block, first as usize, last as usize);
+        if !OddKeys::are_absent(&block[first as usize..last as usize]) {
+            for (&start, &end) in self.starts.iter().zip(&self.ends) {
+                self.counted.odd.add(&block[start as usize..end as usize]);
+            }
+        }
         self.starts.clear();
         self.ends.clear();
     }
@@ -302,6 +308,7 @@ impl Counted {
         self.returns += other.returns;
         self.blanks += other.blanks;
         self.open_end += other.open_end;
+        self.odd.merge(other.odd);
         self.notes.extend(other.notes);
     }
 
@@ -320,6 +327,7 @@ impl Counted {
     pub fn add(&mut self, key: &[u8], load: Load) {
         let slot = key_slot(key);
         self.tally.add(slot, load);
+        self.odd.add(key);
         if let crate::slot::TagRule::Tag { start, end } = crate::slot::TagRule::of(key) {
             self.tags.add(&key[start..end], slot, load);
         }

@@ -1,12 +1,11 @@
 //! Slot ownership, taken from an even split over N masters, CLUSTER NODES,
 //! `redis-cli --cluster check` or a nodes.conf.
 
-use std::io::{self, Read as _};
 use std::path::Path;
 
-use crate::files::{decode, read_text};
+use crate::cli::read_paste;
 use crate::slot::{SlotSet, even_split};
-use crate::text::{MAX_TEXT_BYTES, NodeFlags, NodeLine, paste::nodes};
+use crate::text::{NodeFlags, NodeLine, paste::nodes};
 
 /// The masters that own slots, and the owner of each slot.
 pub struct Layout {
@@ -46,14 +45,7 @@ impl Layout {
     /// returns a note if any lines were ignored.
     pub fn from_file(path: &Path) -> Result<(Layout, Option<String>), String> {
         let name = path.display().to_string();
-        let text = if path.as_os_str() == "-" {
-            let mut bytes = Vec::new();
-            let read = io::stdin().take(MAX_TEXT_BYTES as u64 + 1).read_to_end(&mut bytes);
-            read.map_err(|e| e.to_string()).and_then(|_| decode(bytes))
-        } else {
-            read_text(path, MAX_TEXT_BYTES as u64)
-        };
-        let text = text.map_err(|e| format!("{name}: {e}"))?.text;
+        let text = read_paste(path)?;
         let (nodes, note) = nodes(&name, &text).map_err(|wrong| wrong.join("\n"))?;
         let owners =
             nodes.nodes.iter().filter(|n| n.flags.has(NodeFlags::MASTER) && !n.slots.is_empty());

@@ -3,7 +3,7 @@
 //! For a report, `source` opens the list and `form` detects its format. `input`, `sheet`,
 //! `replies`, `terminal`, `quoted` and `dumped` count the keys of each format. `report` writes the
 //! result, with statistics from `chance` and heat maps from `heat`. `groups` finds commands that
-//! cross slots, and `braces` suggests hash tags.
+//! cross slots, `braces` suggests hash tags, and `odd` notes keys that may have been garbled.
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -25,6 +25,7 @@ mod heat;
 mod input;
 mod layout;
 mod long;
+mod odd;
 mod quoted;
 mod replies;
 mod report;
@@ -45,6 +46,7 @@ pub(super) use groups::MAX_GROUP_BYTES;
 pub(super) use input::MAX_KEY_BYTES;
 use input::{Counted, End, InputError};
 use layout::Layout;
+use odd::OddKeys;
 use report::{Options, report};
 use source::{List, Metered};
 
@@ -234,6 +236,13 @@ fn rule_text(key: &[u8]) -> &'static str {
 }
 
 fn show_keys(keys: &[&[u8]], layout: &Layout, format: Format) -> Result<u8, String> {
+    let mut odd = OddKeys::default();
+    for key in keys {
+        odd.add(key);
+    }
+    if let Some(note) = odd.lookalike_note() {
+        complain!("note: {note}");
+    }
     let rows: Vec<KeyRow> = keys.iter().map(|k| key_row(k, layout)).collect();
     let slots: BTreeSet<u16> = rows.iter().map(|r| r.slot).collect();
     match format {
@@ -284,13 +293,15 @@ fn keys_text(
 
 fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<u8, String> {
     let fail = |e: &dyn Display| format!("{}: {e}", path.display());
-    let list = List::new(source::open(path)?.0).map_err(|e| fail(&e))?;
+    let mut list = List::new(source::open(path)?.0).map_err(|e| fail(&e))?;
+    list.end_lines();
     print_notes(path, &list.notes);
     let groups = Groups::new(list.input(), layout);
     let printed = match format {
         Format::Json => output::json(&groups),
         Format::Text => output::print(|out| groups.text(&path.display().to_string(), out)),
     };
+    print_notes(path, &groups.notes());
     let crossing = groups.crossing().map_err(|e| fail(&e))?;
     printed?;
     Ok(if crossing == 0 { 0 } else { FAILED })
@@ -311,6 +322,7 @@ fn report_on(path: &Path, args: &SlotArgs, layout: &Layout) -> Result<u8, String
     let counted = with_progress(&read, len, || count(input, args))
         .map_err(|e| format!("{}: {e}", path.display()))?;
     print_notes(path, &counted.notes);
+    print_notes(path, counted.odd.lookalike_note().as_slice());
     let measure = match args.by {
         By::Keys => Measure::Keys,
         By::Bytes => Measure::Bytes,

@@ -3,6 +3,9 @@
 use std::io::{BufReader, Read};
 
 use super::input::{Counted, InputError};
+use super::source::is_fence;
+use crate::files::decode_lossy;
+use crate::files::lookalike::{Lookalike, is_wide_separator};
 use crate::files::table::{Row, Shape, TableError, whole_number};
 use crate::slot::Load;
 
@@ -25,6 +28,8 @@ const RDB_TOOLS: [Option<usize>; 8] =
     [Some(2), None, Some(3), Some(0), Some(1), Some(4), Some(5), Some(7)];
 const RDB_TOOLS_WIDTH: usize = 8;
 
+const COLUMNS_WITHOUT_HEADER: [Option<usize>; 3] = [Some(0), Some(1), Some(2)];
+
 /// Detects the columns of a table. Without a header, they are key, count and bytes.
 pub fn list_shape(start: &[u8]) -> Shape {
     let number = |cell: &[u8]| cell.is_empty() || whole_number(cell).is_ok();
@@ -40,7 +45,7 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     let shape = list_shape(&start);
     let mut rows = shape.rows(BufReader::with_capacity(1 << 18, start.as_slice().chain(input)))?;
     let header = shape.header.as_ref();
-    let columns = header.map_or(&[Some(0), Some(1), Some(2)][..], |h| &h.columns);
+    let columns = header.map_or(&COLUMNS_WITHOUT_HEADER[..], |h| &h.columns);
     let as_written = columns == RDB_TOOLS && header.is_some_and(|h| h.width == RDB_TOOLS_WIDTH);
     let mut counted = Counted::default();
     if header.is_none() && shape.separator != b',' {
@@ -48,8 +53,22 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         counted.notes.push(format!("read as key, count and bytes, separated by '{by}'"));
     }
     let mut short = 0u64;
+    // The number of rows that do not match the header, and the line of the first.
+    let mut uneven: Option<(u64, u64)> = None;
     while let Some(row) = rows.next()? {
+        if row.width() == 1 && !row.quoted && row.get(0).is_some_and(|c| is_fence(&decode_lossy(c)))
+        {
+            continue;
+        }
         let more = if as_written { row.width().saturating_sub(RDB_TOOLS_WIDTH) } else { 0 };
+        let width = header.map_or(COLUMNS_WITHOUT_HEADER.len(), |h| h.width);
+        if row.width() < width && !row.quoted {
+            check_separators(&row, header.is_some())?;
+        }
+        let lacks_cells = columns.iter().flatten().any(|&column| column >= row.width());
+        if header.is_some() && (lacks_cells || row.len() > width + more) {
+            uneven.get_or_insert((0, row.line)).0 += 1;
+        }
         let Some(key) = columns[0].and_then(|c| row.span(c, c + more)) else {
             short += 1;
             continue;
@@ -71,7 +90,40 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     if short > 0 {
         counted.notes.push(format!("ignored {short} rows that are too short to have a key"));
     }
+    match uneven {
+        None => {}
+        Some((1, line)) => {
+            counted.notes.push(format!("line {line} does not have the cells of the header"))
+        }
+        Some((rows, line)) => counted.notes.push(format!(
+            "{rows} rows do not have the cells of the header, the first is line {line}"
+        )),
+    }
+    counted.notes.extend(counted.odd.encoding_note());
+    counted.notes.extend(counted.odd.nul_note());
     Ok(counted)
+}
+
+/// Rejects a short row in which another separator precedes a number, as in `user:2，1，5600`.
+/// Without a header, only full-width separators are suspect.
+fn check_separators(row: &Row<'_>, has_header: bool) -> Result<(), TableError> {
+    for cell in row.cells() {
+        let cell = decode_lossy(cell);
+        for (at, c) in cell.char_indices() {
+            let is_separator = is_wide_separator(c) || has_header && matches!(c, ',' | ';' | '\t');
+            let rest = &cell[at + c.len_utf8()..];
+            if is_separator && rest.trim_start().starts_with(char::is_numeric) {
+                let found =
+                    Lookalike::of(c).map_or(format!("`{}`", c.escape_default()), |w| w.to_string());
+                let wanted = row.separator.escape_ascii();
+                let what = format!(
+                    "too few cells: replace {found} with `{wanted}`, or put the key in quotes"
+                );
+                return Err(TableError::Line { line: row.line, what });
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Parses the number in a cell. Returns `None` if the cell is empty.
@@ -84,7 +136,8 @@ fn number(row: &Row<'_>, column: Option<usize>) -> Result<Option<u64>, TableErro
 /// above it.
 fn is_total(key: &[u8], keys: Option<u64>, bytes: Option<u64>, above: &Counted) -> bool {
     const NAMES: [&str; 6] = ["total", "totals", "sum", "grand total", "合计", "总计"];
-    if !NAMES.iter().any(|name| key.trim_ascii().eq_ignore_ascii_case(name.as_bytes())) {
+    let key = decode_lossy(key);
+    if !NAMES.iter().any(|name| key.trim().eq_ignore_ascii_case(name)) {
         return false;
     }
     let sum = above.tally.total();

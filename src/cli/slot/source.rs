@@ -8,7 +8,7 @@ use encoding_rs::{Encoding, UTF_16BE, UTF_16LE};
 
 use super::input::End;
 use crate::files::{Utf16, table::SAMPLE_BYTES};
-use crate::text::paste::{clean, is_around};
+use crate::text::paste::{clean_verbatim, is_around};
 
 pub type Input = Box<dyn Read + Send>;
 
@@ -93,6 +93,13 @@ impl<'a> List<'a> {
         }
     }
 
+    /// Returns whether the list has a code fence, or begins with a prompt or a quote mark.
+    pub fn is_pasted(&self) -> bool {
+        let text = String::from_utf8_lossy(&self.start);
+        let first = text.lines().next().unwrap_or_default();
+        first.starts_with("> ") || is_around(first) || text.lines().any(is_fence)
+    }
+
     /// Removes prompts, commands, code fences and quote marks that were pasted with the list. If
     /// the list is too long to fit in `start`, only lines above the first key are removed.
     pub fn clean(&mut self) {
@@ -104,7 +111,8 @@ impl<'a> List<'a> {
             Ok(text) => text,
         };
         if !whole {
-            let around = text.lines().take_while(|l| l.trim().is_empty() || is_around(l));
+            let around =
+                text.lines().take_while(|l| l.trim().is_empty() || is_around(l) || is_fence(l));
             let lines = around.collect::<Vec<_>>();
             let Some(first) = lines.iter().find(|l| !l.trim().is_empty()) else { return };
             self.notes.push(format!("ignored `{}` above the keys; --raw keeps it", first.trim()));
@@ -114,7 +122,7 @@ impl<'a> List<'a> {
         }
         let quoted =
             text.lines().all(|l| l.is_empty() || l.starts_with("> ")) && !text.trim().is_empty();
-        let pasted = clean(text);
+        let pasted = clean_verbatim(text);
         if pasted.left_out.is_none() && !quoted {
             return;
         }
@@ -127,6 +135,10 @@ impl<'a> List<'a> {
     pub fn input(self) -> impl Read + Send + 'a {
         Cursor::new(self.start).chain(self.rest)
     }
+}
+
+pub fn is_fence(line: &str) -> bool {
+    line.starts_with("```") || line.starts_with("~~~")
 }
 
 /// The byte-order mark in UTF-8.
@@ -150,5 +162,8 @@ fn utf_16(start: &[u8]) -> Option<&'static Encoding> {
     let (units, rest) = start.as_chunks::<2>();
     let units = || units.iter().map(|&u| unit(u));
     let is_binary = units().any(|unit| unit < 0x20 && !matches!(unit, 0x09 | 0x0a | 0x0d));
-    (!is_binary && units().any(|unit| unit < 0x80) && rest.is_empty()).then_some(encoding)
+    // A line end in a high byte belongs to UTF-8 text that was appended.
+    let is_mixed = encoding == UTF_16LE && start.len() < SAMPLE_BYTES && start.ends_with(b"\n");
+    (!is_binary && !is_mixed && units().any(|unit| unit < 0x80) && rest.is_empty())
+        .then_some(encoding)
 }

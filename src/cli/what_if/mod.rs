@@ -1,11 +1,10 @@
 //! `slotscope what-if`: finds which node, host, rack and zone failures a real cluster survives, and
 //! suggests commands that remove single points of failure.
 
-use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use super::{Format, Job, finish, output};
+use super::{Format, Job, finish, output, read_paste};
 use crate::production::what_if::grow::{add_host, grow};
 use crate::production::what_if::loss::{Kind, Unit};
 use crate::production::what_if::survey::{Case, Observer, Survey, relapse};
@@ -79,24 +78,13 @@ pub fn run(args: &WhatIfArgs) -> ExitCode {
     finish("what-if", try_run(args))
 }
 
-fn read(path: &Path) -> Result<String, String> {
-    let mut bytes = Vec::new();
-    let limit = crate::text::MAX_TEXT_BYTES as u64 + 1;
-    let read = match path == Path::new("-") {
-        true => io::stdin().take(limit).read_to_end(&mut bytes),
-        false => std::fs::File::open(path).and_then(|f| f.take(limit).read_to_end(&mut bytes)),
-    };
-    let text = read.map_err(|e| e.to_string()).and_then(|_| crate::files::decode(bytes));
-    text.map(|t| t.text).map_err(|e| format!("{}: {e}", path.display()))
-}
-
 fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
     let name = args.nodes.display().to_string();
-    let text = read(&args.nodes)?;
+    let text = read_paste(&args.nodes)?;
     let map = args
         .hosts
         .as_deref()
-        .map(|path| Ok::<_, String>((path.display().to_string(), read(path)?)));
+        .map(|path| Ok::<_, String>((path.display().to_string(), read_paste(path)?)));
     let map = map.transpose()?;
     if is_sentinel(&text) {
         return sentinels::run(args, &name, &text, map);

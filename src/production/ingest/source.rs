@@ -7,7 +7,7 @@ use std::{fs::File, sync::Arc};
 use encoding_rs::{UTF_16BE, UTF_16LE};
 
 use super::{Log, gunzip::Gunzip};
-use crate::files::Utf16;
+use crate::files::{Utf16, lookalike::plain};
 use crate::text::paste::log::Unwrapper;
 use crate::trace::read::line;
 
@@ -104,7 +104,7 @@ impl LogFile {
             .file_name()
             .map_or_else(|| shown.to_string(), |n| n.to_string_lossy().into_owned());
         let part = Part { path: path.to_path_buf(), len: meta.len(), kept: None };
-        Ok(LogFile { name: stem(&name).into(), parts: vec![part] })
+        Ok(LogFile { name: plain(stem(&name)).trim().into(), parts: vec![part] })
     }
 
     /// Spools a stream to an anonymous temporary file, which is deleted when the process exits.

@@ -7,6 +7,7 @@ use super::places::is_loopback;
 use super::records::{Record, records};
 use super::sentinels::{ASKED, Part, Process, Watch};
 use crate::redis::rules::Version;
+use crate::text::check_limits;
 use crate::text::paste::{Kind, Pasted, clean, mistaken};
 
 /// The default `failover-timeout` in ms.
@@ -31,6 +32,7 @@ type Fields = BTreeMap<String, String>;
 /// # Errors
 /// Returns every error found, with its line.
 pub(super) fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
+    check_limits(text.as_bytes()).map_err(|why| vec![format!("{file}: {why}")])?;
     let pasted = clean(text);
     let records = records(&pasted).map_err(|e| match mistaken(&pasted.text, &ANSWERS) {
         Some(says) => {

@@ -5,7 +5,7 @@ use super::compare::most_credible;
 use super::places::{Key, places_of};
 pub use super::places::{Place, places};
 use super::read::{guess, is_failing, read};
-use crate::files::shell_quote;
+use crate::files::{lookalike, shell_quote};
 use crate::redis::rules::Version;
 use crate::text::{NodeFlags, NodeLine, NodesText, paste};
 
@@ -78,7 +78,8 @@ impl Layout {
         name: &str,
         text: &str,
     ) -> Result<(Layout, Vec<NodesText>, usize), Vec<String>> {
-        let (views, note) = paste::views(name, text)?;
+        let explain = |errors| lookalike::explain(errors, name, text);
+        let (views, note) = paste::views(name, text).map_err(explain)?;
         let believed = most_credible(&views);
         let mut table = views.get(believed).cloned().unwrap_or_default();
         // Each node lists only its own open slots, so collect them from all tables.
@@ -93,7 +94,7 @@ impl Layout {
             n.slots.is_empty() || n.flags.has(NodeFlags::MYSELF) || n.connected && !is_failing(n)
         };
         let all_up = views.iter().all(|view| view.nodes.iter().all(is_up));
-        let mut layout = read(name, &table, all_up)?;
+        let mut layout = read(name, &table, all_up).map_err(explain)?;
         layout.notes.splice(0..0, note);
         Ok((layout, views, believed))
     }

@@ -1,10 +1,10 @@
-//! Reads a host map, which says where each node runs, from plain text or a spreadsheet table.
+//! Matches the lines of a host map, which says where each node runs, with the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use crate::files::table::{Row, Shape};
-use crate::text::NodeName;
+use super::host_map::{known_columns, lines};
+use crate::files::lookalike;
 
 /// The location of a process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -24,21 +24,8 @@ pub(super) struct Key {
     pub hostname: String,
 }
 
-/// Accepted header names for the node, host, rack, zone and port columns of a host map.
-const COLUMNS: [&[&str]; 5] = [
-    &["node", "address", "addr", "ip", "ip:port", "ip address", "id", "节点", "地址"],
-    &["host", "hostname", "host name", "machine", "server", "主机", "主机名", "服务器"],
-    &["rack", "机架", "机柜"],
-    &["zone", "az", "availability zone", "可用区", "区域"],
-    &["port", "端口"],
-];
-
 /// The expected format of a line, for error messages.
 const WANTED: &str = "write NODE HOST [RACK [ZONE]]";
-
-/// A line of a host map: its line number and its fields (node, host, rack and zone). The last two
-/// may be missing or empty.
-type Line = (u64, Vec<String>);
 
 /// Parses a host map with lines of the form `NODE HOST [RACK [ZONE]]`. NODE is `ip:port`, a bare
 /// `ip` for all nodes at that address, or a node id prefix. `#` starts a comment. The map may also
@@ -61,12 +48,18 @@ pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place
 /// Like [`places`], but a process can also be referred to by its hostname instead of its IP
 /// address.
 pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
+    match_lines(name, text, keys).map_err(|errors| lookalike::explain(errors, name, text))
+}
+
+fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
     let mut wrong = Vec::new();
     // Each node's location and the map line that it came from. The flag is false if the line names
     // a host without a port and could therefore match several nodes.
     let mut found: Vec<Option<(bool, u64, Place)>> = vec![None; keys.len()];
     let (names, mut spellings) = (Names::new(keys), BTreeMap::new());
-    for (line, mut words) in lines(text).map_err(|e| vec![format!("{name}: {e}")])? {
+    let lines = lines(text).map_err(|e| vec![format!("{name}: {e}")])?;
+    let first_line = lines.first().map(|(line, _)| *line);
+    for (line, mut words) in lines {
         let at = format!("{name}:{line}");
         if let [node, port, ..] = &words[..]
             && let addr = format!("{node}:{port}")
@@ -95,7 +88,15 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
             zone: word(3).map(spelled),
         };
         let hits = names.find(node);
-        if hits.is_empty() {
+        let may_be_header =
+            Some(line) == first_line && !node.contains(|c: char| c.is_ascii_digit());
+        if hits.is_empty() && may_be_header {
+            let columns = words.join("`, `");
+            wrong.push(format!(
+                "{at}: there is no node `{node}`. If `{columns}` are columns, {}",
+                known_columns()
+            ));
+        } else if hits.is_empty() {
             wrong.push(format!("{at}: there is no node `{node}`"));
         }
         for (k, exact) in hits {
@@ -117,6 +118,10 @@ pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Plac
         return Err(wrong);
     }
     let mut places: Vec<Place> = found.into_iter().flatten().map(|(.., place)| place).collect();
+    let spelled = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
+    if let Some(twins) = lookalike::twins(spelled.flatten().map(String::as_str)) {
+        return Err(vec![format!("{name}: {twins}")]);
+    }
     complete_hosts(&mut places);
     Ok(places)
 }
@@ -175,32 +180,9 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Normalises a name for comparison: lower-cases it, strips a trailing dot, and composes accented
-/// letters, because some systems store `ü` as `u` plus a combining mark.
+/// Normalises a name for comparison. Case and a trailing dot do not matter.
 fn folded(name: &str) -> String {
-    /// Combining marks, each with the letters that it can follow and the accented letters that
-    /// result.
-    const LETTERS: [(char, &str, &str); 8] = [
-        ('\u{300}', "aeiou", "àèìòù"),
-        ('\u{301}', "aceilnorsuyz", "áćéíĺńóŕśúýź"),
-        ('\u{302}', "aeiou", "âêîôû"),
-        ('\u{303}', "ano", "ãñõ"),
-        ('\u{308}', "aeiouy", "äëïöüÿ"),
-        ('\u{30a}', "au", "åů"),
-        ('\u{30c}', "cdenrstz", "čďěňřšťž"),
-        ('\u{327}', "cst", "çşţ"),
-    ];
-    let mut out = String::with_capacity(name.len());
-    for c in name.trim_end_matches('.').chars().flat_map(char::to_lowercase) {
-        let row = LETTERS.iter().find(|(mark, ..)| *mark == c);
-        let whole =
-            row.and_then(|(_, plain, marked)| marked.chars().nth(plain.find(out.chars().last()?)?));
-        if whole.is_some() {
-            out.pop();
-        }
-        out.push(whole.unwrap_or(c));
-    }
-    out
+    lookalike::normalized(name).trim_end_matches('.').to_lowercase()
 }
 
 /// Returns whether the address is loopback or unspecified (`0.0.0.0`), so it does not identify a
@@ -208,74 +190,6 @@ fn folded(name: &str) -> String {
 pub(super) fn is_loopback(ip: &str) -> bool {
     let is_here = |ip: IpAddr| ip.is_loopback() || ip.is_unspecified();
     ip.eq_ignore_ascii_case("localhost") || ip.parse().is_ok_and(is_here)
-}
-
-/// Returns the lines of a host map, without comments and empty lines.
-fn lines(text: &str) -> Result<Vec<Line>, String> {
-    let shape = Shape::of(text.as_bytes(), &COLUMNS, is_row);
-    if shape.header.is_none() && !shape.fits {
-        return words(text);
-    }
-    let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
-    let mut found = Vec::new();
-    while let Some(row) = rows.next().map_err(|e| e.to_string())? {
-        let cell = |c: usize| String::from_utf8_lossy(row.get(c).unwrap_or(b"")).trim().to_string();
-        if cell(0).starts_with('#') {
-            continue;
-        }
-        let words = match &shape.header {
-            Some(header) => {
-                let mut words: Vec<String> =
-                    header.columns.iter().map(|c| c.map_or(String::new(), cell)).collect();
-                let port =
-                    words.pop().filter(|port| !port.is_empty()).map(|port| format!(":{port}"));
-                let is_ip =
-                    |port: &String| NodeName::new(&words[0]).is_none() && !words[0].ends_with(port);
-                let port = port.filter(is_ip).unwrap_or_default();
-                words[0] += &port;
-                words
-            }
-            None => (0..row.len()).map(cell).collect(),
-        };
-        found.push((row.line, words));
-    }
-    Ok(found)
-}
-
-/// Returns whether a row looks like part of an exported, headerless table rather than a hand-typed
-/// line. Typed lines may have a space after the node, a comment, or consecutive tabs, but no
-/// semicolons.
-fn is_row(row: &Row<'_>) -> bool {
-    let node = row.get(0).unwrap_or(b"").trim_ascii();
-    let typed = |c: &[u8]| c.contains(&b'#') || c.is_empty() && row.separator == b'\t';
-    let cells = row.separator == b';' || !node.contains(&b' ') && !row.cells().any(typed);
-    node.starts_with(b"#") || row.width() > 1 && cells
-}
-
-/// Splits lines into words at whitespace and commas, and removes comments. Lines with quotes are
-/// split only at whitespace.
-fn words(text: &str) -> Result<Vec<Line>, String> {
-    let mut found = Vec::new();
-    for (i, line) in text.lines().enumerate() {
-        let (mut words, mut word, mut is_quoted) = (Vec::new(), String::new(), false);
-        for c in line.chars() {
-            match c {
-                '"' => is_quoted = !is_quoted,
-                '#' if !is_quoted => break,
-                ' ' | '\t' | ',' if !is_quoted => words.push(std::mem::take(&mut word)),
-                _ => word.push(c),
-            }
-        }
-        if is_quoted {
-            return Err(format!("{}: a quote is never closed", i + 1));
-        }
-        words.push(word);
-        words.retain(|word| !word.is_empty());
-        if !words.is_empty() {
-            found.push((i as u64 + 1, words));
-        }
-    }
-    Ok(found)
 }
 
 #[cfg(test)]

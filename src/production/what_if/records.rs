@@ -8,6 +8,7 @@
 //! - `--json`: `"name":"cache"`
 //! - the same, `-2`: `"name","cache"`
 
+use crate::files::lookalike::plain;
 use crate::resp::split_words;
 use crate::text::paste::Pasted;
 use std::collections::BTreeMap;
@@ -143,6 +144,9 @@ struct Records(Vec<Record>);
 
 impl Records {
     fn field(&mut self, line: usize, key: String, value: String) -> Result<(), String> {
+        // Quotes and escapes hide lookalikes, and the spaces that they became, from `clean`.
+        let key = plain(&key).trim().to_string();
+        let value = plain(&value).trim().to_string();
         if key == FIRST {
             self.0.push((line, BTreeMap::new()));
         }

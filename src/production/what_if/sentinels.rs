@@ -14,7 +14,7 @@ use super::records::records;
 use crate::base::Dur;
 use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
 use crate::explain::watch::{failover_on, promote_by_hand, votes_needed};
-use crate::files::shell_quote;
+use crate::files::{lookalike, shell_quote};
 use crate::params::{Config, MonitorConf, ReplicaOf, SentinelConf};
 use crate::redis::rules::{Rules, Version};
 use crate::text::paste::{Kind, clean, kind};
@@ -114,7 +114,7 @@ impl Watch {
     /// # Errors
     /// Returns all errors, with their line numbers.
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
-        read(file, text)
+        read(file, text).map_err(|errors| lookalike::explain(errors, file, text))
     }
 
     /// Sets each process's host, rack and zone from a host map (see `places` for the format). In

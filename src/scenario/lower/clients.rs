@@ -127,7 +127,10 @@ impl Lower {
         let file = self.need(&c.session, place, "[[client]] does not say what they did", help)?;
         let read = files::read_text(&self.dir.join(file.get_ref()), MAX_SESSION_BYTES);
         let read = read.and_then(|read| {
-            Session::read(&read.text).map_err(|(line, wrong)| format!("in line {line}: {wrong}"))
+            Session::read(&read.text).map_err(|(line, wrong)| {
+                let typed = read.text.lines().nth(line - 1).unwrap_or_default();
+                files::lookalike::with_fix(format!("in line {line}: {wrong}"), typed)
+            })
         });
         match read {
             Ok(session) => Some(ClientSpec::Outside(Arc::new(session))),

@@ -10,12 +10,14 @@ use super::super::units;
 use super::{Lower, MAX_NODES, span};
 use crate::base::{Dur, Quantiles, address};
 use crate::files;
+use crate::files::lookalike::strays;
 use crate::params::{
     ConfError, ConfFile, Config, DIRECTIVES, Later, MAX_CONF_BYTES, Source, ascii_comments,
     directive, follow_includes, later, nearest, parse_conf, without_effect,
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, is_loopback_only};
+use crate::scenario::lookalikes::kept;
 use crate::world::net::NetModel;
 use crate::world::plan::{Formation, NodeSpec, Place, Start};
 
@@ -153,6 +155,7 @@ impl Lower {
         if whole.mistakes.is_empty()
             && let Ok(read) = read
         {
+            self.note_lookalikes(&shown, &read);
             return Some((shown, read));
         }
         // Several nodes may use the same file, but its errors are reported only once. The first
@@ -179,6 +182,19 @@ impl Lower {
         }));
         self.sources.extend(whole.files.into_iter().map(|(name, text)| (name, text.into())));
         None
+    }
+
+    /// Notes lookalikes in passwords and paths. Elsewhere in a file, they are errors.
+    fn note_lookalikes(&mut self, file: &str, read: &ConfFile) {
+        for setting in &read.settings {
+            let Some((_, found)) = setting.words.iter().flat_map(|word| strays(word)).next() else {
+                continue;
+            };
+            let note = format!("{file}: {}: {}", setting.name, kept(found));
+            if !self.notes.contains(&note) {
+                self.notes.push(note);
+            }
+        }
     }
 
     pub(super) fn make_nodes(
@@ -550,7 +566,8 @@ impl Lower {
 /// Reads a configuration file. Comments need not be UTF-8, because Redis accepts any bytes there.
 fn read_conf_text(path: &Path) -> Result<files::Text, String> {
     super::super::read_text(path, MAX_CONF_BYTES as u64).or_else(|why| {
-        let text = std::fs::read(path).ok().and_then(ascii_comments).ok_or(why)?;
+        let bytes = files::read_bytes(path, MAX_CONF_BYTES as u64);
+        let text = bytes.ok().and_then(ascii_comments).ok_or(why)?;
         Ok(files::Text { text, encoding: None })
     })
 }

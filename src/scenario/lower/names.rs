@@ -1,12 +1,32 @@
-//! Resolves host names in configuration files.
+//! Resolves host names in configuration files, and rejects names that look the same.
 
 use std::net::Ipv4Addr;
 
 use super::Lower;
 use crate::base::address;
+use crate::files::lookalike::twins;
 use crate::world::plan::NodeSpec;
 
 impl Lower {
+    /// Reports names of nodes, clients, places or monitored masters that only look the same.
+    pub(super) fn reject_twins(&mut self) {
+        let mut names: Vec<&str> = Vec::new();
+        let nodes = self.nodes.iter().map(|n| (&n.name, &n.place));
+        for (name, place) in nodes.chain(self.clients.iter().map(|c| (&c.name, &c.place))) {
+            names.push(name);
+            names.extend(
+                [&place.host, &place.rack, &place.zone].into_iter().filter_map(|p| p.as_deref()),
+            );
+        }
+        for sentinel in self.nodes.iter().filter_map(|n| n.sentinel.as_ref()) {
+            names.extend(sentinel.masters.iter().map(|master| master.name.as_str()));
+        }
+        let Some(found) = twins(names) else { return };
+        let span = self.text.find(found.odd).map_or(0..0, |at| at..at + found.odd.len());
+        let message = found.to_string();
+        self.wrong(span, message, "write both the same way, or make them clearly different");
+    }
+
     /// Returns the index of the server with this host and port.
     pub(super) fn known_at(&self, host: &str, port: u16) -> Option<usize> {
         let ip = if host == "localhost" { Ipv4Addr::LOCALHOST } else { address::host(host) };

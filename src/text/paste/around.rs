@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 
 use super::{Line, table::find_row};
+use crate::files::lookalike;
 
 /// Prefixes of messages that command-line tools print before or after a reply.
 const SAID: [&str; 7] = [
@@ -37,6 +38,7 @@ pub(super) fn leave_out(lines: &mut [Line<'_>]) {
 /// container tool printed around a reply. Meant for streamed input; use [`clean`](super::clean) if
 /// the whole text is available.
 pub fn is_around(line: &str) -> bool {
+    let line = lookalike::plain_blanks(line);
     let line = line.trim();
     SAID.iter().any(|said| line.starts_with(said))
         || is_duration(line)

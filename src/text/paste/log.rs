@@ -21,7 +21,8 @@ use std::ops::Range;
 use memchr::{memchr, memchr_iter};
 use serde_json::Value;
 
-use super::shown;
+use super::without_colours;
+use crate::files::lookalike::plain_sentences;
 
 /// A log line without the timestamps, names and headers that other tools have added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,16 +69,20 @@ impl Unwrapper {
     /// Unwraps the next log line, stripping whatever other tools have added. `line` must not
     /// include the line terminator.
     pub fn line<'a>(&'a mut self, line: &'a str) -> Unwrapped<'a> {
-        let is_plain = own(line.as_bytes()) && memchr(0x1b, line.as_bytes()).is_none();
+        let has_colours = memchr(0x1b, line.as_bytes()).is_some();
+        let is_plain = own(line.as_bytes()) && line.is_ascii() && !has_colours;
         if is_plain {
             return Unwrapped { from: self.section.as_deref(), text: line };
         }
         let mut text = std::mem::take(&mut self.line);
         text.clear();
-        text.push_str(&shown(line));
+        text.push_str(&plain_sentences(&without_colours(line)));
         self.from.clear();
         let start = self.unwrap(&mut text);
         self.line = text;
+        if !self.from.is_ascii() || self.from.trim().len() < self.from.len() {
+            self.from = plain_sentences(&self.from).trim().into();
+        }
         let from =
             if self.from.is_empty() { self.section.as_deref() } else { Some(self.from.as_str()) };
         Unwrapped { from, text: &self.line[start..] }
@@ -89,7 +94,7 @@ impl Unwrapper {
         if let Some(file) =
             text.strip_prefix("==> ").and_then(|t| t.trim_end().strip_suffix(" <=="))
         {
-            self.section = Some(file_name(file).into());
+            self.section = Some(file_name(file).trim().into());
             text.clear();
             return 0;
         }
@@ -105,7 +110,7 @@ impl Unwrapper {
             }
             if rest.starts_with('{') {
                 let Some(inner) = self.json(rest) else { break };
-                *text = inner;
+                *text = plain_sentences(&inner).into_owned();
                 (start, noted) = (0, None);
             } else if let Some(line) = logfmt(rest) {
                 *text = line;
@@ -302,7 +307,8 @@ fn stamp(text: &str) -> Option<usize> {
         };
         text.len() >= form.len() && form.bytes().zip(text.bytes()).all(fits)
     };
-    let form = ["0000-00-00T00:00:00", "AAA _0 00:00:00"].into_iter().find(|form| fits(form))?;
+    let forms = ["0000-00-00T00:00:00", "AAA _0 00:00:00", "AAA 0 00:00:00"];
+    let form = forms.into_iter().find(|form| fits(form))?;
     // Include the fraction of a second and the time zone.
     let end = text[form.len()..].find(|c: char| !(c.is_ascii_digit() || ".,+:-Z".contains(c)));
     Some(end.map_or(text.len(), |end| form.len() + end))

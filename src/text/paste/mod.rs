@@ -32,7 +32,7 @@ pub use kind::{Kind, kind, mistaken};
 pub use nodes::nodes;
 pub(crate) use nodes::views;
 
-use crate::files::printable;
+use crate::files::{lookalike, printable};
 
 /// Pasted text after [`clean`] has removed prompts, `>` quote prefixes and other clutter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,18 +89,61 @@ impl Pasted<'_> {
     }
 }
 
-/// Strips prompts, tool messages, `>` quote prefixes, code fences and colour codes from pasted
-/// text.
+/// Strips prompts, tool messages, `>` quote prefixes, code fences, line numbers and colour codes
+/// from pasted text. Invisible characters are removed, and full-width ones become ASCII.
 pub fn clean(text: &str) -> Pasted<'_> {
-    let mut lines: Vec<Line<'_>> =
-        lines(text).map(|l| Line { text: shown(l), out: false }).collect();
+    let mut lines = without_clutter(lines(text).map(|line| plain(without_colours(line))));
+    leave_out_line_numbers(&mut lines);
+    join(text, &lines)
+}
+
+/// Like [`clean`], for text with Redis keys or prose. The remaining lines keep their characters,
+/// and numbers are not taken for line numbers.
+pub(crate) fn clean_verbatim(text: &str) -> Pasted<'_> {
+    join(text, &without_clutter(lines(text).map(without_colours)))
+}
+
+fn plain(line: Cow<'_, str>) -> Cow<'_, str> {
+    if line.is_ascii() { line } else { Cow::Owned(lookalike::plain(&line).into_owned()) }
+}
+
+fn without_clutter<'a>(lines: impl Iterator<Item = Cow<'a, str>>) -> Vec<Line<'a>> {
+    let mut lines: Vec<Line<'_>> = lines.map(|text| Line { text, out: false }).collect();
     // Unquote twice, because the `>` prefixes can be outside or inside a code fence.
     unquote(&mut lines);
     unfence(&mut lines);
     unquote(&mut lines);
     around::leave_out(&mut lines);
+    lines
+}
+
+/// Removes the line numbers that web pages put above or below a code block: 1, 2, 3 and so on, on
+/// one line or on several. They cannot be slots, which Redis would print as a range.
+fn leave_out_line_numbers(lines: &mut [Line<'_>]) {
+    for start in 0..lines.len() {
+        let mut next = 1_usize;
+        let mut end = start;
+        for line in &lines[start..] {
+            let words = || line.text.split_ascii_whitespace();
+            let counts_on = words().zip(next..).all(|(word, number)| word.parse() == Ok(number));
+            if !counts_on || end == start && words().next().is_none() {
+                break;
+            }
+            next += words().count();
+            end += 1;
+        }
+        if next > 2 {
+            for line in &mut lines[start..end] {
+                line.leave_out();
+            }
+        }
+    }
+}
+
+/// Puts the cleaned lines of `text` together again.
+fn join<'a>(text: &'a str, lines: &[Line<'_>]) -> Pasted<'a> {
     let numbers: Vec<usize> =
-        (1..).zip(&lines).filter(|(_, l)| l.out).map(|(number, _)| number).collect();
+        (1..).zip(lines).filter(|(_, l)| l.out).map(|(number, _)| number).collect();
     let first = numbers.first().map_or("", |n| &lines[n - 1].text).to_string();
     let left_out = (!numbers.is_empty()).then_some(LeftOut { lines: numbers, first });
     let as_it_was = !text.contains('\r')
@@ -141,10 +184,10 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
     text.strip_prefix('\u{feff}').unwrap_or(text).split(end).map(|line| line.trim_end_matches('\r'))
 }
 
-/// Removes terminal escape sequences, and invisible characters copied from web pages.
-fn shown(line: &str) -> Cow<'_, str> {
+/// Removes terminal escape sequences.
+fn without_colours(line: &str) -> Cow<'_, str> {
     let line = colour_without_escape(line).map_or(line, |len| &line[len..]);
-    if !line.contains(['\x1b', '\u{a0}', '\u{200b}', '\u{feff}']) && !line.contains("^[[") {
+    if !line.contains('\x1b') && !line.contains("^[[") {
         return Cow::Borrowed(line);
     }
     let mut out = String::with_capacity(line.len());
@@ -155,11 +198,7 @@ fn shown(line: &str) -> Cow<'_, str> {
             rest = &after[command_len(after)..];
             continue;
         }
-        match c {
-            '\u{200b}' | '\u{feff}' => {}
-            '\u{a0}' => out.push(' '),
-            c => out.push(c),
-        }
+        out.push(c);
         rest = &rest[c.len_utf8()..];
     }
     Cow::Owned(out)
@@ -268,6 +307,9 @@ mod tests {
             format!("```\n{quoted}```"),
             quoted.replace("> ", ">> "),
             NODES.replace(' ', "\u{a0}"),
+            NODES.replace(' ', "\u{3000}").replace(':', "\u{200e}："),
+            format!("{NODES}1\n2\n"),
+            format!("1 2\n{NODES}1\n\n2\n"),
             format!("10.0.0.1:7000> cluster nodes\n{NODES}(0.53s)\n10.0.0.1:7000> "),
             format!("10.0.0.1:7000> auth geheim\nOK\n10.0.0.1:7000> CLUSTER NODES\n{NODES}"),
             format!("$ redis-cli -p 7000 \\\n    cluster nodes\n{NODES}$"),

@@ -4,8 +4,9 @@ use std::{borrow::Cow, collections::BTreeMap};
 
 use super::table::{Table, tables};
 use super::{Kind, LeftOut, Pasted, clean, mistaken};
+use crate::files::lookalike;
 use crate::resp::split_words;
-use crate::text::{NodesText, TextError, is_check, parse_check, parse_nodes};
+use crate::text::{NodesText, TextError, check_limits, is_check, parse_check, parse_nodes};
 
 /// Parses the output of CLUSTER NODES or `redis-cli --cluster check`, or a nodes.conf. If there are
 /// several tables, the last one wins. Also returns a note about removed lines, ignored tables and
@@ -15,7 +16,7 @@ use crate::text::{NodesText, TextError, is_check, parse_check, parse_nodes};
 /// Returns all errors with their line numbers or, if the input is some other kind of text, a single
 /// error saying so. Each error is prefixed with `name`.
 pub fn nodes(name: &str, text: &str) -> Result<(NodesText, Option<String>), Vec<String>> {
-    let (mut views, note) = views(name, text)?;
+    let (mut views, note) = views(name, text).map_err(|e| lookalike::explain(e, name, text))?;
     let last = views.pop().unwrap_or_default();
     let more = (!views.is_empty())
         .then(|| format!("{} nodes replied, only the last reply counts", views.len() + 1));
@@ -29,6 +30,7 @@ pub(crate) fn views(
     name: &str,
     text: &str,
 ) -> Result<(Vec<NodesText>, Option<String>), Vec<String>> {
+    check_limits(text.as_bytes()).map_err(|why| vec![format!("{name}: {why}")])?;
     let pasted = clean(text);
     let text = in_quotes(&pasted.text).map_or(Cow::Borrowed(&*pasted.text), Cow::Owned);
     let mut read = Read::default();

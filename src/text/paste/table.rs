@@ -182,7 +182,9 @@ fn goes_on(row: &str, line: &str) -> bool {
             || word.starts_with('[')
             || word.ends_with(']')
     };
-    !line.trim().is_empty() && (!is_whole(row) || line.split_ascii_whitespace().all(is_slots))
+    let is_replica = row.split_ascii_whitespace().nth(3).is_some_and(|master| master != "-");
+    let has_slots = !is_replica && line.split_ascii_whitespace().all(is_slots);
+    !line.trim().is_empty() && (!is_whole(row) || has_slots)
 }
 
 /// Returns whether a line looks like a node row despite lacking a valid id. Such lines must be

@@ -1,0 +1,80 @@
+//! Keys whose bytes are probably not those that the server holds. They are hashed as they are, and
+//! get a note.
+
+use crate::files::lookalike::{self, Lookalike};
+
+/// The number of keys with each oddity.
+#[derive(Clone, Copy, Default)]
+pub struct OddKeys {
+    with_lookalike: u64,
+    /// The lookalike with the lowest code point, which does not depend on the order of the keys.
+    example: Option<Lookalike>,
+    with_nul: u64,
+    not_utf8: u64,
+}
+
+impl OddKeys {
+    /// Returns whether no key in these bytes can be odd. This is much faster than [`OddKeys::add`].
+    pub fn are_absent(bytes: &[u8]) -> bool {
+        bytes.iter().fold(true, |plain, byte| plain & matches!(byte, 1..0x80))
+    }
+
+    pub fn add(&mut self, key: &[u8]) {
+        if OddKeys::are_absent(key) {
+            return;
+        }
+        self.with_nul += u64::from(key.contains(&0));
+        let Ok(text) = str::from_utf8(key) else {
+            self.not_utf8 += 1;
+            return;
+        };
+        if let Some(found) = lookalike::first(text) {
+            self.with_lookalike += 1;
+            self.example = Some(self.example.map_or(found, |known| known.min(found)));
+        }
+    }
+
+    pub fn merge(&mut self, other: OddKeys) {
+        self.with_lookalike += other.with_lookalike;
+        self.example = self.example.into_iter().chain(other.example).min();
+        self.with_nul += other.with_nul;
+        self.not_utf8 += other.not_utf8;
+    }
+
+    pub fn lookalike_note(&self) -> Option<String> {
+        let example = self.example?;
+        Some(format!(
+            "{} an invisible or full-width character, which counts as part of the key; if it does \
+             not belong there, {}",
+            keys_contain(self.with_lookalike),
+            example.fix()
+        ))
+    }
+
+    /// Returns the note for text files, in which a NUL byte is a sign of UTF-16.
+    pub fn nul_note(&self) -> Option<String> {
+        (self.with_nul > 0).then(|| {
+            format!(
+                "{} a NUL byte, which counts as part of the key. If some of the file is UTF-16, as \
+                 after `>>` in PowerShell, save all of it as UTF-8; if NUL ends each key, use \
+                 --null",
+                keys_contain(self.with_nul)
+            )
+        })
+    }
+
+    /// Returns the note for tables, which spreadsheets save in the encoding of the system.
+    pub fn encoding_note(&self) -> Option<String> {
+        (self.not_utf8 > 0).then(|| {
+            format!(
+                "the table is not UTF-8, so its slots may differ from the server's: {} bytes in \
+                 another encoding, such as GBK. If the server holds UTF-8, save it as CSV UTF-8",
+                keys_contain(self.not_utf8)
+            )
+        })
+    }
+}
+
+fn keys_contain(count: u64) -> String {
+    if count == 1 { "1 key contains".into() } else { format!("{count} keys contain") }
+}

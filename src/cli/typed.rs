@@ -1,0 +1,96 @@
+//! Reads the command line as people type it, with full-width characters and pasted spaces.
+
+use std::any::TypeId;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use clap::{Arg, Command};
+
+use crate::files::lookalike::{self, plain};
+use crate::scenario::is_verbatim;
+
+/// Options whose values are passwords, key presses, or commands that may contain Redis keys.
+const VERBATIM_OPTIONS: [&str; 3] = ["password", "keys", "do"];
+
+/// Returns the arguments with subcommands, options and their values in plain characters. Paths,
+/// Redis keys and passwords stay as they are.
+pub(super) fn plain_arguments(program: &Command, mut words: Vec<OsString>) -> Vec<OsString> {
+    let mut commands = vec![program];
+    let mut awaits_value: Option<&Arg> = None;
+    for word in words.iter_mut().skip(1) {
+        let option = awaits_value.take();
+        let Some(text) = word.to_str() else { continue };
+        if let Some(option) = option
+            && !text.starts_with("--")
+        {
+            *word = plain_value(option, text).into();
+            continue;
+        }
+        if text == "--" {
+            break;
+        }
+        let (head, value) = split_at_equals(text);
+        let name = trimmed(head);
+        let command = commands[commands.len() - 1];
+        if let Some(option) = find_option(&commands, &name) {
+            *word = match value {
+                Some(value) => format!("{name}={}", plain_value(option, value)).into(),
+                None => {
+                    awaits_value = option.get_action().takes_values().then_some(option);
+                    name.into()
+                }
+            };
+        } else if let Some(subcommand) = command.find_subcommand(trimmed(text)) {
+            commands.push(subcommand);
+            *word = trimmed(text).into();
+        }
+    }
+    words
+}
+
+fn find_option<'a>(commands: &[&'a Command], word: &str) -> Option<&'a Arg> {
+    let long = word.strip_prefix("--")?;
+    let mut options = commands.iter().rev().flat_map(|command| command.get_arguments());
+    options.find(|option| {
+        option.get_long() == Some(long)
+            || option.get_all_aliases().is_some_and(|aliases| aliases.contains(&long))
+    })
+}
+
+fn plain_value(option: &Arg, text: &str) -> String {
+    let is_path = option.get_value_parser().type_id() == TypeId::of::<PathBuf>();
+    if is_path || option.get_long().is_some_and(|long| VERBATIM_OPTIONS.contains(&long)) {
+        return text.into();
+    }
+    let (key, Some(value)) = split_at_equals(text) else { return trimmed(text) };
+    let key = trimmed(key);
+    if key.rsplit('.').next().is_some_and(is_verbatim) {
+        return format!("{key}={value}");
+    }
+    // Spaces belong to a condition such as `fatal = 0`, but not to a setting.
+    let is_condition = option.get_long() == Some("gate");
+    if is_condition { trimmed(text) } else { format!("{key}={}", trimmed(value)) }
+}
+
+/// Splits at the first `=` of any width.
+fn split_at_equals(text: &str) -> (&str, Option<&str>) {
+    match text.split_once(['=', '＝']) {
+        Some((key, value)) => (key, Some(value)),
+        None => (text, None),
+    }
+}
+
+fn trimmed(text: &str) -> String {
+    if text.is_ascii() { text.into() } else { plain(text).trim().into() }
+}
+
+/// Names the lookalikes in the arguments of a command that was rejected.
+pub(super) fn print_hints() {
+    for (number, word) in std::env::args_os().enumerate().skip(1) {
+        if let Some(found) = lookalike::first(&word.to_string_lossy())
+            && !Path::new(&word).exists()
+        {
+            complain!("help: in argument {number}, {}", found.fix());
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Splits a host map into lines and names. It may be typed by hand or saved by a spreadsheet.
+
+use crate::files::lookalike::{self, ascii, is_wide_separator};
+use crate::files::table::{Row, Shape};
+use crate::text::{NodeName, check_limits};
+
+/// Accepted header names for the node, host, rack, zone and port columns.
+#[rustfmt::skip]
+const COLUMNS: [&[&str]; 5] = [
+    &[
+        "node", "address", "addr", "ip", "ip:port", "ip address", "id", "node id", "节点", "地址",
+        "ip地址", "ip 地址", "节点地址", "节点ip", "节点 ip",
+    ],
+    &[
+        "host", "hostname", "host name", "machine", "server", "主机", "主机名", "主机名称", "服务器",
+        "宿主机", "物理机",
+    ],
+    &["rack", "rack name", "rack id", "机架", "机柜", "机架号", "机柜号"],
+    &["zone", "az", "availability zone", "zone name", "zone id", "可用区", "区域"],
+    &["port", "端口", "端口号"],
+];
+
+/// A line of a host map: its line number and its fields (node, host, rack and zone). The last two
+/// may be missing or empty.
+pub(super) type Line = (u64, Vec<String>);
+
+/// Returns advice for a header with unknown names.
+pub(super) fn known_columns() -> String {
+    let names: Vec<&str> = COLUMNS.iter().map(|names| names[0]).collect();
+    format!("write the header as a table with the names {}", names.join(", "))
+}
+
+/// Returns the lines of a host map, without comments and empty lines.
+pub(super) fn lines(text: &str) -> Result<Vec<Line>, String> {
+    check_limits(text.as_bytes())?;
+    let text: String = text.split_inclusive(['\n', '\r']).map(with_plain_separators).collect();
+    let shape = Shape::of(text.as_bytes(), &COLUMNS, is_row);
+    if shape.header.is_none() && !shape.fits {
+        return words(&text);
+    }
+    if shape.header.as_ref().is_some_and(|header| header.columns[1].is_none()) {
+        let header = text.lines().nth(shape.above as usize - 1).unwrap_or_default();
+        let advice = known_columns();
+        return Err(format!("line {}: no column of `{header}` is the host: {advice}", shape.above));
+    }
+    let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
+    let mut found = Vec::new();
+    while let Some(row) = rows.next().map_err(|e| e.to_string())? {
+        if is_comment(&String::from_utf8_lossy(row.get(0).unwrap_or(b""))) {
+            continue;
+        }
+        let is_complete = shape.header.as_ref().is_some_and(|header| row.width() >= header.width);
+        let cell = |column: usize| {
+            let cell = String::from_utf8_lossy(row.get(column).unwrap_or(b""));
+            name(&cell, row.quoted || is_complete).map_err(|e| format!("line {}: {e}", row.line))
+        };
+        let words = match &shape.header {
+            Some(header) => {
+                let cells = header.columns.iter().map(|c| c.map_or(Ok(String::new()), cell));
+                with_port(cells.collect::<Result<_, _>>()?)
+            }
+            None => (0..row.len()).map(cell).collect::<Result<_, _>>()?,
+        };
+        found.push((row.line, words));
+    }
+    Ok(found)
+}
+
+/// Moves the port, which is the last of the cells, to the node's address.
+fn with_port(mut cells: Vec<String>) -> Vec<String> {
+    let port = format!(":{}", cells.pop().unwrap_or_default());
+    if port != ":" && NodeName::new(&cells[0]).is_none() && !cells[0].ends_with(&port) {
+        cells[0] += &port;
+    }
+    cells
+}
+
+/// Makes the blanks of a line plain. Full-width commas and semicolons are separators if one follows
+/// the node and the line has no others. Elsewhere, they may belong to a Chinese name.
+fn with_plain_separators(line: &str) -> String {
+    let line = lookalike::plain_blanks(line);
+    let is_wide = !line.contains([',', ';', '\t'])
+        && line.split_once(is_wide_separator).is_some_and(|(node, _)| !node.trim().contains(' '));
+    line.chars().map(|c| if is_wide && is_wide_separator(c) { ascii(c) } else { c }).collect()
+}
+
+/// Returns the name in a cell or word. `is_delimited` means that quotes or the header show where it
+/// ends, so that a full-width comma inside it is no separator.
+fn name(typed: &str, is_delimited: bool) -> Result<String, String> {
+    let is_quote = |c: char| ascii(c) == '"';
+    let typed = typed.trim();
+    let unquoted = typed.strip_prefix(is_quote).and_then(|rest| rest.strip_suffix(is_quote));
+    let name = unquoted.unwrap_or(typed).trim();
+    let is_at_an_end = name.starts_with(is_wide_separator) || name.ends_with(is_wide_separator);
+    if is_at_an_end || !is_delimited && unquoted.is_none() && name.contains(is_wide_separator) {
+        return Err(format!(
+            "`{name}` may be one name or several: put it in quotes, or use one kind of separator"
+        ));
+    }
+    Ok(lookalike::plain(name).into_owned())
+}
+
+/// Returns whether a line is a comment, or the fence of a code block.
+fn is_comment(line: &str) -> bool {
+    let line = line.trim_start();
+    line.starts_with(|c| ascii(c) == '#') || line.starts_with("```")
+}
+
+/// Returns whether a row looks like part of an exported, headerless table rather than a hand-typed
+/// line. Typed lines may have a space after the node, a comment, or consecutive tabs, but no
+/// semicolons.
+fn is_row(row: &Row<'_>) -> bool {
+    let node = String::from_utf8_lossy(row.get(0).unwrap_or(b""));
+    let is_typed = |cell: &[u8]| {
+        let has_comment = String::from_utf8_lossy(cell).contains(|c| ascii(c) == '#');
+        has_comment || cell.is_empty() && row.separator == b'\t'
+    };
+    let has_cells =
+        row.separator == b';' || !node.trim().contains(' ') && !row.cells().any(is_typed);
+    is_comment(&node) || row.width() > 1 && has_cells
+}
+
+/// Splits hand-typed lines into words.
+fn words(text: &str) -> Result<Vec<Line>, String> {
+    let end = if text.contains('\n') { '\n' } else { '\r' };
+    let mut found = Vec::new();
+    for (number, line) in (1..).zip(text.split(end)) {
+        if is_comment(line) {
+            continue;
+        }
+        let words = split(line.trim_end()).map_err(|e| format!("{number}: {e}"))?;
+        if !words.is_empty() {
+            found.push((number, words));
+        }
+    }
+    Ok(found)
+}
+
+/// Splits a line at spaces and commas outside quotes, and removes its comment. A `#` inside a word,
+/// as in `rack#1`, starts no comment.
+fn split(line: &str) -> Result<Vec<String>, String> {
+    let mut words = Vec::new();
+    let mut word = String::new();
+    let mut is_in_quotes = false;
+    let mut has_quotes = false;
+    let mut chars = line.chars().peekable();
+    while let Some(c) = chars.next() {
+        let ends_word = chars.peek().is_none_or(|next| next.is_whitespace());
+        match ascii(c) {
+            '"' => {
+                is_in_quotes = !is_in_quotes;
+                has_quotes = true;
+            }
+            '#' if !is_in_quotes && (word.is_empty() || ends_word) => break,
+            ' ' | '\t' | ',' if !is_in_quotes && c.is_ascii() => {
+                words.push(name(&word, has_quotes)?);
+                word.clear();
+                has_quotes = false;
+            }
+            _ => word.push(c),
+        }
+    }
+    if is_in_quotes {
+        return Err("a quote is never closed".into());
+    }
+    words.push(name(&word, has_quotes)?);
+    words.retain(|word| !word.is_empty());
+    Ok(words)
+}

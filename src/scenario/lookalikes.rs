@@ -1,0 +1,175 @@
+//! Invisible and full-width characters in a scenario. They are errors in its syntax and names, get
+//! a note in data such as Redis keys, and are welcome in prose.
+
+use std::ops::Range;
+
+use toml::de::DeValue;
+use toml_parser::{Source, lexer::TokenKind};
+
+use super::diagnostics::{Problem, line_of};
+use super::read::Value;
+use crate::files::lookalike::{self, Lookalike};
+use crate::params::takes_exact_bytes;
+
+/// Keys whose values are prose or paths.
+const FREE: &str =
+    "title teaches say question answer choices en zh chapter section commands conf-files session";
+
+/// Keys whose values are data that a server stores or sends.
+const DATA: &str = "key tag value is starts contains prints with";
+
+/// Commands whose arguments are names, addresses and settings instead of keys and values.
+const ADMIN_COMMANDS: &str = "cluster sentinel config replicaof slaveof failover client debug info \
+                              shutdown wait waitaof";
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+}
+
+/// Returns whether the value of a scenario key or directive is used exactly as it is written.
+pub(crate) fn is_verbatim(key: &str) -> bool {
+    is_in(FREE, key) || is_in(DATA, key) || takes_exact_bytes(key)
+}
+
+/// Returns the byte ranges of bare keys, numbers and any other text outside strings and comments.
+fn bare_words(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let atoms = Source::new(text).lex().filter(|token| token.kind() == TokenKind::Atom);
+    atoms.map(|token| token.span().start()..token.span().end())
+}
+
+/// Undoes what web pages do to the spaces between keys and values. Strings stay as they are.
+/// Ideographic spaces stay too: they are typed, and reported like other full-width characters.
+pub(super) fn without_pasted_blanks(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    let mut copied = 0;
+    for word in bare_words(text) {
+        // The lexer takes a string for part of a word if only such a space precedes it.
+        let bare = text[word.clone()].split(['"', '\'', '\u{3000}']).next().unwrap_or_default();
+        out += &text[copied..word.start];
+        out += &lookalike::plain_blanks(bare);
+        copied = word.start + bare.len();
+    }
+    out + &text[copied..]
+}
+
+/// Rewrites a syntax error to name the lookalike that caused it, if its line has one. A curly quote
+/// or full-width comma outside strings is the likely cause, then one that should end a string.
+pub(super) fn blame_syntax(text: &str, problems: &mut Vec<Problem>) {
+    let bare: Vec<Range<usize>> =
+        bare_words(text).filter(|w| !text[w.clone()].is_ascii()).collect();
+    for problem in problems.iter_mut() {
+        let at = text.floor_char_boundary(problem.span.start);
+        let start = text[..at].rfind('\n').map_or(0, |end| end + 1);
+        let line = text[start..].lines().next().unwrap_or_default();
+        let found = || lookalike::all(line).map(|(at, lookalike)| (start + at, lookalike));
+        let is_bare = |at: usize| {
+            bare.get(bare.partition_point(|word| word.end <= at)).is_some_and(|w| w.start <= at)
+        };
+        let is_unclosed = |l: Lookalike| {
+            l.ascii.is_some_and(|c| "\"'".contains(c) && line.matches(c).count() % 2 == 1)
+        };
+        let outside = found().find(|&(at, _)| is_bare(at));
+        if let Some((at, l)) = outside.or_else(|| found().filter(|&(_, l)| is_unclosed(l)).last()) {
+            *problem = unexpected(at..at + l.found.len_utf8(), l);
+        }
+    }
+    problems.sort_by_key(|problem| problem.span.start);
+    problems.dedup();
+}
+
+/// Adds help to an error whose message quotes a lookalike, such as the name of a missing file.
+pub(super) fn add_help(problem: &mut Problem) {
+    let Some(found) = lookalike::first(&problem.message) else { return };
+    problem.help = Some(match problem.help.take() {
+        Some(help) => format!("{help}; or {}", found.fix()),
+        None => found.fix(),
+    });
+}
+
+fn unexpected(span: Range<usize>, found: Lookalike) -> Problem {
+    let message = format!("unexpected character {found}");
+    Problem { source: 0, span, message, help: Some(found.fix()) }
+}
+
+/// The lookalikes in the keys and strings of a scenario.
+#[derive(Default)]
+pub(super) struct Found {
+    pub problems: Vec<Problem>,
+    /// The first lookalike in data, with its byte offset.
+    in_data: Option<(usize, Lookalike)>,
+}
+
+impl Found {
+    pub fn of(tree: &Value<'_>) -> Found {
+        let mut found = Found::default();
+        found.visit("", "", tree);
+        found
+    }
+
+    /// Returns the note about data, which begins with its line number.
+    pub fn note(&self, text: &str) -> Option<String> {
+        let (at, found) = self.in_data?;
+        Some(format!("{}: {}", line_of(text, at), kept(found)))
+    }
+
+    /// Checks the value of `key` in `table`.
+    fn visit(&mut self, table: &str, key: &str, value: &Value<'_>) {
+        match value.get_ref() {
+            DeValue::Table(entries) => {
+                for (name, inner) in entries {
+                    self.name(name.get_ref(), name.span());
+                    self.visit(key, name.get_ref(), inner);
+                }
+            }
+            DeValue::Array(items) => {
+                for item in items {
+                    self.visit(table, key, item);
+                }
+            }
+            DeValue::String(text) => match (table, key) {
+                ("command", "run") => self.command(text, value.span()),
+                ("key", "name") => self.data(text, value.span()),
+                ("picture", "keys") => {}
+                _ if is_in(FREE, key) => {}
+                _ if is_verbatim(key) => self.data(text, value.span()),
+                _ => self.name(text, value.span()),
+            },
+            _ => {}
+        }
+    }
+
+    fn name(&mut self, name: &str, span: Range<usize>) {
+        if let Some((_, found)) = lookalike::strays_in_name(name).next() {
+            self.problems.push(unexpected(span, found));
+        }
+    }
+
+    fn data(&mut self, text: &str, span: Range<usize>) {
+        if let Some(found) = lookalike::first(text)
+            && self.in_data.is_none_or(|(first, _)| span.start < first)
+        {
+            self.in_data = Some((span.start, found));
+        }
+    }
+
+    fn command(&mut self, line: &str, span: Range<usize>) {
+        let mut words = line.split_ascii_whitespace();
+        let command = words.next().unwrap_or_default();
+        self.name(command, span.clone());
+        let mut is_data = !is_in(ADMIN_COMMANDS, command);
+        for word in words {
+            if is_data {
+                self.data(word, span.clone());
+            } else {
+                self.name(word, span.clone());
+            }
+            is_data |= takes_exact_bytes(word);
+        }
+        self.problems.dedup();
+    }
+}
+
+/// Returns the note about a lookalike in a key, value, password or path.
+pub(super) fn kept(found: Lookalike) -> String {
+    format!("{found} is kept, because Redis takes this text byte for byte")
+}
