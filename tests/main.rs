@@ -11,7 +11,6 @@ mod lessons;
 mod run;
 mod serve;
 mod slot;
-mod typed;
 mod verify;
 mod what_if;
 
@@ -19,6 +18,7 @@ mod what_if;
 mod check;
 mod commands;
 mod tui;
+mod typed;
 mod world;
 
 // Comparisons with real Redis: running servers, and recordings.

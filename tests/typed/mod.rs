@@ -76,6 +76,8 @@ fn reads_host_maps_from_chinese_and_western_keyboards() {
         HOSTS.replace(" h1", " “h1” ＃ 注释").into_bytes(),
         format!("```\n{HOSTS}```\n").into_bytes(),
         HOSTS.replace('\n', "\r").into_bytes(),
+        HOSTS.replace("4 h1", "4 \x1b[32mh1\x1b[0m").into_bytes(),
+        format!("ip,port，host\n{}", HOSTS.replace(' ', ",6379.0,")).into_bytes(),
         windows_1252,
     ] {
         let got = with_hosts(&map);
@@ -100,6 +102,9 @@ fn chinese_names_keep_their_punctuation() {
 fn names_that_look_the_same_are_rejected() {
     let map = HOSTS.replacen("h1", "\u{4bb}1", 1);
     rejected(with_hosts(map), &["look the same", "U+04BB"]);
+    let replies = include_str!("../fixtures/inputs/what-if/two-machines.raw");
+    let replies = replies.replacen("\n10.0.0.2\n", "\nn\u{43e}de\n", 1).replace("10.0.0.2", "node");
+    rejected(run_on("what-if {}", replies), &["look the same", "U+043E"]);
     for (names, says) in [
         ("\"机房(一)\", \"机房（一）\"", "U+FF08"),
         ("\"node\", \"n\u{43e}de\"", "U+043E"),
@@ -137,8 +142,10 @@ fn reads_tables_of_keys_or_names_the_line() {
     let table = |rows: &str| run_on("slot --csv --keys {}", format!("key,count,bytes\n{rows}"));
     rejected(table("a;1;20\n"), &["line 2: too few cells: replace `;`"]);
     for rows in ["a,1,20\nExported today\n", "a,1,20\nb,1,1,200\n"] {
-        accepted(table(rows), &["line 3 does not have the cells of the header"]);
+        accepted(table(rows), &["line 3: the cells do not match the header"]);
     }
+    accepted(table(",1,20\n,1,30\n"), &["line 2 and 1 more: the key is empty"]);
+    accepted(table("a ,1,20\n"), &["line 2: a blank at the start or end"]);
 }
 
 #[test]
@@ -148,6 +155,14 @@ fn notes_keys_that_were_garbled() {
     accepted(spaced, &["2 keys, 16 bytes", "2 keys contain an invisible", "U+00A0"]);
     accepted(run_on("slot --keys {}", b"\xff\xfea\0\n\0abc\n"), &["a NUL byte"]);
     accepted(run_on("slot --keys {}", "```\na\u{a0}\n```\n"), &["3 bytes", "U+00A0"]);
+}
+
+#[test]
+fn finds_an_array_of_keys_in_a_paste() {
+    for text in ["```json\n[\"a\",\"b\"]\n```\n", "$ cat keys.json\n[\n  \"a\",\n  \"b\"\n]\n"] {
+        accepted(run_on("slot --keys {}", text), &["2 keys, 2 bytes"]);
+    }
+    accepted(run_on("slot --keys {}", "// keys\n[\"a\",\"b\"]\n"), &["line 2 counts as one key"]);
 }
 
 #[test]

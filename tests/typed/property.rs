@@ -234,7 +234,7 @@ fn options() {
         "lab s.toml --trials 1 --format csv --set «node».«n2».host=«h1» --sweep «hz»=«10»,20",
         "«what-if» nodes «--single» --trials «1» --node-timeout 200 --gate «fatal»~=~«0»",
         "ingest «n1.log» --fault «n1»=20~Dec~2026~«10:00:00.000»",
-        "play s.toml --picture /dev/stdout --at 1s --as «n2» --do «kill»~«n4»",
+        "shot s.toml --at 1s --as «n2» --do «kill»~«n4»",
     ] {
         Sample::new(command, &files).check();
     }

@@ -17,6 +17,11 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
     if !csv {
         list.end_lines();
     }
+    let has_array = |line: &[u8]| line.starts_with(b"[\"") || line.trim_ascii_end() == b"[";
+    let array_line = list.sample().0.split(|&b| b == b'\n').position(has_array);
+    if array_line.is_some() && list.is_pasted() {
+        list.clean();
+    }
     let (sample, whole) = list.sample();
     if let Some(what) = wrong_file(sample) {
         return Err(InputError::Other(format!("{what}; --raw treats each line as a key")));
@@ -46,6 +51,12 @@ pub fn count(mut list: List<'_>, csv: bool, threads: NonZeroUsize) -> Result<Cou
     } else {
         list.clean();
         notes.clone_from(&list.notes);
+        if let Some(index) = array_line {
+            let line = index + 1;
+            notes.push(format!(
+                "line {line} counts as one key; if it is an array of keys, remove the other lines"
+            ));
+        }
         lines(list, &mut notes, threads)
     };
     let mut counted = counted?;

@@ -53,8 +53,9 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         counted.notes.push(format!("read as key, count and bytes, separated by '{by}'"));
     }
     let mut short = 0u64;
-    // The number of rows that do not match the header, and the line of the first.
-    let mut uneven: Option<(u64, u64)> = None;
+    let mut uneven = Lines::default();
+    let mut unnamed = Lines::default();
+    let mut padded = Lines::default();
     while let Some(row) = rows.next()? {
         if row.width() == 1 && !row.quoted && row.get(0).is_some_and(|c| is_fence(&decode_lossy(c)))
         {
@@ -67,7 +68,7 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         }
         let lacks_cells = columns.iter().flatten().any(|&column| column >= row.width());
         if header.is_some() && (lacks_cells || row.len() > width + more) {
-            uneven.get_or_insert((0, row.line)).0 += 1;
+            uneven.add(row.line);
         }
         let Some(key) = columns[0].and_then(|c| row.span(c, c + more)) else {
             short += 1;
@@ -81,6 +82,11 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
             counted.notes.push(what);
             continue;
         }
+        if key.is_empty() && row.width() > 1 {
+            unnamed.add(row.line);
+        } else if key.trim_ascii().len() < key.len() {
+            padded.add(row.line);
+        }
         let keys = keys.unwrap_or(1);
         counted.add(
             key,
@@ -90,18 +96,36 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     if short > 0 {
         counted.notes.push(format!("ignored {short} rows that are too short to have a key"));
     }
-    match uneven {
-        None => {}
-        Some((1, line)) => {
-            counted.notes.push(format!("line {line} does not have the cells of the header"))
-        }
-        Some((rows, line)) => counted.notes.push(format!(
-            "{rows} rows do not have the cells of the header, the first is line {line}"
-        )),
-    }
+    counted.notes.extend(uneven.note("the cells do not match the header"));
+    counted.notes.extend(unnamed.note("the key is empty"));
+    counted.notes.extend(padded.note("a blank at the start or end counts as part of the key"));
     counted.notes.extend(counted.odd.encoding_note());
     counted.notes.extend(counted.odd.nul_note());
     Ok(counted)
+}
+
+/// The rows that a note is about.
+#[derive(Default)]
+struct Lines {
+    first: Option<u64>,
+    more: u64,
+}
+
+impl Lines {
+    fn add(&mut self, line: u64) {
+        match self.first {
+            None => self.first = Some(line),
+            Some(_) => self.more += 1,
+        }
+    }
+
+    fn note(&self, what: &str) -> Option<String> {
+        let first = self.first?;
+        Some(match self.more {
+            0 => format!("line {first}: {what}"),
+            more => format!("line {first} and {more} more: {what}"),
+        })
+    }
 }
 
 /// Rejects a short row in which another separator precedes a number, as in `user:2，1，5600`.

@@ -30,6 +30,17 @@ pub(crate) fn twins<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<Twin
     None
 }
 
+/// Like [`twins`], with the error for the names in a file.
+pub(crate) fn reject_twins<'a>(
+    file: &str,
+    names: impl IntoIterator<Item = &'a str>,
+) -> Result<(), Vec<String>> {
+    match twins(names) {
+        Some(found) => Err(vec![format!("{file}: {found}")]),
+        None => Ok(()),
+    }
+}
+
 impl<'a> Twins<'a> {
     /// Compares two names that have the same skeleton.
     fn of(name: &'a str, other: &'a str) -> Option<Twins<'a>> {

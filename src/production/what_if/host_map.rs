@@ -1,7 +1,7 @@
 //! Splits a host map into lines and names. It may be typed by hand or saved by a spreadsheet.
 
 use crate::files::lookalike::{self, ascii, is_wide_separator};
-use crate::files::table::{Row, Shape};
+use crate::files::table::{Row, Shape, whole_number};
 use crate::text::{NodeName, check_limits};
 
 /// Accepted header names for the node, host, rack, zone and port columns.
@@ -68,7 +68,8 @@ pub(super) fn lines(text: &str) -> Result<Vec<Line>, String> {
 
 /// Moves the port, which is the last of the cells, to the node's address.
 fn with_port(mut cells: Vec<String>) -> Vec<String> {
-    let port = format!(":{}", cells.pop().unwrap_or_default());
+    let typed = cells.pop().unwrap_or_default();
+    let port = format!(":{}", whole_number(typed.as_bytes()).map_or(typed, |n| n.to_string()));
     if port != ":" && NodeName::new(&cells[0]).is_none() && !cells[0].ends_with(&port) {
         cells[0] += &port;
     }

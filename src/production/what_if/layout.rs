@@ -95,6 +95,7 @@ impl Layout {
         };
         let all_up = views.iter().all(|view| view.nodes.iter().all(is_up));
         let mut layout = read(name, &table, all_up).map_err(explain)?;
+        lookalike::reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
         layout.notes.splice(0..0, note);
         Ok((layout, views, believed))
     }

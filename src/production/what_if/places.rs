@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use super::host_map::{known_columns, lines};
 use crate::files::lookalike;
+use crate::text::paste::without_colours;
 
 /// The location of a process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -119,9 +120,7 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<S
     }
     let mut places: Vec<Place> = found.into_iter().flatten().map(|(.., place)| place).collect();
     let spelled = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
-    if let Some(twins) = lookalike::twins(spelled.flatten().map(String::as_str)) {
-        return Err(vec![format!("{name}: {twins}")]);
-    }
+    lookalike::reject_twins(name, spelled.flatten().map(String::as_str))?;
     complete_hosts(&mut places);
     Ok(places)
 }
@@ -180,9 +179,9 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Normalises a name for comparison. Case and a trailing dot do not matter.
+/// Normalises a name for comparison. Case, colour codes and a trailing dot do not matter.
 fn folded(name: &str) -> String {
-    lookalike::normalized(name).trim_end_matches('.').to_lowercase()
+    lookalike::normalized(&without_colours(name)).trim_end_matches('.').to_lowercase()
 }
 
 /// Returns whether the address is loopback or unspecified (`0.0.0.0`), so it does not identify a

@@ -114,7 +114,9 @@ impl Watch {
     /// # Errors
     /// Returns all errors, with their line numbers.
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
-        read(file, text).map_err(|errors| lookalike::explain(errors, file, text))
+        let watch = read(file, text).map_err(|errors| lookalike::explain(errors, file, text))?;
+        lookalike::reject_twins(file, watch.processes.iter().map(|p| p.host.as_str()))?;
+        Ok(watch)
     }
 
     /// Sets each process's host, rack and zone from a host map (see `places` for the format). In

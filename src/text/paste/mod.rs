@@ -185,7 +185,7 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Removes terminal escape sequences.
-fn without_colours(line: &str) -> Cow<'_, str> {
+pub(crate) fn without_colours(line: &str) -> Cow<'_, str> {
     let line = colour_without_escape(line).map_or(line, |len| &line[len..]);
     if !line.contains('\x1b') && !line.contains("^[[") {
         return Cow::Borrowed(line);
