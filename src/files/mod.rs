@@ -13,8 +13,10 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 
 pub use lock::lock_within;
+#[cfg(all(feature = "lab", feature = "terminal"))]
+pub(crate) use read::read_limited;
 pub use read::{Text, decode, read_text, size};
-pub(crate) use read::{decode_lossy, read_bytes, read_limited};
+pub(crate) use read::{decode_lossy, read_bytes};
 pub use utf16::Utf16;
 pub(crate) use write::remove_leftovers;
 pub use write::{Output, check_writable, write_by, write_new, write_soon, write_whole};

@@ -92,24 +92,24 @@ fn unexpected(span: Range<usize>, found: Lookalike) -> Problem {
 }
 
 /// The lookalikes in the keys and strings of a scenario.
-#[derive(Default)]
-pub(super) struct Found {
+pub(super) struct Found<'a> {
+    text: &'a str,
     pub problems: Vec<Problem>,
     /// The first lookalike in data, with its byte offset.
     in_data: Option<(usize, Lookalike)>,
 }
 
-impl Found {
-    pub fn of(tree: &Value<'_>) -> Found {
-        let mut found = Found::default();
+impl<'a> Found<'a> {
+    pub fn of(text: &'a str, tree: &Value<'_>) -> Found<'a> {
+        let mut found = Found { text, problems: Vec::new(), in_data: None };
         found.visit("", "", tree);
         found
     }
 
     /// Returns the note about data, which begins with its line number.
-    pub fn note(&self, text: &str) -> Option<String> {
+    pub fn note(&self) -> Option<String> {
         let (at, found) = self.in_data?;
-        Some(format!("{}: {}", line_of(text, at), kept(found)))
+        Some(format!("{}: {}", line_of(self.text, at), kept(found)))
     }
 
     /// Checks the value of `key` in `table`.
@@ -139,7 +139,9 @@ impl Found {
     }
 
     fn name(&mut self, name: &str, span: Range<usize>) {
-        if let Some((_, found)) = lookalike::strays_in_name(name).next() {
+        // A character that is written as an escape, such as `\u00a0`, is meant.
+        let is_typed = |(_, l): &(usize, Lookalike)| self.text[span.clone()].contains(l.found);
+        if let Some((_, found)) = lookalike::strays_in_name(name).find(is_typed) {
             self.problems.push(unexpected(span, found));
         }
     }

@@ -80,13 +80,13 @@ pub(super) fn read(text: &str) -> Read {
         return Read { problems: r.problems, ..Read::default() };
     }
     let tree = Spanned::new(tree.span(), DeValue::Table(tree.into_inner()));
-    let found = lookalikes::Found::of(&tree);
+    let found = lookalikes::Found::of(text, &tree);
     if !found.problems.is_empty() {
         return Read { problems: found.problems, ..Read::default() };
     }
     let file = File::from_value(&tree, &mut r);
     let usable = file.is_some() && r.problems.len() < MAX_PROBLEMS;
-    let note = found.note(text);
+    let note = found.note();
     Read { file: file.unwrap_or_default(), problems: r.problems, cut: r.cut, usable, note }
 }
 

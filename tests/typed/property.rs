@@ -42,7 +42,7 @@ impl Sample {
         [self.arguments.as_str()].into_iter().chain(texts).collect::<Vec<_>>().join("\0")
     }
 
-    /// Runs a changed version of [`Sample::text`].
+    /// Runs a changed version of [`Sample::text`]. The file `out.svg` counts as output.
     fn run(&self, dir: &Path, text: &str) -> Output {
         let text = text.replace(['«', '»'], "");
         let mut parts = text.split('\0');
@@ -50,7 +50,11 @@ impl Sample {
         for ((name, _), content) in self.files.iter().zip(parts) {
             fs::write(dir.join(name), content).expect("written");
         }
-        output(program(arguments.split('|')).current_dir(dir))
+        let picture = dir.join("out.svg");
+        fs::write(&picture, "").expect("written");
+        let mut result = output(program(arguments.split('|')).current_dir(dir));
+        result.out += &fs::read_to_string(picture).expect("a file");
+        result
     }
 
     fn check(&self) {
@@ -134,7 +138,7 @@ fn marked(text: &str, names: &[&str]) -> String {
 }
 
 #[test]
-fn host_maps() {
+fn reads_or_names_lookalikes_in_host_maps() {
     let rows = "10.0.0.1,h1,机架1,z1\n10.0.0.2,h2,r2,z2\n10.0.0.3,h3,r3,z3\n10.0.0.5,h4,r3,z3\n\
                 10.0.0.6,h5,r2,z2\n«10.0.0.4»,«h1»,«机架1»,«z1»\n";
     let with_header = format!("«node»,«host»,«rack»,«zone»\n{rows}");
@@ -145,7 +149,7 @@ fn host_maps() {
 }
 
 #[test]
-fn tables_of_nodes() {
+fn reads_or_names_lookalikes_in_tables_of_nodes() {
     let names = ["10.0.0.4", "0c5f26fb31c0368e4d81d33d42036cd29963ab53", "slave", "5461-10922"];
     let nodes = marked(&NODES.replace("10.0.0.1:6379@16379", "10.0.0.4:6380@16380"), &names);
     let conf = format!("{nodes}vars «currentEpoch» 3 lastVoteEpoch 0\n");
@@ -158,7 +162,7 @@ fn tables_of_nodes() {
 }
 
 #[test]
-fn replies_of_sentinels() {
+fn reads_or_names_lookalikes_in_replies_of_sentinels() {
     for text in [
         include_str!("../fixtures/inputs/what-if/two-machines.txt"),
         include_str!("../fixtures/inputs/what-if/two-machines.raw"),
@@ -170,7 +174,7 @@ fn replies_of_sentinels() {
 }
 
 #[test]
-fn scenarios() {
+fn reads_or_names_lookalikes_in_scenarios() {
     let text = "title = \"测试：一\"\nend = \"2s\"\n[«cluster»]\nform = \"«nodes.conf»\"\n\
         «hosts» = [\"«h1»\", \"h2\", \"h3\", \"«h1»\"]\nzones = [\"一区1\", \"二区\", \"«一区1»\"]\n\
         config = { \"«cluster-node-timeout»\" = 500, cluster-announce-hostname = \"«db»\" }\n\
@@ -184,7 +188,7 @@ fn scenarios() {
 }
 
 #[test]
-fn configuration_files() {
+fn reads_or_names_lookalikes_in_configuration_files() {
     let scenario = "title = \"t\"\nend = \"1s\"\n[replication]\nips = \"10.0.0.N\"\n\
         hosts = [\"db1\", \"db2\"]\nconf-files = [\"«1.conf»\", \"2.conf\"]\n\
         [sentinel]\nconf-files = [\"s.conf\"]\nform = \"replicas\"\n";
@@ -201,7 +205,7 @@ fn configuration_files() {
 }
 
 #[test]
-fn logs() {
+fn reads_or_names_lookalikes_in_logs() {
     let events = [
         "# «+sdown» master «cache» «10.0.0.1» 6379",
         "# +odown master «cache» 10.0.0.1 «6379» #quorum 2/2",
@@ -218,14 +222,14 @@ fn logs() {
 }
 
 #[test]
-fn known_violations() {
+fn reads_or_names_lookalikes_in_known_violations() {
     let known =
         "«newer-claim-wins»: «n2», which has «epoch» 9, gave slots up to «n5», which has 8\n";
     Sample::new("hunt hunt/cluster --seeds 52..52 --known known", &[("known", known)]).check();
 }
 
 #[test]
-fn options() {
+fn reads_or_names_lookalikes_in_options() {
     let scenario = "title = \"t\"\nend = \"2s\"\n[cluster]\nform = \"nodes.conf\"\n\
                     hosts = [\"h1\", \"h2\"]\n[[step]]\nat = \"1s\"\ndo.kill = \"host:h1\"\n";
     let log = "1:M 20 Dec 2026 10:00:05.000 # Cluster state changed: fail\n";
@@ -234,14 +238,14 @@ fn options() {
         "lab s.toml --trials 1 --format csv --set «node».«n2».host=«h1» --sweep «hz»=«10»,20",
         "«what-if» nodes «--single» --trials «1» --node-timeout 200 --gate «fatal»~=~«0»",
         "ingest «n1.log» --fault «n1»=20~Dec~2026~«10:00:00.000»",
-        "shot s.toml --at 1s --as «n2» --do «kill»~«n4»",
+        "shot s.toml --svg out.svg --at 1s --as «n2» --do «kill»~«n4»",
     ] {
         Sample::new(command, &files).check();
     }
 }
 
 #[test]
-fn keys() {
+fn reads_or_names_lookalikes_in_keys() {
     Sample::of_keys("slot --keys keys", "«user:1»\n«用户:2»\n").check();
     Sample::of_keys("slot --keys keys", "```\n«user:1»\n```\n").check();
     Sample::of_keys("slot --keys keys", "1) \"«user:1»\"\n2) \"b\"\n").check();

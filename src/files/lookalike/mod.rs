@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use unicode_normalization::UnicodeNormalization as _;
 
 pub(crate) use class::Lookalike;
-pub(crate) use twins::{reject_twins, twins};
+pub(crate) use twins::twins;
 
 /// Returns every lookalike in the text, with its byte offset.
 pub(crate) fn all(text: &str) -> impl Iterator<Item = (usize, Lookalike)> {

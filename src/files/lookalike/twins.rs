@@ -12,8 +12,8 @@ pub(crate) struct Twins<'a> {
     /// The name that contains the unusual character.
     pub odd: &'a str,
     other: &'a str,
-    /// The character in which they differ. `None` if they differ only in spaces.
-    culprit: Option<char>,
+    /// The first characters in which they differ. `None` if they differ only in spaces.
+    culprit: Option<(char, char)>,
 }
 
 /// Returns the first two names that look the same. Names that differ in ASCII characters, such as
@@ -30,17 +30,6 @@ pub(crate) fn twins<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<Twin
     None
 }
 
-/// Like [`twins`], with the error for the names in a file.
-pub(crate) fn reject_twins<'a>(
-    file: &str,
-    names: impl IntoIterator<Item = &'a str>,
-) -> Result<(), Vec<String>> {
-    match twins(names) {
-        Some(found) => Err(vec![format!("{file}: {found}")]),
-        None => Ok(()),
-    }
-}
-
 impl<'a> Twins<'a> {
     /// Compares two names that have the same skeleton.
     fn of(name: &'a str, other: &'a str) -> Option<Twins<'a>> {
@@ -49,10 +38,10 @@ impl<'a> Twins<'a> {
         }
         for (a, b) in name.chars().zip(other.chars()) {
             if a > b && !a.is_ascii() {
-                return Some(Twins { odd: name, other, culprit: Some(a) });
+                return Some(Twins { odd: name, other, culprit: Some((a, b)) });
             }
             if b > a && !b.is_ascii() {
-                return Some(Twins { odd: other, other: name, culprit: Some(b) });
+                return Some(Twins { odd: other, other: name, culprit: Some((b, a)) });
             }
         }
         None
@@ -62,12 +51,15 @@ impl<'a> Twins<'a> {
 impl fmt::Display for Twins<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{}` and `{}` look the same, but ", self.odd, self.other)?;
-        let Some(culprit) = self.culprit else { return f.write_str("differ in their spaces") };
-        match Lookalike::of(culprit) {
-            Some(lookalike) => write!(f, "the first contains {lookalike}"),
-            None => write!(f, "the first contains U+{:04X} (`{culprit}`)", u32::from(culprit)),
+        match self.culprit {
+            Some((odd, other)) => write!(f, "have {} and {}", describe(odd), describe(other)),
+            None => f.write_str("differ in their spaces"),
         }
     }
+}
+
+fn describe(c: char) -> String {
+    Lookalike::of(c).map_or(format!("U+{:04X} (`{c}`)", u32::from(c)), |l| l.to_string())
 }
 
 #[cfg(test)]

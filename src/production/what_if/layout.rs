@@ -2,7 +2,7 @@
 //! racks and zones.
 
 use super::compare::most_credible;
-use super::places::{Key, places_of};
+use super::places::{Key, places_of, reject_twins};
 pub use super::places::{Place, places};
 use super::read::{guess, is_failing, read};
 use crate::files::{lookalike, shell_quote};
@@ -95,7 +95,7 @@ impl Layout {
         };
         let all_up = views.iter().all(|view| view.nodes.iter().all(is_up));
         let mut layout = read(name, &table, all_up).map_err(explain)?;
-        lookalike::reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
+        reject_twins(name, layout.members.iter().map(|m| m.host.as_str()))?;
         layout.notes.splice(0..0, note);
         Ok((layout, views, believed))
     }

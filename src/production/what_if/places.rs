@@ -120,9 +120,20 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<S
     }
     let mut places: Vec<Place> = found.into_iter().flatten().map(|(.., place)| place).collect();
     let spelled = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
-    lookalike::reject_twins(name, spelled.flatten().map(String::as_str))?;
+    reject_twins(name, spelled.flatten().map(String::as_str))?;
     complete_hosts(&mut places);
     Ok(places)
+}
+
+/// Rejects different names that look the same.
+pub(super) fn reject_twins<'a>(
+    file: &str,
+    names: impl Iterator<Item = &'a str>,
+) -> Result<(), Vec<String>> {
+    match lookalike::twins(names) {
+        Some(twins) => Err(vec![format!("{file}: {twins}")]),
+        None => Ok(()),
+    }
 }
 
 /// Expands a short host name such as `db1` to a fully qualified one such as `db1.example.com`, if

@@ -9,7 +9,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr, sync::Arc};
 
 use super::answers::{ANSWERS, read};
 use super::loss::{Class, Kind as UnitKind, Placed, Unit, units_of};
-use super::places::{Key, places_of};
+use super::places::{Key, places_of, reject_twins};
 use super::records::records;
 use crate::base::Dur;
 use crate::explain::restart::{Advice, Condition, Files, Promotion, Step};
@@ -115,7 +115,7 @@ impl Watch {
     /// Returns all errors, with their line numbers.
     pub fn read(file: &str, text: &str) -> Result<Watch, Vec<String>> {
         let watch = read(file, text).map_err(|errors| lookalike::explain(errors, file, text))?;
-        lookalike::reject_twins(file, watch.processes.iter().map(|p| p.host.as_str()))?;
+        reject_twins(file, watch.processes.iter().map(|p| p.host.as_str()))?;
         Ok(watch)
     }
 
