@@ -1,7 +1,7 @@
 //! The simulated programs as pure state machines: Redis, Sentinel, redis-cli and clients.
 //!
 //! - [`bus`]: the cluster bus: failure detection, elections, slots
-//! - [`repl`]: replication
+//! - [`repl`]: replication between masters and replicas
 //! - [`sentinel`]: Redis Sentinel
 //! - [`rules`]: the differences between versions of Redis and Valkey
 //! - [`server`], [`data`], [`tools`]: event loop and commands; the dataset; redis-cli and clients
