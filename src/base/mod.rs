@@ -16,6 +16,7 @@ pub mod lang;
 mod prefetch;
 pub mod release;
 pub mod rng;
+mod sparse;
 pub mod time;
 
 #[doc(hidden)]
@@ -30,4 +31,5 @@ pub use lang::{Lang, Localized, localized};
 pub(crate) use prefetch::{prefetch, prefetch_after, prefetch_all, prefetch_index, prefetch_line};
 pub use release::Release;
 pub use rng::Rng;
+pub(crate) use sparse::SparseVec;
 pub use time::{Dur, NodeTime, SimTime};

@@ -75,7 +75,7 @@ fn nothing_is_lost(what: &str, o: &Outcome) {
     assert!(l.acked > 6000, "{what}: {l:?}");
     let shop =
         o.world.host("shop").and_then(|h| o.world.client(h)?.app()).expect("the application");
-    let written = (0..).zip(&shop.history.registers).filter(|(_, register)| register.acked > 0);
+    let written = shop.history.registers.iter().filter(|(_, register)| register.acked > 0);
     let written: BTreeMap<String, u32> =
         written.map(|(n, _)| (String::from_utf8_lossy(&shop.key(n)).into(), 1)).collect();
     assert!(written.len() >= 999, "{what}: {} keys", written.len());

@@ -12,7 +12,7 @@ use smallvec::SmallVec;
 
 use super::owners::{Move, Owners, Process};
 use super::{Cause, Ledger, clients};
-use crate::base::SimTime;
+use crate::base::{SimTime, SparseVec};
 use crate::check::shards::Shards;
 use crate::redis::data::keyspace::Object;
 use crate::redis::tools::clients::history::{History, version};
@@ -33,13 +33,13 @@ struct Settled {
 /// Bookkeeping for one client's writes.
 #[derive(Clone, Debug, Default)]
 struct Page {
-    keys: Vec<Settled>,
+    keys: SparseVec<Settled>,
     /// Ranges of lost writes for each key. `(a, b)` excludes write `a` and includes write `b`.
     lost: BTreeMap<u32, Vec<(u32, u32)>>,
     lost_by_cause: BTreeMap<Cause, u64>,
     unserved: u64,
     /// For each key, the writes in [`History::changes`] and the nodes that acknowledged them.
-    changes: Vec<SmallVec<[(u32, HostId); 1]>>,
+    changes: SparseVec<SmallVec<[(u32, HostId); 1]>>,
     /// Number of entries of [`History::changes`] processed so far.
     changes_read: usize,
 }
@@ -206,7 +206,7 @@ impl Book {
         for (host, app) in apps(w) {
             let mut page = self.pages.remove(&host).unwrap_or_default();
             page.read(w, app);
-            for (n, r) in (0..).zip(&app.history.registers) {
+            for (n, r) in app.history.registers.iter() {
                 let of = |c: &&Cut| c.slots.binary_search(&r.slot).is_ok();
                 if r.issued > 0
                     && let Some(c) = groups.iter().find(of)
@@ -321,8 +321,8 @@ impl Book {
         owner: Option<Process>,
         next: Option<HostId>,
     ) {
-        let acked = h.registers[key as usize].acked;
-        let s = page.keys[key as usize];
+        let acked = h.register(key).acked;
+        let s = *page.keys.entry(key);
         if acked <= s.upto {
             return;
         }
@@ -335,7 +335,7 @@ impl Book {
                 page.lose(h, key, from, to, self.fault(by));
             }
         }
-        page.keys[key as usize].upto = acked;
+        page.keys.entry(key).upto = acked;
     }
 
     /// Compares every key with the data of its slot's owner. Missing writes count as lost due to
@@ -345,7 +345,7 @@ impl Book {
             let mut page = self.pages.remove(&host).unwrap_or_default();
             page.read(w, app);
             page.unserved = 0;
-            for (n, r) in (0..).zip(&app.history.registers) {
+            for (n, r) in app.history.registers.iter() {
                 if r.acked == 0 {
                     continue;
                 }
@@ -464,12 +464,10 @@ impl Book {
 impl Page {
     /// Reads the new entries of the client's history.
     fn read(&mut self, w: &World, app: &App) {
-        self.keys.resize(app.history.registers.len(), Settled::default());
-        self.changes.resize(app.history.registers.len(), SmallVec::new());
         for c in &app.history.changes[self.changes_read..] {
             let addr = app.topology.nodes[usize::from(c.node)];
             let host = w.last_host_at(addr).unwrap_or(HostId(u32::MAX));
-            self.changes[c.key as usize].push((c.version, host));
+            self.changes.entry(c.key).push((c.version, host));
         }
         self.changes_read = app.history.changes.len();
     }
@@ -477,7 +475,7 @@ impl Page {
     /// Groups the writes after `from`, up to and including `to`, by the node that acknowledged
     /// them.
     fn runs(&self, key: u32, from: u32, to: u32) -> SmallVec<[(u32, u32, HostId); 1]> {
-        let changes = &self.changes[key as usize];
+        let changes = self.changes.get(key).map_or(&[][..], SmallVec::as_slice);
         let mut out = SmallVec::new();
         for (i, &(version, by)) in changes.iter().enumerate() {
             let end = changes.get(i + 1).map_or(u32::MAX, |next| next.0 - 1);
@@ -493,19 +491,20 @@ impl Page {
     /// new owner has all writes up to number `has`. `back` is set if a former owner regained the
     /// slot without an orderly handover.
     fn cut(&mut self, h: &History, key: u32, has: u32, c: &Cut, back: bool) {
-        let acked = h.registers[key as usize].acked;
+        let acked = h.register(key).acked;
         let by = self.runs(key, 0, u32::MAX).iter().rfind(|r| r.0 < has).map(|r| r.2);
         if back && by == Some(c.to.host) {
             // The returning owner has the writes that it accepted itself, but none that others
             // accepted in the meantime.
-            for (from, to, by) in self.runs(key, self.keys[key as usize].base, has.min(acked)) {
+            let base = self.keys.entry(key).base;
+            for (from, to, by) in self.runs(key, base, has.min(acked)) {
                 if by != c.to.host {
                     self.lose(h, key, from, to, c.cause);
                 }
             }
         }
         self.lose(h, key, has, acked, c.cause);
-        self.keys[key as usize] = Settled { upto: acked, base: has };
+        *self.keys.entry(key) = Settled { upto: acked, base: has };
     }
 
     /// Marks the writes in the range `(from, to]` as lost. Returns the number of newly marked
@@ -563,7 +562,7 @@ fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {
 /// key does not exist.
 fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
     let at = |host| version_on(w, host, app, key);
-    let slot = app.history.registers[key as usize].slot;
+    let slot = app.history.register(key).slot;
     let target =
         w.bus(p.host).and_then(|b| b.migrating_to.get(&slot)).and_then(|&id| w.names.owner(id));
     at(p.host).max(target.map_or(0, at))

@@ -156,6 +156,7 @@ pub struct App {
     pub topology: Topology,
     pub history: History,
     pub(super) links: Links,
+    /// Grows to the largest number of commands that were in flight at once.
     pub(super) lanes: Vec<Lane>,
     free: Vec<u32>,
     pub(super) wakes: BTreeSet<(NodeTime, Wake)>,
@@ -168,10 +169,10 @@ pub struct App {
     redirected: u32,
     next_due: NodeTime,
     chooser: Chooser,
-    names: Arc<[Bytes]>,
-    /// Whether the slots in the history have been grouped by shard yet. This happens when the first
-    /// slot map arrives.
-    pub(super) grouped: bool,
+    /// The start of the names of all keys.
+    prefix: Bytes,
+    /// The first slot map that arrived. Outages are measured for each of its shards.
+    pub(super) first_map: Option<Arc<Topology>>,
     keys: Rng,
     pub(super) chance: Rng,
     running: bool,
@@ -184,14 +185,11 @@ impl App {
             topology.node(seed);
         }
         let key_name = spec.key_name(cx.names.host_name(cx.host));
-        let names: Arc<[Bytes]> =
-            (0..spec.keys.count).map(|n| Bytes::numbered(key_name.as_bytes(), n)).collect();
-        let lanes = spec.load.lanes().max(1);
         App {
-            history: History::new(names.iter().map(|name| key_slot(name))),
+            history: History::default(),
             links: Links::default(),
-            lanes: vec![Lane::idle(); lanes as usize],
-            free: (0..lanes).rev().collect(),
+            lanes: Vec::new(),
+            free: Vec::new(),
             wakes: BTreeSet::new(),
             wake_at: NEVER,
             expiry_at: NEVER,
@@ -201,13 +199,13 @@ impl App {
             redirected: 0,
             next_due: cx.now,
             chooser: Chooser::new(&spec.keys),
-            grouped: false,
+            first_map: None,
             keys: cx.stream("keys"),
             chance: cx.stream("retries"),
             running: true,
             discovery,
             topology,
-            names,
+            prefix: Bytes::from(key_name.into_bytes()),
             spec: Arc::new(spec.clone()),
         }
     }
@@ -224,7 +222,17 @@ impl App {
         self.chance.branch(salt);
     }
     pub fn key(&self, n: u32) -> Bytes {
-        self.names[n as usize].clone()
+        Bytes::numbered(&self.prefix, n)
+    }
+
+    /// Returns a free lane, unless the maximum number of commands is in flight.
+    fn free_lane(&mut self) -> Option<u32> {
+        let count = self.lanes.len() as u32;
+        if self.free.is_empty() && count < self.spec.load.lanes().max(1) {
+            self.lanes.push(Lane::idle());
+            return Some(count);
+        }
+        self.free.pop()
     }
 
     /// Requests the slot map and starts the workload.
@@ -238,7 +246,7 @@ impl App {
                 cx.arm(Timer::Tick(SEND), self.next_due.since(cx.now));
             }
             Load::Closed { .. } => {
-                while let Some(lane) = self.free.pop() {
+                while let Some(lane) = self.free_lane() {
                     self.start(cx, lane);
                 }
             }
@@ -251,7 +259,7 @@ impl App {
         if !self.running {
             return;
         }
-        match self.free.pop() {
+        match self.free_lane() {
             Some(lane) => self.start(cx, lane),
             None => self.history.counts.dropped += 1,
         }
@@ -261,27 +269,29 @@ impl App {
     }
 
     fn start(&mut self, cx: &mut Cx<'_>, at: u32) {
-        let n = self.history.registers.len() as u32;
+        let n = self.spec.keys.count;
         let write = self.spec.reads == 0 || self.keys.below(1000) >= self.spec.reads;
         let mut key = self.chooser.draw(&mut self.keys) % n.max(1);
-        if write && self.history.registers[key as usize].busy {
+        if write && self.history.register(key).busy {
             // Only one write per key can be in flight, so use the next free key.
-            let free = (1..n)
-                .map(|step| (key + step) % n)
-                .find(|&k| !self.history.registers[k as usize].busy);
+            let free =
+                (1..n).map(|step| (key + step) % n).find(|&k| !self.history.register(k).busy);
             let Some(free) = free else {
                 self.history.counts.dropped += 1;
                 return self.rest(cx, at, true);
             };
             key = free;
         }
+        let slot = match self.history.registers.get(key) {
+            Some(register) => register.slot,
+            None => key_slot(&self.key(key)),
+        };
         let version = if write {
-            self.history.begin(key)
+            self.history.begin(key, slot)
         } else {
             self.history.counts.reads += 1;
-            self.history.registers[key as usize].acked
+            self.history.register(key).acked
         };
-        let slot = self.history.registers[key as usize].slot;
         let serial = self.lanes[at as usize].serial;
         self.lanes[at as usize] =
             Lane { serial, key, version, write, slot, began: cx.now, ..Lane::idle() };
@@ -374,7 +384,7 @@ impl App {
         lane.deadline = deadline;
         let (link, serial) = (lane.link, lane.serial);
         let asking = std::mem::take(&mut lane.asking);
-        let name = self.names[lane.key as usize].clone();
+        let name = Bytes::numbered(&self.prefix, lane.key);
         let words: Command = if lane.write {
             let value = history::value(lane.version, self.spec.value_size as usize);
             [Bytes::from(b"SET"), name, value].into()
@@ -581,7 +591,7 @@ impl App {
                 Outcome::Refused => self.history.refused(key, version),
                 Outcome::Unknown => self.history.unknown(key, version),
             }
-            let part = self.history.registers[key as usize].part;
+            let part = self.first_map.as_ref().map_or(0, |map| map.group(slot));
             let news = self.history.outage(part, ok, cx.now);
             let by = cx.host;
             if outcome == Outcome::Acked {

@@ -1,14 +1,14 @@
 //! Tracks the outcomes of a client's commands.
 //!
 //! The writes to each key are numbered 1, 2, 3 and so on, and that number is the value written, so
-//! any copy of the data shows which write it contains. Memory use grows with the number of keys and
-//! failures, not with the number of commands.
+//! any copy of the data shows which write it contains. Memory use grows with the number of written
+//! keys and of failures, not with the number of commands.
 
 use super::{Dur, NodeTime};
 use std::collections::BTreeSet;
 
 use super::topology::{NOBODY, Node};
-use crate::base::Bytes;
+use crate::base::{Bytes, SparseVec};
 
 /// Counts of commands. `sent` equals `acked + refused + unknown` plus the writes in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -41,11 +41,15 @@ pub struct Register {
     /// Sequence number of the last acknowledged write.
     pub acked: u32,
     pub slot: u16,
-    /// The slot group that `slot` belongs to. Outages are measured per group.
-    pub part: u16,
     /// The node that last acknowledged a write.
     pub via: Node,
     pub busy: bool,
+}
+
+impl Default for Register {
+    fn default() -> Register {
+        Register { issued: 0, acked: 0, slot: 0, via: NOBODY, busy: false }
+    }
 }
 
 /// Records which node acknowledged a key's writes, from write number `version` until the key's next
@@ -70,7 +74,8 @@ pub struct Outage {
 #[derive(Clone, Debug, Default)]
 pub struct History {
     pub counts: Counts,
-    pub registers: Vec<Register>,
+    /// The keys that the client has tried to write, by number.
+    pub registers: SparseVec<Register>,
     /// Writes with an unknown outcome, as `(key, write number)`. Later writes to the same key may
     /// have been acknowledged.
     pub holes: BTreeSet<(u32, u32)>,
@@ -80,24 +85,23 @@ pub struct History {
 }
 
 impl History {
-    pub fn new(slots: impl Iterator<Item = u16>) -> History {
-        let register =
-            |slot| Register { issued: 0, acked: 0, slot, part: 0, via: NOBODY, busy: false };
-        History { registers: slots.map(register).collect(), ..History::default() }
-    }
-
-    /// Assigns each key to a group based on its slot. [`History::outages`] are measured per group.
-    pub fn group(&mut self, part: impl Fn(u16) -> u16) {
-        self.registers.iter_mut().for_each(|r| r.part = part(r.slot));
+    /// Starts to measure [`History::outages`] per group of slots.
+    pub fn start_groups(&mut self) {
         // Until now, the first group stood for all slots.
         if let Some(all) = self.outages.first_mut() {
             all.first_failure = None;
         }
     }
 
+    /// Returns the state of a key. It is the default if the key has never been written.
+    pub fn register(&self, key: u32) -> Register {
+        self.registers.get(key).copied().unwrap_or_default()
+    }
+
     /// Begins a write and returns its number.
-    pub fn begin(&mut self, key: u32) -> u32 {
-        let r = &mut self.registers[key as usize];
+    pub fn begin(&mut self, key: u32, slot: u16) -> u32 {
+        let r = self.registers.entry(key);
+        r.slot = slot;
         debug_assert!(!r.busy, "one write at a time to a key");
         r.busy = true;
         r.issued += 1;
@@ -106,7 +110,7 @@ impl History {
     }
 
     pub fn acked(&mut self, key: u32, version: u32, via: Node) {
-        let r = &mut self.registers[key as usize];
+        let r = self.registers.entry(key);
         r.busy = false;
         if r.via != via {
             r.via = via;
@@ -119,7 +123,7 @@ impl History {
 
     /// Records a write that was not executed. The next write reuses its number.
     pub fn refused(&mut self, key: u32, version: u32) {
-        let r = &mut self.registers[key as usize];
+        let r = self.registers.entry(key);
         r.busy = false;
         debug_assert_eq!(r.issued, version);
         r.issued -= 1;
@@ -128,7 +132,7 @@ impl History {
 
     /// Records a write that may have been executed.
     pub fn unknown(&mut self, key: u32, version: u32) {
-        self.registers[key as usize].busy = false;
+        self.registers.entry(key).busy = false;
         self.holes.insert((key, version));
         self.counts.unknown += 1;
     }
@@ -161,7 +165,7 @@ impl History {
 
     /// Returns how many of the key's writes numbered `from + 1` to `to` were acknowledged.
     pub fn acked_between(&self, key: u32, from: u32, to: u32) -> u64 {
-        let to = to.min(self.registers[key as usize].acked);
+        let to = to.min(self.register(key).acked);
         if to <= from {
             return 0;
         }
@@ -171,7 +175,7 @@ impl History {
 
     /// Returns the memory needed for a copy of the history, in bytes.
     pub fn bytes(&self) -> usize {
-        self.registers.len() * size_of::<Register>()
+        self.registers.bytes()
             + self.holes.len() * size_of::<(u32, u32)>()
             + self.changes.len() * size_of::<Change>()
     }
@@ -207,8 +211,8 @@ mod tests {
 
     #[test]
     fn reuses_the_number_of_a_refused_write_only() {
-        let mut h = History::new([0].into_iter());
-        let write = |h: &mut History| h.begin(0);
+        let mut h = History::default();
+        let write = |h: &mut History| h.begin(0, 0);
         let v = write(&mut h);
         h.acked(0, v, 0);
         let v = write(&mut h);
@@ -219,7 +223,7 @@ mod tests {
         let v = write(&mut h);
         h.acked(0, v, 1);
         assert_eq!(
-            (h.registers[0].acked, h.acked_between(0, 0, 3), h.acked_between(0, 1, 2)),
+            (h.register(0).acked, h.acked_between(0, 0, 3), h.acked_between(0, 1, 2)),
             (3, 2, 0)
         );
         assert_eq!(h.changes.len(), 2);

@@ -224,8 +224,9 @@ impl App {
         if !self.apply_map(v, from) {
             return self.ask_next(cx);
         }
-        if !std::mem::replace(&mut self.grouped, true) {
-            self.history.group(|slot| self.topology.group(slot));
+        if self.first_map.is_none() {
+            self.first_map = Some(self.topology.clone().into());
+            self.history.start_groups();
         }
         self.history.counts.refreshes += 1;
         self.refreshed_at = cx.now;

@@ -1,7 +1,7 @@
 //! An application's workload: when it sends commands and which keys it uses.
 
 use super::{Dur, Rng};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use crate::base::exponential;
 
@@ -57,32 +57,76 @@ pub struct Keys {
 #[derive(Clone, Debug)]
 pub enum Chooser {
     Uniform(u32),
-    /// Cumulative weights of the keys.
-    Zipf(Arc<[u64]>),
+    Zipf(Zipf),
 }
 
 impl Chooser {
     pub fn new(keys: &Keys) -> Chooser {
         match keys.spread {
             Spread::Uniform => Chooser::Uniform(keys.count.max(1)),
-            Spread::Zipf => {
-                let weights = (1..=u64::from(keys.count.max(1))).scan(0u64, |sum, rank| {
-                    *sum += (1 << 40) / rank;
-                    Some(*sum)
-                });
-                Chooser::Zipf(weights.collect())
-            }
+            Spread::Zipf => Chooser::Zipf(Zipf::new(keys.count.max(1))),
         }
     }
     pub fn draw(&self, rng: &mut Rng) -> u32 {
         match self {
             Chooser::Uniform(n) => rng.below(*n),
-            Chooser::Zipf(sums) => {
-                let at = rng.below64(sums.last().copied().unwrap_or(1));
-                sums.partition_point(|&sum| sum <= at) as u32
-            }
+            Chooser::Zipf(zipf) => zipf.key_at(rng.below64(zipf.total)),
         }
     }
+}
+
+/// Up to this many keys, a client has its own table with the cumulative weight of each key.
+const FEW_KEYS: u32 = 4096;
+/// Clients with more keys share one table, which has an entry for each block of this many keys.
+const BLOCK: u32 = 64;
+static BLOCK_SUMS: LazyLock<Arc<[u64]>> = LazyLock::new(|| weight_sums(10_000_000, BLOCK));
+
+/// The weights of keys under [`Spread::Zipf`].
+#[derive(Clone, Debug)]
+pub struct Zipf {
+    /// Entry `i` is the total weight of the keys before key `i * stride`.
+    sums: Arc<[u64]>,
+    stride: u32,
+    total: u64,
+}
+
+impl Zipf {
+    fn new(count: u32) -> Zipf {
+        let (sums, stride) = match count {
+            ..=FEW_KEYS => (weight_sums(count, 1), 1),
+            _ => (BLOCK_SUMS.clone(), BLOCK),
+        };
+        let block = (count / stride).min(sums.len() as u32 - 1);
+        let total = sums[block as usize] + (block * stride..count).map(weight).sum::<u64>();
+        Zipf { sums, stride, total }
+    }
+
+    /// Returns the first key whose cumulative weight is above `point`.
+    fn key_at(&self, point: u64) -> u32 {
+        let block = self.sums.partition_point(|&sum| sum <= point) - 1;
+        let mut key = block as u32 * self.stride;
+        let mut sum = self.sums[block] + weight(key);
+        while sum <= point {
+            key += 1;
+            sum += weight(key);
+        }
+        key
+    }
+}
+
+fn weight(key: u32) -> u64 {
+    (1 << 40) / (u64::from(key) + 1)
+}
+
+/// Returns the total weight before every `stride`th of `count` keys.
+fn weight_sums(count: u32, stride: u32) -> Arc<[u64]> {
+    let mut sums = Vec::new();
+    let mut sum = 0;
+    for first in (0..count).step_by(stride as usize) {
+        sums.push(sum);
+        sum += (first..first + stride).map(weight).sum::<u64>();
+    }
+    sums.into()
 }
 
 #[cfg(test)]
@@ -100,6 +144,20 @@ mod tests {
         let ratio = seen[0] / seen[9];
         assert!((9..=11).contains(&ratio), "{} {}", seen[0], seen[9]);
         assert!(seen[99] > 0);
+    }
+
+    #[test]
+    fn zipf_finds_the_exact_key_at_both_ends_of_its_weight() {
+        for count in [1, 2, FEW_KEYS, FEW_KEYS + 1, 100 * BLOCK] {
+            let zipf = Zipf::new(count);
+            let mut sum = 0;
+            for key in 0..count {
+                assert_eq!(zipf.key_at(sum), key);
+                sum += weight(key);
+                assert_eq!(zipf.key_at(sum - 1), key);
+            }
+            assert_eq!(zipf.total, sum);
+        }
     }
 
     #[test]
