@@ -5,6 +5,7 @@
 //! in the simulator. [`measure`](mod@measure) extracts the metrics of both runs from their logs,
 //! using [`crate::production::ingest`]. `proxy` slows and cuts links, and `writer` sends writes to
 //! the real servers. `folder` writes a bug report folder, and `script` generates its shell script.
+//! `scratch` provides temporary folders, and cleans up after runs that were killed.
 //! Start with [`Subject`], then [`trial`].
 
 pub mod files;
@@ -12,6 +13,7 @@ pub(crate) mod folder;
 pub mod loopback;
 pub mod measure;
 mod proxy;
+mod scratch;
 mod script;
 pub mod servers;
 pub mod trial;

@@ -12,6 +12,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 
 use super::files::directives;
 use super::loopback::{is_talk, placed};
+use super::scratch::Scratch;
 use super::servers::{Ports, sleep_until};
 use crate::base::Dur;
 use crate::check::{Invariant, Outcome, Role, ledger, role_of};
@@ -164,7 +165,7 @@ pub(crate) fn repeat(
 ) -> Result<Vec<String>, String> {
     let trial = || -> Result<Option<String>, String> {
         let ports = Ports::free(s.plan.nodes.len())?;
-        let dir = tempfile::tempdir().map_err(|e| e.to_string())?;
+        let dir = Scratch::new(false)?;
         let (file, said) = (dir.path().join("reproduce.sh"), dir.path().join("said.txt"));
         write_soon(&file, script(s, broken, &ports.0).text.as_bytes())?;
         let out = File::create(&said).map_err(|e| e.to_string())?;
@@ -172,6 +173,7 @@ pub(crate) fn repeat(
         command.arg(&file).arg(server).arg(dir.path()).stdin(Stdio::null());
         command.stderr(out.try_clone().map_err(|e| e.to_string())?).stdout(out);
         let mut shell = command.process_group(0).spawn().map_err(|e| format!("sh: {e}"))?;
+        dir.record(&shell);
         loop {
             if let Some(status) = shell.try_wait().map_err(|e| e.to_string())? {
                 let said = || std::fs::read_to_string(&said).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! Starts and stops real redis-server and redis-sentinel processes on loopback. They never outlive
-//! this process, even if it is killed.
+//! Starts and stops real redis-server and redis-sentinel processes on loopback. If this process is
+//! killed, they end with it or, without `setpriv`, when the next run cleans up.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -14,6 +14,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::files::{self, Home};
+use super::scratch::Scratch;
 use crate::files::write_soon;
 use crate::production::ingest::Log;
 use crate::redis::{release::Release, rules::Version};
@@ -253,7 +254,7 @@ struct Node {
 pub struct Servers {
     // Must be dropped before `dir`, because the processes write there.
     nodes: Vec<Node>,
-    dir: tempfile::TempDir,
+    dir: Scratch,
     /// Path of the server program.
     pub program: PathBuf,
 }
@@ -266,14 +267,7 @@ impl Servers {
     /// # Errors
     /// If writing fails.
     pub fn new(plan: &Plan, homes: &[Home]) -> Result<Servers, String> {
-        let memory = Path::new("/dev/shm");
-        let clustered = plan.nodes.iter().any(|n| n.conf.cluster_enabled);
-        let within =
-            if clustered && memory.is_dir() { memory.to_path_buf() } else { std::env::temp_dir() };
-        let dir = tempfile::Builder::new()
-            .prefix("slotscope-")
-            .tempdir_in(within)
-            .map_err(|e| e.to_string())?;
+        let dir = Scratch::new(plan.nodes.iter().any(|n| n.conf.cluster_enabled))?;
         let mut nodes = Vec::new();
         for (n, home) in plan.nodes.iter().zip(homes) {
             let path = dir.path().join(&n.name);
@@ -318,6 +312,7 @@ impl Servers {
         let err = said.try_clone().map_err(|e| e.to_string())?;
         command.stdin(Stdio::null()).stdout(said).stderr(err);
         let child = command.spawn().map_err(|e| format!("{}: {e}", self.program.display()))?;
+        self.dir.record(&child);
         node.process = Some(Process(child));
         Ok(())
     }
@@ -398,6 +393,7 @@ impl Servers {
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         command.args(words).stdin(Stdio::null()).stdout(said).stderr(err);
         let mut cli = Process(command.spawn().map_err(|e| format!("redis-cli: {e}"))?);
+        self.dir.record(&cli.0);
         let deadline = Instant::now() + PATIENCE;
         loop {
             if let Some(status) = cli.0.try_wait().map_err(|e| e.to_string())? {
