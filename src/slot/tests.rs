@@ -264,29 +264,35 @@ mod any {
     }
 }
 
-/// Checks the slots against CLUSTER KEYSLOT on a real server, started on a free loopback port.
+/// Checks the slots against CLUSTER KEYSLOT on a real server.
 #[test]
+#[cfg(unix)]
 fn agrees_with_a_running_server() {
     use std::io::{BufRead, BufReader, Write};
     use std::process::{Command, Stdio};
 
     let dir = tempfile::tempdir().unwrap();
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let port = if port > 55_000 { port - 20_000 } else { port }; // the bus is 10,000 ports above
+    // A Unix socket in the server's own folder cannot be taken by another program.
+    let socket = dir.path().join("socket");
+    let free = || std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let started = Command::new("redis-server")
-        .args(["--port", &port.to_string(), "--bind", "127.0.0.1", "--cluster-enabled", "yes"])
+        .args(["--port", "0", "--bind", "127.0.0.1", "--unixsocket", "socket"])
+        .args(["--cluster-enabled", "yes", "--cluster-port", &free().to_string()])
         .args(["--save", "", "--appendonly", "no", "--logfile", "server.log"])
         .current_dir(dir.path())
         .stdout(Stdio::null())
         .spawn();
     let Ok(mut server) = started else {
-        eprintln!("skipped: no redis-server here to ask for CLUSTER KEYSLOT");
+        let why = "redis-server is not installed";
+        assert!(std::env::var_os("SLOTSCOPE_REQUIRE_TOOLS").is_none(), "{why}");
+        // The harness hides what a passing test prints, but not this.
+        let _ = writeln!(std::io::stderr(), "skipped: {why}");
         return;
     };
     let mut connection = None;
-    for _ in 0..200 {
-        connection = std::net::TcpStream::connect(("127.0.0.1", port)).ok();
-        if connection.is_some() {
+    for _ in 0..2400 {
+        connection = std::os::unix::net::UnixStream::connect(&socket).ok();
+        if connection.is_some() || server.try_wait().unwrap().is_some() {
             break;
         }
         std::thread::sleep(std::time::Duration::from_millis(25));
@@ -317,8 +323,6 @@ fn agrees_with_a_running_server() {
     });
     let _ = server.kill();
     let _ = server.wait();
-    match asked {
-        Some(result) => result.unwrap(),
-        None => eprintln!("skipped: redis-server does not answer on port {port}"),
-    }
+    let log = std::fs::read_to_string(dir.path().join("server.log")).unwrap_or_default();
+    asked.unwrap_or_else(|| panic!("redis-server does not answer: {log}")).unwrap();
 }

@@ -110,9 +110,9 @@ fn idle(nodes: u8) -> World {
     w
 }
 
-/// The engine dispatches ten cron ticks per node and second, the messages, and little else.
+/// Idle cron runs are not events, so the engine dispatches the messages and little else.
 #[test]
-fn an_idle_cluster_dispatches_only_ticks_and_messages() {
+fn an_idle_cluster_dispatches_little_more_than_its_messages() {
     let mut w = idle(6);
     let count = |w: &World| (w.dispatched(), w.net.bus_messages.iter().sum::<u64>());
     let (events, messages) = count(&w);
@@ -121,8 +121,5 @@ fn an_idle_cluster_dispatches_only_ticks_and_messages() {
     let (events, messages) = (now.0 - events, now.1 - messages);
     // Each node pings one node a second and gets a pong.
     assert!((6 * 60 * 2 - 12..=6 * 60 * 2 + 60).contains(&messages), "{messages} messages");
-    // A packet that wakes a node can delay its next tick by up to a millisecond, which costs a
-    // second event.
-    let ticks = 6 * 60 * 10;
-    assert!(events < ticks + 3 * messages, "{events} events");
+    assert!(events <= 2 * messages, "{events} events for {messages} messages");
 }
