@@ -167,6 +167,7 @@ fn try_run(args: &HuntArgs) -> Result<ExitCode, String> {
     let file = args.file.as_deref().ok_or("no scenario given")?;
     let source = scenario::source(file).map_err(|d| d.to_string())?;
     let base = scenario::read(&source).map_err(|d| d.to_string())?;
+    super::note_ignored("hunt", &base);
     let mut search = Search::new(&base, options)?;
     if let Some(n) = args.threads {
         set_threads(n);

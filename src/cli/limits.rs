@@ -10,6 +10,7 @@ use crate::files::{size, table};
 use crate::lab::experiment;
 use crate::lab::recovery;
 use crate::production::{ingest, what_if};
+use crate::resp::RequestLimits;
 use crate::tui::{cast, html};
 use crate::world::timeline;
 use crate::{params, scenario, serve, text};
@@ -24,6 +25,12 @@ fn input() -> Vec<Limit> {
         ("scenario file", size(scenario::MAX_BYTES), REJECTED),
         ("nodes of a scenario", count(scenario::MAX_NODES as u64), REJECTED),
         ("clients of a scenario", count(scenario::MAX_CLIENTS as u64), REJECTED),
+        ("workers of all these clients", count(scenario::MAX_WORKERS), REJECTED),
+        (
+            "data that a scenario writes, estimated from its clients and DEBUG POPULATE",
+            size(scenario::MAX_DATA_BYTES),
+            REJECTED,
+        ),
         ("steps of a scenario", count(scenario::MAX_STEPS as u64), REJECTED),
         ("redis.conf, sentinel.conf", size(params::MAX_CONF_BYTES as u64), REJECTED),
         (
@@ -78,6 +85,17 @@ fn output() -> Vec<Limit> {
             "later events of level debug, such as each write, are left out",
         ),
         ("connections to a served deployment", count(serve::MAX_CONNECTIONS as u64), REJECTED),
+        (
+            "replies that a client of `serve` has not read, unless `client-output-buffer-limit` \
+             sets a hard limit",
+            size(serve::MAX_UNSENT),
+            "the connection is closed",
+        ),
+        (
+            "requests of such a client that wait for a blocked or paused node",
+            size(RequestLimits::default().max_buffer as u64),
+            "the connection is closed",
+        ),
         (
             "requests that `serve` keeps for `save`",
             size(serve::MAX_RECORD),

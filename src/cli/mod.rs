@@ -12,7 +12,7 @@ use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches as _, Parser};
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
 
 use crate::files::{acts, decode, printable, read_limited, read_text, shell_quote};
-use crate::scenario::{lesson::Lang, library};
+use crate::scenario::{Scenario, lesson::Lang, library};
 use crate::text::{MAX_TEXT_BYTES, check_limits};
 use crate::trace::MODEL;
 use crate::tui::theme::Palette;
@@ -232,6 +232,13 @@ fn read_paste(path: &Path) -> Result<String, String> {
     let text = text.map_err(fail)?.text;
     check_limits(text.as_bytes()).map_err(fail)?;
     Ok(text)
+}
+
+/// Prints the scenario's notes about directives without effect to stderr.
+fn note_ignored(command: &str, scenario: &Scenario) {
+    for note in scenario.ignored_directives() {
+        complain!("slotscope {command}: {note}");
+    }
 }
 
 /// Returns a progress bar that counts `unit`s. It is hidden unless stderr is a terminal.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::effect::{ignored, ignored_by_sentinel};
 use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
 use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
 use crate::files::lookalike;
@@ -199,20 +200,6 @@ const OF_MODULES: [&str; 5] = ["search-", "ts-", "bf-", "cf-", "vset-"];
 /// Note shown for a modelled directive that Redis 7.0.15 lacks. It is worded conditionally, because
 /// the parser does not know which version the nodes will run.
 const OF_ITS_VERSION: &str = "except on nodes whose version has it";
-const WITHOUT_EFFECT: &str = "known to Redis, without effect in the simulator";
-
-/// Returns a sentence that lists the file's ignored directives, except those in `told`. Adds the
-/// listed ones to `told`, so that a directive used in several files is reported only once.
-pub fn without_effect(file: &str, all: &[Unmodelled], told: &mut Vec<String>) -> Option<String> {
-    let mut names: Vec<String> = Vec::new();
-    for one in all.iter().filter(|one| !told.contains(&one.name)).collect::<Vec<_>>() {
-        let why = if one.why == WITHOUT_EFFECT { String::new() } else { format!(" ({})", one.why) };
-        names.push(format!("`{}`{why}", one.name));
-        told.push(one.name.clone());
-    }
-    (!names.is_empty())
-        .then(|| format!("{file}: without effect in the simulator: {}", names.join(", ")))
-}
 
 struct Reader<'a> {
     file: &'a str,
@@ -296,22 +283,19 @@ impl<'a> Reader<'a> {
                 self.fail(values_place, error.file_message()).help = Some(help);
                 return;
             }
-            match (known, later) {
-                (Some(known), _) if known.is_modelled() => {
-                    if let Some(value) = values.first().filter(|value| known.passes_over(value)) {
-                        self.unmodelled(&format!("{name} {value}"), line, WITHOUT_EFFECT);
-                    }
-                }
-                (None, Some(later)) if later.is_modelled() => {
-                    self.unmodelled(&name, line, OF_ITS_VERSION)
-                }
-                _ => self.unmodelled(&name, line, WITHOUT_EFFECT),
+            if let Some(ignored) = ignored(&name, &values.join(" ")) {
+                self.unmodelled(&ignored.name, line, ignored.why);
+            } else if known.is_none() {
+                self.unmodelled(&name, line, OF_ITS_VERSION);
             }
         } else if let (true, false, Some(lines)) =
             (name == "sentinel", values.is_empty(), &mut self.sentinel)
         {
             let places = rest.iter().map(|word| at(word.start, word.start + word.len)).collect();
             lines.push(Line { words: values.clone(), places, whole: place });
+            if let Some(ignored) = ignored_by_sentinel(&values[0]) {
+                self.unmodelled(&ignored.name, line, ignored.why);
+            }
         } else if let Err((place, message, help)) = self.special(&name, &values, name_place, place)
         {
             let nearest = nearest(name.trim_end_matches([':', '=']), names());

@@ -16,6 +16,7 @@
 //! ```
 
 mod conf;
+mod effect;
 mod field;
 mod include;
 mod kind;
@@ -30,8 +31,10 @@ mod table;
 pub(crate) use conf::takes_exact_bytes;
 pub use conf::{
     ConfError, ConfFile, MAX_CONF_BYTES, MAX_CONF_ERRORS, Place, SENTINEL_PORT, Setting,
-    Unmodelled, parse_conf, parse_sentinel_conf, without_effect,
+    Unmodelled, parse_conf, parse_sentinel_conf,
 };
+pub use effect::without_effect;
+pub(crate) use effect::{ignored, ignored_in_command, is_about_ignored};
 pub use field::{
     AppendFsync, DisklessLoad, EndpointType, LocalAction, LogLevel, MaxmemoryPolicy, OutputLimit,
     OutputLimits, ReplicaOf, SavePoint,

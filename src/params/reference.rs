@@ -15,7 +15,7 @@ pub fn reference_markdown() -> String {
     table(&mut out, true);
     out.push_str(
         "\n## Known, without effect\n\nThese are checked and kept as Redis does, and change \
-         nothing in the simulator.\n\n",
+         nothing in the simulator. Wherever one is given, a note says so.\n\n",
     );
     table(&mut out, false);
     later(&mut out);

@@ -7,7 +7,6 @@
 
 use super::field::*;
 use super::kind::{Form, Kind, Number, TextRule, Unit};
-use super::later::VALUES;
 use crate::base::Release;
 use std::collections::BTreeMap;
 
@@ -43,14 +42,6 @@ impl Directive {
     /// Returns whether the directive has an effect in the simulator.
     pub fn is_modelled(&self) -> bool {
         self.field.is_some() && self.flags & NO_EFFECT == 0
-    }
-    /// Returns whether `value` was introduced after Redis 7.0 and is ignored by the simulator,
-    /// which falls back to the default.
-    pub(crate) fn passes_over(&self, value: &str) -> bool {
-        let of_it = |row: &&(&str, &str, &str, &str)| {
-            row.0 == self.name && row.1.eq_ignore_ascii_case(value)
-        };
-        VALUES.iter().find(of_it).is_some_and(|row| row.3 == self.default)
     }
     /// Returns whether CONFIG SET requires `enable-protected-configs`.
     pub fn is_protected(&self) -> bool {
@@ -225,9 +216,9 @@ directives! {
             "Length of the queue of connections that wait to be accepted.";
         "tcp-keepalive" => tcp_keepalive: u32, int(0, INT).unit(Unit::Seconds), "300", NO_EFFECT,
             "Interval of TCP keep-alive probes to clients; 0 turns them off.";
-        "timeout" => timeout: u32, int(0, INT).unit(Unit::Seconds), "0", RUNTIME,
+        "timeout" => timeout: u32, int(0, INT).unit(Unit::Seconds), "0", NO_EFFECT,
             "Close a client connection after this much idle time; 0 means never.";
-        "maxclients" => maxclients: u32, uint(1, UINT), "10000", RUNTIME,
+        "maxclients" => maxclients: u32, uint(1, UINT), "10000", NO_EFFECT,
             "Most client connections at one time; the bus connections count too.";
         "databases" => databases: u32, int(1, INT), "16", IMMUTABLE,
             "Number of databases. A node of a cluster uses database 0 alone, or as many as `cluster-databases` says.";
@@ -243,7 +234,7 @@ directives! {
             "Working directory: dump, append-only files and nodes.conf are found from here.";
         "hz" => hz: u32, int(0, INT).unit(Unit::Hertz), "10", RUNTIME,
             "Runs of the server cron each second, kept within 1 and 500.";
-        "dynamic-hz" => dynamic_hz: bool, YES_NO, "yes", RUNTIME,
+        "dynamic-hz" => dynamic_hz: bool, YES_NO, "yes", NO_EFFECT,
             "Raise hz for a while when many clients are connected.";
         "shutdown-on-sigterm" => shutdown_on_sigterm: String, flags(&["default", "save", "nosave", "now", "force"]), "default", RUNTIME,
             "How to shut down at SIGTERM. `failover`, since Valkey 9.0: a replica takes over at once.";
@@ -303,7 +294,7 @@ directives! {
             "Serve reads while the cluster state is fail.";
         "cluster-allow-pubsubshard-when-down" => cluster_allow_pubsubshard_when_down: bool, YES_NO, "yes", RUNTIME,
             "Serve sharded pub/sub while the cluster state is fail.";
-        "cluster-link-sendbuf-limit" => cluster_link_sendbuf_limit: u64, umem(0, ULONG).unit(Unit::Bytes), "0", RUNTIME,
+        "cluster-link-sendbuf-limit" => cluster_link_sendbuf_limit: u64, umem(0, ULONG).unit(Unit::Bytes), "0", NO_EFFECT,
             "Close a bus link whose send buffer grows beyond this; 0 means no limit.";
         // Replication
         "replicaof" | "slaveof" => replicaof: Option<ReplicaOf>, Kind::ReplicaOf, "", IMMUTABLE,
@@ -340,7 +331,7 @@ directives! {
             "Start earlier once this many replicas wait; 0 means: wait the whole delay.";
         "repl-diskless-load" => repl_diskless_load: DisklessLoad, choice(DisklessLoad::NAMES), "disabled", DENY_LOADING,
             "How a replica loads a diskless synchronization.";
-        "repl-disable-tcp-nodelay" => repl_disable_tcp_nodelay: bool, YES_NO, "no", RUNTIME,
+        "repl-disable-tcp-nodelay" => repl_disable_tcp_nodelay: bool, YES_NO, "no", NO_EFFECT,
             "Let the kernel collect small packets to replicas, for up to 40 ms.";
         "min-replicas-to-write" | "min-slaves-to-write" => min_replicas_to_write: u32, int(0, INT), "0", RUNTIME,
             "Refuse writes with fewer good replicas than this; 0 turns the check off.";
@@ -384,7 +375,7 @@ directives! {
             "Which keys to remove when maxmemory is reached.";
         "client-output-buffer-limit" => client_output_buffer_limit: OutputLimits, Kind::OutputLimit, "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", RUNTIME,
             "Per class of client: hard limit, soft limit, and seconds above the soft limit until it is closed.";
-        "proto-max-bulk-len" => proto_max_bulk_len: u64, mem(1048576, LONG).unit(Unit::Bytes), "536870912", RUNTIME,
+        "proto-max-bulk-len" => proto_max_bulk_len: u64, mem(1048576, LONG).unit(Unit::Bytes), "536870912", NO_EFFECT,
             "Largest argument of a request.";
     }
     known {

@@ -184,6 +184,18 @@ pub fn named(line: &str) -> Option<(&str, &str)> {
 /// # Errors
 /// Returns a message that explains what is wrong with the line.
 pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Request, String> {
+    let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.word).collect();
+    read_among(line, &verbs, plan, selected, lang)
+}
+
+/// Like [`read`], but suggests one of `verbs` for a misspelt command.
+pub(crate) fn read_among(
+    line: &str,
+    verbs: &[&str],
+    plan: &Plan,
+    selected: usize,
+    lang: Lang,
+) -> Result<Request, String> {
     let line = line.trim();
     let plain = lookalike::plain(line);
     let is_verb = |word: &str| VERBS.iter().any(|verb| verb.word == word);
@@ -208,6 +220,7 @@ pub fn read(line: &str, plan: &Plan, selected: usize, lang: Lang) -> Result<Requ
     if !named && is_verb(first) {
         return verb_line(first, &words[1..], rest, plan, lang);
     }
+    super::checks::spelling(&words, if named { &[] } else { verbs }, lang)?;
     let node = plan.nodes[node].name.clone();
     let words = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
     Ok(Request::Do(vec![Action::Command { node, words }]))
@@ -279,7 +292,7 @@ fn verb_line(
         "fill-disk" => each(|node| Action::DiskFull { node, full: true }),
         "free-disk" => each(|node| Action::DiskFull { node, full: false }),
         "cut" => {
-            let mut parts = words.split(|w| w == "from");
+            let mut parts = words.splitn(2, |w| w == "from");
             let from = hosts(plan, parts.next().unwrap_or_default(), lang)?;
             if from.is_empty() {
                 return Err(usage());

@@ -1,6 +1,7 @@
 //! L5: the parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
+//! - `checks` finds typos in a line, and faults that would do nothing.
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
@@ -15,6 +16,7 @@ pub use crate::deprecated::player::*;
 pub mod accounts;
 pub mod answers;
 pub(crate) mod branches;
+pub(crate) mod checks;
 pub mod console;
 pub(crate) mod panels;
 pub mod save;

@@ -2,6 +2,7 @@
 
 use super::steps;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
+use crate::params::{ignored_in_command, without_effect};
 use crate::redis::tools::cli::no_connection;
 use crate::trace::{Event, Fact, HostId};
 use crate::world::{plan::Action, timeline::Timeline};
@@ -43,6 +44,12 @@ pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String
             },
             Fact::Printed { text, .. } => out.push((e.at, false, text.to_string())),
             _ => {}
+        }
+    }
+    for (at, action) in timeline.actions().iter().filter(|(at, _)| *at <= now) {
+        if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
+            let note = without_effect(command, &ignored, &mut Vec::new());
+            out.extend(note.map(|note| (*at, false, format!("({note})"))));
         }
     }
     out.extend(hanging(timeline).map(|at| (at, false, STILL_RUNS.get(lang).into())));

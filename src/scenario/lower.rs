@@ -4,12 +4,14 @@
 mod clients;
 mod deploy;
 mod expect;
+mod ignored;
 mod leftovers;
 mod lesson;
 mod names;
 mod replication;
 mod rules;
 mod sentinel;
+mod size;
 mod steps;
 mod strange;
 
@@ -24,11 +26,12 @@ use super::{Lesson, Oracle, Question, Scenario, lookalikes, read::read};
 use crate::base::{Dur, Lang};
 use crate::check::invariant::{INVARIANTS, Invariant, Kind};
 use crate::check::{Expectation, Script};
-use crate::params::nearest;
+use crate::params::{Unmodelled, nearest};
 use crate::redis::rules::Rules;
 use crate::world::plan::{ClientPlan, Formation, NodeSpec, Plan, Step};
 
 pub use clients::{MAX_CLIENTS, MAX_SESSION_BYTES};
+pub(crate) use size::{MAX_DATA_BYTES, MAX_WORKERS};
 
 pub const MAX_NODES: usize = 2000;
 pub const MAX_STEPS: usize = 10_000;
@@ -82,6 +85,8 @@ struct Lower {
     problems: Vec<Problem>,
     notes: Vec<String>,
     asked: Vec<strange::Asked>,
+    /// The directives of `config` tables that have no effect.
+    ignored: Vec<Unmodelled>,
     /// Number of configuration files read for nodes.
     files: usize,
     /// Whether invalid parts of the file were skipped. If so, missing keys are not reported,
@@ -149,6 +154,9 @@ impl Lower {
         let lesson = file.lesson.as_ref().and_then(|l| self.lesson(l, initial));
         let title = self.title(file, lesson.as_ref());
         let end = self.end(file);
+        self.note_ignored();
+        let first_client = file.client.first().map(Spanned::span);
+        self.check_size(end, first_client.or(file.step.first().map(Spanned::span)).unwrap_or(0..0));
         let seed = file.seed.as_ref().map_or(1, |s| *s.get_ref());
         if let Some(seed) = file.seed.as_ref().filter(|s| *s.get_ref() < 0) {
             self.wrong(seed.span(), "a seed is not negative", "");

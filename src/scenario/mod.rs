@@ -65,6 +65,7 @@ pub use lesson::Lesson;
 #[cfg(all(feature = "lab", feature = "terminal"))]
 pub(crate) use lookalikes::is_verbatim;
 pub use lower::{MAX_CLIENTS, MAX_NODES, MAX_SESSION_BYTES, MAX_STEPS};
+pub(crate) use lower::{MAX_DATA_BYTES, MAX_WORKERS};
 pub use manual::reference_markdown;
 pub use named::{Named, named};
 pub use write::{action_text, command_line, write};
@@ -125,6 +126,21 @@ impl Scenario {
     /// decisions requires [`Level::Notice`].
     pub fn explained_at(&self) -> Level {
         if self.plan.has_sentinels() { Level::Notice } else { Level::Headline }
+    }
+
+    /// Returns the notes about directives that have no effect in the simulator.
+    pub(crate) fn ignored_directives(&self) -> impl Iterator<Item = &str> {
+        self.notes.iter().map(String::as_str).filter(|note| crate::params::is_about_ignored(note))
+    }
+
+    /// Returns what the player shows when it opens the scenario: the warning, or else the
+    /// directives without effect. The user did not write a lesson's directives, so it has no note.
+    pub(crate) fn opening_note(&self, lang: Lang) -> Option<String> {
+        let ignored: Vec<&str> = self.ignored_directives().collect();
+        if ignored.is_empty() || self.lesson.is_some() {
+            return self.warning(lang);
+        }
+        self.warning(lang).or(Some(ignored.join("; ")))
     }
 
     /// Returns a warning if the run was saved with a different version of the simulation model.

@@ -103,7 +103,7 @@ fn path_of<'a>(key: &'a str, file: &Table) -> Result<Vec<&'a str>, String> {
         // Set `version` on the deployment, since it applies to the sentinels too.
         return Ok(vec![deployment, one]);
     }
-    if directive(one).is_some() || later(one).is_some_and(|l| l.is_modelled()) {
+    if directive(one).is_some() || later(one).is_some() {
         return Ok(vec![deployment, "config", one]);
     }
     let tables = ["sentinel", deployment, "network"].into_iter();

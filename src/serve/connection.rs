@@ -1,21 +1,22 @@
 //! A connection from a real client. Parses incoming bytes into requests and encodes the replies.
 
 use std::collections::VecDeque;
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 
 use mio::net::TcpStream;
 
+use super::output::Output;
 use crate::redis::{Message, pubsub::published};
 use crate::resp::{Protocol, ProtocolError, RequestReader, Value};
 
-/// Reading pauses while at least this many reply bytes are unsent.
-const MOST_BYTES: usize = 1 << 20;
-/// Reading pauses while at least this many requests are unanswered.
-const MOST_REQUESTS: usize = 10_000;
-/// A client is disconnected once this many reply bytes are waiting to be sent to it.
-const MAX_UNSENT: usize = 256 << 20;
-/// Maximum number of bytes per read.
-pub const READ_SIZE: usize = 64 << 10;
+/// Maximum number of unanswered requests in the simulation. Later ones are still read from the
+/// socket, because a client may not read any reply before it has sent its whole pipeline.
+const MAX_UNANSWERED: usize = 10_000;
+/// The same limit in bytes.
+const MAX_UNANSWERED_BYTES: usize = 64 << 20;
+/// Maximum number of bytes per read. It decides how many replies can pile up between two writes.
+/// redis: server.h PROTO_IOBUF_LEN @7.0.15
+pub const READ_SIZE: usize = 16 << 10;
 
 /// The kind of an unanswered request. HELLO and RESET are tracked because their replies change the
 /// protocol version.
@@ -33,6 +34,8 @@ pub enum Deferred {
     Command(Vec<Vec<u8>>),
     /// An error to send to the client before closing the connection.
     ProtocolError(ProtocolError),
+    /// SYNC or PSYNC. The client would wait forever, because the stream has no wire format.
+    Sync,
 }
 
 #[derive(Debug)]
@@ -42,16 +45,23 @@ pub struct Connection {
     pub node: Option<usize>,
     reader: RequestReader,
     protocol: Protocol,
-    unanswered: VecDeque<Request>,
+    /// The kind and the size in bytes of each unanswered request.
+    unanswered: VecDeque<(Request, usize)>,
+    unanswered_bytes: usize,
     pub deferred: Option<Deferred>,
-    out: Vec<u8>,
-    sent: usize,
+    /// Whether a `step` command of this client is in progress.
+    pub stepping: bool,
+    pub output: Output,
     /// Whether the socket may have more to read.
     pub readable: bool,
     /// Whether the reader may contain another complete request.
     unread: bool,
-    /// Whether the client has subscribed to a channel, or sent MONITOR.
-    subscribed: bool,
+    /// Whether the client has closed its side of the connection.
+    ended: bool,
+    /// Whether the client has subscribed to a channel or a pattern.
+    has_channels: bool,
+    has_shard_channels: bool,
+    monitors: bool,
     /// Whether the client has sent CLIENT REPLY OFF.
     silent: bool,
     /// Whether the client has sent CLIENT REPLY SKIP, so the next request gets no reply.
@@ -73,12 +83,16 @@ impl Connection {
             reader: RequestReader::default(),
             protocol: Protocol::Resp2,
             unanswered: VecDeque::new(),
+            unanswered_bytes: 0,
             deferred: None,
-            out: Vec::new(),
-            sent: 0,
+            stepping: false,
+            output: Output::default(),
             readable: true,
             unread: false,
-            subscribed: false,
+            ended: false,
+            has_channels: false,
+            has_shard_channels: false,
+            monitors: false,
             silent: false,
             skips: false,
             closing: false,
@@ -89,29 +103,37 @@ impl Connection {
 
     /// Returns whether the client is waiting for a reply or a pushed message.
     pub fn is_waiting(&self) -> bool {
-        !self.unanswered.is_empty() || self.subscribed
+        !self.unanswered.is_empty() || self.is_subscriber() || self.monitors
+    }
+    pub fn is_subscriber(&self) -> bool {
+        self.has_channels || self.has_shard_channels
     }
     pub fn has_unanswered(&self) -> bool {
         !self.unanswered.is_empty()
     }
-    /// Returns whether more requests can be read now. Reading pauses while a command is deferred,
-    /// or while there are too many unanswered requests or unsent reply bytes.
-    pub fn can_read(&self) -> bool {
-        (self.readable || self.unread)
-            && self.deferred.is_none()
+    /// Returns whether there is something to read from the socket, or a request to pass on.
+    pub fn has_input(&self) -> bool {
+        (self.readable && !self.ended) || (self.unread && self.accepts_request())
+    }
+    fn accepts_request(&self) -> bool {
+        self.deferred.is_none()
+            && !self.stepping
             && !self.closing
-            && self.out.len() - self.sent < MOST_BYTES
-            && self.unanswered.len() < MOST_REQUESTS
+            && self.unanswered.len() < MAX_UNANSWERED
+            && self.unanswered_bytes < MAX_UNANSWERED_BYTES
     }
 
-    /// Reads from the socket into the shared `buffer`. Returns false if the connection has closed,
+    /// Reads from the socket into the shared `buffer`. Returns false if the connection is broken,
     /// or must be closed because the client exceeded the input limit.
     pub fn read(&mut self, buffer: &mut [u8]) -> bool {
-        if !self.readable {
+        if !self.readable || self.ended {
             return true;
         }
         match self.stream.read(buffer) {
-            Ok(0) => false,
+            Ok(0) => {
+                self.ended = true;
+                true
+            }
             Ok(n) => {
                 self.readable = n == buffer.len();
                 self.unread = true;
@@ -128,7 +150,7 @@ impl Connection {
     /// Returns the next complete request for the node. A simulator command is deferred, along with
     /// all input that follows it.
     pub fn next_request(&mut self) -> Option<Vec<Vec<u8>>> {
-        while self.deferred.is_none() {
+        while self.accepts_request() {
             let words = match self.reader.next_request() {
                 Ok(None) => {
                     self.unread = false;
@@ -156,14 +178,22 @@ impl Connection {
                 self.deferred = Some(Deferred::Command(words));
                 return None;
             }
-            self.expect_reply(&words);
+            if name.eq_ignore_ascii_case(b"sync") || name.eq_ignore_ascii_case(b"psync") {
+                self.deferred = Some(Deferred::Sync);
+                return None;
+            }
+            if let Some(request) = self.expected_reply(&words) {
+                let bytes = words.iter().map(Vec::len).sum();
+                self.unanswered.push_back((request, bytes));
+                self.unanswered_bytes += bytes;
+            }
             return Some(words);
         }
         None
     }
 
-    /// Records which kind of reply to expect for the request, if any.
-    fn expect_reply(&mut self, words: &[Vec<u8>]) {
+    /// Returns which kind of reply to expect for the request, if any.
+    fn expected_reply(&mut self, words: &[Vec<u8>]) -> Option<Request> {
         let is = |i: usize, word: &[u8]| words.get(i).is_some_and(|w| w.eq_ignore_ascii_case(word));
         let name = words[0].to_ascii_lowercase();
         match name.as_slice() {
@@ -174,17 +204,18 @@ impl Connection {
             b"client" if is(1, b"reply") && is(2, b"skip") => self.skips = !self.silent,
             b"client" if is(1, b"reply") && is(2, b"on") => {
                 self.silent = false;
-                self.unanswered.push_back(Request::Plain);
+                return Some(Request::Plain);
             }
             _ if self.silent || std::mem::take(&mut self.skips) => {}
             b"monitor" => {
-                self.subscribed = true;
-                self.unanswered.push_back(Request::Plain);
+                self.monitors = true;
+                return Some(Request::Plain);
             }
-            b"hello" => self.unanswered.push_back(Request::Hello),
-            b"reset" => self.unanswered.push_back(Request::Reset),
-            _ => self.unanswered.push_back(Request::Plain),
+            b"hello" => return Some(Request::Hello),
+            b"reset" => return Some(Request::Reset),
+            _ => return Some(Request::Plain),
         }
+        None
     }
 
     /// Queues a message from the node to the client, and tracks protocol version and subscription
@@ -195,19 +226,28 @@ impl Connection {
                 if let [Value::Bulk(kind), _, Value::Int(channels)] = parts.as_slice()
                     && kind.ends_with(b"subscribe")
                 {
-                    self.subscribed = *channels > 0;
+                    if matches!(kind.as_slice(), b"ssubscribe" | b"sunsubscribe") {
+                        self.has_shard_channels = *channels > 0;
+                    } else {
+                        self.has_channels = *channels > 0;
+                    }
                 }
                 self.send(value);
             }
             Message::Reply(value) => {
-                match (self.unanswered.pop_front(), &value) {
-                    (Some(Request::Hello), Value::Map(fields)) => {
+                let (request, bytes) = self.unanswered.pop_front().unwrap_or((Request::Plain, 0));
+                self.unanswered_bytes -= bytes;
+                match (request, &value) {
+                    (Request::Hello, Value::Map(fields)) => {
                         let version = fields.iter().find(|(name, _)| *name == Value::bulk("proto"));
                         let new = version.is_some_and(|(_, version)| *version == Value::Int(3));
                         self.protocol = if new { Protocol::Resp3 } else { Protocol::Resp2 };
                     }
-                    (Some(Request::Reset), Value::Status(_)) => {
-                        (self.protocol, self.subscribed) = (Protocol::Resp2, false);
+                    (Request::Reset, Value::Status(_)) => {
+                        self.protocol = Protocol::Resp2;
+                        self.has_channels = false;
+                        self.has_shard_channels = false;
+                        self.monitors = false;
                     }
                     _ => {}
                 }
@@ -223,7 +263,7 @@ impl Connection {
     }
 
     pub fn send(&mut self, value: &Value) {
-        value.encode(self.protocol, &mut self.out);
+        self.output.push(value, self.protocol);
     }
 
     /// Queues a notification about planned maintenance. Returns false if the client has not enabled
@@ -250,21 +290,18 @@ impl Connection {
     /// Writes queued replies to the socket. Returns false if the connection is closed or must be
     /// closed now.
     pub fn flush(&mut self) -> bool {
-        while self.sent < self.out.len() {
-            match self.stream.write(&self.out[self.sent..]) {
-                Ok(0) => return false,
-                Ok(n) => self.sent += n,
-                Err(e) if e.kind() == io::ErrorKind::Interrupted => {}
-                Err(e) if e.kind() == io::ErrorKind::WouldBlock => {
-                    return self.out.len() - self.sent < MAX_UNSENT;
-                }
-                Err(_) => return false,
-            }
+        if self.output.write_to(&mut self.stream).is_err() {
+            return false;
         }
-        self.out.clear();
-        self.sent = 0;
-        // Release the memory used by a large reply.
-        self.out.shrink_to(MOST_BYTES);
-        !self.closing
+        if self.stepping {
+            // The client gets its reply even if the node has closed the connection in the meantime.
+            // If the client has left, the step is cancelled.
+            return !self.ended;
+        }
+        if self.closing {
+            return !self.output.is_empty();
+        }
+        // Requests that arrived before the client closed its side are still executed.
+        !self.ended || self.unread || self.deferred.is_some()
     }
 }

@@ -4,11 +4,16 @@
 use std::path::Path;
 
 use super::{Server, clock::Pace, text};
-use crate::base::{Dur, Lang, SimTime};
+use crate::base::{Dur, Id as _, Lang, SimTime};
+use crate::player::checks::{self, NOT_RUNNING, PAUSED};
 use crate::resp::{Protocol, Value, quote_if_odd};
+use crate::trace::HostId;
 use crate::tui::console::{self, Request, VERBS};
 use crate::tui::text::parse_time;
-use crate::world::plan::Action;
+use crate::world::{World, plan::Action, probe::view::Process};
+
+/// How long a control command waits for a node to start or to reply, in simulated time.
+const PATIENCE: Dur = Dur::secs(1);
 
 /// A `step` command that is still in progress.
 #[derive(Clone, Copy, Debug)]
@@ -57,8 +62,10 @@ impl Server {
         let done = match (verb.as_str(), rest) {
             // Client libraries send these when they connect.
             ("hello", _) if node.is_none() => Ok(self.greet(connection, rest)),
-            ("client" | "command" | "select", _) if node.is_none() => Ok(Value::ok()),
+            ("client" | "command" | "select", _) if node.is_none() => handshake(&verb, rest),
             ("ping", []) if node.is_none() => Ok(Value::status("PONG")),
+            // `redis-cli --pipe` ends with ECHO and random bytes.
+            ("echo", [_]) if node.is_none() => Ok(Value::Bulk(words[1].clone())),
             ("quit", []) => {
                 if let Some(connection) = self.connections.get_mut(&connection) {
                     connection.send(&Value::ok());
@@ -75,11 +82,12 @@ impl Server {
             ("step", [time]) => match duration(time) {
                 Ok(time) => {
                     self.steps.push(Step { connection, until: self.world.now() + time });
+                    self.connections.get_mut(&connection)?.stepping = true;
                     return None;
                 }
                 Err(wrong) => Err(wrong),
             },
-            ("maint_notifications", _) if self.maintenance.is_some() => {
+            ("maint_notifications", _) if node.is_some() && self.maintenance.is_some() => {
                 self.set_notifications(connection, rest)
             }
             ("push", [node, name, fields @ ..]) => self.push(node, name, fields),
@@ -104,7 +112,7 @@ impl Server {
             _ => match OWN.iter().find(|(own, ..)| *own == verb) {
                 Some((_, form, _)) => Err(format!("usage: {verb} {form}")),
                 None if self.programs.is_some()
-                    && ["start", "restart"].contains(&verb.as_str()) =>
+                    && ["start", "start-empty", "restart"].contains(&verb.as_str()) =>
                 {
                     let rule = crate::explain::restart::RESTART_RULE.en;
                     Err(format!(
@@ -133,24 +141,29 @@ impl Server {
 
     /// Runs a player console command, which either injects a fault or sends a request to a node.
     fn line(&mut self, node: usize, words: &[Vec<u8>], verb: &str) -> Result<Value, String> {
+        if words.iter().any(|word| str::from_utf8(word).is_err()) {
+            return Err("control commands must be UTF-8; send binary data to a node's port".into());
+        }
         // Commands are case-insensitive, as in Redis.
         let known = VERBS.iter().find(|v| v.word == verb);
         let mut line: Vec<String> = words.iter().map(|w| quote_if_odd(w)).collect();
         if let Some(known) = known {
             line[0] = verb.to_string();
             let plan = &self.world.plan;
-            let named =
-                line.get(1).is_some_and(|word| plan.nodes.iter().any(|n| n.is_called_by(word)));
+            let named = line.get(1).is_some_and(|word| {
+                plan.nodes.iter().any(|n| n.is_called_by(word))
+                    || plan.clients.iter().any(|client| client.name == *word)
+            });
             if known.form.starts_with("NODE") && !named {
                 // Without a node name, the command applies to the node that received it.
-                line.insert(1, plan.nodes[node].name.clone());
+                line.insert(1, quote_if_odd(plan.nodes[node].name.as_bytes()));
             }
         }
         let line = line.join(" ");
-        match console::read(&line, &self.world.plan, node, Lang::En)? {
-            Request::Do(actions) => {
-                Ok(actions.into_iter().fold(Value::ok(), |_, action| self.act(action)))
-            }
+        let faults = VERBS.iter().filter(|verb| verb.is_fault()).map(|verb| verb.word);
+        let verbs: Vec<&str> = OWN.iter().map(|(word, ..)| *word).chain(faults).collect();
+        match console::read_among(&line, &verbs, &self.world.plan, node, Lang::En)? {
+            Request::Do(actions) => self.carry_out(actions),
             _ => Err(format!(
                 "`{verb}` only works in the player: save the session and open it with `slotscope \
                  play`"
@@ -158,8 +171,76 @@ impl Server {
         }
     }
 
+    /// Runs the actions of one line. The reply is OK only if all of them were done.
+    fn carry_out(&mut self, actions: Vec<Action>) -> Result<Value, String> {
+        for name in actions.iter().filter_map(Action::node) {
+            if name.is_empty() {
+                return Err("no such node has started yet; `nodes` lists the nodes".into());
+            }
+            if let Some(host) = self.world.host(name) {
+                self.run_briefly(|world| world.process(host) != Process::Starting);
+            }
+        }
+        let checked = checks::faults(&self.world, actions, Lang::En)?;
+        for action in checked.actions {
+            if let Some(request) = action.request() {
+                let node = action.node().and_then(|name| self.world.host(name));
+                self.note_ignored(node.map(HostId::index), request);
+            }
+            match &action {
+                Action::Command { node, .. } => return self.ask(&node.clone(), action),
+                Action::RedisCli { .. } => {
+                    self.act(action);
+                    return Ok(Value::status("redis-cli has started. `events` shows how it ends."));
+                }
+                _ => self.act(action),
+            }
+        }
+        if checked.needless.is_empty() {
+            return Ok(Value::ok());
+        }
+        Ok(Value::status(checked.needless.join(" ")))
+    }
+
+    /// Sends a Redis command to a node, and returns the node's reply.
+    fn ask(&mut self, name: &str, command: Action) -> Result<Value, String> {
+        let not_running = || NOT_RUNNING.with(Lang::En, &[&name]);
+        let host = self.world.host(name).ok_or_else(not_running)?;
+        match self.world.process(host) {
+            Process::Up | Process::Busy => {}
+            Process::Paused => return Err(PAUSED.with(Lang::En, &[&name])),
+            _ => return Err(not_running()),
+        }
+        let is_shutdown = command.request().is_some_and(|r| r[0].eq_ignore_ascii_case("shutdown"));
+        let first_event = self.world.trace.events.len();
+        self.act(command);
+        let asked = self.world.first_command(host, first_event).ok_or_else(not_running)?;
+        self.run_briefly(|world| !world.awaits_reply(asked));
+        if self.world.awaits_reply(asked) {
+            return Err(format!("{name} has not replied within a second, but may still do it"));
+        }
+        match self.world.reply_to(asked) {
+            Some(reply) => Ok(reply),
+            // A successful SHUTDOWN has no reply.
+            None if is_shutdown => Ok(Value::ok()),
+            None => Err(format!("{name} ended before it replied")),
+        }
+    }
+
+    /// Runs the simulation until `is_done` returns true, but no longer than [`PATIENCE`].
+    fn run_briefly(&mut self, is_done: impl Fn(&World) -> bool) {
+        let begin = self.world.now();
+        while !is_done(&self.world) && self.world.now().since(begin) < PATIENCE {
+            self.world.run_for(Dur::us(100));
+        }
+        if self.world.now() > begin {
+            // Otherwise, time would stand still until the real clock has caught up.
+            self.clock.set(None, self.world.now());
+        }
+    }
+
     /// Applies a fault or another action to the deployment, and records it in the session.
-    pub(super) fn act(&mut self, action: Action) -> Value {
+    pub(super) fn act(&mut self, action: Action) {
         let at = self.next_moment();
         self.record.actions.push((at.since(self.formed), action.clone()));
         self.world.replies.clear();
@@ -168,7 +249,6 @@ impl Server {
         // The action may have opened or closed ports, so force a listener update.
         self.seen = 0;
         self.update_listeners();
-        self.world.replies.pop().map_or(Value::ok(), |(_, _, _, reply)| reply)
     }
 
     /// Replies to `step` commands that have reached their target time.
@@ -176,6 +256,7 @@ impl Server {
         let now = self.world.now();
         for step in self.steps.extract_if(.., |step| step.until <= now) {
             if let Some(connection) = self.connections.get_mut(&step.connection) {
+                connection.stepping = false;
                 connection.send(&Value::ok());
                 self.pending.insert(step.connection);
             }
@@ -192,7 +273,7 @@ impl Server {
 
     fn nodes(&self) -> Value {
         let one = |(i, n): (usize, &crate::world::plan::NodeSpec)| {
-            let host = crate::trace::HostId(i as u32);
+            let host = HostId::new(i);
             let role = match (self.world.server(host), self.world.sentinel(host)) {
                 (Some(s), _) if s.repl.is_replica() => "replica",
                 (Some(_), _) => "master",
@@ -217,6 +298,19 @@ impl Server {
             ))
         };
         Value::Array(last.iter().map(line).collect())
+    }
+}
+
+/// Answers the CLIENT, COMMAND and SELECT requests that clients send when they connect.
+fn handshake(verb: &str, rest: &[String]) -> Result<Value, String> {
+    let first = rest.first().map(|word| word.to_lowercase());
+    match (verb, first.as_deref()) {
+        ("client", Some("setname" | "setinfo")) | ("select", Some("0")) => Ok(Value::ok()),
+        ("command", None | Some("docs")) => Ok(Value::Array(Vec::new())),
+        _ => {
+            let name = verb.to_uppercase();
+            Err(format!("this is the control port; to ask a node, name it: `n1> {name} ...`"))
+        }
     }
 }
 

@@ -16,6 +16,8 @@ mod control;
 mod disk;
 mod listener;
 mod maintenance;
+mod notes;
+mod output;
 pub mod programs;
 mod record;
 pub mod universe;
@@ -31,20 +33,23 @@ use mio::{Events, Interest, Poll, Token};
 use self::connection::{Connection, Deferred, READ_SIZE};
 use self::listener::{Listener, Reachability};
 use self::maintenance::Maintenance;
+pub(crate) use self::output::MAX_UNSENT;
+use self::output::Overflow;
 use self::record::{OUTSIDE, Record};
 pub use self::{client::send_command, clock::Pace, record::MAX_RECORD};
 use self::{clock::Clock, control::Step, programs::Programs};
 use crate::base::{Dur, Id as _, SimTime, address};
 #[doc(hidden)]
 pub use crate::deprecated::serve::*;
-use crate::params::Config;
+use crate::files::size;
+use crate::params::{Config, OutputLimit};
 use crate::redis::tools::clients::session::{ClientAction, Received};
 use crate::redis::{access::NOAUTH, server::command, tools::clients::ClientSpec};
 use crate::resp::Value;
 use crate::scenario::{Scenario, Source};
 use crate::trace::{HostId, Level};
 use crate::world::plan::{ClientPlan, Place, Plan};
-use crate::world::{World, host::Power};
+use crate::world::{World, host::Power, probe::view::Process};
 
 /// How far simulated time may run ahead of real time, so that replies are not held up by the clock.
 const AHEAD: Dur = Dur::ms(1);
@@ -94,6 +99,8 @@ pub struct Server {
     /// Connections with something to read or to send in this round.
     pending: BTreeSet<u32>,
     waiting: BTreeSet<u32>,
+    /// Connections with replies that their sockets have not accepted yet.
+    backlogged: BTreeSet<u32>,
     /// The id to assign to the next connection.
     next: u32,
     buffer: Vec<u8>,
@@ -114,6 +121,9 @@ pub struct Server {
     programs: Option<Programs>,
     /// Set if clients can turn on maintenance notifications with CLIENT MAINT_NOTIFICATIONS.
     maintenance: Option<Maintenance>,
+    /// The notes that have been shown.
+    notes: BTreeSet<String>,
+    show_note: fn(&str),
 }
 
 impl Server {
@@ -168,6 +178,7 @@ impl Server {
             connections: BTreeMap::new(),
             pending: BTreeSet::new(),
             waiting: BTreeSet::new(),
+            backlogged: BTreeSet::new(),
             buffer: vec![0; READ_SIZE],
             next: 1,
             inputs: Vec::new(),
@@ -180,6 +191,8 @@ impl Server {
             summary: Summary::default(),
             programs: None,
             maintenance: None,
+            notes: BTreeSet::new(),
+            show_note: |_| {},
             world,
         })
     }
@@ -246,11 +259,20 @@ impl Server {
         if !self.pending.is_empty() || !self.steps.is_empty() || !self.inputs.is_empty() {
             return Duration::ZERO;
         }
-        if !self.waiting.is_empty() && self.clock.pace() == Pace::Leap {
+        if self.may_leap() {
             return QUIET.saturating_sub(self.active.elapsed());
         }
         let next = self.world.next_time().and_then(|next| self.clock.left(next)).unwrap_or(CHECK);
         if self.waiting.is_empty() { next.clamp(IDLE, CHECK) } else { next.min(CHECK) }
+    }
+
+    /// Returns whether the clock leaps once the clients are quiet. It does not while a client is
+    /// above its soft limit, because that client needs real time to read its replies.
+    fn may_leap(&self) -> bool {
+        let is_behind = |number| self.connections[number].output.is_above_soft_limit();
+        self.clock.pace() == Pace::Leap
+            && !self.waiting.is_empty()
+            && !self.backlogged.iter().any(is_behind)
     }
 
     // ---- input ----------------------------------------------------------------------------------
@@ -277,34 +299,37 @@ impl Server {
         }
     }
 
-    /// Reads requests from all connections that are within their limits. Like Redis, starts with
-    /// the `ready` connections, in the order that the kernel reported them.
+    /// Reads once from each connection that has input. Like Redis, starts with the `ready`
+    /// connections, in the order that the kernel reported them.
     fn read(&mut self, ready: &[u32]) {
-        let mut gone = Vec::new();
-        for &number in ready.iter().chain(&self.pending) {
-            let Some(connection) =
-                self.connections.get_mut(&number).filter(|connection| connection.can_read())
-            else {
-                continue;
-            };
-            if !connection.read(&mut self.buffer) {
-                gone.push(number);
-                continue;
-            }
-            let nodes = &self.world.plan.nodes;
-            let by_sentinel = connection.node.is_some_and(|node| nodes[node].sentinel.is_some());
-            while let Some(words) = connection.next_request() {
-                self.summary.requests += 1;
-                if !by_sentinel && command::lookup(&words[0]).is_none() {
-                    count(&mut self.summary.unknown, &words[0]);
-                }
-                self.inputs.push((
-                    number,
-                    ClientAction::Send(words.into_iter().map(Into::into).collect()),
-                ));
+        let mut others = self.pending.clone();
+        for number in ready {
+            if others.remove(number) {
+                self.read_from(*number);
             }
         }
-        gone.into_iter().for_each(|number| self.disconnect(number));
+        for number in others {
+            self.read_from(number);
+        }
+    }
+
+    fn read_from(&mut self, number: u32) {
+        let Some(connection) = self.connections.get_mut(&number) else { return };
+        if !connection.read(&mut self.buffer) {
+            return self.disconnect(number);
+        }
+        let node = connection.node;
+        let by_sentinel = node.is_some_and(|node| self.world.plan.nodes[node].sentinel.is_some());
+        let requests: Vec<_> = std::iter::from_fn(|| connection.next_request()).collect();
+        for words in requests {
+            self.summary.requests += 1;
+            if !by_sentinel && command::lookup(&words[0]).is_none() {
+                count(&mut self.summary.unknown, &words[0]);
+            }
+            self.note_ignored(node, &words);
+            let request = words.into_iter().map(Into::into).collect();
+            self.inputs.push((number, ClientAction::Send(request)));
+        }
     }
 
     /// Removes a closed connection. If it was connected to a node, also closes it in the
@@ -313,6 +338,7 @@ impl Server {
         let connection = self.connections.remove(&number);
         self.pending.remove(&number);
         self.waiting.remove(&number);
+        self.backlogged.remove(&number);
         self.steps.retain(|step| step.connection != number);
         self.program_disconnected(number);
         if connection.is_some_and(|connection| connection.node.is_some()) {
@@ -354,6 +380,34 @@ impl Server {
         self.world.schedule_input(self.outside, at, inputs);
         if asked > 0 {
             self.world.run_until_output(self.outside, asked, at + AHEAD);
+            if self.clock.pace() == Pace::Thousandths(0) && self.world.net.model.wakes {
+                self.finish_transfers();
+            }
+        }
+    }
+
+    /// Runs the simulation until the requests and replies on loopback links have arrived. With a
+    /// stopped clock, a client would otherwise wait for them forever. Slow links keep their delay.
+    fn finish_transfers(&mut self) {
+        // A request travels, waits for its node, and its reply travels. The bound is for nodes that
+        // never stop sending.
+        for _ in 0..8 {
+            let world = &self.world;
+            let mut last = world.now();
+            for conn in world.net.conns.iter().filter(|conn| conn.is_real()) {
+                let [client, node] = conn.hosts;
+                if world.net.slow.contains_key(&(client, node)) {
+                    continue;
+                }
+                last = last.max(conn.last_arrival[0]).max(conn.last_arrival[1]);
+                if world.process(node) == Process::Up && !world.hosts[node].inbox.is_empty() {
+                    last = last.max(world.hosts[node].busy_until);
+                }
+            }
+            if last == world.now() {
+                return;
+            }
+            self.world.run_until(last);
         }
     }
 
@@ -364,9 +418,8 @@ impl Server {
     fn advance(&mut self) {
         let begin = Instant::now();
         let wanted = self.steps.iter().map(|step| step.until).min();
-        let all_wait =
-            !self.waiting.is_empty() && self.pending.is_empty() && self.active.elapsed() >= QUIET;
-        let leaps = wanted.is_none() && all_wait && self.clock.pace() == Pace::Leap;
+        let is_quiet = self.pending.is_empty() && self.active.elapsed() >= QUIET;
+        let leaps = wanted.is_none() && is_quiet && self.may_leap();
         let due = match wanted {
             Some(until) => until,
             None if leaps => SimTime::MAX,
@@ -409,23 +462,52 @@ impl Server {
 
     /// Writes the queued replies to the sockets.
     fn send(&mut self) {
+        // A limit can also be reached without new replies, as time passes or after CONFIG SET.
+        let with_output: Vec<u32> = self.pending.union(&self.backlogged).copied().collect();
+        for number in with_output {
+            self.enforce_output_limit(number);
+        }
         for number in std::mem::take(&mut self.pending) {
             let Some(connection) = self.connections.get_mut(&number) else { continue };
-            // A client waiting on `step` still gets its reply, even if its node has since closed
-            // the connection.
-            let steps = self.steps.iter().any(|step| step.connection == number);
-            if !connection.flush() && !steps {
+            if !connection.flush() {
                 self.disconnect(number);
                 continue;
             }
-            if connection.can_read() {
+            if connection.has_input() {
                 self.pending.insert(number);
             }
+            match connection.output.is_empty() {
+                true => self.backlogged.remove(&number),
+                false => self.backlogged.insert(number),
+            };
             match connection.is_waiting() {
                 true => self.waiting.insert(number),
                 false => self.waiting.remove(&number),
             };
         }
+    }
+
+    /// Closes the connection if too many of its replies are unsent. A client in MONITOR mode
+    /// belongs to the class `normal`.
+    ///
+    /// redis: networking.c closeClientOnOutputBufferLimitReached, getClientType @7.0.15
+    fn enforce_output_limit(&mut self, number: u32) {
+        let Some(connection) = self.connections.get_mut(&number) else { return };
+        let node = connection.node;
+        let limits = node.map(|node| conf_of(&self.world, node).client_output_buffer_limit);
+        let (class, limit) = match limits {
+            Some(limits) if connection.is_subscriber() => ("pubsub", limits.pubsub),
+            Some(limits) => ("normal", limits.normal),
+            None => ("normal", OutputLimit { hard_bytes: 0, soft_bytes: 0, soft_seconds: 0 }),
+        };
+        let reached = match connection.output.overflow(limit, self.world.now().0 / 1_000_000) {
+            None => return,
+            Some(Overflow::Hard) => format!("the hard client-output-buffer-limit for {class}"),
+            Some(Overflow::Soft) => format!("the soft client-output-buffer-limit for {class}"),
+            Some(Overflow::Own) => format!("the simulator's limit of {}", size(MAX_UNSENT)),
+        };
+        self.disconnect(number);
+        self.note(node, &format!("closed a connection whose unread replies reached {reached}"));
     }
 
     /// Runs a deferred control command once all earlier requests have been answered.
@@ -440,6 +522,10 @@ impl Server {
             Some(Deferred::ProtocolError(error)) => {
                 connection.send(&error.reply());
                 connection.close_after_flush();
+            }
+            Some(Deferred::Sync) => {
+                let why = "ERR the simulator does not support SYNC and PSYNC from real programs";
+                connection.send(&Value::error(why));
             }
             Some(Deferred::Command(words)) => {
                 let answer = match node {
@@ -492,6 +578,16 @@ impl Server {
                 self.seen = 0;
             }
         }
+    }
+}
+
+/// Returns the current configuration of a node, or its initial one if the node is down.
+fn conf_of(world: &World, node: usize) -> &Config {
+    let host = HostId::new(node);
+    match (world.server(host), world.sentinel(host)) {
+        (Some(server), _) => &server.conf,
+        (_, Some(sentinel)) => &sentinel.conf,
+        _ => &world.plan.nodes[node].conf,
     }
 }
 

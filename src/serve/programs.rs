@@ -58,6 +58,8 @@ struct Program {
     pid: u32,
     folder: Folder,
     stopped: bool,
+    /// The notes that have been written to its log.
+    notes: BTreeSet<String>,
 }
 
 /// A program's request to join the deployment.
@@ -153,9 +155,9 @@ impl Server {
         self.world.join(host, node, asks.pid);
         self.seen = 0;
         if let Some(programs) = &mut self.programs {
-            programs
-                .running
-                .insert(connection, Program { host, pid: asks.pid, folder, stopped: false });
+            let notes = BTreeSet::new();
+            let program = Program { host, pid: asks.pid, folder, stopped: false, notes };
+            programs.running.insert(connection, program);
         }
         Ok(Value::ok())
     }
@@ -272,6 +274,17 @@ impl Server {
             let lacks = |what: &ClientAction| matches!(what, ClientAction::Send(words) if program.folder.lacks_script(words));
             refused.script = inputs.iter().any(|(_, what)| lacks(what));
             self.world.hosts[program.host].refused = refused;
+        }
+    }
+
+    /// Writes a note to the log of the node's program, unless the log has it already.
+    pub(super) fn log_note(&mut self, node: usize, text: &str) {
+        let Some(programs) = &mut self.programs else { return };
+        let found = programs.running.iter_mut().find(|(_, program)| program.host.index() == node);
+        if let Some((&connection, program)) = found
+            && program.notes.insert(text.to_string())
+        {
+            self.send_to_program(connection, &Value::bulk(format!("# {text}")));
         }
     }
 

@@ -141,7 +141,7 @@ impl Branch {
         self.accounts.are_ready(&self.ahead)
     }
 
-    fn seek(&mut self, t: SimTime) -> &Timeline {
+    pub fn seek(&mut self, t: SimTime) -> &Timeline {
         let line = self.near.as_mut().unwrap_or(&mut self.ahead);
         line.seek(t);
         line

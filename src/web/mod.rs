@@ -30,7 +30,7 @@ use self::branch::Branch;
 use crate::base::{Dur, Id, Lang, SimTime, localized};
 use crate::player::console::{self, Request};
 use crate::player::save::{Run, text_of};
-use crate::player::{branches, panels, steps, text};
+use crate::player::{branches, checks, panels, steps, text};
 use crate::scenario::lesson::{Lesson, panel::Panel};
 use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Scenario, Source};
@@ -165,7 +165,7 @@ impl Session {
             "lang": self.lang.name(),
             "seed": self.seed,
             "model": MODEL,
-            "warning": self.scenario.warning(self.lang),
+            "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,
             "cluster": self.branches[0].is_cluster(),
             "nodes": nodes.collect::<Vec<_>>(),
@@ -209,7 +209,11 @@ impl Session {
         let lang = self.lang;
         match console::read(line, &self.plan, selected.min(self.plan.nodes.len() - 1), lang)? {
             Request::Do(actions) => {
-                self.act(t, actions)?;
+                let checked = checks::faults(self.branch_mut().seek(t).world(), actions, lang)?;
+                if checked.actions.is_empty() {
+                    return Err(checked.needless.join(" "));
+                }
+                self.act(t, checked.actions)?;
                 Ok(json!({"info": self.info()}))
             }
             Request::GoTo(time) => match text::parse_time(&time) {

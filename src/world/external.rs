@@ -8,7 +8,8 @@ use super::{World, machines, plan::NodeSpec};
 use crate::base::{Dur, Id, Rng, SimTime};
 use crate::redis::tools::clients::session::{ClientAction, Outside, Received};
 use crate::redis::{DiskWrite, Timer};
-use crate::trace::{FactId, HostId};
+use crate::resp::Value;
+use crate::trace::{Fact, FactId, HostId};
 
 impl World {
     /// Finds the earliest future time at or after `from` at which no event is due. Runs the
@@ -61,6 +62,29 @@ impl World {
     /// Drains the messages and connection closures queued for the real clients since the last call.
     pub fn take_output(&mut self, host: HostId) -> Vec<(u32, Received)> {
         self.outside(host).map(Outside::take).unwrap_or_default()
+    }
+
+    /// Returns the event of the first operator command that the host received, starting at event
+    /// number `from`.
+    pub(crate) fn first_command(&self, host: HostId, from: usize) -> Option<FactId> {
+        let mut events = self.trace.events[from..].iter();
+        let found =
+            events.position(|e| e.host == host && matches!(e.fact, Fact::Command { .. }))?;
+        Some(FactId((from + found) as u32))
+    }
+
+    /// Returns whether the node may still reply to an operator command.
+    pub(crate) fn awaits_reply(&self, command: FactId) -> bool {
+        self.asked.iter().any(|(.., asked)| *asked == command)
+    }
+
+    /// Returns the reply to an operator command, if it is among [`World::replies`].
+    pub(crate) fn reply_to(&self, command: FactId) -> Option<Value> {
+        let event = self.trace.get(command)?;
+        let Fact::Command { reply, .. } = &event.fact else { return None };
+        let mut replies = self.replies.iter();
+        let found = replies.find(|(_, host, text, _)| *host == event.host && **text == **reply);
+        found.map(|(.., value)| value.clone())
     }
 
     /// Starts collecting disk writes for [`World::written`].

@@ -8,6 +8,7 @@ use super::net::NetModel;
 use crate::base::{Dur, Lang, Quantiles, address};
 use crate::params::{Config, SentinelConf};
 use crate::redis::rules::{Rules, Version};
+use crate::redis::server::command;
 use crate::redis::{
     Addr, Disk, access::Access, bus::LARGE_CLUSTER, machine::Machine, tools::clients::ClientSpec,
 };
@@ -387,4 +388,46 @@ pub enum Action {
     Upgrade { node: String, version: Version, wipe: bool },
     /// Adds a narration caption to the trace.
     Say { text: String },
+}
+
+impl Action {
+    /// Returns the name of the node, if the action is about a single one.
+    pub(crate) fn node(&self) -> Option<&str> {
+        match self {
+            Action::Kill { node }
+            | Action::Start { node, .. }
+            | Action::Terminate { node }
+            | Action::Crash { node }
+            | Action::Pause { node }
+            | Action::Resume { node }
+            | Action::ClockJump { node, .. }
+            | Action::Command { node, .. }
+            | Action::Busy { node, .. }
+            | Action::DiskFull { node, .. }
+            | Action::SlowDisk { node, .. }
+            | Action::Error { node, .. }
+            | Action::Restart { node, .. }
+            | Action::Move { node, .. }
+            | Action::Upgrade { node, .. } => Some(node),
+            Action::Cut { .. }
+            | Action::Heal { .. }
+            | Action::Slow { .. }
+            | Action::RedisCli { .. }
+            | Action::Copy { .. }
+            | Action::Say { .. } => None,
+        }
+    }
+
+    /// Returns the Redis command that the action sends, directly or through redis-cli.
+    pub(crate) fn request(&self) -> Option<&[String]> {
+        match self {
+            Action::Command { words, .. } => Some(words),
+            Action::RedisCli { words, .. } => {
+                // Options and addresses come first, and none of them is the name of a command.
+                let is_command = |word: &String| command::lookup(word.as_bytes()).is_some();
+                words.iter().position(is_command).map(|first| &words[first..])
+            }
+            _ => None,
+        }
+    }
 }

@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // processes run on real time
 
 mod files;
+mod ignored;
 mod stdout;
 
 use std::ffi::OsStr;

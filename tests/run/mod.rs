@@ -5,6 +5,7 @@ mod after;
 mod clients;
 mod encodings;
 mod large;
+mod memory;
 
 use crate::support::program::{Output, in_inputs};
 

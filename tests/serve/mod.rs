@@ -2,6 +2,8 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // real clients run on real time
 
+mod buffers;
+mod control;
 mod programs;
 
 use std::io::{BufRead, BufReader, Read, Write};
@@ -20,6 +22,7 @@ struct Served {
     program: Child,
     port: u16,
     control: u16,
+    stderr: tempfile::NamedTempFile,
     _ports: Ports,
 }
 
@@ -35,17 +38,25 @@ impl Served {
         let row =
             ports.0.windows(12).find(|w| w[11] - w[0] == 11).expect("free ports in a row").to_vec();
         let (port, control) = (row[0], row[11]);
+        let stderr = tempfile::NamedTempFile::new().expect("a file");
         let mut program = program(["serve", "--control", &control.to_string()])
             .args(node_words(port))
             .args(words)
             .stdout(Stdio::piped())
+            .stderr(stderr.reopen().expect("a file"))
             .spawn()
             .expect("slotscope runs");
         let mut ready = String::new();
         let out = program.stdout.take().expect("its output");
         BufReader::new(out).read_line(&mut ready).expect("a line");
-        assert!(ready.starts_with("Ready: redis-cli"), "{ready}");
-        Served { program, port, control, _ports: ports }
+        let served = Served { program, port, control, stderr, _ports: ports };
+        assert!(ready.starts_with("Ready: redis-cli"), "{ready}{}", served.notes());
+        served
+    }
+
+    /// Returns what the program has written to stderr.
+    fn notes(&self) -> String {
+        std::fs::read_to_string(&self.stderr).expect("a file")
     }
 
     fn to(&self, port: u16) -> RedisResult<Connection> {
@@ -157,6 +168,22 @@ fn options_choose_the_version_and_directives() {
         let wanted = format!("the simulator does not support {why}");
         assert!(output.code == Some(2) && output.text().contains(&wanted), "{}", output.text());
     }
+}
+
+#[test]
+fn directives_without_effect_get_one_note_each() {
+    let served = Served::start(&["--masters", "1", "--config", "maxmemory=10mb"]);
+    let mut client = buffers::Raw::connect(served.port);
+    for _ in 0..2 {
+        assert_eq!(client.ask("CONFIG SET hz 20 maxclients 5"), "+OK");
+        assert_eq!(served.order("n1> config set timeout 5"), Value::Okay);
+    }
+    assert_eq!(
+        served.notes(),
+        "slotscope serve: config: without effect in the simulator: `maxmemory`\n\
+         slotscope serve: CONFIG SET: without effect in the simulator: `maxclients`\n\
+         slotscope serve: CONFIG SET: without effect in the simulator: `timeout`\n"
+    );
 }
 
 #[test]

@@ -242,3 +242,41 @@ fn a_cluster_node_refuses_data_from_other_databases() {
     let log = fs::read_to_string(place.path("log")).expect("its log");
     assert!(log.contains("keys in a DB different than DB 0"), "{log}");
 }
+
+#[test]
+fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
+    let place = Place::new();
+    let port = place.ports.0[0];
+    let conf = format!("port {port}\nlogfile log\npidfile pid\nmaxmemory 1mb\n");
+    fs::write(place.path("a.conf"), conf).expect("a file");
+    let mut program = place.run("redis-server", &["a.conf", "--io-threads", "2"]);
+    let mut conn = until("it answers", || to(port).ok());
+    super::buffers::send_large_pipeline(port);
+    redis::cmd("CONFIG").arg(&["SET", "timeout", "5"]).exec(&mut conn).expect("it is accepted");
+    signal(&program, "-TERM");
+    program.wait().expect("it ends");
+    let log = fs::read_to_string(place.path("log")).expect("its log");
+    for note in [
+        "# a.conf and command line: without effect in the simulator: `maxmemory`, `io-threads`\n",
+        "# CONFIG SET: without effect in the simulator: `timeout`\n",
+    ] {
+        assert!(log.contains(note), "{log}");
+    }
+}
+
+#[test]
+fn a_sentinel_notes_that_its_scripts_are_not_run() {
+    let place = Place::new();
+    let [port, master] = [0, 1].map(|i| place.ports.0[i]);
+    let conf = format!(
+        "port {port}\ndaemonize yes\npidfile pid\nsentinel monitor m 127.0.0.1 {master} 1\n\
+         sentinel notification-script m /bin/true\n"
+    );
+    fs::write(place.path("s.conf"), conf).expect("a file");
+    let started = place.run("redis-sentinel", &["s.conf"]).wait_with_output().expect("it forks");
+    let mut conn = until("it answers", || to(port).ok());
+    let _ = redis::cmd("SHUTDOWN").exec(&mut conn);
+    let note = String::from_utf8_lossy(&started.stderr);
+    let expected = "s.conf: without effect in the simulator: `sentinel notification-script` (";
+    assert!(note.starts_with(expected), "{note}");
+}

@@ -301,7 +301,7 @@ fn the_console_runs_commands_and_redis_cli() {
     go(&mut m, 1_500);
     assert!(transcript(&m).contains("[OK] All 16384 slots covered"), "{}", transcript(&m));
     line(&mut m, "frobnicate n1");
-    assert!(transcript(&m).contains("unknown command"), "{}", transcript(&m));
+    assert_eq!(m.note.as_deref(), Some("Unknown command `frobnicate`. `help` lists the commands."));
     line(&mut m, "kill n9");
     assert!(m.note.as_ref().is_some_and(|n| n.contains("No node is named `n9`")), "{:?}", m.note);
     let steps = m.steps_text();

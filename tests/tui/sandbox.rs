@@ -227,3 +227,24 @@ fn a_saved_branch_expects_its_own_outcome() {
     let text = saved("@/sentinel/chapter-sentinel.toml", Lang::En, "", &dir.path().join("e.toml"));
     assert!(!text.contains("not so"), "{text}");
 }
+
+#[test]
+fn the_console_says_when_a_line_does_nothing() {
+    let mut m = play(CLUSTER);
+    go(&mut m, 1_000);
+    line(&mut m, "kill n1");
+    for (typed, note) in [
+        ("strat n1", "Unknown command `strat`. Did you mean `start`?"),
+        ("kill n1", "n1 is already down."),
+        ("pause n2 n1", "n1 is not running."),
+        ("start-empty n2", "n2 is running. Kill it first."),
+    ] {
+        line(&mut m, typed);
+        assert_eq!(m.note.as_deref(), Some(note));
+        assert_eq!(m.timeline().actions().len(), 1, "{typed}");
+    }
+    line(&mut m, "n2> CONFIG SET maxmemory 1mb");
+    let printed: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
+    let expected = ["OK", "(CONFIG SET: without effect in the simulator: `maxmemory`)"];
+    assert!(printed.ends_with(&expected.map(String::from)), "{printed:?}");
+}

@@ -263,35 +263,107 @@ fn until(dir: &Path, is: impl Fn(usize) -> bool) -> bool {
     })
 }
 
+/// Starts `verify` with a scenario whose servers keep their files below `dir`.
+#[cfg(target_os = "linux")]
+fn verify_within(dir: &Path, scenario: &str, more: &[&str]) -> std::process::Child {
+    use std::process::Stdio;
+
+    let file = dir.join("scenario.toml");
+    std::fs::write(&file, scenario).expect("a file");
+    let mut command = program(["verify", "--jobs", "1", "--simulated", "1"]);
+    command.arg(file).args(more).env("TMPDIR", dir);
+    command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("slotscope runs")
+}
+
+/// Returns a scenario in which one of two servers is paused until `end`.
+#[cfg(target_os = "linux")]
+fn paused_until(end: &str) -> String {
+    format!(
+        "title = 't'\nend = '{end}'\n[replication]\nreplicas = 1\n\
+         config = {{ save = '', repl-diskless-sync-delay = 0 }}\n\
+         [[step]]\nat = '100ms'\ndo.pause = 'n2'\n"
+    )
+}
+
+#[cfg(target_os = "linux")]
+fn scratch_folders(dir: &Path) -> Vec<std::path::PathBuf> {
+    let entries = std::fs::read_dir(dir).expect("a folder").flatten();
+    let ours =
+        entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("slotscope-"));
+    ours.map(|entry| entry.path()).collect()
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_stopped_run_has_no_verdict() {
+    use rustix::process::{Pid, Signal, kill_process};
+
+    if let Some(why) = servers::missing() {
+        return skip(&why);
+    }
+    for signal in [Signal::INT, Signal::TERM] {
+        let dir = tempfile::tempdir().expect("a folder");
+        let run = verify_within(dir.path(), &paused_until("300ms"), &["--trials", "10000"]);
+        // Each trial has its own folder, so a second one shows that the first trial is over.
+        let mut seen = std::collections::BTreeSet::new();
+        for _ in 0..6000 {
+            seen.extend(scratch_folders(dir.path()));
+            if seen.len() > 1 {
+                break;
+            }
+            std::thread::sleep(std::time::Duration::from_millis(10));
+        }
+        kill_process(Pid::from_child(&run), signal).expect("it runs");
+        let ended = run.wait_with_output().expect("it ends");
+        let said = String::from_utf8_lossy(&ended.stderr);
+        assert_eq!(ended.status.code(), Some(130), "{said}");
+        assert!(said.contains(" of 10,000 real trials") && !said.contains("after 0"), "{said}");
+        assert!(ended.stdout.is_empty() && scratch_folders(dir.path()).is_empty());
+    }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_stopped_comparison_with_a_recording_has_no_verdict() {
+    let recording = "tests/fixtures/oracle/S1_nt2000.json";
+    let mut run = program(["verify", "scenarios/oracle/S1.toml", "--compare", recording])
+        .args(["--simulated", "100000"])
+        .stdout(std::process::Stdio::piped())
+        .stderr(std::process::Stdio::null())
+        .spawn()
+        .expect("slotscope runs");
+    crate::support::program::interrupt(&mut run);
+    let ended = run.wait_with_output().expect("it ends");
+    assert!(ended.status.code() == Some(130) && ended.stdout.is_empty(), "{ended:?}");
+}
+
 /// After SIGKILL the run cannot clean up, but its servers end anyway, even stopped ones.
 #[test]
 #[cfg(target_os = "linux")]
-fn a_killed_run_leaves_no_servers() {
+fn the_next_run_removes_the_folder_of_a_dead_run_but_not_of_a_live_one() {
+    use rustix::process::{Pid, Signal, kill_process};
+
     if let Some(why) = servers::missing() {
         return skip(&why);
     }
     if Command::new("setpriv").arg("--version").output().is_err() {
         return skip("setpriv is not installed");
     }
-    // Servers without a cluster keep their files below TMPDIR.
     let dir = tempfile::tempdir().expect("a folder");
     let within = dir.path().canonicalize().expect("a path");
-    let mut run = program([
-        "verify",
-        "scenarios/verify/sentinel-pause.toml",
-        "--trials",
-        "1",
-        "--simulated",
-        "1",
-    ])
-    .env("TMPDIR", &within)
-    .stdout(std::process::Stdio::null())
-    .stderr(std::process::Stdio::null())
-    .spawn()
-    .expect("slotscope runs");
-    let begun = until(&within, |n| n >= 4);
-    run.kill().expect("it runs");
-    run.wait().expect("it is a child");
-    assert!(begun, "{} servers run", working_in(&within));
-    assert!(until(&within, |n| n == 0), "{} servers are left", working_in(&within));
+    let start = || verify_within(&within, &paused_until("10m"), &["--trials", "1"]);
+    let mut live = start();
+    assert!(until(&within, |n| n == 2), "{} servers run", working_in(&within));
+    let of_live_run = scratch_folders(&within);
+    for signal in [Signal::KILL, Signal::TERM] {
+        let mut run = start();
+        assert!(until(&within, |n| n == 4), "{} servers run", working_in(&within));
+        assert_eq!(scratch_folders(&within).len(), 2, "the folder of a dead run is gone");
+        kill_process(Pid::from_child(&run), signal).expect("it runs");
+        run.wait().expect("it is a child");
+        assert!(until(&within, |n| n == 2), "{} servers are left", working_in(&within));
+    }
+    assert_eq!(scratch_folders(&within), of_live_run);
+    live.kill().expect("it runs");
+    live.wait().expect("it is a child");
 }

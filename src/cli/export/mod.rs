@@ -59,6 +59,7 @@ fn export(args: &ExportArgs) -> Result<(), String> {
     // The file may be a pipe, which can be read only once.
     let source = scenario::source(&args.file).map_err(|e| e.to_string())?;
     let s = scenario::read(&source).map_err(|e| e.to_string())?;
+    super::note_ignored("export", &s);
     let seed = args.seed.unwrap_or(s.seed);
     args.picture.draw(&s, seed, args.lang)?;
     if let Some(path) = &args.html {

@@ -90,6 +90,7 @@ const NOTICEABLE: f64 = 0.03;
 fn try_run(args: &VersionsArgs) -> Result<ExitCode, String> {
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
     let length = run_length(&scenario::source(&args.file).map_err(|d| d.to_string())?.text);
+    crate::cli::note_ignored("lab versions", &s);
     let mut subjects: Vec<(Option<usize>, Scenario)> = Vec::new();
     for &n in &args.killed {
         let wrong =

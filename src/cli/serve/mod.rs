@@ -46,7 +46,7 @@ pub struct ServeArgs {
     /// Redis or Valkey version to simulate, such as redis-7.2.5 or valkey-9.1 [default: redis-7.0]
     #[arg(long, value_name = "VERSION", value_parser = output::read_version, conflicts_with = "file")]
     version: Option<Version>,
-    /// redis.conf directive for all nodes, such as maxmemory=100mb. Can be repeated
+    /// redis.conf directive for all nodes, such as appendonly=yes. Can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = directive, conflicts_with = "file")]
     config: Vec<(String, String)>,
     /// Password for all nodes
@@ -89,6 +89,9 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
         return serve_programs(args);
     }
     let (scenario, source) = deployment(args)?;
+    for note in &scenario.notes {
+        show_note(note);
+    }
     let options = Options {
         seed: args.seed.unwrap_or(scenario.seed),
         pace: args.speed,
@@ -96,12 +99,17 @@ fn serve(args: &ServeArgs) -> Result<(), String> {
     };
     let stop = stop_on_ctrl_c();
     let mut server = Server::open(&scenario, source, options)?;
+    server.show_notes(show_note);
     if args.maintenance {
         server.announce_maintenance();
     }
     output::print(|out| out.write_all(greeting(server.plan(), server.control()).as_bytes()))?;
     let summary = server.run(&stop)?;
     output::print(|out| print_summary(out, &summary))
+}
+
+fn show_note(note: &str) {
+    complain!("slotscope serve: {note}");
 }
 
 /// Serves a deployment that has no nodes until simulated programs such as `redis-server` join it.
@@ -113,7 +121,8 @@ fn serve_programs(args: &ServeArgs) -> Result<(), String> {
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(std::process::id()));
     let options = Options { seed, pace: args.speed, control: args.control };
     let stop = stop_on_ctrl_c();
-    let server = Server::for_programs(&universe()?, args.while_used, options)?;
+    let mut server = Server::for_programs(&universe()?, args.while_used, options)?;
+    server.show_notes(show_note);
     let control = server.control();
     output::print(|out| {
         writeln!(out, "Ready for the programs of `slotscope serve --install-shims`.")?;

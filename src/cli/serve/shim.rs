@@ -38,6 +38,10 @@ const ENDS_WITHIN: Duration = Duration::from_secs(10);
 /// Default PID file with `daemonize`. redis: server.h CONFIG_DEFAULT_PID_FILE @7.0.15
 const PID_FILE: &str = "/var/run/redis.pid";
 
+/// Directives that have no effect in a scenario, but work in these programs.
+const OF_THE_PROCESS: [&str; 6] =
+    ["aclfile", "daemonize", "include", "pidfile", "sentinel", "user"];
+
 /// Returns the name of the Redis program that this process was invoked as, if any.
 pub fn called_as() -> Option<&'static str> {
     let word = std::env::args_os().next()?.to_string_lossy().into_owned();
@@ -179,10 +183,10 @@ impl Settings {
         let name = line.file.as_deref().unwrap_or("command line");
         let mut read = read_conf(line.sentinel, name, &text)
             .map_err(|all| format!("\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n{all}"))?;
-        // ACL users take effect in simulated programs, unlike in scenarios, so don't report them as
-        // ignored.
-        read.unmodelled.retain(|directive| !["user", "aclfile"].contains(&&*directive.name));
-        let note = without_effect(name, &read.unmodelled, &mut Vec::new());
+        read.unmodelled.retain(|directive| !OF_THE_PROCESS.contains(&&*directive.name));
+        let has_both = line.file.is_some() && !line.options.is_empty();
+        let place = if has_both { format!("{name} and command line") } else { name.to_string() };
+        let note = without_effect(&place, &read.unmodelled, &mut Vec::new());
         Ok(Settings { sentinel: line.sentinel, file, text, conf: read.config, note })
     }
 
@@ -220,6 +224,12 @@ fn start(name: &str, words: &[String], titled: bool) -> Result<(), String> {
     again.arg0(format!("{} {}", own.to_string_lossy(), settings.title()));
     if !settings.conf.daemonize {
         return Err(format!("{}: {}", own.to_string_lossy(), again.exec()));
+    }
+    // A daemon without a log file has nowhere else to write the note.
+    if let Some(note) = &settings.note
+        && settings.conf.logfile.is_empty()
+    {
+        complain!("{note}");
     }
     again.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     again.spawn().map(drop).map_err(|e| format!("{}: {e}", own.to_string_lossy()))

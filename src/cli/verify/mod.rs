@@ -86,6 +86,7 @@ pub fn run(args: &VerifyArgs) -> ExitCode {
 fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
     let source = scenario::source(&args.file).map_err(|d| d.to_string())?;
     let s = scenario::load(&args.file).map_err(|d| d.to_string())?;
+    super::note_ignored("verify", &s);
     if args.compare.is_some() {
         let repeat = recording::Repeat {
             trials: args.simulated,
@@ -133,17 +134,21 @@ fn try_run(args: &VerifyArgs) -> Result<ExitCode, String> {
         }
         None => (None, Vec::new()),
     };
-    let simulate =
-        |i: usize| trial::simulated(&subject, i as u64, args.seed.wrapping_add(i as u64));
-    let simulated: Vec<TrialRow> = try_par_map(args.simulated as usize, simulate)?;
     let stop = stop_on_ctrl_c();
+    let is_stopped = || stop.load(Ordering::Relaxed);
+    let simulate = |i: usize| {
+        if is_stopped() {
+            return Ok(None);
+        }
+        trial::simulated(&subject, i as u64, args.seed.wrapping_add(i as u64)).map(Some)
+    };
+    let simulated = try_par_map(args.simulated as usize, simulate)?;
+    let simulated: Vec<TrialRow> = simulated.into_iter().flatten().collect();
     let real = real_trials(args, &subject, done, store.as_ref(), &stop)?;
-    if stop.load(Ordering::Relaxed) {
-        let kept = if args.out.is_some() { "; continue with --resume" } else { "" };
+    if is_stopped() {
         let done = part(real.len() as u64, args.trials);
-        complain!("slotscope verify: stopped after {done} real trials{kept}");
-    }
-    if real.is_empty() {
+        let next = if args.out.is_some() { "; continue with --resume" } else { "" };
+        complain!("slotscope verify: stopped after {done} real trials, without a verdict{next}");
         return Ok(ExitCode::from(130));
     }
     let c = compare(&samples(&simulated), &samples(&real), Options::default());
@@ -206,7 +211,8 @@ fn real_trials(
     let (new, errors) = results.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner);
     rows.extend(new);
     rows.sort_by_key(|r| r.trial);
-    if failed.load(Ordering::Relaxed) || (rows.is_empty() && !errors.is_empty()) {
+    let all_failed = rows.is_empty() && !errors.is_empty() && !stop.load(Ordering::Relaxed);
+    if failed.load(Ordering::Relaxed) || all_failed {
         return Err(errors.join("\n"));
     }
     errors.iter().for_each(|e| complain!("slotscope verify: left out: {e}"));

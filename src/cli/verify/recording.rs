@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::{path::Path, process::ExitCode, sync::Arc};
 
 use crate::cli::lab::{Format, glyphs};
-use crate::cli::{output, progress};
+use crate::cli::{Job, output, part};
 use crate::fidelity::cluster::{SCENARIOS, Setup, Trial};
 use crate::fidelity::compare::{Comparison, Options, compare_recording};
 use crate::fidelity::report::{text, write_comparison};
@@ -54,7 +54,15 @@ impl Repeat<'_> {
             );
             Arc::make_mut(&mut scenario.plan).follow(version);
         }
-        let rows = self.trials(&scenario, &oracle.scenario, recording.as_ref())?;
+        let job = Job::new(self.trials, "trials");
+        let rows = self.trials(&scenario, &oracle.scenario, recording.as_ref(), &job);
+        job.bar.finish_and_clear();
+        let rows = rows?;
+        if job.is_stopped() {
+            let done = part(rows.len() as u64, self.trials);
+            complain!("stopped after {done} trials, without a verdict");
+            return Ok(ExitCode::from(130));
+        }
         self.print(&rows, &samples(&rows), recording.as_ref())
     }
 
@@ -65,6 +73,7 @@ impl Repeat<'_> {
         scenario: &Scenario,
         name: &str,
         recording: Option<&Recording>,
+        job: &Job,
     ) -> Result<Vec<TrialRow>, String> {
         let (of_sentinel, of_replication) =
             (sentinel::variants(name).is_some(), replication::variants(name).is_some());
@@ -80,12 +89,12 @@ impl Repeat<'_> {
         if of_sentinel {
             let mut setup = sentinel::Setup::new(name, scenario.plan.clone());
             recording.into_iter().for_each(|r| setup.adopt(r));
-            return self.separate_trials(|k, seed| setup.trial(k, seed));
+            return self.separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         if of_replication {
             let mut setup = replication::Setup::new(name, scenario.plan.clone());
             recording.into_iter().for_each(|r| setup.adopt(r));
-            return self.separate_trials(|k, seed| setup.trial(k, seed));
+            return self.separate_trials(job, |k, seed| setup.trial(k, seed));
         }
         let mut setup = Setup::new(name, scenario.plan.clone());
         let mut jobs = 1;
@@ -96,7 +105,6 @@ impl Repeat<'_> {
             jobs = r.params.jobs.unwrap_or(1).max(1);
             setup.numbers = (r.trials.len() as u64).next_multiple_of(jobs).max(1);
         }
-        let bar = progress(self.trials, "trials");
         // In each round, every job runs a series of trials. Series `i` belongs to job `i mod jobs`
         // in round `i / jobs`, and its trials have the same numbers as in the recorder.
         let per_round = jobs * TRIALS_PER_CLUSTER;
@@ -104,24 +112,26 @@ impl Repeat<'_> {
         let mut next = 0;
         // Like the recorder, replace clusters that do not become stable. Give up if a whole batch
         // of clusters fails.
-        while (trials.len() as u64) < self.trials {
+        while (trials.len() as u64) < self.trials && !job.is_stopped() {
             let missing = (self.trials - trials.len() as u64).div_ceil(TRIALS_PER_CLUSTER);
             let series = |k: usize| {
+                if job.is_stopped() {
+                    return Vec::new();
+                }
                 let i = next + k as u64;
                 let first = i / jobs * per_round + i % jobs;
                 let done = setup.series(first, jobs, TRIALS_PER_CLUSTER, self.seed.wrapping_add(i));
-                bar.inc(done.len() as u64);
+                job.bar.inc(done.len() as u64);
                 done
             };
             let more: Vec<Trial> =
                 par_map(missing as usize, series).into_iter().flatten().collect();
             next += missing;
-            if more.is_empty() {
+            if more.is_empty() && !job.is_stopped() {
                 return Err("no cluster became stable under these parameters".into());
             }
             trials.extend(more);
         }
-        bar.finish_and_clear();
         trials.truncate(self.trials as usize);
         Ok(trials.into_iter().map(row).collect())
     }
@@ -130,16 +140,18 @@ impl Repeat<'_> {
     /// and returns `None` if the deployment did not start.
     fn separate_trials(
         &self,
+        job: &Job,
         trial: impl Fn(u64, u64) -> Option<Trial> + Sync,
     ) -> Result<Vec<TrialRow>, String> {
-        let bar = progress(self.trials, "trials");
         let trials: Vec<Trial> = par_filter_map(self.trials as usize, |k| {
+            if job.is_stopped() {
+                return None;
+            }
             let done = trial(k as u64, self.seed.wrapping_add(k as u64));
-            bar.inc(1);
+            job.bar.inc(1);
             done
         });
-        bar.finish_and_clear();
-        if trials.is_empty() {
+        if trials.is_empty() && !job.is_stopped() {
             return Err("no deployment came up under these parameters".into());
         }
         Ok(trials.into_iter().map(row).collect())

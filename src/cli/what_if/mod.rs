@@ -38,7 +38,7 @@ pub struct WhatIfArgs {
     #[arg(long, value_name = "FILE")]
     hosts: Option<PathBuf>,
     /// The cluster's cluster-node-timeout in milliseconds
-    #[arg(long, value_name = "MS", default_value_t = 15_000, value_parser = clap::value_parser!(u64).range(100..=600_000))]
+    #[arg(long, value_name = "MS", default_value_t = NODE_TIMEOUT_MS, value_parser = clap::value_parser!(u64).range(100..=600_000))]
     node_timeout: u64,
     /// Number of outages to simulate for each kind of failure
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
@@ -69,6 +69,9 @@ impl WhatIfArgs {
         self.version.or_else(|| Version::detect(text)).unwrap_or_default()
     }
 }
+
+/// The default of `cluster-node-timeout`.
+const NODE_TIMEOUT_MS: u64 = 15_000;
 
 /// Maximum number of suggested moves or, with Sentinel, changes. A change may take several
 /// commands.

@@ -60,6 +60,12 @@ pub(super) fn run(
         watch.place(&path, &text).map_err(|e| e.join("\n"))?;
     }
     watch.version = args.version_of(text);
+    if args.node_timeout != super::NODE_TIMEOUT_MS {
+        complain!(
+            "slotscope what-if: --node-timeout has no effect on sentinels, which use their own \
+             down-after-milliseconds"
+        );
+    }
     let (down, unplaced) = (watch.down(), watch.unplaced());
     let units: Vec<Unit> =
         watch.units().into_iter().filter(|u| !u.nodes.is_subset(&down)).collect();

@@ -12,8 +12,8 @@ use crate::base::{Dur, Quantiles, address};
 use crate::files;
 use crate::files::lookalike::strays;
 use crate::params::{
-    ConfError, ConfFile, Config, DIRECTIVES, Later, MAX_CONF_BYTES, Source, ascii_comments,
-    directive, follow_includes, later, nearest, parse_conf, without_effect,
+    ConfError, ConfFile, Config, DIRECTIVES, MAX_CONF_BYTES, Source, ascii_comments, directive,
+    follow_includes, ignored, later, nearest, parse_conf, without_effect,
 };
 use crate::redis::Addr;
 use crate::redis::access::{Access, is_loopback_only};
@@ -306,19 +306,9 @@ impl Lower {
             if let Err(e) = set {
                 let help = format!("{} takes: {}", known.name, known.kind.describe());
                 self.wrong(value.span(), format!("{}: {}", known.name, e.file_message()), help);
-            } else if !known.is_modelled() && !later.is_some_and(Later::is_modelled) {
-                self.no_effect(known.name);
-            } else if known.passes_over(text) {
-                self.no_effect(&format!("{} {text}", known.name));
+            } else {
+                self.ignored.extend(ignored(name, text));
             }
-        }
-    }
-
-    /// Adds a note that a directive has no effect, once per directive.
-    fn no_effect(&mut self, name: &str) {
-        let note = format!("`{name}`: known to Redis, without effect in the simulator");
-        if !self.notes.contains(&note) {
-            self.notes.push(note);
         }
     }
 

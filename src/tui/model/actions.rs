@@ -5,7 +5,7 @@ use std::path::Path;
 use super::{Accounts, Ask, Model, Overlay};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::save::{Run, save};
-use crate::player::{branches, transcript::transcript};
+use crate::player::{branches, checks, transcript::transcript};
 use crate::scenario;
 use crate::trace::{Event, Fact, HostId};
 use crate::tui::console::{self, Request};
@@ -80,10 +80,7 @@ impl Model {
         }
         let asked = console::read(line, &self.timeline.world().plan, self.node, self.lang);
         match asked {
-            Ok(Request::Do(actions)) => {
-                self.do_all(actions);
-                self.wait_for_answer();
-            }
+            Ok(Request::Do(actions)) => self.do_checked(actions),
             Ok(Request::GoTo(time)) => self.go_to(&time),
             Ok(Request::When { believer, about, opinion }) => self.when(believer, about, opinion),
             Ok(Request::Slot(slot)) => self.choose_slot(&slot),
@@ -107,6 +104,21 @@ impl Model {
             Err(why) => self.note = Some(why),
         }
         self.stale = true;
+    }
+
+    /// Applies the actions of a console line, and says why if some of them would do nothing.
+    fn do_checked(&mut self, actions: Vec<Action>) {
+        let checked = match checks::faults(self.timeline.world(), actions, self.lang) {
+            Ok(checked) => checked,
+            Err(why) => return self.note = Some(why),
+        };
+        if !checked.actions.is_empty() {
+            self.do_all(checked.actions);
+            self.wait_for_answer();
+        }
+        if !checked.needless.is_empty() {
+            self.note = Some(checked.needless.join(" "));
+        }
     }
 
     /// Applies actions at the current time, starting a new branch if needed. See
@@ -231,7 +243,7 @@ impl Model {
         match self.process() {
             Process::Paused => self.do_all(vec![Action::Resume { node }]),
             Process::Up | Process::Busy => self.do_all(vec![Action::Pause { node }]),
-            _ => self.notify(localized("{0} is not running.", "{0} 没有运行。"), &[&node]),
+            _ => self.notify(checks::NOT_RUNNING, &[&node]),
         }
     }
 

@@ -142,6 +142,9 @@ async function deploy({ file, ...options }) {
     for await (const line of createInterface({ input: served.stdout })) {
         const control = /^Faults and clock: .* -p (\d+)/.exec(line);
         if (control === null) continue;
+        // Pass on the simulator's notes, for example about directives without effect.
+        process.stderr.write(errors);
+        served.stderr.on("data", (text) => process.stderr.write(text));
         const deployment = new Deployment(served, ended, Number(control[1]));
         const nodes = /** @type {string[][]} */ (await deployment.order("nodes"));
         deployment.nodes = Object.fromEntries(nodes);

@@ -15,6 +15,7 @@ import re
 import shutil
 import socket
 import subprocess
+import sys
 import sysconfig
 from typing import IO, TYPE_CHECKING, Union, cast
 
@@ -147,7 +148,8 @@ class Deployment:
 
     def close(self) -> None:
         self._process.terminate()
-        self._process.communicate()
+        # The simulator's notes, for example about directives without effect.
+        sys.stderr.write(self._process.communicate()[1] or "")
 
     def __enter__(self) -> Self:
         return self

@@ -1,0 +1,28 @@
+//! Notes about directives that a scenario sets but the simulator ignores.
+
+use super::Lower;
+use crate::params::{ignored_in_command, without_effect};
+use crate::redis::tools::clients::{ClientSpec, session::ClientAction};
+
+impl Lower {
+    /// Adds notes about the ignored directives of `config` tables, steps and recorded sessions.
+    /// Configuration files get their notes when they are read.
+    pub(super) fn note_ignored(&mut self) {
+        let mut places = vec![("config", std::mem::take(&mut self.ignored))];
+        for step in &self.steps {
+            places.extend(step.action.request().and_then(ignored_in_command));
+        }
+        for client in &self.clients {
+            let ClientSpec::Outside(session) = &client.spec else { continue };
+            for action in &session.0 {
+                if let ClientAction::Send(request) = &action.what {
+                    places.extend(ignored_in_command(request));
+                }
+            }
+        }
+        let mut told = Vec::new();
+        for (place, ignored) in places {
+            self.notes.extend(without_effect(place, &ignored, &mut told));
+        }
+    }
+}

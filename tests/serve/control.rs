@@ -1,0 +1,99 @@
+//! The control port replies OK only to what it has done.
+
+use super::{Served, buffers::Raw};
+
+/// Sends each line, and checks the start of its reply.
+#[track_caller]
+fn check(served: &Served, dialogue: &[(&str, &str)]) {
+    let mut control = Raw::connect(served.control);
+    for (line, expected) in dialogue {
+        let reply = control.ask(line);
+        assert!(reply.starts_with(expected), "{line}: {reply}");
+    }
+}
+
+#[test]
+fn typos_get_a_suggestion_in_every_state() {
+    let served = Served::start(&["--speed", "stop"]);
+    for fault in ["busy n1 10s", "pause n1", "kill n1", "power-loss n1", "start n1"] {
+        check(
+            &served,
+            &[
+                (fault, "+OK"),
+                ("strat n1", "-ERR Unknown command `strat`. Did you mean `start`?"),
+                ("nodse", "-ERR Unknown command `nodse`. Did you mean `nodes`?"),
+                ("status", "-ERR Unknown command `status`."),
+                ("n1> FLUSHAL", "-ERR Unknown command `FLUSHAL`. Did you mean `FLUSHALL`?"),
+                ("cluster nodse", "-ERR Unknown command `cluster nodse`. Did you mean `CLUSTER N"),
+                ("kill n9", "-ERR No node is named `n9`"),
+                ("client pause 1000", "-ERR this is the control port"),
+                ("select 3", "-ERR this is the control port"),
+            ],
+        );
+    }
+}
+
+#[test]
+fn faults_that_do_nothing_say_so() {
+    let served = Served::start(&["--sentinels", "1", "--speed", "stop"]);
+    check(
+        &served,
+        &[
+            ("start n1", "+n1 is already running."),
+            ("start-empty n1", "-ERR n1 is running."),
+            ("resume n1", "+n1 is not paused."),
+            ("heal", "+There is no cut to heal."),
+            ("cut n1 from n1", "-ERR There is no link"),
+            ("cut n1 from n2 from n3", "-ERR No node is named `from`"),
+            ("cut outside from n2", "+OK"),
+            ("heal n1", "+There is no cut to heal."),
+            ("heal n2", "+OK"),
+            ("free-disk n1", "+The disk of n1 is not full."),
+            ("error s1 PING LOADING", "-ERR s1 is a sentinel"),
+            ("pause n1", "+OK"),
+            ("pause n1", "+n1 is already paused."),
+            ("start n1", "-ERR n1 is paused."),
+            ("kill n1", "+OK"),
+            ("stop n1", "+n1 is already down."),
+            ("busy n1 1s", "-ERR n1 is not running."),
+            ("error n1 GET LOADING", "-ERR n1 is not running."),
+            ("resume n1", "-ERR n1 is not running."),
+            // An error leaves all nodes as they were. A fault that is not needed stops no other.
+            ("pause n2 n1", "-ERR n1 is not running."),
+            ("n2> PING", "+PONG"),
+            ("kill n1 n2", "+n1 is already down."),
+            ("n2> PING", "-ERR n2 is not running."),
+            // A process that is still starting is killed, too.
+            ("start n1", "+OK"),
+            ("kill n1", "+OK"),
+            ("step 1s", "+OK"),
+            ("n1> PING", "-ERR n1 is not running."),
+        ],
+    );
+}
+
+#[test]
+fn a_command_for_a_node_gets_its_own_reply_or_an_error() {
+    let served = Served::start(&["--masters", "1", "--speed", "stop"]);
+    check(
+        &served,
+        &[
+            ("busy n1 100ms", "+OK"),
+            ("INCR count", ":1"),
+            ("BLPOP queue 0", "-ERR n1 has not replied"),
+            ("RPUSH queue job", ":1"),
+            ("pause n1", "+OK"),
+            ("INCR count", "-ERR n1 is paused."),
+            ("resume n1", "+OK"),
+            ("INCR count", ":2"),
+            ("redis-cli --cluster check n1", "+redis-cli has started."),
+            ("SHUTDOWN NOSAVE", "+OK"),
+            ("INCR count", "-ERR n1 is not running."),
+        ],
+    );
+    let mut control = served.to(served.control).expect("it answers");
+    let binary = vec![0xff_u8, 0xfe];
+    assert_eq!(redis::cmd("ECHO").arg(&binary).query(&mut control), Ok(binary.clone()));
+    let refused = redis::cmd("GET").arg(&binary).exec(&mut control).expect_err("it is not UTF-8");
+    assert!(refused.to_string().contains("must be UTF-8"), "{refused}");
+}
