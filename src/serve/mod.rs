@@ -389,11 +389,12 @@ impl Server {
     /// Runs the simulation until the requests and replies on loopback links have arrived. With a
     /// stopped clock, a client would otherwise wait for them forever. Slow links keep their delay.
     fn finish_transfers(&mut self) {
+        let mut last = self.world.now();
         // A request travels, waits for its node, and its reply travels. The bound is for nodes that
         // never stop sending.
         for _ in 0..8 {
+            self.world.run_until(last);
             let world = &self.world;
-            let mut last = world.now();
             for conn in world.net.conns.iter().filter(|conn| conn.is_real()) {
                 let [client, node] = conn.hosts;
                 if world.net.slow.contains_key(&(client, node)) {
@@ -407,7 +408,6 @@ impl Server {
             if last == world.now() {
                 return;
             }
-            self.world.run_until(last);
         }
     }
 
