@@ -18,7 +18,7 @@ use crate::redis::server::Server;
 use crate::redis::tools::clients::{ClientSpec, Discovery, sentinel::Preset};
 use crate::slot::{SlotSet, key_slot};
 use crate::trace::{Fact, HostId, NodeId};
-use crate::world::plan::{Action, Plan, Step};
+use crate::world::plan::{Action, Plan};
 use crate::world::{World, host::Power};
 
 /// How far a deployment has recovered.
@@ -109,16 +109,20 @@ pub(crate) fn recovery(w: &World) -> Recovery {
 fn is_work_under_way(w: &World) -> bool {
     let is_changing = |host: HostId| {
         let machine = &w.hosts[host];
-        let is_occupied = w.server(host).is_some_and(Server::is_handing_over)
-            || machine.exiting.is_some()
-            || machine.busy_until > w.now() + POLL;
+        let is_occupied =
+            w.server(host).is_some_and(Server::is_handing_over) || machine.exiting.is_some();
         machine.power == Power::Starting || machine.is_active() && is_occupied
     };
-    let is_recent = |(at, step): (SimTime, &Step)| w.now() < at + time_to_take_effect(&step.action);
     w.node_hosts().any(is_changing)
         || w.tools().any(|tool| !tool.is_done())
-        || w.step_times().any(is_recent)
+        || w.now() < end_of_steps(w)
         || w.waiting.iter().any(|step| step.due.is_none())
+}
+
+/// Returns the time by which all steps have taken effect.
+fn end_of_steps(w: &World) -> SimTime {
+    let actions = w.step_times().filter(|(_, step)| !matches!(step.action, Action::Say { .. }));
+    actions.map(|(at, step)| at + time_to_take_effect(&step.action)).max().unwrap_or_default()
 }
 
 /// Returns how long it can take until the state of the servers shows what an action has begun.
@@ -130,7 +134,11 @@ fn time_to_take_effect(action: &Action) -> Dur {
         | Action::Move { .. }
         | Action::Upgrade { .. }
         | Action::Resume { .. }
-        | Action::Heal { .. } => Dur::secs(1),
+        | Action::Heal { .. }
+        | Action::ClockJump { .. } => Dur::secs(1),
+        Action::Busy { time, .. } => *time,
+        // A delay can only cause a failover if a round trip takes longer than the timeout.
+        Action::Slow { extra, .. } | Action::SlowDisk { extra, .. } => *extra * 4,
         Action::Command { .. } => Dur::ms(10),
         _ => Dur::ZERO,
     }
@@ -140,9 +148,12 @@ fn are_connected(w: &World, a: HostId, b: HostId) -> bool {
     !w.net.is_cut(a, b) && !w.net.is_cut(b, a)
 }
 
-/// Returns the time on a host's clock in ms.
-fn clock_ms(w: &World, host: HostId) -> u64 {
-    w.hosts[host].clock.read(w.now()).ms()
+/// Returns whether a step has held up the reply to a ping for more than half the timeout. Later
+/// pings don't count, because a bad network delays one now and then. `sent_ms` is on the clock of
+/// `host`, and 0 if no ping is unanswered.
+fn is_held_up(w: &World, host: HostId, sent_ms: u64, timeout_ms: u64) -> bool {
+    let age = Dur::ms(w.hosts[host].clock.read(w.now()).ms().saturating_sub(sent_ms));
+    sent_ms != 0 && age > Dur::ms(timeout_ms / 2) && age >= w.now().since(end_of_steps(w))
 }
 
 // ---- Cluster ------------------------------------------------------------------------------------
@@ -208,13 +219,12 @@ fn replaced_since_last_fault(w: &World) -> Vec<NodeId> {
 
 /// Returns whether a node suspects a master that it could reach, or is about to.
 fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
-    let patience_ms = bus.conf.cluster_node_timeout / 2;
     for (i, row) in bus.rows().iter().enumerate().filter(|(_, row)| row.may_vote()) {
         if row.failed() {
             return true;
         }
-        let ping_sent = bus.ping_sent(i as RowIdx);
-        let is_late = ping_sent != 0 && clock_ms(w, host) > ping_sent + patience_ms;
+        let is_late =
+            is_held_up(w, host, bus.ping_sent(i as RowIdx), bus.conf.cluster_node_timeout);
         let is_reachable = w.names.owner(row.id).is_some_and(|at| are_connected(w, host, at));
         if is_reachable && (row.timed_out() || is_late) {
             return true;
@@ -282,8 +292,7 @@ fn monitored_master(w: &World, watchers: &[Watcher<'_>]) -> Recovery {
         let theirs = &x.sentinel.groups[x.group];
         let seen = x.sentinel.master(x.group);
         let ping_sent = x.sentinel.link(theirs.me).act_ping;
-        let is_late =
-            ping_sent != 0 && clock_ms(w, x.host) as i64 > ping_sent + seen.down_after / 2;
+        let is_late = is_held_up(w, x.host, ping_sent as u64, seen.down_after as u64);
         seen.addr == address && theirs.state == State::None && !seen.is(S_DOWN) && !is_late
     };
     let is_master =

@@ -183,6 +183,12 @@ fn a_dead_replica_is_no_outage() {
 }
 
 #[test]
+fn a_late_reply_on_a_congested_network_is_no_outage() {
+    let network = "[network]\nlatency = { p50 = '100ms', p90 = '300ms', max = '400ms' }\n";
+    lab(&format!("end = '3s'\n{CLUSTER}{network}"), "t.toml --trials 30").has(&["all recovered"]);
+}
+
+#[test]
 fn trials_that_an_older_version_cut_short_count_as_not_recovered() {
     let dir = tempfile::tempdir().expect("a folder");
     let words = "t.toml --trials 2 --sweep cluster-node-timeout=500,9000 --set end=5s --out out";
