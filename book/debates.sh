@@ -27,7 +27,13 @@ missed() {
 
 # outage A B COLUMN: prints a column of the table of slots_served at that point, in seconds.
 outage() {
-    awk -v point="$1 x $2" -v column="$3" '$1 " " $2 " " $3 == point { printf "%.1f s", $column / 1000; exit }' "$work/$name/report.txt"
+    awk -v point="$1 x $2" -v column="$3" '
+        / not recovered .* median / { column++ }
+        $1 " " $2 " " $3 == point {
+            is_bound = sub(/≥/, "", $column)
+            printf "%s%.1f s", is_bound ? "at least " : "", $column / 1000
+            exit
+        }' "$work/$name/report.txt"
 }
 MEDIAN=5 P90=9
 
