@@ -102,7 +102,7 @@ pub(super) struct Found<'a> {
 impl<'a> Found<'a> {
     pub fn of(text: &'a str, tree: &Value<'_>) -> Found<'a> {
         let mut found = Found { text, problems: Vec::new(), in_data: None };
-        found.visit("", "", tree);
+        found.visit(&mut Vec::new(), tree);
         found
     }
 
@@ -112,26 +112,31 @@ impl<'a> Found<'a> {
         Some(format!("{}: {}", line_of(self.text, at), kept(found)))
     }
 
-    /// Checks the value of `key` in `table`.
-    fn visit(&mut self, table: &str, key: &str, value: &Value<'_>) {
+    /// Checks a value. `path` has the keys that lead to it.
+    ///
+    /// Don't pass the last two keys as parameters instead: with optimisations, Rust 1.95 then
+    /// compiles the recursion as if the first of them were always empty.
+    fn visit<'v>(&mut self, path: &mut Vec<&'v str>, value: &'v Value<'_>) {
         match value.get_ref() {
             DeValue::Table(entries) => {
                 for (name, inner) in entries {
                     self.name(name.get_ref(), name.span());
-                    self.visit(key, name.get_ref(), inner);
+                    path.push(name.get_ref());
+                    self.visit(path, inner);
+                    path.pop();
                 }
             }
             DeValue::Array(items) => {
                 for item in items {
-                    self.visit(table, key, item);
+                    self.visit(path, item);
                 }
             }
-            DeValue::String(text) => match (table, key) {
-                ("command", "run") => self.command(text, value.span()),
-                ("key", "name") => self.data(text, value.span()),
-                ("picture", "keys") => {}
-                _ if is_in(FREE, key) => {}
-                _ if is_verbatim(key) => self.data(text, value.span()),
+            DeValue::String(text) => match path[..] {
+                [.., "command", "run"] => self.command(text, value.span()),
+                [.., "key", "name"] => self.data(text, value.span()),
+                [.., "picture", "keys"] => {}
+                [.., key] if is_in(FREE, key) => {}
+                [.., key] if is_verbatim(key) => self.data(text, value.span()),
                 _ => self.name(text, value.span()),
             },
             _ => {}
