@@ -360,7 +360,9 @@ fn totals(out: &mut impl Write, args: &HuntArgs, results: &Results) -> io::Resul
     for defect in &results.defects {
         let show = if defect.seeds == 1 { "seed shows" } else { "seeds show" };
         let page = dir.join(&defect.name).join("report.md");
-        writeln!(out, "{:>7} {show} {}", defect.seeds, page.display())?;
+        let gone =
+            if page.exists() { "" } else { " (deleted; search in a new folder to get it back)" };
+        writeln!(out, "{:>7} {show} {}{gone}", defect.seeds, page.display())?;
     }
     Ok(())
 }

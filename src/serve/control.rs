@@ -119,7 +119,7 @@ impl Server {
                         "this node is a process. {rule}. To go ahead, start redis-server again"
                     ))
                 }
-                None => self.line(node.unwrap_or(0), words, &verb),
+                None => self.line(node, words, &verb),
             },
         };
         Some(done.unwrap_or_else(|wrong| Value::error(format!("ERR {wrong}"))))
@@ -140,10 +140,16 @@ impl Server {
     }
 
     /// Runs a player console command, which either injects a fault or sends a request to a node.
-    fn line(&mut self, node: usize, words: &[Vec<u8>], verb: &str) -> Result<Value, String> {
+    fn line(
+        &mut self,
+        receiver: Option<usize>,
+        words: &[Vec<u8>],
+        verb: &str,
+    ) -> Result<Value, String> {
         if words.iter().any(|word| str::from_utf8(word).is_err()) {
             return Err("control commands must be UTF-8; send binary data to a node's port".into());
         }
+        let node = receiver.unwrap_or(0);
         // Commands are case-insensitive, as in Redis.
         let known = VERBS.iter().find(|v| v.word == verb);
         let mut line: Vec<String> = words.iter().map(|w| quote_if_odd(w)).collect();
@@ -154,6 +160,9 @@ impl Server {
                 plan.nodes.iter().any(|n| n.is_called_by(word))
                     || plan.clients.iter().any(|client| client.name == *word)
             });
+            if known.form.starts_with("NODE") && receiver.is_none() && line.len() == 1 {
+                return Err(format!("usage: {verb} {}", known.form));
+            }
             if known.form.starts_with("NODE") && !named {
                 // Without a node name, the command applies to the node that received it.
                 line.insert(1, quote_if_odd(plan.nodes[node].name.as_bytes()));

@@ -352,3 +352,13 @@ fn a_folder_in_format_1_is_compared() {
     dir.edit("out/search.json", "model 9", "model 8");
     dir.refuses(&words, &["the version of the model: 8 then"]);
 }
+
+#[test]
+fn a_deleted_report_is_not_presented_as_written() {
+    let dir = Workdir::new();
+    let words = format!("{PAIR} --seeds 7..7");
+    dir.hunt(&words).lacks(&["deleted"]);
+    let report = dir.files().into_keys().find(|path| path.ends_with("report.md"));
+    fs::remove_file(dir.0.path().join(report.expect("a report"))).expect("removed");
+    dir.hunt(&words).has(&["report.md (deleted;"]);
+}

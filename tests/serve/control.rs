@@ -25,6 +25,7 @@ fn typos_get_a_suggestion_in_every_state() {
                 ("status", "-ERR Unknown command `status`."),
                 ("n1> FLUSHAL", "-ERR Unknown command `FLUSHAL`. Did you mean `FLUSHALL`?"),
                 ("cluster nodse", "-ERR Unknown command `cluster nodse`. Did you mean `CLUSTER N"),
+                ("kill", "-ERR usage: kill NODE..."),
                 ("kill n9", "-ERR No node is named `n9`"),
                 ("client pause 1000", "-ERR this is the control port"),
                 ("select 3", "-ERR this is the control port"),
