@@ -18,7 +18,8 @@ fn hunt(dir: &Path, options: &[&str]) -> Output {
 
 /// Returns the number of seeds in the report of a search.
 fn seeds_run(report: &Output) -> Option<u32> {
-    report.out.lines().find_map(|line| line.split_once(" seeds")?.0.parse().ok())
+    let total = report.out.lines().find(|line| line.ends_with(" seeds run"))?;
+    total.split(' ').next()?.parse().ok()
 }
 
 /// The search ran out of time after 47 of its 60 seeds.
