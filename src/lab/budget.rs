@@ -18,6 +18,7 @@ use super::measure::{Metrics, measure};
 use super::metric::{self, PHASE, PHASES};
 use super::parallel::par_map_while;
 use super::recovery::RunLength;
+use super::stats::wilson;
 use crate::base::{Dur, Quantiles, Rng};
 use crate::check::{Run, Script};
 use crate::scenario::vary::{Setting, vary};
@@ -97,7 +98,7 @@ pub struct Cost {
     /// Sorted outage durations in ms, from the fault until the new master serves the slots or a
     /// sentinel announces it.
     pub outage: Vec<f64>,
-    /// Number of runs in which no new master took over.
+    /// Number of runs whose outage was not measured, because no new master began to serve.
     pub unserved: usize,
     /// Number of simulated pauses.
     pub paused: usize,
@@ -124,6 +125,10 @@ pub(crate) struct Measured {
     pub cost: Cost,
     pub runs: usize,
     pub not_recovered: usize,
+    /// Whether a replica took over in any run.
+    pub has_failover: bool,
+    /// The upper end of the 95% interval of [`Cost::false_per_week`].
+    pub false_per_week_at_most: f64,
     pub outage: Sample,
     pub phases: Vec<(&'static str, Sample)>,
 }
@@ -255,6 +260,7 @@ fn cost(
     let failovers = failed_over.iter().filter(|&&run| run == Some(true)).count();
     let share = beyond as f64 / (1u64 << 32) as f64;
     let chance = failovers as f64 / paused.max(1) as f64;
+    let long_pauses_per_week = pauses.per_week * masters(&s.plan).len() as f64 * share;
     let cost = Cost {
         timeout,
         phases: phases.iter().map(|(name, all)| (name.to_string(), all.exact().to_vec())).collect(),
@@ -262,10 +268,17 @@ fn cost(
         outage: outage.exact().to_vec(),
         paused,
         failovers,
-        false_per_week: pauses.per_week * masters(&s.plan).len() as f64 * share * chance,
+        false_per_week: long_pauses_per_week * chance,
     };
-    let not_recovered = runs.iter().filter(|run| !metric::has_recovered(run)).count();
-    Some(Measured { cost, runs: runs.len(), not_recovered, outage, phases })
+    Some(Measured {
+        cost,
+        runs: runs.len(),
+        not_recovered: runs.iter().filter(|run| !metric::has_recovered(run)).count(),
+        has_failover: runs.iter().any(|run| metric::get(run, "n_failovers") > Some(0.0)),
+        false_per_week_at_most: long_pauses_per_week * wilson(failovers, paused).high,
+        outage,
+        phases,
+    })
 }
 
 /// Pauses a random master and returns whether that caused a failover. `beyond` is the share of

@@ -15,7 +15,7 @@ use super::bounds::Value;
 use super::formed::Formed;
 use super::measure::measure;
 use super::metric;
-use super::parallel::{par_filter_map, par_map_while};
+use super::parallel::par_map_while;
 use super::recovery::{Recovery, RunLength, recovery};
 use super::stats::{fisher_exact, wilson};
 use crate::base::Dur;
@@ -164,11 +164,6 @@ impl Ending {
                 }
             }
         }
-    }
-
-    /// Returns whether the run's outcome is known to meet this condition.
-    fn is_of(&self, outcome: &Outcome) -> bool {
-        self.of(outcome).0 == Some(true)
     }
 }
 
@@ -398,13 +393,18 @@ fn not_so(
 ) -> Option<String> {
     const TRIED: usize = 100;
     let formed = Formed::default();
-    let is_so = |seed: u64| {
-        go(0) && q.ending.is_of(&formed.run(q.scenario, seed, q.scenario.explained_at(), length))
-    };
-    let others = par_filter_map(TRIED, |i| Some(i as u64 + 1).filter(|seed| is_so(*seed)));
+    let ends_so =
+        |seed: u64| q.ending.of(&formed.run(q.scenario, seed, q.scenario.explained_at(), length)).0;
+    let answers = par_map_while(TRIED, |i| go(0).then(|| ends_so(i as u64 + 1)));
+    let others: Vec<u64> =
+        (1..).zip(&answers).filter(|(_, so)| **so == Some(true)).map(|(seed, _)| seed).collect();
+    let undecided = answers.iter().filter(|so| so.is_none()).count();
     let shown: Vec<String> = others.iter().take(8).map(u64::to_string).collect();
     let more = if others.len() > 8 { ", ..." } else { "" };
     let help = match others.len() {
+        0 if undecided > 0 => {
+            format!("{undecided} of the seeds 1 to {TRIED} end undecided, so try a later `end`")
+        }
         0 => format!("neither does any seed from 1 to {TRIED}"),
         n => format!("{n} of the seeds 1 to {TRIED} do: {}{more}", shown.join(", ")),
     };
@@ -565,7 +565,8 @@ do.resume = "n1"
     fn the_outcome_is_certain_after_the_decisive_event() {
         let s = scenario::parse("coin.toml", COIN, Path::new(".")).unwrap();
         let so = |seed| {
-            "n_failovers > 0".parse::<Ending>().unwrap().is_of(&s.run(seed, Level::Headline))
+            "n_failovers > 0".parse::<Ending>().unwrap().of(&s.run(seed, Level::Headline)).0
+                == Some(true)
         };
         // Use the second seed that fails over, because with the first, the failover is nearly
         // certain from the start.

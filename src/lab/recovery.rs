@@ -148,6 +148,12 @@ fn are_connected(w: &World, a: HostId, b: HostId) -> bool {
     !w.net.is_cut(a, b) && !w.net.is_cut(b, a)
 }
 
+/// Returns the time that steps have added to a round trip between two hosts.
+fn added_delay(w: &World, a: HostId, b: HostId) -> Dur {
+    let one_way = |link| w.net.slow.get(&link).copied().unwrap_or_default();
+    one_way((a, b)) + one_way((b, a))
+}
+
 /// Returns whether a step has held up the reply to a ping for more than half the timeout. Later
 /// pings don't count, because a bad network delays one now and then. `sent_ms` is on the clock of
 /// `host`, and 0 if no ping is unanswered.
@@ -167,8 +173,14 @@ fn cluster(w: &World) -> Recovery {
     let reaches_majority = |&(host, bus): &(HostId, &Bus)| {
         voters.iter().filter(|&&voter| are_connected(w, host, voter)).count() as u32 > bus.size / 2
     };
-    // A node that knows no master with slots is not part of a cluster.
-    let members = running(w).filter(|(_, bus)| bus.rows().iter().any(|row| row.may_vote()));
+    // A node that knows no master with slots is not part of a cluster, and a replica that gets no
+    // reply within the timeout is as good as dead.
+    let is_member = |&(host, bus): &(HostId, &Bus)| {
+        let timeout = Dur::ms(bus.conf.cluster_node_timeout);
+        let is_too_slow = voters.iter().any(|&voter| added_delay(w, host, voter) > timeout);
+        bus.rows().iter().any(|row| row.may_vote()) && (bus.me().may_vote() || !is_too_slow)
+    };
+    let members = running(w).filter(is_member);
     let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
     let Some(&(_, reference)) = majority.first().or(minority.first()) else {
         return Recovery::Complete;
@@ -223,8 +235,10 @@ fn doubts_a_master(w: &World, host: HostId, bus: &Bus) -> bool {
         if row.failed() {
             return true;
         }
-        let is_late =
-            is_held_up(w, host, bus.ping_sent(i as RowIdx), bus.conf.cluster_node_timeout);
+        // As in Redis, any data from the node is a sign of life.
+        let ping_sent = bus.ping_sent(i as RowIdx);
+        let silent_since = if ping_sent == 0 { 0 } else { ping_sent.max(row.data_received) };
+        let is_late = is_held_up(w, host, silent_since, bus.conf.cluster_node_timeout);
         let is_reachable = w.names.owner(row.id).is_some_and(|at| are_connected(w, host, at));
         if is_reachable && (row.timed_out() || is_late) {
             return true;

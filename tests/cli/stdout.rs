@@ -124,7 +124,7 @@ fn escapes_control_characters_in_scenarios() {
         &["run", file][..],
         &["explain", file],
         &["hunt", file, "--seeds", "1..2"],
-        &["no-return", file, "n_failovers < 1", "--futures", "2", "--moments", "2"],
+        &["no-return", file, "won never", "--futures", "2", "--moments", "2"],
     ] {
         let (code, printed) = escaped(words);
         assert!(code != Some(2) && printed.contains("a\\x1b]0;owned\\x07"), "{words:?}: {printed}");

@@ -119,6 +119,8 @@ fn no_end_falsifies_the_statistics_of_a_shutdown_or_a_forced_failover() {
 fn no_end_falsifies_the_statistics_of_a_partition() {
     let cut = "[[step]]\nat = '1s'\ndo.cut = { from = 'n1' }\n";
     check_random_ends("partition", &format!("{CLUSTER}{cut}"), 1000, 4000);
+    let slow = "[[step]]\nat = '1s'\ndo.slow = { from = 'n1', extra = '2s' }\n";
+    check_random_ends("delay", &format!("{CLUSTER}{slow}"), 1000, 10_000);
 }
 
 #[test]
@@ -189,6 +191,13 @@ fn a_late_reply_on_a_congested_network_is_no_outage() {
 }
 
 #[test]
+fn a_manual_failover_recovers_at_once() {
+    let command = "[[step]]\nat = '1s'\ndo.command = { node = 'n4', run = 'CLUSTER FAILOVER' }\n";
+    let scenario = format!("end = '4s'\n{}{command}", CLUSTER.replace("= 1000", "= 3000"));
+    lab(&scenario, "t.toml --trials 20").has(&["all recovered"]);
+}
+
+#[test]
 fn trials_that_an_older_version_cut_short_count_as_not_recovered() {
     let dir = tempfile::tempdir().expect("a folder");
     let words = "t.toml --trials 2 --sweep cluster-node-timeout=500,9000 --set end=5s --out out";
@@ -254,6 +263,16 @@ fn budget_recommends_no_timeout_whose_runs_stay_down() {
 }
 
 #[test]
+fn budget_admits_what_it_does_not_know() {
+    let words = "budget t.toml --trials 2 --timeouts 1000 --pauses '100 p50=600ms'";
+    lab(&format!("{CLUSTER}{KILL}"), words).has(&["(0 of 2 pauses", "could be as high as"]);
+    // The replica takes over, but this client never finds it.
+    let stuck = lab(&format!("{CLUSTER}{APP}library = 'lettuce'\n{KILL}"), words);
+    assert_eq!(stuck.code, Some(0), "{}", stuck.text());
+    stuck.has(&["not recovered: 2 of 2 runs", "the p99 outage is unknown"]);
+}
+
+#[test]
 fn no_return_does_not_decide_what_ended_too_early() {
     let words = "no-return t.toml 'n_failovers > 0' --futures 4 --moments 3";
     let unlimited = lab(&slow_failover(), words);
@@ -272,6 +291,8 @@ fn no_return_does_not_decide_what_ended_too_early() {
     let mixed = lab(&scenario, &words);
     mixed.has(&["futures did not recover", "≥", "the point of no return is unknown"]);
     mixed.lacks(&["It was certain"]);
+    let words = format!("no-return t.toml 'slots_served > 2500' --seed {seed}");
+    lab(&scenario, &words).has(&["of the seeds 1 to 100 end undecided"]);
 }
 
 #[test]

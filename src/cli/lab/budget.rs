@@ -68,7 +68,7 @@ fn try_run(args: &BudgetArgs) -> Result<ExitCode, String> {
         measure_timeouts(&source, &args.timeouts, args.pauses, trials, &|| job.advance(1))?;
     job.bar.finish_and_clear();
     let stopped = job.is_stopped();
-    if !stopped && prices.iter().all(|p| p.cost.outage.is_empty()) {
+    if !stopped && !prices.iter().any(|p| p.has_failover) {
         let scenario = scenario::read(&source).map_err(|d| d.to_string())?;
         return Err(no_takeover(&scenario, args.seed));
     }
@@ -146,7 +146,7 @@ fn text(
             return writeln!(
                 out,
                 "No timeout is recommended: with those that stay below {limit} unnecessary \
-                 failovers per week, too many runs end without a new master."
+                 failovers per week, the p99 outage is unknown."
             );
         }
         let advice = "Try longer ones, or avoid the pauses.";
@@ -158,7 +158,12 @@ fn text(
     let outage = estimate(p.outage.quantile(0.99), |ms| format!("{:.1}", ms / 1000.0));
     let Cost { timeout, false_per_week: rate, .. } = p.cost;
     write!(out, "Use {} {timeout}: the p99 outage is {outage} s, ", judge.directive())?;
-    writeln!(out, "and pauses cause {rate:.3} unnecessary failovers per week (limit: {limit}).")
+    writeln!(out, "and pauses cause {rate:.3} unnecessary failovers per week (limit: {limit}).")?;
+    let at_most = p.false_per_week_at_most;
+    if at_most > limit {
+        writeln!(out, "With this many --trials, the rate could be as high as {at_most:.3} (95%).")?;
+    }
+    Ok(())
 }
 
 fn choice(prices: &[Measured], limit: f64) -> Option<&Measured> {
@@ -213,6 +218,7 @@ fn as_json(args: &BudgetArgs, judge: Detector, prices: &[Measured]) -> Value {
             "pauses_run": p.cost.paused,
             "pauses_that_failed_over": p.cost.failovers,
             "false_failovers_per_week": p.cost.false_per_week,
+            "false_failovers_per_week_at_most": p.false_per_week_at_most,
         })
     };
     json!({

@@ -167,9 +167,14 @@ fn cells((version, found, _): &Row) -> [String; 7] {
         ms(0.99),
         found.not_recovered.to_string(),
         estimate(found.losses.mean(), |n| format!("{n:.1}")),
-        format!("{:.2}", found.elections),
+        elections(found).map_or("?".into(), |n| format!("{n:.2}")),
         format!("{:.0}", found.messages),
     ]
+}
+
+/// Returns the mean number of elections, unless runs that did not recover could change it.
+fn elections(found: &Figures) -> Option<f64> {
+    (found.not_recovered == 0).then_some(found.elections)
 }
 
 fn masters(n: usize) -> String {
@@ -246,7 +251,7 @@ fn as_json(cases: &[Case]) -> Value {
                "outage_ms": quantiles_json(&found.outages(), &[("median", 0.5), ("p99", 0.99)]),
                "unserved": found.unserved, "not_recovered": found.not_recovered,
                "lost_writes_mean": found.mean_lost(),
-               "elections_per_failover": found.elections, "bus_messages_per_s": found.messages,
+               "elections_per_failover": elections(found), "bus_messages_per_s": found.messages,
                "causes": causes.iter().map(cause).collect::<Vec<_>>()})
     };
     let case = |c: &Case| json!({"killed": c.killed, "versions": c.rows.iter().map(one).collect::<Vec<_>>()});
