@@ -300,6 +300,19 @@ impl Shape {
         Ok(rows)
     }
 
+    /// Returns the names of all columns as they are typed. Empty if there is no header.
+    pub(crate) fn column_names(&self, start: &[u8], wanted: &[&[&str]]) -> Vec<String> {
+        let mut rows = Rows::new(start, self.separator, false);
+        let mut names = Vec::new();
+        while self.header.is_some()
+            && rows.line <= self.above
+            && let Ok(Some(row)) = rows.next()
+        {
+            names = row.cells().flat_map(|cell| names_in(cell, wanted)).collect();
+        }
+        names
+    }
+
     fn all_fit(&self, start: &[u8], fits: impl Fn(&Row<'_>) -> bool) -> bool {
         // The last line of a full sample may be incomplete.
         let whole = if start.len() < SAMPLE_BYTES {
@@ -339,7 +352,8 @@ fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
     let mut titled = separator == SEPARATORS[0] || separator_line(start) == Some(separator);
     for _ in 0..ROWS_ABOVE {
         let row = rows.next().ok()??;
-        let names: Vec<String> = row.cells().flat_map(|cell| names_in(cell, wanted)).collect();
+        let typed = row.cells().flat_map(|cell| names_in(cell, wanted));
+        let names: Vec<String> = typed.map(|name| plain_name(&name)).collect();
         let place = |known: &&[&str]| names.iter().position(|n| known.contains(&n.as_str()));
         let columns: Vec<Option<usize>> = wanted.iter().map(place).collect();
         if columns.first()?.is_some() && (titled || columns.iter().flatten().count() > 1) {
@@ -358,18 +372,20 @@ fn header(start: &[u8], separator: u8, wanted: &[&[&str]]) -> Option<Shape> {
 /// to others.
 fn names_in(cell: &[u8], wanted: &[&[&str]]) -> Vec<String> {
     let text = decode_lossy(cell);
-    let parts: Vec<String> = text.split(lookalike::is_wide_separator).map(plain_name).collect();
-    let is_wanted = |part: &String| wanted.iter().any(|names| names.contains(&part.as_str()));
+    let parts: Vec<String> =
+        text.split(lookalike::is_wide_separator).map(|part| part.trim().into()).collect();
+    let is_wanted =
+        |part: &String| wanted.iter().any(|names| names.contains(&plain_name(part).as_str()));
     if parts.iter().any(is_wanted) && !text.contains(['(', '（']) {
         parts
     } else {
-        vec![plain_name(&text)]
+        vec![text.trim().into()]
     }
 }
 
 /// Normalises a column name, so that `Size (bytes)` equals `size`, and `Size in bytes` equals
 /// `size_in_bytes`.
-fn plain_name(cell: &str) -> String {
+pub(crate) fn plain_name(cell: &str) -> String {
     let text = lookalike::normalized(cell).to_lowercase().replace(['_', '-'], " ");
     text.split(['(', '[']).next().unwrap_or("").trim().to_string()
 }

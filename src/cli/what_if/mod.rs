@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use super::{Format, Job, finish, output, read_paste};
 use crate::production::what_if::grow::{add_host, grow};
+use crate::production::what_if::host_map;
 use crate::production::what_if::loss::{Kind, Unit};
 use crate::production::what_if::survey::{Case, Observer, Survey, relapse};
 use crate::production::what_if::{
@@ -89,6 +90,11 @@ fn try_run(args: &WhatIfArgs) -> Result<ExitCode, String> {
         .as_deref()
         .map(|path| Ok::<_, String>((path.display().to_string(), read_paste(path)?)));
     let map = map.transpose()?;
+    if let Some((path, text)) = &map
+        && !args.gate.is_empty()
+    {
+        host_map::check_for_gate(text).map_err(|e| format!("{path}: {e}"))?;
+    }
     if is_sentinel(&text) {
         return sentinels::run(args, &name, &text, map);
     }

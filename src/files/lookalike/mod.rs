@@ -7,10 +7,12 @@
 //! - Keys, values and passwords keep their bytes, and get a note.
 //!
 //! A word in Chinese or another script keeps its own punctuation, as in `机房（一）`. [`twins`]
-//! makes sure that no other name looks the same.
+//! makes sure that no other name looks the same, and [`variants`] that none differs only in
+//! punctuation.
 
 mod class;
 mod twins;
+mod variants;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -19,6 +21,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 pub(crate) use class::Lookalike;
 pub(crate) use twins::twins;
+pub(crate) use variants::variants;
 
 /// Returns every lookalike in the text, with its byte offset.
 pub(crate) fn all(text: &str) -> impl Iterator<Item = (usize, Lookalike)> {

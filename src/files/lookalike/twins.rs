@@ -58,7 +58,7 @@ impl fmt::Display for Twins<'_> {
     }
 }
 
-fn describe(c: char) -> String {
+pub(super) fn describe(c: char) -> String {
     Lookalike::of(c).map_or(format!("U+{:04X} (`{c}`)", u32::from(c)), |l| l.to_string())
 }
 

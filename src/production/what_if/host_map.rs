@@ -1,7 +1,10 @@
 //! Splits a host map into lines and names. It may be typed by hand or saved by a spreadsheet.
 
+use std::collections::BTreeSet;
+
+use crate::base::listed;
 use crate::files::lookalike::{self, ascii, is_wide_separator};
-use crate::files::table::{Row, Shape, whole_number};
+use crate::files::table::{Row, Shape, plain_name, whole_number};
 use crate::text::{NodeName, check_limits};
 
 /// Accepted header names for the node, host, rack, zone and port columns.
@@ -20,6 +23,13 @@ const COLUMNS: [&[&str]; 5] = [
     &["port", "端口", "端口号"],
 ];
 
+/// Names of columns that do not say where a node runs.
+#[rustfmt::skip]
+const REMARKS: [&str; 18] = [
+    "note", "notes", "comment", "comments", "remark", "remarks", "description", "role", "slots",
+    "status", "version", "备注", "说明", "描述", "角色", "状态", "版本", "序号",
+];
+
 /// A line of a host map: its line number and its fields (node, host, rack and zone). The last two
 /// may be missing or empty.
 pub(super) type Line = (u64, Vec<String>);
@@ -30,8 +40,29 @@ pub(super) fn known_columns() -> String {
     format!("write the header as a table with the names {}", names.join(", "))
 }
 
-/// Returns the lines of a host map, without comments and empty lines.
-pub(super) fn lines(text: &str) -> Result<Vec<Line>, String> {
+#[derive(Default)]
+pub(super) struct HostMap {
+    /// The lines, without comments and empty lines.
+    pub lines: Vec<Line>,
+    /// Notes about text that was ignored.
+    pub notes: Vec<String>,
+    /// Names the ignored columns, if the rack or the zone is missing and may be among them.
+    doubt: Option<String>,
+}
+
+/// Fails if a gate could pass only because the racks or zones are in a column that is ignored.
+/// Other mistakes are reported when the map is matched with the nodes.
+pub(crate) fn check_for_gate(text: &str) -> Result<(), String> {
+    match read(text).ok().and_then(|map| map.doubt) {
+        Some(ignored) => Err(format!(
+            "{ignored}, so --gate may miss a fatal rack or zone: name a column `rack` or `zone` \
+             to check it, or `note` to skip it"
+        )),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn read(text: &str) -> Result<HostMap, String> {
     check_limits(text.as_bytes())?;
     let text: String = text.split_inclusive(['\n', '\r']).map(with_plain_separators).collect();
     let shape = Shape::of(text.as_bytes(), &COLUMNS, is_row);
@@ -44,7 +75,8 @@ pub(super) fn lines(text: &str) -> Result<Vec<Line>, String> {
         return Err(format!("line {}: no column of `{header}` is the host: {advice}", shape.above));
     }
     let mut rows = shape.rows(text.as_bytes()).map_err(|e| e.to_string())?;
-    let mut found = Vec::new();
+    let mut map = HostMap::default();
+    let mut filled = BTreeSet::new();
     while let Some(row) = rows.next().map_err(|e| e.to_string())? {
         if is_comment(&String::from_utf8_lossy(row.get(0).unwrap_or(b""))) {
             continue;
@@ -61,9 +93,42 @@ pub(super) fn lines(text: &str) -> Result<Vec<Line>, String> {
             }
             None => (0..row.len()).map(cell).collect::<Result<_, _>>()?,
         };
-        found.push((row.line, words));
+        map.lines.push((row.line, words));
+        for (column, cell) in row.cells().enumerate() {
+            let cell = String::from_utf8_lossy(cell);
+            if !cell.trim().is_empty() && !is_comment(&cell) {
+                filled.insert(column);
+            }
+        }
     }
-    Ok(found)
+    if let Some(header) = &shape.header {
+        filled.retain(|&column| !header.columns.contains(&Some(column)));
+        if let Some(ignored) = ignored(&filled, &shape.column_names(text.as_bytes(), &COLUMNS)) {
+            map.notes.push(format!("{ignored}; only the node, port, host, rack and zone are read"));
+            let lacks_rack_or_zone = header.columns[2..=3].contains(&None);
+            map.doubt = lacks_rack_or_zone.then_some(ignored);
+        }
+    }
+    Ok(map)
+}
+
+/// Names the unused columns, except for those that are known not to be places.
+fn ignored(unused: &BTreeSet<usize>, names: &[String]) -> Option<String> {
+    let mut shown = Vec::new();
+    for &column in unused {
+        let name = names.get(column).map_or("", String::as_str);
+        let plain = plain_name(name);
+        if name.is_empty() {
+            shown.push((column + 1).to_string());
+        } else if !REMARKS.contains(&plain.as_str()) && !COLUMNS[0].contains(&plain.as_str()) {
+            shown.push(format!("`{name}`"));
+        }
+    }
+    match &shown[..] {
+        [] => None,
+        [one] => Some(format!("column {one} of the host map is ignored")),
+        several => Some(format!("columns {} of the host map are ignored", listed(several))),
+    }
 }
 
 /// Moves the port, which is the last of the cells, to the node's address.
@@ -122,37 +187,65 @@ fn is_row(row: &Row<'_>) -> bool {
 }
 
 /// Splits hand-typed lines into words.
-fn words(text: &str) -> Result<Vec<Line>, String> {
+fn words(text: &str) -> Result<HostMap, String> {
     let end = if text.contains('\n') { '\n' } else { '\r' };
-    let mut found = Vec::new();
+    let mut map = HostMap::default();
     for (number, line) in (1..).zip(text.split(end)) {
         if is_comment(line) {
             continue;
         }
-        let words = split(line.trim_end()).map_err(|e| format!("{number}: {e}"))?;
+        let (content, comment) = line.trim_end().split_at(comment_start(line.trim_end()));
+        let is_attached = !comment.is_empty() && !content.ends_with([' ', '\t', ',']);
+        if is_attached && map.notes.is_empty() {
+            map.notes.push(format!(
+                "`{comment}` in line {number} of the host map is read as a comment; if a name \
+                 contains `#`, put it in quotes"
+            ));
+        }
+        let words = split(content).map_err(|e| format!("{number}: {e}"))?;
         if !words.is_empty() {
-            found.push((number, words));
+            map.lines.push((number, words));
         }
     }
-    Ok(found)
+    Ok(map)
 }
 
-/// Splits a line at spaces and commas outside quotes, and removes its comment. A `#` inside a word,
-/// as in `rack#1`, starts no comment.
+/// Returns the offset of the comment in a line, or its length if there is none.
+fn comment_start(line: &str) -> usize {
+    let mut is_in_quotes = false;
+    for (at, c) in line.char_indices() {
+        is_in_quotes ^= ascii(c) == '"';
+        if ascii(c) == '#' && !is_in_quotes {
+            let before = line[..at].rsplit([' ', '\t', ',']).next().unwrap_or_default();
+            let after = line[at + c.len_utf8()..].split([' ', '\t', ',']).next();
+            if !is_number_sign(before, after.unwrap_or_default()) {
+                return at;
+            }
+        }
+    }
+    line.len()
+}
+
+/// Returns whether a `#` between these parts of a word joins a name and its number, as in `rack#1`
+/// and `1#主机`.
+fn is_number_sign(before: &str, after: &str) -> bool {
+    let is_number = |part: &str| !part.is_empty() && part.chars().all(char::is_numeric);
+    is_number(before) && !after.is_empty()
+        || is_number(after) && before.ends_with(|c: char| !c.is_numeric())
+}
+
+/// Splits a line at spaces and commas outside quotes.
 fn split(line: &str) -> Result<Vec<String>, String> {
     let mut words = Vec::new();
     let mut word = String::new();
     let mut is_in_quotes = false;
     let mut has_quotes = false;
-    let mut chars = line.chars().peekable();
-    while let Some(c) = chars.next() {
-        let ends_word = chars.peek().is_none_or(|next| next.is_whitespace());
+    for c in line.chars() {
         match ascii(c) {
             '"' => {
                 is_in_quotes = !is_in_quotes;
                 has_quotes = true;
             }
-            '#' if !is_in_quotes && (word.is_empty() || ends_word) => break,
             ' ' | '\t' | ',' if !is_in_quotes && c.is_ascii() => {
                 words.push(name(&word, has_quotes)?);
                 word.clear();

@@ -111,7 +111,9 @@ impl Layout {
             id: m.id.clone(),
             hostname: m.hostname.clone(),
         };
-        let found = places_of(name, text, &self.members.iter().map(key).collect::<Vec<_>>())?;
+        let (found, notes) =
+            places_of(name, text, &self.members.iter().map(key).collect::<Vec<_>>())?;
+        self.notes.extend(notes);
         for (m, at) in self.members.iter_mut().zip(found) {
             (m.host, m.rack, m.zone) = (at.host, at.rack, at.zone);
             m.maybe.clear();

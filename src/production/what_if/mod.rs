@@ -12,7 +12,7 @@ mod answers;
 pub(crate) mod compare;
 pub(crate) mod extract;
 pub mod grow;
-mod host_map;
+pub(crate) mod host_map;
 pub mod layout;
 pub mod loss;
 pub mod moves;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use super::host_map::{known_columns, lines};
+use super::host_map::{self, known_columns};
 use crate::files::lookalike;
 use crate::text::paste::without_colours;
 
@@ -43,24 +43,27 @@ pub fn places(name: &str, text: &str, keys: &[(&str, &str)]) -> Result<Vec<Place
         id: id.into(),
         hostname: String::new(),
     };
-    places_of(name, text, &keys.iter().map(key).collect::<Vec<_>>())
+    Ok(places_of(name, text, &keys.iter().map(key).collect::<Vec<_>>())?.0)
 }
+
+/// The place of each process, and notes about the host map.
+type Matched = (Vec<Place>, Vec<String>);
 
 /// Like [`places`], but a process can also be referred to by its hostname instead of its IP
 /// address.
-pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
+pub(super) fn places_of(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<String>> {
     match_lines(name, text, keys).map_err(|errors| lookalike::explain(errors, name, text))
 }
 
-fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<String>> {
+fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Matched, Vec<String>> {
     let mut wrong = Vec::new();
     // Each node's location and the map line that it came from. The flag is false if the line names
     // a host without a port and could therefore match several nodes.
     let mut found: Vec<Option<(bool, u64, Place)>> = vec![None; keys.len()];
     let (names, mut spellings) = (Names::new(keys), BTreeMap::new());
-    let lines = lines(text).map_err(|e| vec![format!("{name}: {e}")])?;
-    let first_line = lines.first().map(|(line, _)| *line);
-    for (line, mut words) in lines {
+    let map = host_map::read(text).map_err(|e| vec![format!("{name}: {e}")])?;
+    let first_line = map.lines.first().map(|(line, _)| *line);
+    for (line, mut words) in map.lines {
         let at = format!("{name}:{line}");
         if let [node, port, ..] = &words[..]
             && let addr = format!("{node}:{port}")
@@ -121,8 +124,21 @@ fn match_lines(name: &str, text: &str, keys: &[Key]) -> Result<Vec<Place>, Vec<S
     let mut places: Vec<Place> = found.into_iter().flatten().map(|(.., place)| place).collect();
     let spelled = places.iter().flat_map(|p| [Some(&p.host), p.rack.as_ref(), p.zone.as_ref()]);
     reject_twins(name, spelled.flatten().map(String::as_str))?;
+    reject_variants(name, &places)?;
     complete_hosts(&mut places);
-    Ok(places)
+    Ok((places, map.notes))
+}
+
+/// Rejects two hosts, racks or zones that are probably the same.
+fn reject_variants(file: &str, places: &[Place]) -> Result<(), Vec<String>> {
+    let hosts = lookalike::variants(places.iter().map(|p| p.host.as_str()));
+    let racks = lookalike::variants(places.iter().filter_map(|p| p.rack.as_deref()));
+    let zones = lookalike::variants(places.iter().filter_map(|p| p.zone.as_deref()));
+    let help = "write both the same way, or make them clearly different";
+    match hosts.or(racks).or(zones) {
+        Some(found) => Err(vec![format!("{file}: {found}: {help}")]),
+        None => Ok(()),
+    }
 }
 
 /// Rejects different names that look the same.

@@ -129,7 +129,9 @@ impl Watch {
         // known.
         let key =
             |p: &Process| Key { addr: p.addr.clone(), id: String::new(), hostname: p.host.clone() };
-        let found = places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
+        let (found, notes) =
+            places_of(name, text, &self.processes.iter().map(key).collect::<Vec<_>>())?;
+        self.notes.extend(notes);
         for (p, at) in self.processes.iter_mut().zip(found) {
             (p.host, p.rack, p.zone) = (at.host, at.rack, at.zone);
             p.maybe.clear();
