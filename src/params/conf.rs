@@ -1,11 +1,11 @@
 //! Parses redis.conf and sentinel.conf, and reports all errors with their positions.
 
-use std::fmt;
+use std::{fmt, ops::Range};
 
 use super::effect::{ignored, ignored_by_sentinel};
 use super::sentinel::{self, LINES, Line, Mistake, SentinelConf};
-use super::{Config, DIRECTIVES, Directive, LATER, Source, directive, later, nearest};
-use crate::files::lookalike;
+use super::{Config, DIRECTIVES, Directive, Kind, LATER, Source, directive, later, nearest};
+use crate::files::lookalike::{self, Lookalike};
 use crate::resp::split_words;
 
 /// Maximum size of a configuration file, about ten times the size of the largest one that ships
@@ -213,6 +213,9 @@ struct Reader<'a> {
     /// Whether a `sentinel` line may have been dropped, because of unbalanced quotes or a
     /// lookalike.
     sentinel_cut: bool,
+    /// Lookalikes in the names of monitored masters. They are reported only along with other
+    /// errors, since a name that is always written the same way works.
+    suspects: Vec<(Place, Lookalike)>,
 }
 
 impl<'a> Reader<'a> {
@@ -228,6 +231,7 @@ impl<'a> Reader<'a> {
             errors,
             sentinel: None,
             sentinel_cut: false,
+            suspects: Vec::new(),
         }
     }
 
@@ -242,12 +246,16 @@ impl<'a> Reader<'a> {
         }
         let place = Place { line, start, len: bytes.len() };
         let at = |from: usize, to: usize| Place { line, start: start + from, len: to - from };
-        if let Ok(text) = str::from_utf8(bytes)
-            && let Some((from, found)) = lookalike::strays(&text[..checked_len(text)]).next()
-        {
-            self.sentinel_cut = true;
+        let text = str::from_utf8(bytes).unwrap_or_default();
+        let master = master_name(text);
+        for (from, found) in lookalike::strays(&text[..checked_len(text)]) {
             let place = at(from, from + found.found.len_utf8());
-            self.fail(place, format!("unexpected character {found}")).help = Some(found.fix());
+            if master.contains(&from) {
+                self.suspects.push((place, found));
+                continue;
+            }
+            self.sentinel_cut = true;
+            self.unexpected(place, found);
             return;
         }
         let words = match split_words(bytes) {
@@ -390,12 +398,21 @@ impl<'a> Reader<'a> {
                 error.nearest = None;
             }
         }
+        if (1..MAX_CONF_ERRORS).contains(&self.errors.len())
+            && let Some(&(place, found)) = self.suspects.first()
+        {
+            self.unexpected(place, found);
+        }
         let Reader { config, settings, unmodelled, errors, .. } = self;
         if errors.is_empty() {
             Ok(ConfFile { config, settings, unmodelled, sentinel })
         } else {
             Err(errors)
         }
+    }
+
+    fn unexpected(&mut self, place: Place, found: Lookalike) {
+        self.fail(place, format!("unexpected character {found}")).help = Some(found.fix());
     }
 
     /// Records an error along with its source line, truncated to [`SCREEN`] characters, and the
@@ -430,29 +447,52 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Directives and options of `sentinel` whose values are passwords or paths. Any character may be
-/// meant there.
+/// Returns whether a directive or an option of `sentinel` takes free text, such as a password, a
+/// path or a title. Any character may be meant there.
 pub(crate) fn takes_exact_bytes(name: &str) -> bool {
-    const OTHERS: [&str; 6] =
-        ["auth-pass", "sentinel-pass", "user", "dir", "include", "loadmodule"];
-    OTHERS.iter().any(|other| other.eq_ignore_ascii_case(name))
-        || directive(name).is_some_and(Directive::is_sensitive)
+    const OTHERS: &str = "auth-pass auth-user sentinel-pass sentinel-user notification-script \
+                          client-reconfig-script user include loadmodule rename-command";
+    const ADDRESSES: [&str; 4] = [
+        "bind-source-addr",
+        "cluster-announce-ip",
+        "cluster-announce-hostname",
+        "replica-announce-ip",
+    ];
+    let is_text = |kind: Kind| matches!(kind, Kind::Text(_));
+    OTHERS.split(' ').any(|other| other.eq_ignore_ascii_case(name))
+        || directive(name).is_some_and(|d| is_text(d.kind) && !ADDRESSES.contains(&d.name))
+        || later(name).is_some_and(|later| is_text(later.kind))
 }
 
 /// Returns the length of the part of a line in which lookalikes are mistakes: the directive with
-/// its names and numbers, up to any password or path.
+/// its names and numbers, up to any free text.
 fn checked_len(line: &str) -> usize {
-    let words: Vec<&str> = line.split_ascii_whitespace().take(3).collect();
-    let is_sentinel = |word: &str| word.eq_ignore_ascii_case("sentinel");
+    let words: Vec<&str> = line.split_ascii_whitespace().take(4).collect();
     let last = match words[..] {
-        [name, ..] if takes_exact_bytes(name) => name,
-        [name, option, master] if is_sentinel(name) && option.eq_ignore_ascii_case("auth-pass") => {
-            master
-        }
+        [name, ..] if takes_exact_bytes(name) || is_of_module(name) => name,
+        [name, option, master, _] if is_sentinel(name) && takes_exact_bytes(option) => master,
         [name, option, _] if is_sentinel(name) && takes_exact_bytes(option) => option,
         _ => return line.len(),
     };
-    last.as_ptr() as usize - line.as_ptr() as usize + last.len()
+    range_in(line, last).end
+}
+
+/// Returns the position of the master's name in a `sentinel` line. Empty if there is none.
+fn master_name(line: &str) -> Range<usize> {
+    match line.split_ascii_whitespace().take(4).collect::<Vec<_>>()[..] {
+        [name, _, master, _] if is_sentinel(name) => range_in(line, master),
+        _ => 0..0,
+    }
+}
+
+fn is_sentinel(word: &str) -> bool {
+    word.eq_ignore_ascii_case("sentinel")
+}
+
+/// Returns the position of `word`, which must be a slice of `line`.
+fn range_in(line: &str, word: &str) -> Range<usize> {
+    let start = word.as_ptr() as usize - line.as_ptr() as usize;
+    start..start + word.len()
 }
 
 /// Returns whether a name has the form `module.setting`, or belongs to a module of Redis 8.

@@ -1,6 +1,8 @@
-//! Invisible and full-width characters in a scenario. They are errors in its syntax and names, get
-//! a note in data such as Redis keys, and are welcome in prose.
+//! Invisible and full-width characters in a scenario. They are errors in its syntax, get a note in
+//! data such as Redis keys, and are welcome in prose. A name that the author chose may have them if
+//! it is always written the same way.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use toml::de::DeValue;
@@ -17,6 +19,12 @@ const FREE: &str =
 
 /// Keys whose values are data that a server stores or sends.
 const DATA: &str = "key tag value is starts contains prints with";
+
+/// Keys whose values are names that the author chooses.
+const CHOSEN: &str = "host hosts rack racks zone zones master";
+
+/// Words of an administrative command or of redis-cli that are followed by keys or free text.
+const BEFORE_DATA: &str = "keyslot setname setinfo object digest-value populate call -a --pass";
 
 /// Commands whose arguments are names, addresses and settings instead of keys and values.
 const ADMIN_COMMANDS: &str = "cluster sentinel config replicaof slaveof failover client debug info \
@@ -92,24 +100,36 @@ fn unexpected(span: Range<usize>, found: Lookalike) -> Problem {
 }
 
 /// The lookalikes in the keys and strings of a scenario.
+#[derive(Default)]
 pub(super) struct Found<'a> {
     text: &'a str,
     pub problems: Vec<Problem>,
-    /// The first lookalike in data, with its byte offset.
-    in_data: Option<(usize, Lookalike)>,
+    /// The offset of the first lookalike that is kept, and the note about it.
+    kept: Option<(usize, String)>,
+    /// The spellings of each chosen name, by its normalised form.
+    spellings: BTreeMap<String, BTreeSet<String>>,
+    /// The chosen names that contain a lookalike, in their normalised form.
+    unusual: Vec<(String, Range<usize>, Lookalike)>,
 }
 
 impl<'a> Found<'a> {
     pub fn of(text: &'a str, tree: &Value<'_>) -> Found<'a> {
-        let mut found = Found { text, problems: Vec::new(), in_data: None };
+        let mut found = Found { text, ..Found::default() };
         found.visit(&mut Vec::new(), tree);
+        for (name, span, lookalike) in std::mem::take(&mut found.unusual) {
+            if found.spellings[&name].len() > 1 {
+                found.problems.push(unexpected(span, lookalike));
+            } else {
+                found.keep(span.start, || format!("{lookalike} is kept as part of the name"));
+            }
+        }
         found
     }
 
-    /// Returns the note about data, which begins with its line number.
+    /// Returns the note about the first lookalike that is kept. It begins with the line number.
     pub fn note(&self) -> Option<String> {
-        let (at, found) = self.in_data?;
-        Some(format!("{}: {}", line_of(self.text, at), kept(found)))
+        let (at, note) = self.kept.as_ref()?;
+        Some(format!("{}: {note}", line_of(self.text, *at)))
     }
 
     /// Checks a value. `path` has the keys that lead to it.
@@ -133,9 +153,11 @@ impl<'a> Found<'a> {
             }
             DeValue::String(text) => match path[..] {
                 [.., "command", "run"] => self.command(text, value.span()),
+                [.., "redis-cli", "run"] => self.arguments(text, value.span()),
                 [.., "key", "name"] => self.data(text, value.span()),
                 [.., "picture", "keys"] => {}
                 [.., key] if is_in(FREE, key) => {}
+                [.., key] if is_in(CHOSEN, key) => self.chosen(text, value.span()),
                 [.., key] if is_verbatim(key) => self.data(text, value.span()),
                 _ => self.name(text, value.span()),
             },
@@ -143,34 +165,65 @@ impl<'a> Found<'a> {
         }
     }
 
+    /// Checks a name with a fixed spelling, or a reference to a place, such as `host:db1`.
     fn name(&mut self, name: &str, span: Range<usize>) {
-        // A character that is written as an escape, such as `\u00a0`, is meant.
-        let is_typed = |(_, l): &(usize, Lookalike)| self.text[span.clone()].contains(l.found);
-        if let Some((_, found)) = lookalike::strays_in_name(name).find(is_typed) {
+        if let Some(("host" | "rack" | "zone", place)) = name.split_once(':') {
+            self.chosen(place, span);
+        } else if let Some(found) = self.stray(name, &span) {
             self.problems.push(unexpected(span, found));
         }
     }
 
+    fn chosen(&mut self, name: &str, span: Range<usize>) {
+        let normalized = lookalike::normalized(name);
+        self.spellings.entry(normalized.clone()).or_default().insert(name.into());
+        if let Some(found) = self.stray(name, &span) {
+            self.unusual.push((normalized, span, found));
+        }
+    }
+
+    fn stray(&self, name: &str, span: &Range<usize>) -> Option<Lookalike> {
+        // A character that is written as an escape, such as `\u00a0`, is meant.
+        let is_typed = |l: &Lookalike| self.text[span.clone()].contains(l.found);
+        lookalike::strays_in_name(name).map(|(_, found)| found).find(is_typed)
+    }
+
     fn data(&mut self, text: &str, span: Range<usize>) {
-        if let Some(found) = lookalike::first(text)
-            && self.in_data.is_none_or(|(first, _)| span.start < first)
-        {
-            self.in_data = Some((span.start, found));
+        if let Some(found) = lookalike::first(text) {
+            self.keep(span.start, || kept(found));
+        }
+    }
+
+    fn keep(&mut self, at: usize, note: impl FnOnce() -> String) {
+        if self.kept.as_ref().is_none_or(|(first, _)| at < *first) {
+            self.kept = Some((at, note()));
         }
     }
 
     fn command(&mut self, line: &str, span: Range<usize>) {
-        let mut words = line.split_ascii_whitespace();
-        let command = words.next().unwrap_or_default();
-        self.name(command, span.clone());
-        let mut is_data = !is_in(ADMIN_COMMANDS, command);
-        for word in words {
+        let command = line.split_ascii_whitespace().next().unwrap_or_default();
+        if is_in(ADMIN_COMMANDS, command) {
+            self.arguments(line, span);
+        } else {
+            self.name(command, span.clone());
+            self.data(line, span);
+        }
+    }
+
+    /// Checks the words of an administrative command or of redis-cli.
+    fn arguments(&mut self, line: &str, span: Range<usize>) {
+        let words: Vec<&str> = line.split_ascii_whitespace().collect();
+        let mut is_data = false;
+        for (position, word) in words.iter().enumerate() {
+            let is_master = position == 2 && words[0].eq_ignore_ascii_case("sentinel");
             if is_data {
                 self.data(word, span.clone());
+            } else if is_master {
+                self.chosen(word, span.clone());
             } else {
                 self.name(word, span.clone());
             }
-            is_data |= takes_exact_bytes(word);
+            is_data |= takes_exact_bytes(word) || is_in(BEFORE_DATA, word);
         }
         self.problems.dedup();
     }

@@ -77,7 +77,9 @@ impl Sample {
                 let is_reported = is_named && (self.has_keys || got.code == Some(2));
                 // A byte order mark at the start of a file is not part of a key.
                 let may_be_clean = !self.has_keys || garbled.contains("\0\u{feff}");
-                let is_right = is_reported || may_be_clean && is_clean(&got);
+                let is_clean_but_noted =
+                    is_named && got.code == clean.code && without_name_note(&got.out) == clean.out;
+                let is_right = is_reported || is_clean_but_noted || may_be_clean && is_clean(&got);
                 assert!(
                     is_right,
                     "{c:?} in {garbled:?}:\n{}\nclean:\n{}",
@@ -87,6 +89,11 @@ impl Sample {
             }
         }
     }
+}
+
+/// Removes the note that a scenario gets for a name with only one spelling.
+fn without_name_note(out: &str) -> String {
+    out.split_inclusive('\n').filter(|line| !line.contains("is kept as part of the name")).collect()
 }
 
 #[derive(Clone, Copy)]

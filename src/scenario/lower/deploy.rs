@@ -184,7 +184,7 @@ impl Lower {
         None
     }
 
-    /// Notes lookalikes in passwords and paths. Elsewhere in a file, they are errors.
+    /// Notes lookalikes in free text and names of masters. Elsewhere in a file, they are errors.
     fn note_lookalikes(&mut self, file: &str, read: &ConfFile) {
         for setting in &read.settings {
             let Some((_, found)) = setting.words.iter().flat_map(|word| strays(word)).next() else {

@@ -4,11 +4,12 @@ use std::net::Ipv4Addr;
 
 use super::Lower;
 use crate::base::address;
-use crate::files::lookalike::twins;
+use crate::files::lookalike::{twins, variants};
 use crate::world::plan::NodeSpec;
 
 impl Lower {
-    /// Reports names of nodes, clients, places or monitored masters that only look the same.
+    /// Reports names of nodes, clients, places or monitored masters that only look the same, and
+    /// notes places that differ only in punctuation.
     pub(super) fn reject_twins(&mut self) {
         let mut names: Vec<&str> = Vec::new();
         let nodes = self.nodes.iter().map(|n| (&n.name, &n.place));
@@ -20,6 +21,14 @@ impl Lower {
         }
         for sentinel in self.nodes.iter().filter_map(|n| n.sentinel.as_ref()) {
             names.extend(sentinel.masters.iter().map(|master| master.name.as_str()));
+        }
+        let nodes = self.nodes.iter().map(|n| &n.place);
+        let places: Vec<_> = nodes.chain(self.clients.iter().map(|c| &c.place)).collect();
+        let hosts = variants(places.iter().filter_map(|p| p.host.as_deref()));
+        let racks = variants(places.iter().filter_map(|p| p.rack.as_deref()));
+        let zones = variants(places.iter().filter_map(|p| p.zone.as_deref()));
+        if let Some(found) = hosts.or(racks).or(zones) {
+            self.notes.push(format!("{found}; they count as two places"));
         }
         let Some(found) = twins(names) else { return };
         let span = self.text.find(found.odd).map_or(0..0, |at| at..at + found.odd.len());
