@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Source;
+use super::{Source, numbered::has_line_numbers};
 use crate::base::listed;
-use crate::text::paste::log::Unwrapper;
+use crate::text::paste::{line_number, log::Unwrapper};
 use crate::trace::read::{self, Line, is_broken, is_id, line};
 
 /// Maximum number of node ids to remember from a log. If any log contains more, writers are not
@@ -60,13 +60,16 @@ pub(super) struct Writers {
     /// Whether to tell processes apart by pid, because their output is interleaved and their names
     /// are missing or identical.
     by_pid: bool,
+    /// Whether the lines begin with line numbers, which are not names.
+    is_numbered: bool,
     last: usize,
 }
 
 impl Writers {
     /// Returns the index of the process that wrote a line. Adds the process if it is new.
     pub fn of(&mut self, from: Option<&str>, pid: u32) -> usize {
-        let from = from.unwrap_or("");
+        let is_name = |label: &&str| !self.is_numbered || line_number(label).is_none();
+        let from = from.filter(is_name).unwrap_or("");
         let is_pid = |rest: &str| rest.strip_prefix('#').is_some_and(|n| n.parse() == Ok(pid));
         let is_rest = |rest: &str| if self.by_pid { is_pid(rest) } else { rest.is_empty() };
         let is_it = |name: &str| name.strip_prefix(from).is_some_and(is_rest);
@@ -86,10 +89,18 @@ impl Looked {
     /// Other lines are tolerated, because they occur in crash reports.
     pub fn at(log: &impl Source, wrong: &mut Vec<String>) -> Looked {
         let mut looked = Looked::default();
+        let is_numbered = match has_line_numbers(log) {
+            Ok(is_numbered) => is_numbered,
+            Err(e) => {
+                wrong.push(e);
+                return looked;
+            }
+        };
+        looked.writers.is_numbered = is_numbered;
         let mut read = looked.read(log);
         if read == Ok(true) {
             looked = Looked::default();
-            looked.writers.by_pid = true;
+            looked.writers = Writers { by_pid: true, is_numbered, ..Writers::default() };
             read = looked.read(log);
         }
         if let Err(e) = read {

@@ -16,6 +16,7 @@ mod cluster;
 mod gunzip;
 mod ids;
 mod look;
+mod numbered;
 pub mod outage;
 pub mod sentinel;
 pub mod sentinel_metrics;

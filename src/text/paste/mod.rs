@@ -94,6 +94,7 @@ impl Pasted<'_> {
 pub fn clean(text: &str) -> Pasted<'_> {
     let mut lines = without_clutter(lines(text).map(|line| plain(without_colours(line))));
     leave_out_line_numbers(&mut lines);
+    leave_out_alternating_numbers(&mut lines);
     join(text, &lines)
 }
 
@@ -138,6 +139,30 @@ fn leave_out_line_numbers(lines: &mut [Line<'_>]) {
             }
         }
     }
+}
+
+/// Removes line numbers that each stand above their line, as copied from an HTML table.
+fn leave_out_alternating_numbers(lines: &mut [Line<'_>]) {
+    let is_kept = |line: &&mut Line<'_>| !line.out && !line.text.trim().is_empty();
+    let numbers: Vec<_> = lines.iter_mut().filter(is_kept).step_by(2).collect();
+    let counts_on = numbers.iter().zip(1_usize..).all(|(l, n)| l.text.trim().parse() == Ok(n));
+    if counts_on && numbers.len() > 2 {
+        for line in numbers {
+            line.leave_out();
+        }
+    }
+}
+
+/// Parses a line number such as `12`, `L12` or `12:`.
+pub(crate) fn line_number(label: &str) -> Option<u64> {
+    label.strip_prefix('L').unwrap_or(label).trim_end_matches(':').parse().ok()
+}
+
+/// Returns whether the labels of successive lines are line numbers rather than names of hosts,
+/// which would repeat.
+pub(crate) fn are_line_numbers<'a>(labels: impl Iterator<Item = &'a str>) -> bool {
+    let numbers: Option<Vec<u64>> = labels.map(line_number).collect();
+    numbers.is_some_and(|numbers| numbers.len() > 1 && numbers.is_sorted_by(|a, b| a < b))
 }
 
 /// Puts the cleaned lines of `text` together again.

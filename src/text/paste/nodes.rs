@@ -3,7 +3,7 @@
 use std::{borrow::Cow, collections::BTreeMap};
 
 use super::table::{Table, tables};
-use super::{Kind, LeftOut, Pasted, clean, mistaken};
+use super::{Kind, LeftOut, Pasted, are_line_numbers, clean, mistaken};
 use crate::files::lookalike;
 use crate::resp::split_words;
 use crate::text::{NodesText, TextError, check_limits, is_check, parse_check, parse_nodes};
@@ -130,9 +130,16 @@ fn at_lines(mut errors: Vec<TextError>, lines: &[usize]) -> Vec<TextError> {
 /// name, groups the lines by host and strips the prefixes.
 fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
     let numbered = || (1..).zip(text.lines());
-    let (mut known, mut hosts) = (BTreeMap::new(), Vec::<Vec<(usize, &str)>>::new());
+    let mut labelled = Vec::new();
     for (number, line) in numbered().filter(|(_, line)| !line.trim().is_empty()) {
         let Some((host, rest)) = host(line) else { return vec![numbered().collect()] };
+        labelled.push((host, number, rest));
+    }
+    if are_line_numbers(labelled.iter().map(|(label, ..)| *label)) {
+        return vec![labelled.into_iter().map(|(_, number, rest)| (number, rest)).collect()];
+    }
+    let (mut known, mut hosts) = (BTreeMap::new(), Vec::<Vec<(usize, &str)>>::new());
+    for (host, number, rest) in labelled {
         let at = *known.entry(host).or_insert(hosts.len());
         if at == hosts.len() {
             hosts.push(Vec::new());

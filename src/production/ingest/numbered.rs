@@ -1,0 +1,51 @@
+//! Detects logs that were copied together with their line numbers.
+
+use std::collections::BTreeSet;
+
+use super::Source;
+use crate::text::paste::{are_line_numbers, log::Unwrapper};
+use crate::trace::read::line;
+
+/// Number of log lines to look at.
+const SAMPLE_LINES: usize = 50;
+
+/// Returns whether the labels before the lines, as in `12 | `, are line numbers instead of names.
+///
+/// # Errors
+/// Fails if line numbers are joined to the pids, because it is not clear where a pid begins.
+pub(super) fn has_line_numbers(log: &impl Source) -> Result<bool, String> {
+    let mut unwrapper = Unwrapper::default();
+    let mut labels = Vec::new();
+    let mut pids = Vec::new();
+    // The callback returns an error to stop reading. Real errors recur when the whole log is read.
+    let _ = log.read(&mut |_, text| {
+        let unwrapped = unwrapper.line(text);
+        if let Some(line) = line(unwrapped.text) {
+            labels.push(unwrapped.from.unwrap_or_default().to_string());
+            pids.push(line.pid.to_string());
+        }
+        if pids.len() < SAMPLE_LINES { Ok(()) } else { Err(String::new()) }
+    });
+    if labels.iter().all(String::is_empty) && begin_with_line_numbers(&pids) {
+        return Err(format!(
+            "{}: line numbers seem to be joined to the pids ({}, ...): copy the log without them",
+            log.name(),
+            pids[..3].join(", ")
+        ));
+    }
+    Ok(are_line_numbers(labels.iter().map(String::as_str)))
+}
+
+fn begin_with_line_numbers(pids: &[String]) -> bool {
+    let steps = pids.windows(2).filter(|pair| counts_on(&pair[0], &pair[1])).count();
+    let never_repeat = pids.iter().collect::<BTreeSet<_>>().len() == pids.len();
+    never_repeat && steps >= 3 && steps * 2 >= pids.len()
+}
+
+/// Returns whether two numbers have the same ending after consecutive numbers, like 91001 and
+/// 101001.
+fn counts_on(first: &str, second: &str) -> bool {
+    let ending = first.bytes().rev().zip(second.bytes().rev()).take_while(|(a, b)| a == b).count();
+    let head = |pid: &str| pid[..pid.len() - ending].parse::<u64>().ok();
+    ending > 0 && head(first).is_some_and(|number| head(second) == Some(number + 1))
+}
