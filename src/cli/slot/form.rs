@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 
 use super::input::{Counted, InputError, count_delimited};
 use super::sheet::{count_csv, list_shape};
-use super::{dumped, quoted, replies, source::List, spread, terminal};
+use super::{decorated, dumped, quoted, replies, source::List, spread, terminal};
 use crate::text::paste::{Kind, kind};
 
 /// Counts the keys of a list in any format. With `csv`, the list is read as a table unless it is
@@ -75,6 +75,8 @@ fn lines(
             "treated as one key per line, but it has a header: use --csv to read a table".into(),
         );
     }
+    let sample = list.sample().0;
+    notes.extend(decorated::note(sample).or_else(|| decorated::indent_note(sample)));
     let (end, marked) = (list.end(), list.marked);
     let counted = count_delimited(list.input(), end, threads)?;
     let mut left_out = Vec::new();

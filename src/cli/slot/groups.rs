@@ -7,7 +7,7 @@ use std::io::{self, BufRead, BufReader, Read, Write};
 use serde::ser::{Error as _, SerializeMap as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
-use super::{GroupRow, braces::Proposal, key_row, layout::Layout, odd::OddKeys};
+use super::{GroupRow, braces::Proposal, key_row, layout::Layout, odd::OddKeys, source::is_fence};
 use crate::files::decode_lossy;
 use crate::files::lookalike::{Lookalike, ascii};
 use crate::slot::key_slot;
@@ -35,6 +35,8 @@ struct Doubts {
     has_two_keys: bool,
     /// The first line that seems to have another separator, and that character.
     separator: Option<(u64, char)>,
+    /// The first line that is the fence of a code block.
+    fence: Option<u64>,
 }
 
 impl Doubts {
@@ -78,6 +80,9 @@ impl<'a, R: Read> Groups<'a, R> {
     pub fn notes(&self) -> Vec<String> {
         let doubts = self.doubts.borrow();
         let mut notes = Vec::new();
+        if let Some(line) = doubts.fence {
+            notes.push(format!("ignored the fences of code blocks, the first in line {line}"));
+        }
         if !doubts.has_two_keys && self.seen.get() > 0 {
             notes.push("no group has two keys, so none can cross slots".into());
         }
@@ -116,6 +121,10 @@ impl<'a, R: Read> Groups<'a, R> {
             }
             let keys = || line.split(u8::is_ascii_whitespace).filter(|k| !k.is_empty());
             let Some(first) = keys().next().map(key_slot) else { continue };
+            if keys().nth(1).is_none() && is_fence(&decode_lossy(line.trim_ascii())) {
+                self.doubts.borrow_mut().fence.get_or_insert(number);
+                continue;
+            }
             self.seen.set(self.seen.get() + 1);
             self.doubts.borrow_mut().add(number, keys());
             if keys().all(|key| key_slot(key) == first) {

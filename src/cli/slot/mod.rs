@@ -18,6 +18,7 @@ use serde::Serialize;
 pub mod bench;
 mod braces;
 mod chance;
+mod decorated;
 mod dumped;
 mod form;
 mod groups;
@@ -296,6 +297,7 @@ fn check_groups(path: &Path, layout: &Layout, format: Format) -> Result<u8, Stri
     let mut list = List::new(source::open(path)?.0).map_err(|e| fail(&e))?;
     list.end_lines();
     print_notes(path, &list.notes);
+    print_notes(path, decorated::note(list.sample().0).as_slice());
     let groups = Groups::new(list.input(), layout);
     let printed = match format {
         Format::Json => output::json(&groups),

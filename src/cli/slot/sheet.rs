@@ -4,8 +4,9 @@ use std::io::{BufReader, Read};
 
 use super::input::{Counted, InputError};
 use super::source::is_fence;
+use crate::base::listed;
 use crate::files::decode_lossy;
-use crate::files::lookalike::{Lookalike, is_wide_separator};
+use crate::files::lookalike::{Lookalike, is_wide_separator, normalized};
 use crate::files::table::{Row, Shape, TableError, whole_number};
 use crate::slot::Load;
 
@@ -52,7 +53,9 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         let by = shape.separator.escape_ascii();
         counted.notes.push(format!("read as key, count and bytes, separated by '{by}'"));
     }
+    counted.notes.extend(header_notes(&shape.column_names(&start, &COLUMNS), columns));
     let mut short = 0u64;
+    let mut unsplit = Lines::default();
     let mut uneven = Lines::default();
     let mut unnamed = Lines::default();
     let mut padded = Lines::default();
@@ -65,6 +68,9 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
         let width = header.map_or(COLUMNS_WITHOUT_HEADER.len(), |h| h.width);
         if row.width() < width && !row.quoted {
             check_separators(&row, header.is_some())?;
+        }
+        if header.is_none() && row.width() == 1 && !row.quoted && has_other_columns(&row) {
+            unsplit.add(row.line);
         }
         let lacks_cells = columns.iter().flatten().any(|&column| column >= row.width());
         if header.is_some() && (lacks_cells || row.len() > width + more) {
@@ -96,12 +102,59 @@ pub fn count_csv(input: impl Read) -> Result<Counted, InputError> {
     if short > 0 {
         counted.notes.push(format!("ignored {short} rows that are too short to have a key"));
     }
+    counted.notes.extend(
+        unsplit.note(
+            "the whole line counts as one key; only commas, semicolons and tabs separate cells",
+        ),
+    );
     counted.notes.extend(uneven.note("the cells do not match the header"));
     counted.notes.extend(unnamed.note("the key is empty"));
     counted.notes.extend(padded.note("a blank at the start or end counts as part of the key"));
     counted.notes.extend(counted.odd.encoding_note());
     counted.notes.extend(counted.odd.nul_note());
     Ok(counted)
+}
+
+/// Returns notes about the columns that are not read as their names suggest.
+fn header_notes(names: &[String], columns: &[Option<usize>]) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (column, what) in [(columns[1], "a number of keys"), (columns[2], "bytes")] {
+        if let Some(name) = column.and_then(|column| names.get(column))
+            && has_unit(name)
+        {
+            notes.push(format!("column `{name}` is read as {what}, without applying a unit"));
+        }
+    }
+    let mut ignored = Vec::new();
+    for (column, name) in names.iter().enumerate() {
+        if !name.is_empty() && !columns.contains(&Some(column)) {
+            ignored.push(format!("`{name}`"));
+        }
+    }
+    let missing = match columns {
+        [_, _, None, ..] => "a column `bytes`, the size of a key is the length of its name",
+        // RDB tools print a type, and one row for each key.
+        [_, None, _, _, None, ..] => "a column `count`, each row is one key",
+        _ => return notes,
+    };
+    if !ignored.is_empty() {
+        notes.push(format!("ignored {} in the header; without {missing}", listed(&ignored)));
+    }
+    notes
+}
+
+/// Returns whether a column's name has something other than bytes in brackets.
+fn has_unit(name: &str) -> bool {
+    let name = normalized(name).to_lowercase();
+    let unit = name.split(['(', ')', '[', ']']).nth(1).unwrap_or_default();
+    !["", "b", "byte", "bytes", "in bytes", "字节", "个"].contains(&unit.trim())
+}
+
+/// Returns whether the only cell of a row seems to have columns between bars or spaces.
+fn has_other_columns(row: &Row<'_>) -> bool {
+    let cell = decode_lossy(row.get(0).unwrap_or_default());
+    let is_number = |word: &str| word.starts_with(char::is_numeric);
+    cell.contains(['|', '│', '｜']) || cell.split_whitespace().skip(1).any(is_number)
 }
 
 /// The rows that a note is about.

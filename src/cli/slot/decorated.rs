@@ -1,0 +1,84 @@
+//! Notices line numbers, bullets and quotes that were copied with a list of keys. Real keys may
+//! look the same, so they are hashed as they are, and get a note.
+
+use super::{shown, source::is_fence};
+
+/// Returns a note about decoration in the start of a list.
+pub fn note(sample: &[u8]) -> Option<String> {
+    let text = String::from_utf8_lossy(sample);
+    let has_keys = |line: &&str| !line.is_empty() && !is_fence(line);
+    let lines: Vec<&str> = text.lines().map(str::trim).filter(has_keys).collect();
+    let marks: [(&str, Vec<&str>); 3] = [
+        ("line numbers", numbered(&lines)),
+        ("bullets", lines.iter().copied().filter(|line| has_bullet(line)).collect()),
+        ("quotes or brackets", lines.iter().copied().filter(|line| is_wrapped(line)).collect()),
+    ];
+    for (what, marked) in marks {
+        if marked.len() * 2 > lines.len() {
+            let example = shortened(marked[0]);
+            return Some(format!("{what}, as in `{example}`, count as part of the keys"));
+        }
+    }
+    let last = number_block(&lines)?;
+    Some(format!("the lines `1` to `{last}` look like line numbers, but count as keys"))
+}
+
+/// Returns a note about the first indented line in the start of a list.
+pub fn indent_note(sample: &[u8]) -> Option<String> {
+    let text = String::from_utf8_lossy(sample);
+    let line =
+        text.lines().find(|line| line.starts_with([' ', '\t']) && !line.trim().is_empty())?;
+    Some(format!("a blank at the start, as in `{}`, counts as part of the key", shortened(line)))
+}
+
+fn shortened(line: &str) -> String {
+    shown(line.chars().take(40).collect::<String>().replace('\t', " ").as_bytes())
+}
+
+/// Returns the lines whose number is one more or less than that of their neighbour.
+fn numbered<'a>(lines: &[&'a str]) -> Vec<&'a str> {
+    let numbers: Vec<Option<u32>> = lines.iter().map(|line| leading_number(line)).collect();
+    let counts_on = |at: usize| match numbers.get(at..at + 2) {
+        Some(&[Some(first), Some(second)]) => second.checked_sub(first) == Some(1),
+        _ => false,
+    };
+    let is_numbered = |&at: &usize| counts_on(at) || at > 0 && counts_on(at - 1);
+    (0..lines.len()).filter(is_numbered).map(|at| lines[at]).collect()
+}
+
+/// Returns the number at the start of a line such as `12. a`, `12:a`, `L12 | a` or `[12] a`.
+fn leading_number(line: &str) -> Option<u32> {
+    let line = line.trim_start_matches(['L', '#', '[', '(']);
+    let (number, rest) = line.split_at(line.find(|c: char| !c.is_ascii_digit())?);
+    if rest.starts_with([' ', '\t', '.', ')', ']', ':', '|']) { number.parse().ok() } else { None }
+}
+
+fn has_bullet(line: &str) -> bool {
+    line.starts_with('•') || ["- ", "* ", "+ ", "| "].iter().any(|mark| line.starts_with(mark))
+}
+
+/// Returns whether a line is a string or a list as programs print them, such as `b'a',`.
+fn is_wrapped(line: &str) -> bool {
+    const PAIRS: [(&str, char); 8] = [
+        ("\"", '"'),
+        ("'", '\''),
+        ("b'", '\''),
+        ("u'", '\''),
+        ("b\"", '"'),
+        ("`", '`'),
+        ("[", ']'),
+        ("(", ')'),
+    ];
+    let line = line.trim_end_matches(',');
+    PAIRS.iter().any(|&(open, end)| line.starts_with(open) && line.ends_with(end))
+}
+
+/// Finds the lines 1, 2, 3 and so on that web pages put above or below as many lines of text.
+/// Returns the last number.
+fn number_block(lines: &[&str]) -> Option<usize> {
+    let start = lines.iter().position(|line| *line == "1")?;
+    let counted = lines[start..].iter().zip(1_usize..).take_while(|(l, n)| l.parse() == Ok(*n));
+    let count = counted.count();
+    let has_text = lines.iter().any(|line| line.parse::<u64>().is_err());
+    (count > 1 && has_text).then_some(count)
+}
