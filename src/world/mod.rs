@@ -30,6 +30,7 @@
 //! ```
 
 mod act;
+pub(crate) mod dataset;
 mod external;
 pub mod host;
 mod inbox;

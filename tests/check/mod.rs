@@ -2,6 +2,7 @@
 
 mod invariants;
 mod migration;
+mod owners;
 mod sentinel_clients;
 
 use std::collections::BTreeMap;

@@ -125,6 +125,7 @@ impl Book {
                     self.forced.push(e.host)
                 }
                 Fact::Promoted { .. } => self.promoted.push(e.host),
+                Fact::MasterModeEnabled { .. } => self.owners.note_promotion(w, e.host),
                 Fact::Command { text, .. } => deleted |= may_delete(text),
                 Fact::DirtySlotsDeleted { .. } => given_up = true,
                 Fact::Moved { .. } => moved = true,
@@ -175,6 +176,7 @@ impl Book {
             self.owners.update(w);
         }
         self.verify(w, Cause::Unexplained);
+        self.lose_erased(w);
         self.closed = Some((w.dispatched(), w.trace.events.len()));
     }
 
@@ -293,8 +295,15 @@ impl Book {
             _ if self.forced.contains(&to.host) => Cause::Forced,
             _ if self.strangers.contains(&to.host) => Cause::Unexplained,
             Some(from) if !self.promoted.contains(&to.host) && self.owners.serves(w, from) => {
-                // Only cluster nodes can give slots away.
-                if w.bus(from.host).is_some() { Cause::LeftBehind } else { Cause::Resynced }
+                match w.server(from.host) {
+                    // Only cluster nodes can give slots away.
+                    Some(s) if s.bus.is_some() => Cause::LeftBehind,
+                    // The sentinels have replaced a master that is still running.
+                    Some(s) if !s.repl.is_replica() && w.plan.has_sentinels() => {
+                        self.fault(from.host)
+                    }
+                    _ => Cause::Resynced,
+                }
             }
             Some(from) => self.fault(from.host),
             None => Cause::Unexplained,
@@ -367,6 +376,32 @@ impl Book {
         }
     }
 
+    /// Returns whether the owner of a slot was restarted without data, and no node has served the
+    /// slot since.
+    fn is_erased(&self, w: &World, slot: u16) -> bool {
+        self.owners.of(slot).is_some_and(|owner| {
+            let is_empty = w.server(owner.host).is_some_and(|s| !s.loading && !s.db.has_keys());
+            is_empty && !self.owners.serves(w, owner)
+        })
+    }
+
+    /// Marks the unserved writes of erased slots as lost if no other node has them.
+    fn lose_erased(&mut self, w: &World) {
+        for (host, app) in apps(w) {
+            let mut page = self.pages.remove(&host).unwrap_or_default();
+            for (n, r) in app.history.registers.iter() {
+                if r.acked == 0 || !self.is_erased(w, r.slot) {
+                    continue;
+                }
+                let key = app.key(n);
+                let newest = copies(w, &key).map(|value| write_number(Some(value))).max();
+                let has = newest.unwrap_or(0);
+                page.unserved -= page.lose(&app.history, n, has, r.acked, Cause::EmptyRestart);
+            }
+            self.pages.insert(host, page);
+        }
+    }
+
     /// Adds the write counts of a client that does not use sentinels to `out`.
     pub(super) fn count(&self, w: &World, host: HostId, c: &Client, out: &mut Ledger) {
         if let Some(app) = c.app() {
@@ -387,7 +422,11 @@ impl Book {
                 Outcome::Unknown => out.unknown += 1,
                 Outcome::Acked => {
                     out.acked += 1;
+                    let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
                     match self.owners.of(write.slot).filter(|&o| self.owners.serves(w, o)) {
+                        None if self.is_erased(w, write.slot) && !has_copy() => {
+                            out.lose(Cause::EmptyRestart, 1);
+                        }
                         None => out.unserved += 1,
                         Some(o) if has_member(w, o, key, i) => {}
                         Some(_) => {
@@ -427,6 +466,14 @@ impl Book {
                 }
             }
         }
+    }
+
+    /// Returns whether the sentinels have replaced a healthy master, and have since made it a
+    /// replica.
+    pub(super) fn has_demoted(&self, w: &World) -> bool {
+        let is_replica = |p: Process| w.server(p.host).is_some_and(|s| s.repl.is_replica());
+        let mut replaced = self.cuts.iter().filter(|cut| cut.cause == Cause::Superseded);
+        w.plan.has_sentinels() && replaced.any(|cut| cut.from.is_some_and(is_replica))
     }
 
     /// Returns whether an application has lost writes for this reason.
@@ -569,10 +616,19 @@ fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
 }
 
 fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
-    match w.server(host).and_then(|s| s.db.get(&app.key(key))) {
+    write_number(w.server(host).and_then(|s| s.db.get(&app.key(key))))
+}
+
+fn write_number(value: Option<&Object>) -> u32 {
+    match value {
         Some(Object::String(v)) => version(v),
         _ => 0,
     }
+}
+
+/// Returns the key's values in the memory of running nodes and in the files of stopped ones.
+fn copies<'a>(w: &'a World, key: &'a [u8]) -> impl Iterator<Item = &'a Object> {
+    w.node_hosts().filter_map(move |host| w.dataset(host).data?.get(key))
 }
 
 /// Returns whether an operator's command may change data.
@@ -590,5 +646,9 @@ fn has_key(w: &World, p: Process, key: &str) -> bool {
 /// Returns whether a node's data contains the writer's write with index `i`.
 fn has_member(w: &World, p: Process, key: &str, i: usize) -> bool {
     let found = w.server(p.host).and_then(|s| s.db.get(key.as_bytes()));
-    matches!(found, Some(Object::Set(set)) if set.contains(i.to_string().as_bytes()))
+    found.is_some_and(|value| is_member(value, i))
+}
+
+fn is_member(value: &Object, i: usize) -> bool {
+    matches!(value, Object::Set(set) if set.contains(i.to_string().as_bytes()))
 }

@@ -237,6 +237,11 @@ pub fn ledger(w: &World, book: &Book, client: Option<&str>) -> Ledger {
             book.count_sentinels(w, host, c, &mut out);
         }
     }
+    if book.has_demoted(w)
+        && let Some(dropped) = out.lost_by_cause.remove(&Cause::Superseded)
+    {
+        *out.lost_by_cause.entry(Cause::Resynced).or_default() += dropped;
+    }
     out.kept = out.acked.saturating_sub(out.lost + out.unserved);
     out
 }

@@ -1,8 +1,10 @@
 //! Determines which node's data is authoritative for each slot.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use crate::redis::{registry::ClaimId, server::Server};
+use crate::base::{Id as _, address};
+use crate::redis::{Addr, registry::ClaimId, server::Server};
 use crate::slot::{SLOTS, SlotSet};
 use crate::trace::HostId;
 use crate::world::World;
@@ -24,14 +26,17 @@ struct Claim {
 }
 
 /// The owner of each slot. A slot belongs to the running master that claims it with the highest
-/// configEpoch. Without cluster mode, all slots belong to the first running master. A slot that no
-/// running master claims stays with its last owner.
+/// configEpoch. Without cluster mode, all slots belong to the master that the sentinels have chosen
+/// or, if there are no sentinels, to the first running master. A slot that no running master claims
+/// stays with its last owner.
 #[derive(Clone, Debug, Default)]
 pub struct Owners {
     claims: Vec<Claim>,
     of_slot: Vec<Option<Process>>,
     /// The slots that each running master owned after the last update.
     won: Vec<(Process, SlotSet)>,
+    /// The replica outside a cluster that was last made a master.
+    last_promoted: Option<Process>,
 }
 
 /// Slots that moved from one owner to another.
@@ -52,6 +57,27 @@ impl Owners {
         w.server(p.host).is_some() && w.hosts[p.host].boots == p.boots
     }
 
+    /// Records that a replica outside a cluster was made a master.
+    pub fn note_promotion(&mut self, w: &World, host: HostId) {
+        self.last_promoted = Some(Process { host, boots: w.hosts[host].boots });
+    }
+
+    /// Returns the claim of the master that counts in a deployment with sentinels. A replaced
+    /// master that is paused, cut off or restarted still regards itself as a master, but it does
+    /// not count, even while its successor is down.
+    fn watched_claim(&self, w: &World, claims: &[Claim]) -> Option<Claim> {
+        let Some(owner) = self.of(0) else { return claims.first().copied() };
+        let current = claims.iter().find(|c| c.process.host == owner.host);
+        if current.is_some() && (claims.len() == 1 || is_being_promoted(w, owner.host)) {
+            return current.copied();
+        }
+        let named = named_masters(w);
+        let is_named = |c: &&Claim| named.contains(&c.process.host);
+        let promoted = claims.iter().find(|c| Some(c.process) == self.last_promoted);
+        let by_sentinels = current.filter(is_named).or(claims.iter().find(is_named));
+        by_sentinels.or(current).or(promoted).copied()
+    }
+
     /// Updates the owners and returns the slots whose owner has changed.
     pub fn update(&mut self, w: &World) -> Vec<Move> {
         let claim = |(host, s): (HostId, &Server)| {
@@ -64,6 +90,9 @@ impl Owners {
         };
         let mut claims: Vec<Claim> =
             w.servers().filter(|(_, s)| !s.loading).filter_map(claim).collect();
+        if claims.iter().all(|c| c.slots.is_none()) && w.plan.has_sentinels() {
+            claims = self.watched_claim(w, &claims).into_iter().collect();
+        }
         if claims == self.claims {
             return Vec::new();
         }
@@ -112,4 +141,31 @@ impl Owners {
         moves.sort_unstable_by_key(|m| *m.slots.start());
         moves
     }
+}
+
+/// Returns the master of each group, according to the sentinel with the newest configuration. A
+/// sentinel that is down counts with its file.
+fn named_masters(w: &World) -> Vec<HostId> {
+    let mut newest: BTreeMap<String, ((u64, bool), Addr)> = BTreeMap::new();
+    for host in w.node_hosts() {
+        let Some(given) = &w.plan.nodes[host.index()].sentinel else { continue };
+        let running = w.sentinel(host).map(|s| s.saved());
+        let file = w.hosts[host].disk.sentinel_conf.as_ref().unwrap_or(given);
+        for m in &running.as_ref().unwrap_or(file).masters {
+            let rank = (m.config_epoch, running.is_some());
+            if newest.get(&m.name).is_none_or(|(best, _)| rank > *best) {
+                let at = Addr { ip: address::host(&m.host), port: m.port };
+                newest.insert(m.name.clone(), (rank, at));
+            }
+        }
+    }
+    newest.into_values().filter_map(|(_, at)| w.host_at(at)).collect()
+}
+
+/// Returns whether a sentinel has selected this node in a failover that is still in progress.
+fn is_being_promoted(w: &World, node: HostId) -> bool {
+    w.node_hosts().filter_map(|host| w.sentinel(host)).any(|s| {
+        let mut selected = s.order.iter().filter_map(|&group| s.groups[group].promoted);
+        selected.any(|replica| w.host_at(s.announced(replica)) == Some(node))
+    })
 }

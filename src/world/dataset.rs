@@ -1,0 +1,46 @@
+//! The data that a node has in memory, or would load from its files.
+
+use super::World;
+use crate::base::Id as _;
+use crate::params::Config;
+use crate::redis::data::keyspace::Databases;
+use crate::redis::{Held, ReplId};
+use crate::trace::HostId;
+
+/// The data of a running node, or the data that a stopped node would load.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Dataset<'a> {
+    pub data: Option<&'a Databases>,
+    /// The replication id and offset of the data, if known.
+    pub position: Option<(ReplId, i64)>,
+}
+
+impl Dataset<'_> {
+    pub fn keys(self) -> u64 {
+        self.data.map_or(0, |data| data.total().0)
+    }
+}
+
+impl World {
+    pub(crate) fn dataset(&self, host: HostId) -> Dataset<'_> {
+        let disk = &self.hosts[host].disk;
+        if let Some(s) = self.server(host).filter(|s| !s.loading) {
+            return Dataset { data: Some(&s.db), position: Some((s.repl.replid, s.repl.offset)) };
+        }
+        // With `appendonly yes`, Redis ignores the dump file.
+        if self.saved_config(host).appendonly {
+            let data = match disk.aof.as_ref().map(|aof| &aof.written) {
+                Some(Held::Data(data)) => Some(&**data),
+                _ => None,
+            };
+            return Dataset { data, position: None };
+        }
+        let Some(rdb) = &disk.rdb else { return Dataset::default() };
+        Dataset { data: Some(&rdb.data), position: rdb.repl.map(|(id, offset, _)| (id, offset)) }
+    }
+
+    /// Returns the configuration with which a node would start.
+    pub(crate) fn saved_config(&self, host: HostId) -> &Config {
+        self.hosts[host].disk.conf.as_ref().unwrap_or(&self.plan.nodes[host.index()].conf)
+    }
+}
