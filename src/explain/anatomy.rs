@@ -157,10 +157,13 @@ fn build(s: Story<'_>, b: Begun, end: Option<(FactId, HostId)>, to: SimTime) -> 
     let suspected = |e: &Event| matches!(e.fact, Fact::Pfail { node } if node == b.victim_node);
     let won_at = promoted.and_then(|id| s.time(id));
     let until = won_at.unwrap_or(to);
-    // Without a fault, count from the first suspicion.
-    let first_suspicion =
-        || s.events(SimTime::ZERO, until).find(|e| suspected(e)).map_or(until, |e| e.at);
-    let injected_at = b.injected.and_then(|id| s.time(id)).unwrap_or_else(first_suspicion);
+    // Without a fault, count from the delay that explains the first suspicion, or else from that
+    // suspicion.
+    let without_fault = || match s.events(SimTime::ZERO, until).find(|e| suspected(e)) {
+        Some(e) => s.delayed_since(b.victim, e.at, s.node_timeout(e.host)).unwrap_or(e.at),
+        None => until,
+    };
+    let injected_at = b.injected.and_then(|id| s.time(id)).unwrap_or_else(without_fault);
     let mut f = Failover {
         kind: b.kind,
         victim: b.victim,
@@ -303,11 +306,19 @@ fn automatic(s: Story<'_>, f: &Failover, winner: &str, out: &mut Phases) {
     let (t, victim) = (&f.times, f.victim_node);
     let name = |h: HostId| s.names.host_name(h);
     if let Some(e) = first(s, f, |x| matches!(x, Fact::Pfail { node } if *node == victim)) {
-        let what = localized(
-            "until the first node, {0}, has waited {1} ms without an answer",
-            "直到 {0} 作为第一个节点等了 {1} ms 仍没有回应",
-        )
-        .with(s.lang, &[&name(e.host), &s.node_timeout(e.host)]);
+        let what = if f.injected.is_none() && f.injected_at == e.at {
+            localized(
+                "not measured, because no fault is known. Times count from when {0} had waited \
+                 {1} ms without an answer",
+                "没有找到对应的故障，无法测量。时间从 {0} 等了 {1} ms 仍没有回应时算起",
+            )
+        } else {
+            localized(
+                "until the first node, {0}, has waited {1} ms without an answer",
+                "直到 {0} 作为第一个节点等了 {1} ms 仍没有回应",
+            )
+        };
+        let what = what.with(s.lang, &[&name(e.host), &s.node_timeout(e.host)]);
         out.put("silence", Some(f.injected_at), t.pfail_first, what);
     }
     if let Some(e) = first(s, f, |x| matches!(x, Fact::FailQuorum { node, .. } if *node == victim))

@@ -1,68 +1,63 @@
-//! Compares the copies of a shard's data in a simulated world: the files of a lost master, and what
-//! each of its replicas holds.
+//! Finds and compares the copies of a shard's data in a simulated world: the files of a lost
+//! master, and what every other node of its shard holds, whether it is running or not.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use super::restart::{Condition, Files};
 use crate::base::{Id as _, address};
 use crate::params::Config;
-use crate::redis::data::keyspace::{Databases, Object};
+use crate::redis::Addr;
+use crate::redis::bus::Bus;
+use crate::redis::data::keyspace::Object;
+use crate::redis::registry::ClaimId;
 use crate::redis::tools::clients::history;
-use crate::redis::{Addr, Held, ReplId};
 use crate::trace::{HostId, NodeId};
-use crate::world::World;
+use crate::world::{World, dataset::Dataset};
 
-/// The data of a running node, or the data that a stopped node would load.
-#[derive(Clone, Copy, Default)]
-struct Dataset<'a> {
-    data: Option<&'a Databases>,
-    /// The replication id and offset of the data, if known.
-    position: Option<(ReplId, i64)>,
+/// A node other than the master that may hold a copy of the shard's data.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Holder {
+    pub host: HostId,
+    pub relation: Relation,
 }
 
-impl<'a> Dataset<'a> {
-    fn of(w: &'a World, host: HostId) -> Dataset<'a> {
-        let disk = &w.hosts[host].disk;
-        if let Some(s) = w.server(host).filter(|s| !s.loading) {
-            return Dataset { data: Some(&s.db), position: Some((s.repl.replid, s.repl.offset)) };
-        }
-        // With `appendonly yes`, Redis ignores the dump file.
-        if saved_config(w, host).appendonly {
-            let data = match disk.aof.as_ref().map(|aof| &aof.written) {
-                Some(Held::Data(data)) => Some(&**data),
-                _ => None,
-            };
-            return Dataset { data, position: None };
-        }
-        let Some(rdb) = &disk.rdb else { return Dataset::default() };
-        Dataset { data: Some(&rdb.data), position: rdb.repl.map(|(id, offset, _)| (id, offset)) }
-    }
+/// How a node is related to the master of its shard.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Relation {
+    Replica,
+    /// A replica of another node, as in a chain.
+    IndirectReplica,
+    /// A master from before a failover, or one of its replicas. It may have writes that the
+    /// failover has already lost.
+    Former,
+}
 
-    fn keys(self) -> u64 {
-        self.data.map_or(0, |data| data.total().0)
+/// Returns whether nothing is lost if `dataset` replaces `other`.
+fn covers(dataset: Dataset<'_>, other: Dataset<'_>) -> bool {
+    let Some(theirs) = other.data.filter(|data| data.has_keys()) else { return true };
+    let Some(ours) = dataset.data.filter(|data| data.has_keys()) else { return false };
+    let offsets = match (dataset.position, other.position) {
+        (Some((id, ours)), Some((other_id, theirs))) if id == other_id => Some((ours, theirs)),
+        _ => None,
+    };
+    match offsets {
+        Some((ours, theirs)) if ours >= theirs => return true,
+        // The older dataset still has keys that have since been deleted.
+        Some(_) if dataset.keys() > other.keys() => return false,
+        _ => {}
     }
-
-    /// Returns whether nothing is lost if this dataset replaces `other`.
-    fn covers(self, other: Dataset<'_>) -> bool {
-        let Some(theirs) = other.data.filter(|data| data.has_keys()) else { return true };
-        let Some(ours) = self.data.filter(|data| data.has_keys()) else { return false };
-        let offsets = match (self.position, other.position) {
-            (Some((id, ours)), Some((other_id, theirs))) if id == other_id => Some((ours, theirs)),
-            _ => None,
-        };
-        match offsets {
-            Some((ours, theirs)) if ours >= theirs => return true,
-            // The older dataset still has keys that have since been deleted.
-            Some(_) if self.keys() > other.keys() => return false,
-            _ => {}
-        }
-        theirs.each().all(|(number, keys)| {
-            keys.iter().all(|(key, value)| {
-                let own = ours.database(number).and_then(|db| db.get(key));
-                own.is_some_and(|own| includes(own, value))
-            })
+    theirs.each().all(|(number, keys)| {
+        keys.iter().all(|(key, value)| {
+            let own = ours.database(number).and_then(|db| db.get(key));
+            own.is_some_and(|own| includes(own, value))
         })
-    }
+    })
+}
+
+/// Returns whether `host` has all the data that `other` has.
+pub(super) fn has_all_of(w: &World, host: HostId, other: HostId) -> bool {
+    covers(w.dataset(host), w.dataset(other))
 }
 
 /// Returns whether `value` is `other`, or what a simulated client made of it with later writes.
@@ -78,54 +73,78 @@ fn includes(value: &Object, other: &Object) -> bool {
     }
 }
 
-/// Returns the configuration with which a node would start.
-fn saved_config(w: &World, host: HostId) -> &Config {
-    w.hosts[host].disk.conf.as_ref().unwrap_or(&w.plan.nodes[host.index()].conf)
-}
-
 /// Returns the condition of a master that does not serve.
-pub(super) fn condition(w: &World, master: HostId, replicas: &[HostId]) -> Condition {
+pub(super) fn condition(w: &World, master: HostId, holders: &[Holder]) -> Condition {
     if w.hosts[master].is_active() {
         return Condition::CutOff;
     }
     if w.hosts[master].is_up() {
         return Condition::Paused;
     }
-    let files = Dataset::of(w, master);
-    Condition::Down(if replicas.is_empty() {
-        Files::OnlyCopy
-    } else if replicas.iter().all(|&replica| files.covers(Dataset::of(w, replica))) {
-        Files::Current
-    } else {
-        Files::Behind
-    })
+    if !holders.iter().any(|holder| has_data(w, holder.host)) {
+        return Condition::Down(if has_data(w, master) { Files::OnlyCopy } else { Files::NoCopy });
+    }
+    let mut files = Files::Current;
+    for holder in holders.iter().filter(|holder| !has_all_of(w, master, holder.host)) {
+        if holder.relation != Relation::Former || has_all_of(w, holder.host, master) {
+            return Condition::Down(Files::Behind);
+        }
+        files = Files::Diverged;
+    }
+    Condition::Down(files)
 }
 
 pub(super) fn has_data(w: &World, host: HostId) -> bool {
-    Dataset::of(w, host).keys() > 0
+    w.dataset(host).keys() > 0
 }
 
-/// Sorts replicas by how much data they have, most first. On a tie, running ones come first.
-pub(super) fn sort_by_data(w: &World, replicas: &mut [HostId]) {
-    let all: Vec<Dataset<'_>> = replicas.iter().map(|&host| Dataset::of(w, host)).collect();
-    replicas.sort_by_cached_key(|&host| {
-        let own = Dataset::of(w, host);
-        let covered = all.iter().filter(|&&other| own.covers(other)).count();
-        Reverse((covered, w.hosts[host].is_active(), own.keys()))
+/// Sorts nodes by how much data they have, most first. On a tie, prefers the master's replicas,
+/// then running nodes.
+fn sort_by_data(w: &World, holders: &mut [Holder]) {
+    let all: Vec<HostId> = holders.iter().map(|holder| holder.host).collect();
+    holders.sort_by_cached_key(|&Holder { host, relation }| {
+        let covered = all.iter().filter(|&&other| has_all_of(w, host, other)).count();
+        let is_running = w.hosts[host].is_active();
+        let is_direct = relation == Relation::Replica;
+        let keys = w.dataset(host).keys();
+        Reverse((covered, relation != Relation::Former, is_running, keys, is_direct))
     });
 }
 
-/// Returns what must happen before a replica can be promoted, if anything.
-pub(super) fn preparation(w: &World, replica: HostId) -> Option<String> {
-    let name = w.names.host_name(replica);
-    if w.hosts[replica].is_active() {
+/// Returns what must happen before a node can be promoted, if anything.
+pub(super) fn preparation(w: &World, holder: Holder) -> Option<String> {
+    let host = &w.hosts[holder.host];
+    if host.is_active() {
         return None;
     }
-    Some(if w.hosts[replica].is_up() {
-        format!("resume the replica {name}")
-    } else {
-        format!("start the replica {name}")
-    })
+    let verb = if host.is_up() { "resume" } else { "start" };
+    let name = w.names.host_name(holder.host);
+    if holder.relation != Relation::Former {
+        return Some(format!("{verb} the replica {name}"));
+    }
+    let step = format!("{verb} {name}, which has the data from before a failover");
+    if !w.is_cluster() {
+        return Some(step);
+    }
+    if let Some(witness) = witness(w, holder.host) {
+        let witness = w.names.host_name(witness);
+        return Some(format!(
+            "{step}, and start the replica {witness}, which tells it of that failover"
+        ));
+    }
+    Some(format!("{step}. It becomes a replica once it reaches a node that knows of that failover"))
+}
+
+/// Returns a stopped replica whose nodes.conf shows that `former` has lost its slots. `None` if a
+/// node is running, so that none has to be started.
+fn witness(w: &World, former: HostId) -> Option<HostId> {
+    if w.node_hosts().any(|host| w.hosts[host].is_active()) {
+        return None;
+    }
+    let old_master = head(w, former)?;
+    let mut replicas = w.node_hosts().filter(|&host| head(w, host) != w.node_id(host));
+    replicas
+        .find(|&host| !w.hosts[host].is_up() && !claims(w, host, None).contains_key(&old_master))
 }
 
 /// Returns a node's address as `IP PORT`.
@@ -134,28 +153,109 @@ pub(super) fn address_words(w: &World, host: HostId) -> String {
     format!("{} {}", address::shown(at.ip), at.port)
 }
 
-/// Returns the replicas of a master outside a cluster, running or not, sorted by [`sort_by_data`].
-/// Includes a replica that was promoted by a command but still has the master in its file.
-pub(super) fn followers(w: &World, master: HostId) -> Vec<HostId> {
-    let follows = |&host: &HostId| {
-        let saved = saved_config(w, host).replicaof.as_ref();
-        let saved = saved.map(|of| Addr { ip: address::host(&of.host), port: of.port });
-        let of = w.server(host).and_then(|s| s.repl.masterhost).or(saved);
-        host != master && of.and_then(|at| w.host_at(at)) == Some(master)
+/// Returns the node that a node outside a cluster replicates or, if it is a master, replicated
+/// before.
+fn upstream(w: &World, host: HostId) -> Option<HostId> {
+    let configured = |conf: &Config| {
+        conf.replicaof.as_ref().map(|of| Addr { ip: address::host(&of.host), port: of.port })
     };
-    let mut replicas: Vec<HostId> = w.node_hosts().filter(follows).collect();
-    sort_by_data(w, &mut replicas);
-    replicas
+    let at = w.server(host).and_then(|s| s.repl.masterhost);
+    let at = at.or_else(|| configured(w.saved_config(host)));
+    let at = at.or_else(|| configured(&w.plan.nodes[host.index()].conf))?;
+    w.host_at(at).or_else(|| w.last_host_at(at))
 }
 
-/// Returns the nodes that regard themselves as replicas of a cluster node, running or not.
-pub(super) fn cluster_followers(w: &World, master: NodeId) -> Vec<HostId> {
-    let follows = |&host: &HostId| {
-        if let Some(bus) = w.bus(host) {
-            return !bus.me().is_master() && bus.row(bus.my_master_or_me()).id == master;
+/// Returns the nodes that are or were linked by replication to a master outside a cluster, through
+/// any number of other nodes. The one with the most data comes first.
+pub(super) fn holders(w: &World, master: HostId) -> Vec<Holder> {
+    let upstreams: Vec<Option<HostId>> = w.node_hosts().map(|host| upstream(w, host)).collect();
+    let mut holders: Vec<Holder> = Vec::new();
+    let mut add = |host: HostId, relation: Relation| {
+        let is_new = host != master && holders.iter().all(|holder| holder.host != host);
+        if is_new {
+            holders.push(Holder { host, relation });
         }
-        let Some(file) = &w.hosts[host].disk.nodes_conf else { return false };
-        file.my_master() == master
+        is_new
     };
-    w.node_hosts().filter(follows).collect()
+    // First the master and everything below it, then the same for each node above it.
+    let mut top = master;
+    loop {
+        let mut parents = vec![top];
+        while let Some(parent) = parents.pop() {
+            let relation = if top != master {
+                Relation::Former
+            } else if parent == master {
+                Relation::Replica
+            } else {
+                Relation::IndirectReplica
+            };
+            for host in w.node_hosts().filter(|host| upstreams[host.index()] == Some(parent)) {
+                if add(host, relation) {
+                    parents.push(host);
+                }
+            }
+        }
+        match upstreams[top.index()] {
+            Some(above) if add(above, Relation::Former) => top = above,
+            _ => break,
+        }
+    }
+    sort_by_data(w, &mut holders);
+    holders
+}
+
+/// Returns the master that a cluster node follows, running or not, or its own id if it is a master.
+fn head(w: &World, host: HostId) -> Option<NodeId> {
+    if let Some(bus) = w.bus(host) {
+        return Some(bus.row(bus.my_master_or_me()).id);
+    }
+    let master = w.hosts[host].disk.nodes_conf.as_ref()?.my_master();
+    if master.is_some() { Some(master) } else { w.node_id(host) }
+}
+
+/// Returns the masters that have slots, according to `observer` or else to the nodes.conf of
+/// `host`.
+fn claims(w: &World, host: HostId, observer: Option<&Bus>) -> BTreeMap<NodeId, ClaimId> {
+    let mut claims: BTreeMap<NodeId, ClaimId> = match (observer, &w.hosts[host].disk.nodes_conf) {
+        (Some(bus), _) => bus.in_order().map(|row| (row.id, row.slots)).collect(),
+        (None, Some(file)) => file.image().nodes.iter().map(|line| (line.id, line.slots)).collect(),
+        (None, None) => BTreeMap::new(),
+    };
+    claims.retain(|_, claim| *claim != ClaimId::EMPTY);
+    claims
+}
+
+/// Returns the replicas of a cluster master, and the nodes that have keys of its slots and belong
+/// to no other shard. The one with the most data comes first. `observer` is the view of a running
+/// node, if there is one.
+pub(super) fn cluster_holders(
+    w: &World,
+    master: HostId,
+    node: NodeId,
+    observer: Option<&Bus>,
+) -> Vec<Holder> {
+    let replicas: Vec<NodeId> = match observer.and_then(|bus| Some((bus, bus.find(node)?))) {
+        Some((bus, row)) => bus.replicas_of(row).map(|replica| bus.row(replica).id).collect(),
+        None => Vec::new(),
+    };
+    let claims = claims(w, master, observer);
+    let slots = w.names.slots(claims.get(&node).copied().unwrap_or(ClaimId::EMPTY));
+    let mut holders = Vec::new();
+    for host in w.node_hosts().filter(|&host| host != master) {
+        let head = head(w, host);
+        let is_listed = w.node_id(host).is_some_and(|id| replicas.contains(&id));
+        if is_listed || head == Some(node) {
+            holders.push(Holder { host, relation: Relation::Replica });
+            continue;
+        }
+        if head.is_some_and(|head| claims.contains_key(&head)) {
+            continue;
+        }
+        let Some(data) = w.dataset(host).data else { continue };
+        if data.used_slots().any(|slot| slots.contains(slot)) {
+            holders.push(Holder { host, relation: Relation::Former });
+        }
+    }
+    sort_by_data(w, &mut holders);
+    holders
 }

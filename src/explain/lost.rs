@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::copies;
+use super::copies::{self, Holder, Relation};
 use super::obstacle::{LostMaster, MasterState, Replica};
 use super::restart::{Condition, Files};
 use crate::base::Id as _;
@@ -59,20 +59,20 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         rules,
     };
     let Some((bus, node)) = node.and_then(|node| Some((observer(now, host, node)?, node))) else {
-        let mut replicas = match node {
-            Some(node) => copies::cluster_followers(w, node),
-            None => copies::followers(w, host),
+        let holders = match node {
+            Some(node) => copies::cluster_holders(w, host, node, None),
+            None => copies::holders(w, host),
         };
-        copies::sort_by_data(w, &mut replicas);
-        let replica = |&h: &HostId| Replica {
-            name: w.names.host_name(h).into(),
-            is_down: !now.runs(h),
-            preparation: copies::preparation(w, h),
-            address: node.is_none().then(|| copies::address_words(w, h)),
+        let replica = |&holder: &Holder| Replica {
+            name: w.names.host_name(holder.host).into(),
+            is_down: !now.runs(holder.host),
+            is_detached: holder.relation != Relation::Replica,
+            preparation: copies::preparation(w, holder),
+            address: node.is_none().then(|| copies::address_words(w, holder.host)),
             ..Replica::default()
         };
-        lost.replicas = replicas.iter().map(replica).collect();
-        lost.condition = copies::condition(w, host, &replicas);
+        lost.replicas = holders.iter().map(replica).collect();
+        lost.condition = copies::condition(w, host, &holders);
         if w.is_cluster() {
             lost.state = MasterState::Alone;
         } else if w.plan.has_sentinels() {
@@ -88,14 +88,13 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
     lost.voters = may_vote().count();
     let voters: Vec<HostId> = may_vote().filter_map(|n| now.host(n)).collect();
     let row = bus.find(node)?;
-    let mut replicas: Vec<HostId> =
-        bus.replicas_of(row).filter_map(|r| now.host(bus.row(r))).collect();
+    let unmarked = bus.row(row).is(flag::NOADDR) && !bus.row(row).failed();
     let reached =
         |by: HostId| voters.iter().copied().filter(move |&v| now.runs(v) && now.can_talk(by, v));
     let majority = lost.voters / 2 + 1;
     let has_majority = |votes: usize| votes >= majority;
     if w.node_id(host) != Some(node) {
-        lost.state = MasterState::Emptied;
+        lost.state = MasterState::Emptied { unmarked };
     } else if now.runs(host) {
         let others = || w.node_hosts().filter(|&h| h != host && now.runs(h) && w.bus(h).is_some());
         lost.state = if has_majority(reached(host).count()) {
@@ -108,18 +107,19 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
             // Other masters are down. This one is running and needs no replacement.
             return None;
         };
-    } else if bus.row(row).is(flag::NOADDR) && !bus.row(row).failed() {
+    } else if unmarked {
         lost.state = MasterState::NoAddress;
     }
-    copies::sort_by_data(w, &mut replicas);
+    let holders = copies::cluster_holders(w, host, node, Some(bus));
+    let has_copy = holders.iter().any(|holder| copies::has_data(w, holder.host));
     lost.condition = match lost.state {
-        MasterState::Emptied if replicas.iter().any(|&h| copies::has_data(w, h)) => {
-            Condition::Down(Files::Behind)
-        }
-        MasterState::Emptied => Condition::Emptied,
-        _ => copies::condition(w, host, &replicas),
+        MasterState::Emptied { .. } if has_copy => Condition::Down(Files::Behind),
+        MasterState::Emptied { .. } => Condition::Emptied,
+        _ => copies::condition(w, host, &holders),
     };
-    let replica = |&h: &HostId| {
+    let replica = |&holder: &Holder| {
+        let h = holder.host;
+        let is_detached = holder.relation != Relation::Replica;
         // A replica that takes over behind a cut serves nobody, and competes with the other side.
         let is_cut_off = voters.iter().any(|&v| v != host && now.runs(v) && now.is_cut(h, v));
         let connect = (is_cut_off && !now.runs(host) && !has_majority(reached(h).count()))
@@ -131,28 +131,34 @@ pub(crate) fn lost_master(w: &World, host: HostId, node: Option<NodeId>) -> Opti
         Replica {
             name: w.names.host_name(h).into(),
             is_down: !now.runs(h),
+            is_detached,
             no_failover: server.is_some_and(|s| s.conf.cluster_replica_no_failover),
             data_too_old: server.is_some_and(|s| {
                 let time = w.hosts[h].clock.read(w.now()).unix();
                 let age = time.saturating_sub(s.repl.last_io_for_failover());
                 s.cluster_enabled && is_too_old(&s.conf, age)
             }),
-            epoch_too_old: has_majority(reached(h).count()) && !has_majority(votes),
-            preparation: copies::preparation(w, h).or(connect),
+            epoch_too_old: !is_detached && has_majority(reached(h).count()) && !has_majority(votes),
+            preparation: copies::preparation(w, holder).or(connect),
             address: None,
         }
     };
-    lost.replicas = replicas.iter().map(replica).collect();
+    lost.replicas = holders.iter().map(replica).collect();
     let candidate = lost.candidate().and_then(|r| w.host(&r.name));
     lost.votes = candidate
         .map_or_else(|| voters.iter().filter(|&&v| now.runs(v)).count(), |c| reached(c).count());
     Some(lost)
 }
 
-/// Returns the cluster as seen by another running node that knows the master.
+/// Returns the cluster as seen by another running node that knows the master. Prefers a node that
+/// knows it as a master with slots, which a node that missed its promotion does not.
 fn observer(now: Now<'_>, host: HostId, node: NodeId) -> Option<&Bus> {
-    let others = now.0.node_hosts().filter(|&h| h != host && now.runs(h));
-    others.filter_map(|h| now.0.bus(h)).find(|bus| bus.find(node).is_some())
+    let views = || {
+        let others = now.0.node_hosts().filter(move |&h| h != host && now.runs(h));
+        others.filter_map(move |h| now.0.bus(h))
+    };
+    let knows_slots = |bus: &&Bus| bus.find(node).is_some_and(|row| bus.row(row).may_vote());
+    views().find(knows_slots).or_else(|| views().find(|bus| bus.find(node).is_some()))
 }
 
 /// Returns the masters that own slots when the run ends, and the slots without an owner. If several

@@ -62,7 +62,7 @@ pub struct Failover {
     /// The node that took over.
     pub winner: Option<HostId>,
     /// The fault or command that triggered the failover. If `None`, `injected_at` is the time of
-    /// the first suspicion.
+    /// the step that delayed the master's messages, or else of the first suspicion.
     pub injected: Option<FactId>,
     pub injected_at: SimTime,
     pub times: Times,

@@ -40,8 +40,9 @@ pub(crate) enum MasterState {
     Unwatched,
     /// No other node of the master's cluster is running.
     Alone,
-    /// The master was started with an empty disk, which made it a new node without slots.
-    Emptied,
+    /// The master was started with an empty disk, which made it a new node without slots. It
+    /// is `unmarked` if the other nodes regard the old node as `noaddr`, but not as FAIL.
+    Emptied { unmarked: bool },
 }
 
 /// A replica of the lost master. The default value describes a replica that is able to take over.
@@ -49,6 +50,9 @@ pub(crate) enum MasterState {
 pub(crate) struct Replica {
     pub name: String,
     pub is_down: bool,
+    /// The node has data of the shard but does not replicate the master, so it will not take over
+    /// without help.
+    pub is_detached: bool,
     /// `cluster-replica-no-failover` is yes.
     pub no_failover: bool,
     /// The replica was disconnected from its master for longer than
@@ -193,22 +197,31 @@ impl LostMaster<'_> {
         if self.votes <= self.voters / 2 {
             out.push(Obstacle::TooFewVotes { votes: self.votes, voters: self.voters });
         }
-        if self.state == MasterState::NoAddress && !self.rules.noaddr_is_fail {
+        let is_unmarked =
+            matches!(self.state, MasterState::NoAddress | MasterState::Emptied { unmarked: true });
+        if is_unmarked && !self.rules.noaddr_is_fail {
             out.push(Obstacle::NoAddress { master: master() });
         }
+        let replicas: Vec<String> = self.attached().map(|r| r.name.clone()).collect();
         match self.candidate() {
             Some(replica) => out.extend(self.obstacles_of(replica)),
-            None if self.replicas.is_empty() => out.push(Obstacle::NoReplica { master: master() }),
-            None => {
-                let replicas = self.replicas.iter().map(|r| r.name.clone()).collect();
-                out.push(Obstacle::ReplicasDown { replicas });
-            }
+            None if replicas.is_empty() => out.push(Obstacle::NoReplica { master: master() }),
+            None => out.push(Obstacle::ReplicasDown { replicas }),
         }
         // If a replica can take over, it does not matter that the master is empty.
-        if self.state == MasterState::Emptied && !out.is_empty() {
+        if self.is_emptied() && !out.is_empty() {
             out.insert(0, Obstacle::Emptied { master: master() });
         }
         out
+    }
+
+    fn is_emptied(&self) -> bool {
+        matches!(self.state, MasterState::Emptied { .. })
+    }
+
+    /// Returns the nodes that replicate the master directly.
+    fn attached(&self) -> impl Iterator<Item = &Replica> {
+        self.replicas.iter().filter(|r| !r.is_detached)
     }
 
     fn obstacles_of(&self, r: &Replica) -> Vec<Obstacle> {
@@ -225,7 +238,7 @@ impl LostMaster<'_> {
 
     /// Returns a running replica, preferably one that can take over without help.
     pub fn candidate(&self) -> Option<&Replica> {
-        let running = self.replicas.iter().filter(|r| !r.is_down);
+        let running = self.attached().filter(|r| !r.is_down);
         running.min_by_key(|r| !self.obstacles_of(r).is_empty())
     }
 
@@ -268,14 +281,16 @@ impl LostMaster<'_> {
         };
         let promotion = match &best.address {
             Some(at) => {
-                let others: Vec<String> = others.iter().map(|r| r.name.clone()).collect();
-                Promotion::by_replicaof(&best.name, at, &others)
+                let names = |is_down: bool| -> Vec<String> {
+                    others.iter().filter(|r| r.is_down == is_down).map(|r| r.name.clone()).collect()
+                };
+                Promotion::by_replicaof(&best.name, at, &names(false))
                     .then(format!("connect the clients to {}", best.name))
+                    .then_repoint(&names(true))
             }
             None => Promotion::of(cure.failover_on(&best.name)?),
         };
-        let is_at_risk =
-            self.state == MasterState::Emptied && self.condition == Condition::Down(Files::Behind);
+        let is_at_risk = self.is_emptied() && self.condition == Condition::Down(Files::Behind);
         let stop = is_at_risk.then(|| {
             format!("stop {}, so that {} cannot copy its empty dataset", self.name, best.name)
         });

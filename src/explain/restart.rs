@@ -15,12 +15,18 @@ pub(crate) const RESTART_RULE: Localized = localized(
 pub(crate) enum Files {
     /// Pasted replies and logs show nothing about them.
     Unknown,
-    /// They have everything that the replicas have.
+    /// Like `Unknown`, and the replies show no replica that could replace the master.
+    NoReplica,
+    /// They have everything that the other nodes of the shard have.
     Current,
-    /// A replica has data that they lack.
+    /// They are newer than the data of a former master, which also has writes that they lack.
+    Diverged,
+    /// Another node has data that they lack.
     Behind,
-    /// No replica has any data.
+    /// No other node of the shard has any data.
     OnlyCopy,
+    /// Neither they nor any other node of the shard has any data.
+    NoCopy,
 }
 
 /// Why a master does not serve.
@@ -28,7 +34,7 @@ pub(crate) enum Files {
 pub(crate) enum Condition {
     /// The process has ended. With [`Files::Unknown`], it may also just be unreachable.
     Down(Files),
-    /// The master was started with an empty disk, and no replica has its data.
+    /// The master was started with an empty disk, and no other node has its data.
     Emptied,
     Paused,
     CutOff,
@@ -68,6 +74,17 @@ impl Promotion {
             text += &format!(", and REPLICAOF {at} on {}", listed(others));
         }
         Promotion { steps: vec![text.into()], follow: Some(at.into()) }
+    }
+
+    /// Adds a step for the nodes that cannot be told to follow the new master yet.
+    pub fn then_repoint(self, absent: &[String]) -> Promotion {
+        let Some(at) = &self.follow else { return self };
+        if absent.is_empty() {
+            return self;
+        }
+        let are = if absent.len() == 1 { "is" } else { "are" };
+        let step = format!("once {} {are} back, run REPLICAOF {at} there, too", listed(absent));
+        self.then(step)
     }
 
     /// Adds a step that must come before all others.
@@ -112,7 +129,7 @@ impl Advice {
         let (warning, bring_back) = match condition {
             Condition::Down(files) => (Some(files), format!("start {names} again")),
             Condition::Emptied => {
-                (Some(Files::OnlyCopy), format!("start {names} with its old files"))
+                (Some(Files::NoCopy), format!("start {names} with its old files or a backup"))
             }
             Condition::Paused => (None, format!("resume {names}")),
             Condition::CutOff => (None, format!("connect {names} again")),
@@ -132,7 +149,11 @@ impl Advice {
                 let promotion = promotion.after(stop);
                 let steps: Vec<String> = promotion.steps.into_iter().map(|s| s.text).collect();
                 let instead = steps.join(". Then ");
-                advice.then(format!("{bring_back}. If it is lost permanently, {instead}"));
+                let otherwise = match condition {
+                    Condition::Emptied => "If there are none",
+                    _ => "If it is lost permanently",
+                };
+                advice.then(format!("{bring_back}. {otherwise}, {instead}"));
             }
             (_, None) => advice.then(bring_back),
         }
@@ -153,7 +174,7 @@ impl Advice {
             self.then(
                 "check with DBSIZE that the replica to promote has the data. Of several, take the \
                  one with the highest slave_repl_offset in INFO replication. If none has the \
-                 data, the master's files are the only copy"
+                 data, look for it in the files of the master and of any former master"
                     .into(),
             );
         }
@@ -205,9 +226,20 @@ impl Files {
     pub fn warning(self) -> String {
         let here = match self {
             Files::Unknown => "Without an append-only file, that is an old snapshot or nothing",
-            Files::Current => "Here, its files have everything that its replicas have",
-            Files::Behind => "Here, that would erase data that only a replica has",
-            Files::OnlyCopy => "Here, no replica has the data, so its files are the only copy",
+            Files::NoReplica => {
+                "Here, no replica can replace it. Compare its files with those of any former \
+                 master first"
+            }
+            Files::Current => "Here, its files have everything that the rest of its shard has",
+            Files::Diverged => {
+                "Here, its files have the newest data. A node that missed a failover has older \
+                 writes that they lack, so copy that node's data if you need them"
+            }
+            Files::Behind => "Here, that would erase data that only another node has",
+            Files::OnlyCopy => {
+                "Here, no other node of its shard has data, so its files are the only copy"
+            }
+            Files::NoCopy => "Here, no node of its shard has any data, in memory or in files",
         };
         format!("{}. {here}", RESTART_RULE.en)
     }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::base::{Id, Lang, SimTime};
+use crate::base::{Dur, Id, Lang, SimTime};
 use crate::redis::registry::Registry;
 use crate::redis::rules::{Rules, Version};
 use crate::trace::{Event, Fact, FactId, HostId, Names, NodeId, Trace};
@@ -283,6 +283,22 @@ impl<'a> Story<'a> {
         let s = self.in_short();
         let at = s.events(SimTime::ZERO, until).rfind(|e| self.hits(e, host))?.at;
         s.between(at, at).find(|(_, e)| self.hits(e, host)).map(|(id, _)| id)
+    }
+
+    /// Returns the time of the step that delays a host's messages at time `at`, if a round trip
+    /// then takes at least `timeout_ms`. The trace has no event for such a step.
+    pub fn delayed_since(self, host: HostId, at: SimTime, timeout_ms: u64) -> Option<SimTime> {
+        let name = self.names.host_name(host);
+        let mut delays = Vec::new();
+        for step in &self.plan.steps {
+            let Action::Slow { from, to, extra } = &step.action else { continue };
+            let time = self.trace.time_zero() + step.at;
+            if time <= at && from.iter().chain(to).any(|node| node == name) {
+                delays.push((time, *extra));
+            }
+        }
+        let (since, extra) = delays.into_iter().max_by_key(|(time, _)| *time)?;
+        (extra + extra >= Dur::ms(timeout_ms)).then_some(since)
     }
 
     /// Walks back from an event through its chain of causes, and returns the first event matching

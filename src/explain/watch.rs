@@ -1,6 +1,7 @@
 //! Determines whether the sentinels can replace a master and, if not, why not and how to fix it.
 //! `obstacle` is the equivalent for cluster masters.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::obstacle::Obstacle;
@@ -18,8 +19,8 @@ pub(crate) struct Watch {
     pub sentinels: Vec<Sentinel>,
     /// The master's host name as known to the sentinels, if it no longer resolves.
     pub lost_name: Option<LostName>,
-    /// The replicas of the master, whether or not a sentinel knows them. The one with the most data
-    /// comes first.
+    /// The other nodes of the master's shard, whether or not a sentinel knows them. The one with
+    /// the most data comes first.
     pub followers: Vec<Follower>,
 }
 
@@ -29,7 +30,8 @@ pub(crate) struct Follower {
     pub name: String,
     /// The address as `IP PORT`.
     pub address: String,
-    pub has_data: bool,
+    /// Whether it has everything that the first follower has.
+    pub has_most_data: bool,
     /// What must happen before the replica can be promoted, such as starting it.
     pub preparation: Option<String>,
 }
@@ -56,6 +58,8 @@ pub(crate) struct Sentinel {
     pub others: Vec<Other>,
     pub replicas: Vec<Heir>,
     pub sees_down: bool,
+    /// Whether the sentinel is replacing the master because of SENTINEL FAILOVER.
+    pub is_forcing: bool,
     pub tilt: bool,
     /// Whether SENTINEL FAILOVER finds no suitable replica once the master has been down for long.
     pub refuses_late_failover: bool,
@@ -76,6 +80,9 @@ pub(crate) struct Heir {
     pub name: String,
     /// Why the replica cannot be promoted, or `None` if it can.
     pub why_not: Option<&'static str>,
+    /// The replica's priority and offset, as a running sentinel knows them. It selects the replica
+    /// with the smallest rank.
+    pub rank: Option<(i64, Reverse<u64>)>,
 }
 
 /// The prospects of a failover led by one sentinel, given the nodes that it can reach.
@@ -305,21 +312,21 @@ impl Watch {
         advice
     }
 
-    /// Returns how to have a sentinel promote a replica, if one can promote a replica with data.
+    /// Returns how to have a sentinel promote a replica, if it would select one with the most
+    /// data.
     fn by_sentinel(&self, reaches: &dyn Fn(&str, &str) -> bool) -> Option<Promotion> {
         let by = self.best(reaches).filter(|best| best.heirs > 0)?.by;
         if self.lost_name.is_some() {
             return None;
         }
-        let is_fit = |f: &&Follower| {
-            let is_heir = by.replicas.iter().any(|r| r.name == f.name && r.why_not.is_none());
-            is_heir && reaches(&by.name, &f.name)
-        };
-        // The sentinel ranks by priority first, so it could choose any of the fit replicas.
-        let may_choose_empty = self.followers.iter().filter(is_fit).any(|f| !f.has_data);
-        let is_best_unfit = self.followers.first().is_some_and(|best| !is_fit(&best));
-        let has_data = self.followers.iter().any(|f| f.has_data);
-        if has_data && (may_choose_empty || is_best_unfit) {
+        let has_most_data =
+            |r: &Heir| self.followers.iter().any(|f| f.name == r.name && f.has_most_data);
+        let reachable = || by.replicas.iter().filter(|r| reaches(&by.name, &r.name));
+        let wanted = reachable().filter(|r| r.why_not.is_none() && has_most_data(r));
+        let rank = wanted.map(|r| r.rank).min()?;
+        // A replica that is unfit now may be fit when the command arrives, unless its priority is 0.
+        let may_win = |r: &Heir| r.rank <= rank && !matches!(r.rank, Some((0, _)));
+        if reachable().any(|r| may_win(r) && !has_most_data(r)) {
             return None;
         }
         if by.tilt {
@@ -332,10 +339,16 @@ impl Watch {
 
     fn by_hand(&self) -> Option<Promotion> {
         let (best, others) = self.followers.split_first()?;
-        let others: Vec<String> = others.iter().map(|f| f.name.clone()).collect();
+        let mut running = Vec::new();
+        let mut absent = Vec::new();
+        for follower in others {
+            let list = if follower.preparation.is_none() { &mut running } else { &mut absent };
+            list.push(follower.name.clone());
+        }
         let quorum = self.sentinels.first().map_or(1, |s| s.quorum).to_string();
-        let promotion = promote_by_hand(&self.group, (&best.name, &best.address), &others, &quorum);
-        Some(promotion.after(best.preparation.clone()))
+        let promotion =
+            promote_by_hand(&self.group, (&best.name, &best.address), &running, &quorum);
+        Some(promotion.then_repoint(&absent).after(best.preparation.clone()))
     }
 }
 

@@ -135,3 +135,16 @@ fn explains_who_stands_in_the_way() {
         output.lacks(&[unwanted]);
     }
 }
+
+#[test]
+fn a_failover_after_a_delay_is_measured_from_the_delay() {
+    let sentinels = "[sentinel]\ndown-after-milliseconds = 2000\n[replication]\nreplicas = 1";
+    let slow = [("2s", "slow = { from = \"n1\", extra = \"4s\" }")];
+    for output in
+        [with_cluster(&["explain"], SAVED, &slow), with_scenario(&["explain"], sentinels, &slow)]
+    {
+        let silence = output.out.lines().find(|line| line.starts_with("  silence"));
+        let ms = silence.and_then(|line| line.split(' ').find_map(|word| word.parse::<f64>().ok()));
+        assert!(ms.is_some_and(|ms| (1900.0..4000.0).contains(&ms)), "{}", output.out);
+    }
+}

@@ -24,6 +24,10 @@ const TWO_REPLICAS: &str =
 const PLAIN: &str = "[replication]\nreplicas = 2\nips = \"10.0.0.N\"";
 const SENTINEL: &str = "[sentinel]\ndown-after-milliseconds = 1000\nfailover-timeout = 3000\n\
                         ips = \"10.0.1.N\"\n[replication]\nreplicas = 2\nips = \"10.0.0.N\"";
+const CHAIN: &str = "[replication]\nreplicas = 3\nchain = true\nips = \"10.0.0.N\"";
+const SENTINEL_CHAIN: &str = "[sentinel]\ndown-after-milliseconds = 1000\n\
+                              failover-timeout = 3000\nips = \"10.0.1.N\"\n\
+                              [replication]\nreplicas = 3\nchain = true\nips = \"10.0.0.N\"";
 
 /// What the nodes keep on disk.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -36,7 +40,7 @@ enum Disk {
     ReplicasOnly,
 }
 
-fn scenario_text(deployment: &str, disk: Disk, steps: Steps) -> String {
+fn scenario_text(deployment: &str, disk: Disk, steps: &[(&str, &str)]) -> String {
     let has_aof = matches!(disk, Disk::AppendOnly | Disk::ReplicasOnly);
     let mut text = format!(
         "title = \"t\"\nend = \"10s\"\n{deployment}\nconfig = {{ cluster-node-timeout = 1000, \
@@ -55,6 +59,14 @@ fn scenario_text(deployment: &str, disk: Disk, steps: Steps) -> String {
         text += &format!("[[step]]\nat = \"{at}\"\ndo.{action}\n");
     }
     text
+}
+
+/// Returns the output of `explain`.
+fn explained(deployment: &str, disk: Disk, steps: &[(&str, &str)]) -> String {
+    let folder = tempfile::tempdir().expect("a folder");
+    let text = scenario_text(deployment, disk, steps);
+    std::fs::write(folder.path().join("s.toml"), text).expect("written");
+    output(program(["explain", "s.toml"]).current_dir(folder.path())).out
 }
 
 /// Returns the lines of advice without their labels.
@@ -131,6 +143,11 @@ fn follow(w: &mut World, step: &str) {
                 send(w, &nodes, setting.trim_end_matches(['`', '.']));
             }
         }
+        "once" => {
+            let (_, command) = rest.split_once(", run ").expect("a command");
+            act(w, &nodes, start);
+            send(w, &nodes, command.trim_end_matches(" there, too"));
+        }
         "stop" => act(w, &nodes[..1], |node| Action::Kill { node }),
         "resume" => act(w, &nodes, |node| Action::Resume { node }),
         "connect" if rest.starts_with("the clients") => {}
@@ -171,7 +188,7 @@ fn missing_after(w: &World, steps: &[&str], keys: &Keys) -> usize {
 }
 
 /// Checks all advice about one broken deployment. Returns whether starting n1 would have lost keys.
-fn check(deployment: &str, disk: Disk, steps: Steps) -> bool {
+fn check(deployment: &str, disk: Disk, steps: &[(&str, &str)]) -> bool {
     let text = scenario_text(deployment, disk, steps);
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::write(folder.path().join("s.toml"), &text).expect("written");
@@ -185,7 +202,7 @@ fn check(deployment: &str, disk: Disk, steps: Steps) -> bool {
     let run = report(&["run", "s.toml", "--log", "logs"]);
     report(&["ingest", "--brief", "--node-timeout", "1000", "logs"]);
     assert!(!advice(&explained).is_empty(), "{text}\n{explained}");
-    assert!(deployment == SENTINEL || advice(&run) == advice(&explained), "{run}");
+    assert!(deployment.contains("[sentinel]") || advice(&run) == advice(&explained), "{run}");
 
     let scenario = scenario::parse("s", &text, Path::new("")).expect("a scenario");
     let mut w = World::new(scenario.plan, scenario.seed, Level::Headline);
@@ -193,12 +210,16 @@ fn check(deployment: &str, disk: Disk, steps: Steps) -> bool {
     let formed = w.now();
     w.run_until(formed + Dur::ms(1800));
     let early = all_keys(&w);
+    let saved_by_n1 = keys_of(&w, w.host("n1").expect("a node"));
     w.run_until(formed + Dur::secs(10));
     w.stop_client(w.host("app").expect("the client"));
     let in_memory = all_keys(&w);
     let mut keys = in_memory.clone();
-    if matches!(disk, Disk::AppendOnly | Disk::ReplicasOnly) {
-        keys.extend(early);
+    let n1_saved = steps.iter().any(|(_, action)| action.contains("SHUTDOWN SAVE"));
+    if n1_saved || matches!(disk, Disk::AppendOnly | Disk::ReplicasOnly) {
+        // Without an append-only file, only the files of n1 have keys.
+        let is_saved = |key: &Vec<u8>| disk != Disk::Nothing || saved_by_n1.contains(key);
+        keys.extend(early.into_iter().filter(is_saved));
     }
     // The advice for one shard must not depend on that for the next.
     let mut steps = advice(&explained);
@@ -206,7 +227,7 @@ fn check(deployment: &str, disk: Disk, steps: Steps) -> bool {
     assert_eq!(missing_after(&w, &steps, &keys), 0, "{text}\n{explained}");
 
     // From a paste, the advice applies once the operator has found the masters to be down.
-    let are_dead = w.net.cuts.is_empty() && w.hosts.iter().all(|host| !host.paused);
+    let are_dead = !n1_saved && w.net.cuts.is_empty() && w.hosts.iter().all(|host| !host.paused);
     let n3 = w.host("n3").expect("a node");
     if deployment == CLUSTER && disk == Disk::Nothing && are_dead && w.server(n3).is_some() {
         let nodes = w.ask(n3, &["CLUSTER", "NODES"]).expect("a reply");
@@ -218,7 +239,11 @@ fn check(deployment: &str, disk: Disk, steps: Steps) -> bool {
     }
     // The obvious repair.
     let dead = w.node_hosts().filter(|&host| w.server(host).is_none());
-    let dead: Vec<&str> = dead.map(|host| w.names.host_name(host)).collect();
+    let mut dead: Vec<&str> = dead.map(|host| w.names.host_name(host)).collect();
+    if n1_saved {
+        // n1 was replaced, so the obvious node to start is its successor.
+        dead.retain(|name| *name != "n1");
+    }
     disk == Disk::Nothing && missing_after(&w, &[&format!("start {}", dead.join(" "))], &keys) > 0
 }
 
@@ -285,12 +310,93 @@ fn advice_keeps_the_data_of_a_plain_master() {
 }
 
 #[test]
+fn advice_keeps_the_data_at_the_end_of_a_chain() {
+    const TWO: Steps = &[("2s", r#"kill = ["n1", "n2"]"#)];
+    check_all(CHAIN, &[TWO, &[("2s", r#"kill = ["n1", "n2", "n3"]"#)]]);
+    check_all(SENTINEL_CHAIN, &[TWO]);
+}
+
+const SAVE_AND_STOP: (&str, &str) = ("2s", r#"command = { node = "n1", run = "SHUTDOWN SAVE" }"#);
+
+#[test]
+fn advice_keeps_the_data_of_a_former_master() {
+    const SUCCESSOR: Steps = &[SAVE_AND_STOP, ("7s", r#"kill = "n4""#)];
+    check_all(CLUSTER, &[SUCCESSOR]);
+    check(
+        CLUSTER,
+        Disk::Nothing,
+        &[SAVE_AND_STOP, ("7s", r#"kill = "n4""#), ("8s", r#"kill = "all""#)],
+    );
+    check(&format!("{CLUSTER}\nversion = \"valkey-9.1\""), Disk::Nothing, SUCCESSOR);
+    check_all(SENTINEL, &[&[SAVE_AND_STOP, ("7s", r#"kill = ["n2", "n3"]"#)]]);
+    for steps in [
+        &[("2s", r#"pause = "n1""#), ("7s", r#"kill = "n4""#)],
+        &[("2s", r#"cut = { from = "n1" }"#), ("7s", r#"kill = "n4""#)],
+    ] {
+        check(CLUSTER, Disk::Nothing, steps);
+    }
+}
+
+#[test]
+fn a_former_master_with_lost_writes_does_not_replace_newer_files() {
+    let steps = &[
+        ("1s", r#"cut = { from = "n1", to = "n4" }"#),
+        ("2s", r#"kill = "n1""#),
+        ("8s", r#"kill = "n4""#),
+    ];
+    let report = explained(CLUSTER, Disk::AppendOnly, steps);
+    assert!(report.contains("has older writes that they lack"), "{report}");
+    assert!(advice(&report)[0].starts_with("start n4 again"), "{report}");
+}
+
+#[test]
+fn a_sentinel_is_not_asked_to_promote_a_stale_replica() {
+    const PREFER_N2: (&str, &str) =
+        ("0.1s", r#"command = { node = "n2", run = "CONFIG SET replica-priority 1" }"#);
+    const CUT_N2: (&str, &str) = ("1s", r#"cut = { from = "n1", to = "n2" }"#);
+    const KILL: (&str, &str) = ("3s", r#"kill = ["n1", "s1", "s2"]"#);
+    check(SENTINEL, Disk::Nothing, &[PREFER_N2, CUT_N2, KILL]);
+    // With equal priorities, the sentinel selects by offset.
+    let report = explained(SENTINEL, Disk::Nothing, &[CUT_N2, KILL]);
+    assert!(advice(&report)[0].starts_with("run SENTINEL FAILOVER"), "{report}");
+    check(SENTINEL, Disk::Nothing, &[CUT_N2, KILL]);
+}
+
+#[test]
+fn a_failover_in_progress_is_not_reported_as_stuck() {
+    let mut unconfirmed = 0;
+    let mut confirmed = 0;
+    for at in ["8.4s", "8.8s", "9.6s", "9.9s"] {
+        let steps = [
+            ("0.1s", r#"command = { node = "s3", run = "SENTINEL DEBUG INFO-PERIOD 1000" }"#),
+            ("7s", r#"kill = ["n1", "s1", "s2"]"#),
+            (at, r#"command = { node = "s3", run = "SENTINEL FAILOVER mymaster" }"#),
+        ];
+        let report = explained(SENTINEL, Disk::Nothing, &steps);
+        assert!(!report.contains("no failover follows"), "{report}");
+        if report.contains("not over when the run ended") {
+            let is_confirmed = report.contains("  promotion ");
+            confirmed += usize::from(is_confirmed);
+            unconfirmed += usize::from(!is_confirmed);
+        }
+    }
+    assert!(confirmed > 0 && unconfirmed > 0, "the runs must end in both parts of the failover");
+}
+
+#[test]
+fn an_emptied_master_that_is_never_marked_as_failed_gets_advice() {
+    let steps = [("2s", r#"restart = { node = "n1", disk = "empty" }"#)];
+    let report = explained(CLUSTER, Disk::Nothing, &steps);
+    assert!(report.contains("n1 is marked noaddr"), "{report}");
+    assert!(report.contains("no node of its shard has any data"), "{report}");
+    assert!(report.contains("CLUSTER FAILOVER FORCE on n4"), "{report}");
+    assert!(!report.contains("a later `end`"), "{report}");
+}
+
+#[test]
 fn a_replica_is_not_started_beside_an_emptied_master() {
     let steps = &[("2s", r#"kill = ["n1", "n4"]"#), ("5s", r#"start-empty = "n1""#)];
-    let text = scenario_text(CLUSTER, Disk::AppendOnly, steps);
-    let folder = tempfile::tempdir().expect("a folder");
-    std::fs::write(folder.path().join("s.toml"), &text).expect("written");
-    let report = output(program(["explain", "s.toml"]).current_dir(folder.path())).out;
+    let report = explained(CLUSTER, Disk::AppendOnly, steps);
     assert!(advice(&report)[0].starts_with("stop n1"), "{report}");
     check(CLUSTER, Disk::AppendOnly, steps);
 }
@@ -298,10 +404,7 @@ fn a_replica_is_not_started_beside_an_emptied_master() {
 #[test]
 fn a_master_with_current_files_is_started() {
     for (disk, first) in [(Disk::AppendOnly, "start n1"), (Disk::OldSnapshot, "run REPLICAOF")] {
-        let text = scenario_text(PLAIN, disk, &[("2s", r#"kill = "n1""#)]);
-        let folder = tempfile::tempdir().expect("a folder");
-        std::fs::write(folder.path().join("s.toml"), &text).expect("written");
-        let report = output(program(["explain", "s.toml"]).current_dir(folder.path())).out;
+        let report = explained(PLAIN, disk, &[("2s", r#"kill = "n1""#)]);
         assert!(advice(&report)[0].starts_with(first), "{report}");
     }
 }

@@ -193,7 +193,8 @@ fn causes_and_advice(lost: &LostMaster<'_>) -> Vec<String> {
     match lost.advice() {
         Some(advice) => out.extend(advice.notes()),
         None => out.push(
-            "the run ends before a replica takes over. Set a later `end` to see the failover"
+            "the run ends before a replica takes over, and no obstacle was found. Set a later \
+             `end` to see whether a failover follows"
                 .into(),
         ),
     }

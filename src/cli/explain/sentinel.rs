@@ -50,6 +50,9 @@ fn attempt(out: &mut impl Write, a: &Attempt, w: &World) -> io::Result<()> {
         Some(e) => {
             writeln!(out, "  ms count from: {} {}", name(e.host), headline(&e.fact, &w.names))?
         }
+        None if a.phases.iter().any(|p| p.name == "silence" && p.from < p.to) => {
+            writeln!(out, "  ms count from the step that delays the messages of {master}")?
+        }
         None => writeln!(out, "  ms count from the first sentinel that saw {} as down", a.master)?,
     }
     super::bars(out, &a.phases, a.injected_at)?;

@@ -120,7 +120,12 @@ fn attempt(s: Story<'_>, id: FactId, e: &Event) -> Option<Attempt> {
         false => host.and_then(|h| s.fault(h, first).filter(|_| is_down(s, h, first))),
     };
     let began = e.at;
-    let injected_at = injected.and_then(|id| s.time(id)).unwrap_or(first.min(began));
+    let delayed = || {
+        let &(_, at, silent_ms) = seen_down.first()?;
+        s.delayed_since(host?, at, u64::try_from(silent_ms).ok()?)
+    };
+    let injected_at =
+        injected.and_then(|id| s.time(id)).or_else(delayed).unwrap_or(first.min(began));
     let scene = Scene {
         s,
         group: &group,

@@ -1,12 +1,15 @@
 //! Extracts the sentinels' view of each master from a simulated world.
 
+use std::cmp::Reverse;
+
 use super::attempt::event;
 use crate::base::{Id as _, address};
-use crate::explain::copies;
+use crate::explain::copies::{self, Holder};
 use crate::explain::restart::{Condition, Files};
 use crate::explain::watch::{Follower, Heir, LostName, Other, Sentinel, Watch};
 use crate::params::{MonitorConf, SentinelConf};
-use crate::redis::{Addr, sentinel::state::flag::S_DOWN};
+use crate::redis::Addr;
+use crate::redis::sentinel::state::flag::{FORCE_FAILOVER, S_DOWN};
 use crate::trace::{HostId, sentinel::Kind, sentinel::SentinelEvent};
 use crate::world::World;
 
@@ -54,7 +57,8 @@ pub(super) fn watches(w: &World, when: When) -> Vec<Watch> {
         // A sentinel that mistakenly monitors a replica reports it as down even while it is
         // running.
         let is_replica = master.and_then(|h| w.server(h)).is_some_and(|s| s.repl.is_replica());
-        let seems_down = !runs || watch.sentinels.iter().any(|s| s.sees_down);
+        let seems_down =
+            !runs || watch.sentinels.iter().any(|s| s.sees_down && s.master == watch.master);
         watch.is_down = seems_down && !(runs && is_replica);
         watch.followers = followers(w, &watch.master);
         watch.lost_name = w.node_hosts().find_map(|h| {
@@ -78,10 +82,15 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         let node = w.host_at(Addr { ip: address::host(host), port: *port });
         // While a replica is cut off from its master, its data only gets older.
         let is_cut_off = node.zip(master).is_some_and(|(a, b)| is_cut(w, a, b));
-        let judge = if when == When::Now || is_cut_off { running } else { None };
-        let unfit = judge.and_then(|(s, g)| {
+        let known = running.and_then(|(s, g)| {
             let is = |x: &&_| s.announced(**x) == Addr { ip: address::host(host), port: *port };
-            s.unfit(g, *s.groups[g].replicas.iter().find(is)?, now)
+            Some((s, g, *s.groups[g].replicas.iter().find(is)?))
+        });
+        let judge = if when == When::Now || is_cut_off { known } else { None };
+        let unfit = judge.and_then(|(s, g, replica)| s.unfit(g, replica, now));
+        let rank = known.map(|(s, _, replica)| {
+            let info = &s.instances[replica].slave;
+            (info.priority, Reverse(info.repl_offset))
         });
         let priority = node.map(|h| {
             w.server(h).map_or(&w.plan.nodes[h.index()].conf, |s| &s.conf).replica_priority
@@ -92,13 +101,19 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
             Some(0) => Some("its replica-priority is 0"),
             Some(_) => None,
         };
-        Heir { name: called(w, host, *port), why_not }
+        Heir { name: called(w, host, *port), why_not, rank }
     };
     let is_reset = |x: &SentinelEvent| x.event == Kind::Reset && x.group() == Some(&*m.name);
     let reset = w.trace.events.iter().rev().find(|e| e.host == h && event(e).is_some_and(is_reset));
     let other = |(host, port, id): &(String, u16, String)| Other {
         id: id.clone(),
         at: format!("{host}:{port}"),
+    };
+    // Late in a failover, `m` already names the promoted replica, while the flags are still those
+    // of the old master.
+    let has_flag = |flag: u16| {
+        let at = Addr { ip: address::host(&m.host), port: m.port };
+        running.is_some_and(|(s, g)| s.master(g).is(flag) && s.announced(s.groups[g].me) == at)
     };
     Sentinel {
         myid: conf.myid.clone().unwrap_or_else(|| name.clone()),
@@ -108,7 +123,8 @@ fn sentinel(w: &World, h: HostId, conf: &SentinelConf, m: &MonitorConf, when: Wh
         quorum: usize::try_from(m.quorum).unwrap_or(usize::MAX),
         others: m.sentinels.iter().map(other).collect(),
         replicas: m.replicas.iter().map(heir).collect(),
-        sees_down: running.is_some_and(|(s, g)| s.master(g).is(S_DOWN)),
+        sees_down: has_flag(S_DOWN),
+        is_forcing: has_flag(FORCE_FAILOVER),
         tilt: when == When::Now && running.is_some_and(|(s, _)| s.tilt),
         refuses_late_failover: w.hosts[h].rules.sentinel.marks_sdown,
         reset_at: reset.map(|e| w.since_formed(e.at)),
@@ -123,13 +139,14 @@ fn called(w: &World, host: &str, port: u16) -> String {
 
 fn followers(w: &World, master: &str) -> Vec<Follower> {
     let Some(master) = w.host(master) else { return Vec::new() };
-    let follower = |host| Follower {
-        name: w.names.host_name(host).into(),
-        address: copies::address_words(w, host),
-        has_data: copies::has_data(w, host),
-        preparation: copies::preparation(w, host),
+    let holders = copies::holders(w, master);
+    let follower = |&holder: &Holder| Follower {
+        name: w.names.host_name(holder.host).into(),
+        address: copies::address_words(w, holder.host),
+        has_most_data: copies::has_all_of(w, holder.host, holders[0].host),
+        preparation: copies::preparation(w, holder),
     };
-    copies::followers(w, master).into_iter().map(follower).collect()
+    holders.iter().map(follower).collect()
 }
 
 fn is_cut(w: &World, a: HostId, b: HostId) -> bool {
@@ -149,17 +166,24 @@ pub(crate) fn stuck(w: &World) -> Vec<(String, Vec<String>)> {
     let reaches = |a: &str, b: &str| reaches(w, a, b);
     let reasons = |watch: &Watch| {
         let mut reasons = watch.obstacles(&reaches);
-        if !reasons.is_empty() {
-            let condition = match w.host(&watch.master) {
-                Some(master) => copies::condition(w, master, &copies::followers(w, master)),
+        let master = w.host(&watch.master);
+        let is_connected =
+            |h: HostId| w.hosts[h].is_active() && !w.node_hosts().any(|other| is_cut(w, h, other));
+        let is_only_suspected = master.is_some_and(is_connected);
+        if !reasons.is_empty() && !is_only_suspected {
+            let condition = match master {
+                Some(master) => copies::condition(w, master, &copies::holders(w, master)),
                 None => Condition::Down(Files::Unknown),
             };
             reasons.extend(watch.advice(&reaches, condition).notes());
         }
-        (format!("{}, the master of {}, is down", watch.master, watch.group), reasons)
+        let state = if is_only_suspected { "is running but counts as down" } else { "is down" };
+        (format!("{}, the master of {}, {state}", watch.master, watch.group), reasons)
     };
     let all = watches(w, When::Now);
-    let down = all.iter().filter(|watch| watch.is_down);
+    let is_forced =
+        |watch: &Watch| watch.sentinels.iter().any(|s| s.is_forcing && reaches(&s.name, &s.name));
+    let down = all.iter().filter(|watch| watch.is_down && !is_forced(watch));
     down.map(reasons).filter(|(_, reasons)| !reasons.is_empty()).collect()
 }
 

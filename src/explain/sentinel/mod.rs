@@ -36,7 +36,8 @@ pub struct Attempt {
     /// The master to replace.
     pub master: String,
     /// The fault or command that triggered the attempt. If this is `None`, `injected_at` is the
-    /// time at which the first sentinel considered the master down.
+    /// time of the step that delayed the master's messages, or else the time at which the first
+    /// sentinel considered the master down.
     pub injected: Option<FactId>,
     pub injected_at: SimTime,
     pub began: SimTime,

@@ -151,7 +151,7 @@ impl Now<'_> {
             masters.iter().map(|m| m.lost.name.clone()).collect()
         };
         if replicated.is_empty() {
-            return Advice::for_masters(&names(&alone), Condition::Down(Files::OnlyCopy), None);
+            return Advice::for_masters(&names(&alone), Condition::Down(Files::NoReplica), None);
         }
         let mut promotion = Promotion::default();
         for master in &replicated {
@@ -167,7 +167,8 @@ impl Now<'_> {
         let mut advice = Advice::for_masters(&names(&replicated), condition, Some(promotion));
         if !alone.is_empty() {
             let alone = listed(&names(&alone));
-            advice.then(format!("start {alone} again. Without a replica, files are the only copy"));
+            advice
+                .then(format!("start {alone} again, after comparing files with any former master"));
         }
         advice
     }
@@ -258,7 +259,7 @@ impl Now<'_> {
         };
         let mut replicas: Vec<Replica> = l.replicas(k).map(|r| replica(&l.members[r])).collect();
         replicas.sort_by_key(|r| r.is_down);
-        let files = if replicas.is_empty() { Files::OnlyCopy } else { Files::Unknown };
+        let files = if replicas.is_empty() { Files::NoReplica } else { Files::Unknown };
         let is_unmarked = self.has(k, NodeFlags::NOADDR) && !self.has(k, NodeFlags::FAIL);
         LostMaster {
             name: l.members[k].addr.clone(),

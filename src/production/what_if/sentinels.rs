@@ -213,7 +213,7 @@ impl Watch {
     pub(super) fn repair(&self) -> Advice {
         let master: Vec<&str> = self.of(Part::Master).map(|p| p.addr.as_str()).collect();
         let promotion = self.by_sentinel().or_else(|| self.by_hand());
-        let files = if promotion.is_some() { Files::Unknown } else { Files::OnlyCopy };
+        let files = if promotion.is_some() { Files::Unknown } else { Files::NoReplica };
         Advice::for_masters(&master, Condition::Down(files), promotion)
     }
 
