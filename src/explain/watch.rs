@@ -324,7 +324,7 @@ impl Watch {
         let reachable = || by.replicas.iter().filter(|r| reaches(&by.name, &r.name));
         let wanted = reachable().filter(|r| r.why_not.is_none() && has_most_data(r));
         let rank = wanted.map(|r| r.rank).min()?;
-        // A replica that is unfit now may be fit when the command arrives, unless its priority is 0.
+        // An unfit replica may be fit when the command arrives, unless its priority is 0.
         let may_win = |r: &Heir| r.rank <= rank && !matches!(r.rank, Some((0, _)));
         if reachable().any(|r| may_win(r) && !has_most_data(r)) {
             return None;
