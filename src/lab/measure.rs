@@ -34,7 +34,7 @@ use crate::check;
 use crate::explain::sentinel::{Outcome, attempts};
 use crate::explain::{self, Failover, Phase, is_trouble};
 use crate::trace::{Fact, sentinel};
-use crate::world::World;
+use crate::world::{World, plan::Action};
 
 /// A trial's metrics, keyed by name. A value is `None` if the event that it measures did not occur.
 pub type Metrics = BTreeMap<String, Option<f64>>;
@@ -97,7 +97,10 @@ pub(super) fn down_for(w: &World, state: Recovery) -> Option<f64> {
     if !matches!(state, Recovery::MastersDown(_)) {
         return None;
     }
-    Some(ms(w.now().since(last_trouble(w)?)))
+    // An outage may also be measured from a delay, for which the trace has no event.
+    let delays = w.step_times().filter(|(_, step)| matches!(step.action, Action::Slow { .. }));
+    let last_fault = delays.map(|(at, _)| at).chain(last_trouble(w)).max()?;
+    Some(ms(w.now().since(last_fault)))
 }
 
 fn last_trouble(w: &World) -> Option<SimTime> {

@@ -118,14 +118,13 @@ pub(crate) fn value(metrics: &Metrics, name: &str) -> Option<Value> {
         [SLOTS_SERVED, NEW_MASTER, "won"].contains(&name) && metrics.contains_key(name);
     let bound = if is_bounded { get(metrics, OUTAGE_AT_LEAST) } else { None };
     let is_open = !has_recovered(metrics);
+    // An election may still get a winner, and a lost write another cause.
+    let may_shrink = name == "n_elections_without_winner" || name.starts_with(LOST_BY);
     match (Kind::of(name), measured) {
         (Kind::Time, None) if is_open || bound.is_some() => {
             Some(Value::AtLeast(bound.unwrap_or(0.0)))
         }
-        // An election that has no winner yet may still get one.
-        (Kind::Count, Some(_)) if is_open && name == "n_elections_without_winner" => {
-            Some(Value::AtLeast(0.0))
-        }
+        (Kind::Count, Some(_)) if is_open && may_shrink => Some(Value::AtLeast(0.0)),
         (Kind::Count, Some(count)) if is_open => Some(Value::AtLeast(count)),
         _ => measured.map(Value::Exact),
     }

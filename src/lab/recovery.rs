@@ -171,16 +171,13 @@ fn cluster(w: &World) -> Recovery {
     let voters: Vec<HostId> =
         running(w).filter(|(_, bus)| bus.me().may_vote()).map(|(host, _)| host).collect();
     let reaches_majority = |&(host, bus): &(HostId, &Bus)| {
-        voters.iter().filter(|&&voter| are_connected(w, host, voter)).count() as u32 > bus.size / 2
-    };
-    // A node that knows no master with slots is not part of a cluster, and a replica that gets no
-    // reply within the timeout is as good as dead.
-    let is_member = |&(host, bus): &(HostId, &Bus)| {
         let timeout = Dur::ms(bus.conf.cluster_node_timeout);
-        let is_too_slow = voters.iter().any(|&voter| added_delay(w, host, voter) > timeout);
-        bus.rows().iter().any(|row| row.may_vote()) && (bus.me().may_vote() || !is_too_slow)
+        let answers_in_time =
+            |voter| are_connected(w, host, voter) && added_delay(w, host, voter) <= timeout;
+        voters.iter().filter(|&&voter| answers_in_time(voter)).count() as u32 > bus.size / 2
     };
-    let members = running(w).filter(is_member);
+    // A node that knows no master with slots is not part of a cluster.
+    let members = running(w).filter(|(_, bus)| bus.rows().iter().any(|row| row.may_vote()));
     let (majority, minority): (Vec<_>, Vec<_>) = members.partition(reaches_majority);
     let Some(&(_, reference)) = majority.first().or(minority.first()) else {
         return Recovery::Complete;
