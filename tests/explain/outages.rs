@@ -144,7 +144,8 @@ fn a_failover_after_a_delay_is_measured_from_the_delay() {
         [with_cluster(&["explain"], SAVED, &slow), with_scenario(&["explain"], sentinels, &slow)]
     {
         let silence = output.out.lines().find(|line| line.starts_with("  silence"));
-        let ms = silence.and_then(|line| line.split(' ').find_map(|word| word.parse::<f64>().ok()));
-        assert!(ms.is_some_and(|ms| (1900.0..4000.0).contains(&ms)), "{}", output.out);
+        let whole_ms = |word: &str| word.split_once('.')?.0.parse::<u32>().ok();
+        let ms = silence.and_then(|line| line.split(' ').find_map(whole_ms));
+        assert!(ms.is_some_and(|ms| (1900..4000).contains(&ms)), "{}", output.out);
     }
 }
