@@ -139,9 +139,8 @@ fn cluster_failovers(m: &mut Metrics, w: &World, state: Recovery) -> (usize, usi
         }
     }
     let won = failovers.iter().filter(|f| f.winner.is_some()).count();
-    let is_cluster = w.plan.nodes.iter().any(|node| node.conf.cluster_enabled);
     if won == 0
-        && is_cluster
+        && w.is_cluster()
         && let Some(bound) = down_for(w, state)
     {
         m.insert(OUTAGE_AT_LEAST.into(), Some(bound));

@@ -92,7 +92,7 @@ pub(crate) fn recovery(w: &World) -> Recovery {
     if w.formed_at.is_none() || is_work_under_way(w) {
         return Recovery::Unsettled;
     }
-    let servers = if w.plan.nodes.iter().any(|node| node.conf.cluster_enabled) {
+    let servers = if w.is_cluster() {
         cluster(w)
     } else if w.node_hosts().any(|host| live_sentinel(w, host).is_some()) {
         sentinels(w)

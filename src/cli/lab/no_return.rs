@@ -141,7 +141,8 @@ fn text(
         }
     }
     for leap in &a.leaps {
-        let (from, to) = (share(&leap.before), share(&leap.after));
+        let from = share(&leap.before);
+        let to = share(&leap.after);
         let (began, ended) = (seconds(leap.before.at_us as i64), seconds(leap.after.at_us as i64));
         let how = if leap.gradual { "gradually between" } else { "between" };
         writeln!(out, "\nFrom {from} to {to}, {how} {began} s and {ended} s:")?;

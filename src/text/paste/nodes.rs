@@ -138,7 +138,8 @@ fn by_host(text: &str) -> Vec<Vec<(usize, &str)>> {
     if are_line_numbers(labelled.iter().map(|(label, ..)| *label)) {
         return vec![labelled.into_iter().map(|(_, number, rest)| (number, rest)).collect()];
     }
-    let (mut known, mut hosts) = (BTreeMap::new(), Vec::<Vec<(usize, &str)>>::new());
+    let mut known = BTreeMap::new();
+    let mut hosts: Vec<Vec<(usize, &str)>> = Vec::new();
     for (host, number, rest) in labelled {
         let at = *known.entry(host).or_insert(hosts.len());
         if at == hosts.len() {
