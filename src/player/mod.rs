@@ -20,6 +20,7 @@ pub(crate) mod checks;
 pub mod console;
 pub(crate) mod panels;
 pub mod save;
+pub(crate) mod stage;
 pub mod steps;
 pub mod text;
 pub mod transcript;

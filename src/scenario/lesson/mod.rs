@@ -8,6 +8,7 @@ pub mod exam;
 pub mod glossary;
 pub mod page;
 pub mod panel;
+pub(crate) mod pointer;
 pub mod shown;
 pub mod text;
 

@@ -21,6 +21,7 @@ use ratatui::layout::Rect;
 use super::words::{self, Localized, localized};
 use super::{home::Offers, panel::Panel, session::Request, steps, text, theme::Theme};
 use crate::base::{Dur, Id, SimTime};
+use crate::player::stage::Cue;
 use crate::scenario::{Lesson, lesson::Lang};
 use crate::trace::{Event, Fact, HostId, Level};
 use crate::world::probe::lanes::{LaneState, Lanes};
@@ -233,6 +234,8 @@ pub struct Model {
     pub(crate) offers: Offers,
     /// A pending request to the session, for example to open a lesson.
     pub(crate) request: Option<Request>,
+    /// What a lesson asks of the stage.
+    pub(crate) cue: Cue,
 }
 
 impl Model {
@@ -319,6 +322,7 @@ impl Model {
             narrated: Dur::ZERO,
             offers: Offers::default(),
             request: None,
+            cue: Cue::default(),
         }
     }
 

@@ -1,0 +1,268 @@
+//! The parts of a [`Stage`]. They hold every word and number, but no positions: the terminal and
+//! the page lay them out. The page receives them as JSON.
+//!
+//! `lit` means that the current text points at the part. Hosts are numbered as in the plan: nodes,
+//! then clients, then the operator's redis-cli.
+
+use serde::{Serialize, Serializer};
+
+use crate::player::panels::Ink;
+
+/// Positions along a bar or an arrow are fractions of this number.
+pub(crate) const WHOLE: u32 = 1000;
+
+/// One moment of a run, ready to be drawn. The fields are in the order of the screen.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Stage {
+    /// The state of the deployment in a word or two, then the number of lost writes, if any.
+    pub status: Vec<Span>,
+    /// The slot map, then those of clients. Empty if the deployment is not a cluster.
+    pub maps: Vec<SlotMap>,
+    pub clients: Vec<Actor>,
+    /// Columns of nodes. The first node of a column stands on top, and the others below it. A node
+    /// keeps its place during a failover.
+    pub shards: Vec<Vec<Actor>>,
+    pub sentinels: Vec<Actor>,
+    pub wall: Option<Wall>,
+    pub arrows: Vec<Arrow>,
+    pub figures: Vec<Figure>,
+    pub timeline: Axis,
+    /// The latest commands with their replies, oldest first.
+    pub transcript: Vec<Exchange>,
+}
+
+/// A piece of text in one style.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Span {
+    pub text: String,
+    pub ink: Ink,
+}
+
+/// A statement in several lengths, longest first. Each form is true by itself, so that a narrow
+/// screen picks a shorter one instead of cutting it off.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Phrase {
+    pub forms: Vec<String>,
+    pub ink: Ink,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotMap {
+    /// Whose belief the map shows. Empty for the actual state.
+    pub title: String,
+    /// All slots in order.
+    pub ranges: Vec<SlotRange>,
+    pub marks: Vec<SlotMark>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotRange {
+    pub first: u16,
+    pub last: u16,
+    pub fill: Fill,
+    /// The owner, in the colour of its shard.
+    pub label: Phrase,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Fill {
+    Served,
+    /// The slots have an owner, but it is down or refuses commands.
+    Unserved,
+    Unassigned,
+    /// Nobody has asked a node yet.
+    Unknown,
+}
+
+/// A slot that is moving or under discussion.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct SlotMark {
+    pub slot: u16,
+    pub label: Phrase,
+    pub lit: bool,
+}
+
+/// A node, a sentinel or a client.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Actor {
+    pub host: usize,
+    pub name: String,
+    /// `●` master, `○` replica, `◇` sentinel, `✗` down, `»` client, `?` unknown.
+    pub sign: char,
+    /// "master", "replica", "sentinel" or "down", translated. Empty for a client.
+    pub role: String,
+    /// The port, or the IP address if ports are not unique. Empty for a client.
+    pub address: String,
+    pub ink: Ink,
+    /// What the host is doing, most important first. The first line is always shown, and for a
+    /// sentinel the first two: its opinion and its vote.
+    pub lines: Vec<Phrase>,
+    pub lit: bool,
+}
+
+/// A partition.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Wall {
+    /// The hosts of each side except the largest.
+    pub sides: Vec<Vec<usize>>,
+    pub lit: bool,
+}
+
+/// A link or a message between two hosts.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Arrow {
+    pub from: usize,
+    pub to: usize,
+    pub kind: ArrowKind,
+    /// A word or two. Empty for most links.
+    pub label: String,
+    pub ink: Ink,
+    /// Whether nothing gets through.
+    pub broken: bool,
+    /// The position of a message that is on its way.
+    pub way: Option<u32>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ArrowKind {
+    /// The writes of a client.
+    Traffic,
+    Replication,
+    /// A link that is cut, although both hosts are on the same side of any wall.
+    Cut,
+    /// A command, a redirection, a vote, or a slot on its way. Drawn on top of links.
+    Message,
+}
+
+/// A small picture of one idea, such as a meter or the slot of a key. The labels, gauges and texts
+/// of its rows are aligned in three columns.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Figure {
+    pub rows: Vec<Row>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Row {
+    pub label: String,
+    pub gauge: Option<Gauge>,
+    /// May wrap.
+    pub text: Vec<Span>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Gauge {
+    /// Segments from left to right. What they leave of [`WHOLE`] is empty.
+    Bar(Vec<Segment>),
+    /// One dot for each voter, with a line after the number that is needed.
+    Meter { count: usize, needed: usize, voters: usize, ink: Ink },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Segment {
+    pub length: u32,
+    pub texture: Texture,
+    pub ink: Ink,
+}
+
+/// Tells segments apart without colour.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Texture {
+    Empty,
+    Solid,
+    /// Attempts that failed.
+    Failed,
+    /// Writes that only one node has, or the gap between a replica and its master.
+    Hatched,
+    Lost,
+}
+
+/// The timeline. It ends at the present, so it never gives away what happens next.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Axis {
+    /// The times of both ends, in microseconds since the deployment was formed. During and after a
+    /// failover, these are the fault and the end of the last phase.
+    pub from: i64,
+    pub to: i64,
+    pub now: i64,
+    /// What the phases belong to, such as "n1 → n4 in 8.8 s". `None` if there is no failover.
+    pub title: Option<Phrase>,
+    /// The phases that have begun. Each needs room for its name, however short it was.
+    pub phases: Vec<PhaseSpan>,
+    /// Faults and repairs. Empty if there are phases.
+    pub marks: Vec<TimeMark>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct PhaseSpan {
+    pub name: String,
+    /// The duration in microseconds, and as text.
+    pub length: u64,
+    pub took: String,
+    pub is_over: bool,
+    pub ink: Ink,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct TimeMark {
+    pub at: i64,
+    pub label: Span,
+}
+
+/// A command and its reply.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Exchange {
+    /// For example `n1> GET cart`.
+    pub command: String,
+    pub reply: Vec<ReplyLine>,
+    pub lit: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct ReplyLine {
+    pub text: String,
+    pub ink: Ink,
+    pub lit: bool,
+}
+
+impl Serialize for Ink {
+    /// Writes `warn`, `faint` and so on, and `node2` for the colour of a shard.
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Ink::Node(shard) => serializer.serialize_str(&format!("node{shard}")),
+            other => serializer.serialize_str(&format!("{other:?}").to_lowercase()),
+        }
+    }
+}
+
+impl Span {
+    pub fn new(text: impl Into<String>, ink: Ink) -> Span {
+        Span { text: text.into(), ink }
+    }
+}
+
+impl Phrase {
+    pub fn new(text: impl Into<String>, ink: Ink) -> Phrase {
+        Phrase { forms: vec![text.into()], ink }
+    }
+
+    /// Adds a shorter form.
+    pub fn or(mut self, shorter: impl Into<String>) -> Phrase {
+        self.forms.push(shorter.into());
+        self
+    }
+}
+
+impl Stage {
+    pub fn actors(&self) -> impl Iterator<Item = &Actor> {
+        self.clients.iter().chain(self.shards.iter().flatten()).chain(&self.sentinels)
+    }
+}

@@ -1,0 +1,186 @@
+//! What a text of a lesson points at. The stage highlights it, and adds its figure if it has one.
+
+use std::fmt;
+
+use crate::params::nearest;
+use crate::slot::SLOTS;
+use crate::world::plan::Plan;
+
+/// A part of the stage. Names are those of the scenario's nodes and clients.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Pointer {
+    Host(String),
+    Slots,
+    Slot(u16),
+    Key(String),
+    ClientMap(String),
+    Timeline,
+    Phase(Phase),
+    Wall,
+    Arrow(String, String),
+    /// The last command and the lines of its reply that contain the text, which may be empty.
+    Reply(String),
+    Writes,
+    Lag(String),
+    Quorum,
+    Majority,
+    View(String),
+    Opinions(String),
+    Health(String),
+    Keys,
+    Memory(String),
+    Queue(String),
+    Disk(String),
+}
+
+/// How each pointer is written, and what it shows.
+pub(crate) const FORMS: [(&str, &str); 21] = [
+    ("NAME", "a node or a client"),
+    ("slots", "the slot map"),
+    ("slot NUMBER", "one slot on the map"),
+    ("key KEY", "the key's tag, its CRC16 and its slot on the map"),
+    ("map CLIENT", "the slot map that the client believes in"),
+    ("timeline", "the timeline"),
+    ("phase PHASE", "a phase of the failover: silence, agreement, delay, vote or first write"),
+    ("wall", "a partition or a cut link"),
+    ("arrow NAME NAME", "the message or the link between two hosts"),
+    ("reply TEXT", "the last command and its reply; with TEXT, the lines that contain it"),
+    ("writes", "each client's writes over time: safe, at risk, lost or failed"),
+    ("lag NODE", "how far a replica is behind its master"),
+    ("quorum", "how many sentinels find the master down"),
+    ("majority", "how many masters agree, or how many votes a candidate has"),
+    ("view NODE", "all nodes as this node or sentinel sees them"),
+    ("opinions NODE", "what the others think of this node"),
+    ("health NODE", "what a monitor would report after asking this node"),
+    ("keys", "the number of keys on each master"),
+    ("memory NODE", "the node's used memory"),
+    ("queue NODE", "the commands that wait for the node"),
+    ("disk NODE", "the node's keys in memory, and its files"),
+];
+
+/// A phase of a failover. Together, the phases last from the fault to the first successful write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Phase {
+    Silence,
+    Agreement,
+    Delay,
+    Vote,
+    FirstWrite,
+}
+
+impl Phase {
+    pub const ALL: [Phase; 5] =
+        [Phase::Silence, Phase::Agreement, Phase::Delay, Phase::Vote, Phase::FirstWrite];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Phase::Silence => "silence",
+            Phase::Agreement => "agreement",
+            Phase::Delay => "delay",
+            Phase::Vote => "vote",
+            Phase::FirstWrite => "first write",
+        }
+    }
+}
+
+impl Pointer {
+    /// Parses one of the [`FORMS`].
+    ///
+    /// # Errors
+    /// Says what is wrong with the text, and what would be right.
+    pub fn parse(text: &str, plan: &Plan) -> Result<Pointer, String> {
+        let text = text.trim();
+        let nodes = || plan.nodes.iter().map(|node| node.name.as_str());
+        let clients = || plan.clients.iter().map(|client| client.name.as_str());
+        let hosts = || nodes().chain(clients());
+        if hosts().any(|name| name == text) {
+            return Ok(Pointer::Host(text.into()));
+        }
+        let (word, rest) = text.split_once(' ').unwrap_or((text, ""));
+        let rest = rest.trim();
+        let node = || one_of("node", rest, nodes());
+        let pointer = match (word, rest) {
+            ("slots", "") => Pointer::Slots,
+            ("timeline", "") => Pointer::Timeline,
+            ("wall", "") => Pointer::Wall,
+            ("writes", "") => Pointer::Writes,
+            ("quorum", "") => Pointer::Quorum,
+            ("majority", "") => Pointer::Majority,
+            ("keys", "") => Pointer::Keys,
+            ("reply", _) => Pointer::Reply(rest.into()),
+            ("key", _) if !rest.is_empty() => Pointer::Key(rest.into()),
+            ("slot", _) => match rest.parse() {
+                Ok(slot) if slot < SLOTS => Pointer::Slot(slot),
+                _ => return Err(format!("`{rest}` is not a slot; slots go from 0 to 16383")),
+            },
+            ("phase", _) => match Phase::ALL.into_iter().find(|phase| phase.name() == rest) {
+                Some(phase) => Pointer::Phase(phase),
+                None => return Err(unknown("phase", rest, &Phase::ALL.map(Phase::name))),
+            },
+            ("arrow", _) => {
+                let (from, to) = rest.split_once(' ').unwrap_or((rest, ""));
+                Pointer::Arrow(one_of("host", from, hosts())?, one_of("host", to.trim(), hosts())?)
+            }
+            ("map", _) => Pointer::ClientMap(one_of("client", rest, clients())?),
+            ("lag", _) => Pointer::Lag(node()?),
+            ("view", _) => Pointer::View(node()?),
+            ("opinions", _) => Pointer::Opinions(node()?),
+            ("health", _) => Pointer::Health(node()?),
+            ("memory", _) => Pointer::Memory(node()?),
+            ("queue", _) => Pointer::Queue(node()?),
+            ("disk", _) => Pointer::Disk(node()?),
+            _ => {
+                let forms = FORMS[1..].iter().map(|(form, _)| *form);
+                let known: Vec<&str> = hosts().chain(forms).collect();
+                return Err(unknown("part of the stage", text, &known));
+            }
+        };
+        Ok(pointer)
+    }
+}
+
+fn one_of<'a>(
+    kind: &str,
+    name: &str,
+    known: impl Iterator<Item = &'a str>,
+) -> Result<String, String> {
+    let known: Vec<&str> = known.collect();
+    if known.contains(&name) { Ok(name.into()) } else { Err(unknown(kind, name, &known)) }
+}
+
+fn unknown(kind: &str, name: &str, known: &[&str]) -> String {
+    match nearest(name, known.iter().copied()) {
+        Some(near) => format!("there is no {kind} `{name}`; did you mean `{near}`?"),
+        None if known.is_empty() => format!("there is no {kind} in this scenario"),
+        None => format!("there is no {kind} `{name}`; there are: {}", known.join(", ")),
+    }
+}
+
+impl fmt::Display for Pointer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Pointer::Host(name) => f.write_str(name),
+            Pointer::Slots => f.write_str("slots"),
+            Pointer::Slot(slot) => write!(f, "slot {slot}"),
+            Pointer::Key(key) => write!(f, "key {key}"),
+            Pointer::ClientMap(client) => write!(f, "map {client}"),
+            Pointer::Timeline => f.write_str("timeline"),
+            Pointer::Phase(phase) => write!(f, "phase {}", phase.name()),
+            Pointer::Wall => f.write_str("wall"),
+            Pointer::Arrow(from, to) => write!(f, "arrow {from} {to}"),
+            Pointer::Reply(text) if text.is_empty() => f.write_str("reply"),
+            Pointer::Reply(text) => write!(f, "reply {text}"),
+            Pointer::Writes => f.write_str("writes"),
+            Pointer::Lag(node) => write!(f, "lag {node}"),
+            Pointer::Quorum => f.write_str("quorum"),
+            Pointer::Majority => f.write_str("majority"),
+            Pointer::View(node) => write!(f, "view {node}"),
+            Pointer::Opinions(node) => write!(f, "opinions {node}"),
+            Pointer::Health(node) => write!(f, "health {node}"),
+            Pointer::Keys => f.write_str("keys"),
+            Pointer::Memory(node) => write!(f, "memory {node}"),
+            Pointer::Queue(node) => write!(f, "queue {node}"),
+            Pointer::Disk(node) => write!(f, "disk {node}"),
+        }
+    }
+}
