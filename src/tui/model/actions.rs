@@ -74,10 +74,7 @@ fn same(a: &Fact, b: &Fact) -> bool {
 impl Model {
     /// Runs a console line.
     pub(super) fn do_line(&mut self, line: &str) {
-        self.recalled = None;
-        if !line.trim().is_empty() && self.history.last().is_none_or(|last| last != line.trim()) {
-            self.history.push(line.trim().to_string());
-        }
+        self.history.add(line);
         let asked = console::read(line, &self.timeline.world().plan, self.node, self.lang);
         match asked {
             Ok(Request::Do(actions)) => self.do_checked(actions),
@@ -130,7 +127,7 @@ impl Model {
         };
         let Some(first) = actions.first() else { return };
         self.goal = super::Goal::Nothing;
-        self.cursor = None;
+        self.events.cursor = None;
         let now = self.now();
         if branches::is_needed(&self.timeline, now, &actions) {
             self.fork(steps::branch_name(first, self.relative(now), self.lang));
@@ -139,7 +136,7 @@ impl Model {
             self.timeline.act(action);
         }
         let last = self.timeline.known_to();
-        self.end = self.end.max(last.since(formed) + Dur::secs(5));
+        self.window.extend_to(last.since(formed) + Dur::secs(5));
         self.accounts = Accounts::new(&self.timeline);
         self.reset_derived();
     }
@@ -276,8 +273,13 @@ impl Model {
             .clone()
             .map_or_else(|| scenario::named(source).map_err(|e| e.to_string()), Ok);
         let saved = named.and_then(|named| {
-            let run =
-                Run { source, named: &named, seed: self.seed, actions: &actions, end: self.end };
+            let run = Run {
+                source,
+                named: &named,
+                seed: self.seed,
+                actions: &actions,
+                end: self.window.length(),
+            };
             save(&run, Path::new(file), self.lang)
         });
         self.note = Some(match saved {
@@ -301,13 +303,5 @@ impl Model {
         self.show_panel(Panel::Console);
         self.overlay = Overlay::Asking(Ask::Console, line);
         self.hold_for_overlay();
-    }
-
-    /// Moves `by` entries through the command history and returns the line there.
-    pub(super) fn recall(&mut self, by: i64) -> Option<String> {
-        let at = self.recalled.unwrap_or(self.history.len()) as i64 + by;
-        let at = usize::try_from(at).ok()?.min(self.history.len());
-        self.recalled = Some(at);
-        Some(self.history.get(at).cloned().unwrap_or_default())
     }
 }

@@ -5,8 +5,9 @@ use ratatui::crossterm::event::{
 };
 use ratatui::layout::Position;
 
-use super::time::{Kind, Untraced};
-use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, ZOOM_MAX};
+use super::packets::Untraced;
+use super::time::Kind;
+use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS};
 use crate::base::{Dur, Id};
 use crate::trace::{HostId, Level};
 use crate::tui::keys::{self, Action};
@@ -51,7 +52,9 @@ impl Model {
             }
             _ => false,
         };
-        self.is_seeking() && (acts || !self.queued_keys.is_empty()) && action != Some(Action::Quit)
+        self.is_seeking()
+            && (acts || self.playback.has_queued_keys())
+            && action != Some(Action::Quit)
     }
 
     /// Whether a key is text input or selects from a menu.
@@ -101,8 +104,8 @@ impl Model {
                 return;
             }
             KeyCode::Tab => line = console::complete(&line, &self.timeline.world().plan),
-            KeyCode::Up => line = self.recall(-1).unwrap_or(line),
-            KeyCode::Down => line = self.recall(1).unwrap_or(line),
+            KeyCode::Up => line = self.history.recall(-1).unwrap_or(line),
+            KeyCode::Down => line = self.history.recall(1).unwrap_or(line),
             KeyCode::PageUp => self.scroll = self.scroll.saturating_add(5),
             KeyCode::PageDown => self.scroll = self.scroll.saturating_sub(5),
             KeyCode::Backspace => {
@@ -207,9 +210,9 @@ impl Model {
             Action::End => self.seek(self.end()),
             // There is no chart to zoom while the cluster picture is shown.
             Action::ZoomIn | Action::ZoomOut | Action::ZoomAll if self.has_picture() => {}
-            Action::ZoomIn => self.zoom = (self.zoom + 1).min(ZOOM_MAX),
-            Action::ZoomOut => self.zoom = self.zoom.saturating_sub(1),
-            Action::ZoomAll => self.zoom = 0,
+            Action::ZoomIn => self.window.zoom_in(),
+            Action::ZoomOut => self.window.zoom_out(),
+            Action::ZoomAll => self.window.show_all(),
             Action::NextObserver => self.observe(1),
             Action::PrevObserver => self.observe(-1),
             Action::ObserveNode => self.observer = Observer::Node(HostId::new(self.node)),
@@ -301,7 +304,7 @@ impl Model {
             self.filter.node = None;
             self.rebuild_list();
         } else {
-            self.cursor = None;
+            self.events.cursor = None;
             self.observer = if self.picture.is_some() { Observer::Truth } else { self.observer };
             self.picture = self.picture.map(|_| true);
         }
@@ -368,12 +371,8 @@ impl Model {
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(&a, at),
             MouseEventKind::Drag(MouseButton::Left) if a.chart.contains(at) => self.scrub(&a, at),
-            MouseEventKind::ScrollUp if a.chart.contains(at) => {
-                self.zoom = (self.zoom + 1).min(ZOOM_MAX)
-            }
-            MouseEventKind::ScrollDown if a.chart.contains(at) => {
-                self.zoom = self.zoom.saturating_sub(1)
-            }
+            MouseEventKind::ScrollUp if a.chart.contains(at) => self.window.zoom_in(),
+            MouseEventKind::ScrollDown if a.chart.contains(at) => self.window.zoom_out(),
             MouseEventKind::ScrollUp if a.is_log(self, at) => self.move_cursor(-1),
             MouseEventKind::ScrollDown if a.is_log(self, at) => self.move_cursor(1),
             MouseEventKind::ScrollUp if a.panel().contains(at) => self.scroll_panel(-2),

@@ -6,16 +6,11 @@ use crate::base::{Dur, Id, SimTime};
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::tui::console;
 use crate::tui::words::{Localized, localized};
-use crate::world::probe::messages::{Flight, Search, flights, ticks};
 use crate::world::probe::view::{Observer, Opinion, Process};
 use crate::world::{World, plan::Action};
 
 /// How far ahead to search for the next event, in simulated time.
 const SEARCH_LIMIT: Dur = Dur::secs(600);
-// Search ranges for a packet or a serverCron call. Both happen several times a second, so the short
-// range usually suffices.
-const NEAR: Dur = Dur::ms(300);
-const FAR: Dur = Dur::secs(3);
 
 /// The seek or search that the simulation is currently working on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,72 +58,6 @@ impl Kind {
     }
 }
 
-/// The packets sent around the current time. Finding them means running a copy of the simulation,
-/// so it is done in the background, one interval at a time.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Packets {
-    of: Option<Interval>,
-    all: Vec<Flight>,
-    search: Option<(Interval, Search)>,
-}
-
-/// Identifies a time interval, as (branch index, number of user actions in the branch, interval
-/// index from the start of the run).
-type Interval = (usize, usize, u64);
-
-impl Model {
-    fn interval(&self) -> Interval {
-        let step = interval(self.nodes() as u64).0;
-        (self.future, self.timeline.actions().len(), self.now().0 / step)
-    }
-
-    /// Returns whether the packets around the current time have been computed.
-    pub fn has_packets(&self) -> bool {
-        self.packets.of == Some(self.interval())
-    }
-
-    /// Continues the packet search, simulating at most `events` events.
-    pub(super) fn look_for_packets(&mut self, events: u64) {
-        let of = self.interval();
-        if self.packets.search.as_ref().is_none_or(|(which, _)| *which != of) {
-            let step = interval(self.nodes() as u64).0;
-            let from = SimTime((of.2 * step).saturating_sub(step));
-            self.packets.search =
-                Some((of, Search::new(&self.timeline, from, SimTime((of.2 + 2) * step))));
-        }
-        let Some((_, search)) = &mut self.packets.search else { return };
-        if let Some(all) = search.go_on(events) {
-            self.packets = Packets { of: Some(of), all, search: None };
-        }
-    }
-
-    /// Returns up to `rows` packets around the current time, two thirds of them before it. While a
-    /// search is running, falls back to the results for a neighbouring interval, since neighbouring
-    /// searches overlap.
-    pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
-        let (branch, actions, number) = self.interval();
-        let reach = |of: &Interval| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
-        let all: &[Flight] =
-            if self.packets.of.as_ref().is_some_and(reach) { &self.packets.all } else { &[] };
-        let before = all.partition_point(|f| f.begins() <= self.now());
-        let first = before.saturating_sub((rows * 2 / 3).max(1));
-        all[first..].iter().take(rows).copied().collect()
-    }
-}
-
-/// Returns an interval long enough for about sixty packets, clamped to between 20 ms and 2 s.
-/// Larger clusters send more packets, so their interval is shorter.
-fn interval(nodes: u64) -> Dur {
-    Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
-}
-
-/// Events that the user can jump to, but that are not in the trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Untraced {
-    Packet,
-    Cron,
-}
-
 impl Model {
     /// Returns whether a seek or search is still in progress.
     pub(super) fn is_seeking(&self) -> bool {
@@ -144,10 +73,7 @@ impl Model {
         }
         self.count_waiting(passed);
         self.narrated += passed;
-        let (mul, div) = self.pace();
-        let us = passed.0 * mul + self.carry;
-        self.carry = us % div;
-        let to = self.now() + Dur(us / div);
+        let to = self.now() + self.playback.simulated(passed, self.pace());
         let hold = self.hold.into_iter().chain(self.story_hold()).min();
         self.goal = Goal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
     }
@@ -194,19 +120,17 @@ impl Model {
     /// footer.
     fn expire_note(&mut self, passed: Dur) {
         if self.note.is_none() || !self.playing || self.awaited.is_some() {
-            self.noted = Dur::ZERO;
-            return;
-        }
-        self.noted += passed;
-        if self.noted > READING {
+            self.playback.restart_note();
+        } else if self.playback.show_note_for(passed) > READING {
             self.note = None;
         }
     }
 
     pub(super) fn work(&mut self, events: u64) {
         self.go_on(events);
-        while !self.queued_keys.is_empty() && !self.is_seeking() {
-            let key = self.queued_keys.remove(0);
+        while !self.is_seeking()
+            && let Some(key) = self.playback.next_key()
+        {
             self.key(key);
             self.hold_for_overlay();
         }
@@ -244,7 +168,7 @@ impl Model {
             }
         }
         self.stale = true;
-        if self.timeline.record().len() > known || !self.roles_known {
+        if self.timeline.record().len() > known || !self.derived.knows_roles() {
             self.read_trace();
         }
     }
@@ -284,9 +208,10 @@ impl Model {
     /// Starts seeking to `t`. Subsequent [`Msg::Work`](super::Msg::Work) messages do the actual
     /// simulation.
     pub fn seek(&mut self, t: SimTime) {
-        (self.playing, self.held) = (false, false);
+        self.playing = false;
+        self.playback.held = false;
         self.awaited = None;
-        self.cursor = None;
+        self.events.cursor = None;
         self.goal = Goal::At(t);
     }
 
@@ -298,7 +223,7 @@ impl Model {
     /// Seeks to event `i` and selects it.
     pub(super) fn show(&mut self, i: usize) {
         self.seek(self.record()[i].at);
-        self.cursor = Some(i);
+        self.events.cursor = Some(i);
     }
 
     fn is_kind(&self, i: usize, what: Kind) -> bool {
@@ -314,7 +239,7 @@ impl Model {
     }
 
     pub(super) fn next(&mut self, what: Kind) {
-        let from = self.cursor.map_or(self.past().len(), |i| i + 1);
+        let from = self.events.cursor.map_or(self.past().len(), |i| i + 1);
         let until = self.timeline.known_to().max(self.now()) + SEARCH_LIMIT;
         if what == Kind::Loss && self.accounts.clients() == 0 {
             let none = localized(
@@ -377,8 +302,10 @@ impl Model {
                 None => self.notify(none, &[]),
             };
         }
-        let before =
-            self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
+        let before = self
+            .events
+            .cursor
+            .unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         match (0..before).rev().find(|&i| self.is_kind(i, what)) {
             Some(i) => self.show(i),
             None => self.notify(
@@ -386,60 +313,6 @@ impl Model {
                 &[&self.say(what.name())],
             ),
         }
-    }
-
-    // ---- packets and serverCron -----------------------------------------------------------------
-
-    /// Jumps to the next or previous packet read or serverCron call.
-    pub(super) fn jump_to_untraced(&mut self, what: Untraced, forward: bool) {
-        let now = self.now();
-        for reach in [NEAR, FAR] {
-            let back = SimTime(now.0.saturating_sub(reach.0));
-            let (from, to) =
-                if forward { (now, now + reach) } else { (back, SimTime(now.0.saturating_sub(1))) };
-            let found = match what {
-                Untraced::Packet => {
-                    let mut all: Vec<Flight> = flights(&self.timeline, from, to);
-                    all.retain(|f| f.read.is_some_and(|t| t > from && t <= to));
-                    all.sort_by_key(|f| f.read);
-                    let f = if forward { all.first() } else { all.last() };
-                    f.map(|f| (f.read.unwrap_or_default(), self.flight_words(f)))
-                }
-                Untraced::Cron => {
-                    let all = ticks(&self.timeline, from, to);
-                    let t = if forward { all.first() } else { all.last() };
-                    let runs = localized("{0} runs its serverCron", "{0} 执行 serverCron");
-                    t.map(|t| (t.at, runs.with(self.lang, &[&self.host_name(t.host)])))
-                }
-            };
-            if let Some((t, words)) = found {
-                self.seek(t);
-                self.note = Some(words);
-                return;
-            }
-        }
-        let none = match what {
-            Untraced::Packet => {
-                localized("There is no packet within {0} s.", "{0} s 之内没有报文。")
-            }
-            Untraced::Cron => {
-                localized("There is no serverCron within {0} s.", "{0} s 之内没有 serverCron。")
-            }
-        };
-        self.notify(none, &[&(FAR.0 / 1_000_000)]);
-    }
-
-    /// Returns a one-line description of a packet.
-    pub fn flight_words(&self, f: &Flight) -> String {
-        let to = f.to.map_or("?", |h| self.host_name(h));
-        let kind = crate::trace::text::packet_kind(f.kind);
-        let took = match (f.sent, f.read) {
-            (Some(a), Some(b)) => localized(", {0} after it was sent", "，发出后 {0}")
-                .with(self.lang, &[&super::text::about(b.since(a))]),
-            _ => String::new(),
-        };
-        localized("{0} reads {1} from {2}{3}", "{0} 读到 {2} 的 {1}{3}")
-            .with(self.lang, &[&to, &kind, &self.host_name(f.from), &took])
     }
 
     // ---- bookmarks and node opinions ------------------------------------------------------------
@@ -541,8 +414,10 @@ impl Model {
         }
         let names = &self.timeline.world().names;
         let about = Some(HostId::new(self.node));
-        let before =
-            self.cursor.unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
+        let before = self
+            .events
+            .cursor
+            .unwrap_or_else(|| self.record().partition_point(|e| e.at < self.now()));
         let is = |e: &Event| changed_opinion(e).is_some_and(|(node, _)| names.owner(node) == about);
         match (0..before).rev().find(|&i| is(&self.record()[i])) {
             Some(i) => self.show(i),

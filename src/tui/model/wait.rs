@@ -52,14 +52,14 @@ impl Model {
     /// simulation time.
     pub(super) fn wait_for_answer(&mut self) {
         let Some((at, action)) = self.timeline.actions().last().cloned() else { return };
-        if self.lesson.is_some() && !self.held {
+        if self.lesson.is_some() && !self.playback.held {
             if at == self.now() && !self.playing && self.is_pending(at, &action) {
                 self.notify(STANDS, &[]);
             }
             return;
         }
         // If the run was only paused by a menu, it resumes by itself.
-        let runs = self.playing || self.held && !self.overlay.pauses_run();
+        let runs = self.playing || self.playback.held && !self.overlay.pauses_run();
         if at == self.now() && !runs && self.is_pending(at, &action) {
             self.awaited = Some(Awaited { at, action, watched: Dur::ZERO, seen: (0, 0) });
             self.goal = Goal::At(at + MOMENT);

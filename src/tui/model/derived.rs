@@ -1,0 +1,172 @@
+//! Keeps the data that is computed from the run up to date: the lanes, the observer's view and the
+//! contents of the open panel. Slow computations run in the background.
+
+use super::Model;
+use super::packets::Packets;
+use super::time::{Goal, Kind};
+use crate::base::{Dur, Id};
+use crate::player::panels::votes::failovers;
+use crate::tui::{layout::areas, panel::Panel};
+use crate::world::probe::lanes::Lanes;
+use crate::world::probe::view::{Observer, Role};
+use crate::world::timeline::Timeline;
+
+/// Records which of the derived data is up to date.
+#[derive(Default)]
+pub(super) struct Derived {
+    pub(super) packets: Packets,
+    /// The number of trace events that `details.failovers` was computed from.
+    analysed: Option<usize>,
+    /// Whether the lanes have been given the nodes' initial roles.
+    roles_known: bool,
+    /// Each node's role when the deployment was formed. This is the same in all branches.
+    formed_roles: Vec<Role>,
+}
+
+impl Derived {
+    pub(super) fn knows_roles(&self) -> bool {
+        self.roles_known
+    }
+
+    /// Discards everything that differs between branches.
+    fn reset(&mut self) {
+        let formed_roles = std::mem::take(&mut self.formed_roles);
+        *self = Derived { formed_roles, ..Derived::default() };
+    }
+}
+
+impl Model {
+    /// Whether there is work that the user isn't waiting for.
+    pub(super) fn has_background(&self) -> bool {
+        if self.is_forming() {
+            return false;
+        }
+        let behind = self.compared().is_some_and(|t| t.now() != self.now());
+        let looks = self.panel == Panel::Packets && !self.has_packets();
+        behind || looks || self.branch_to_count().is_some()
+    }
+
+    pub(super) fn wants_accounts(&self) -> bool {
+        self.panel == Panel::Writes || matches!(self.goal, Goal::Find { what: Kind::Loss, .. })
+    }
+
+    /// Returns the branch that the current one is being compared with, if any.
+    pub fn compared(&self) -> Option<&Timeline> {
+        let other = self.other.filter(|&i| i != self.future && self.panel == Panel::Futures)?;
+        self.futures.get(other)?.timeline.as_ref()
+    }
+
+    pub(super) fn background(&mut self, events: u64) {
+        let now = self.now();
+        if self.compared().is_some()
+            && let Some(t) = self.other.and_then(|i| self.futures[i].timeline.as_mut())
+            && t.now() != now
+        {
+            t.approach(now, events);
+        } else if self.panel == Panel::Packets && !self.has_packets() {
+            self.look_for_packets(events);
+        } else if let Some(branch) = self.branch_to_count() {
+            self.count(branch, events);
+        }
+        self.stale = true;
+    }
+
+    /// Feeds new trace events into the lanes.
+    pub(super) fn read_trace(&mut self) {
+        if self.timeline.record().len() < self.lanes.done() {
+            self.reset_derived();
+        }
+        if let Some(formed) = self.timeline.formed_at()
+            && !self.derived.roles_known
+            && self.now() >= formed
+        {
+            if self.derived.formed_roles.is_empty() {
+                let w = self.timeline.world();
+                self.derived.formed_roles = w.node_hosts().map(|h| w.view_role(h)).collect();
+            }
+            self.lanes.begin(&self.timeline, formed, &self.derived.formed_roles);
+            self.derived.roles_known = true;
+        }
+        if self.derived.roles_known {
+            self.lanes.read(self.timeline.record(), &self.timeline.world().names);
+        }
+    }
+
+    /// Discards everything that was computed from the previous trace.
+    pub(super) fn reset_derived(&mut self) {
+        self.lanes = Lanes::new(&self.timeline.world().plan);
+        self.derived.reset();
+        self.window.forget_reached();
+        self.rebuild_list();
+    }
+
+    pub(super) fn present(&mut self) {
+        if !self.stale {
+            return;
+        }
+        self.stale = false;
+        self.read_trace();
+        if self.goal == Goal::Nothing {
+            self.window.reach(self.now());
+        }
+        self.shot = self.timeline.world().view_in(self.observer, self.lang);
+        if self.observer == Observer::Truth {
+            self.group();
+        }
+        let said = self.current_narration();
+        if self.said != said {
+            (self.said, self.narrated) = (said, Dur::ZERO);
+        }
+        if self.picture.is_some() {
+            self.scene = self.find_scene();
+            self.failover = self.find_failover();
+            self.automatic = self.automatic_speed();
+        }
+        self.seen = match self.observer {
+            Observer::Truth => Vec::new(),
+            Observer::Node(by) => {
+                (0..self.nodes()).map(|i| self.lanes.as_seen(i, by.index())).collect()
+            }
+        };
+        self.list();
+        self.load_details();
+    }
+
+    /// Loads the data that the current panel displays.
+    fn load_details(&mut self) {
+        let areas = areas(self);
+        let w = self.timeline.world();
+        let cells =
+            usize::from(areas.slots.width.saturating_sub(2)) * usize::from(areas.slots.height);
+        self.keys_by_cell =
+            if cells > 0 { w.keys_by_part(&self.shot.slots, cells) } else { Vec::new() };
+        match self.panel {
+            Panel::Topology => self.details.links = w.link_views(),
+            Panel::Beliefs => {
+                self.details.beliefs = w.beliefs();
+                let rows = usize::from(areas.panel().height);
+                let runs = self.shot.slots.iter().take(rows);
+                self.details.owners = runs.map(|r| (r.first, w.slot_beliefs(r.first))).collect();
+            }
+            Panel::Slot => {
+                self.details.slot = w.slot_beliefs(self.slot);
+                let holder =
+                    self.details.slot.iter().max_by_key(|b| (b.keys, b.owner == Some(b.believer)));
+                let keys = holder.map(|b| w.keys_of_slot(b.believer, self.slot, 24));
+                self.details.slot_keys = keys.unwrap_or_default();
+            }
+            Panel::Sentinels => self.details.sentinels = w.sentinel_views(),
+            Panel::Packets => {
+                self.details.flights = self.packets_around(usize::from(areas.panel().height))
+            }
+            Panel::Votes => {
+                let known = self.past().len();
+                if self.derived.analysed != Some(known) {
+                    self.details.failovers = failovers(&self.timeline, self.lang);
+                    self.derived.analysed = Some(known);
+                }
+            }
+            panel => self.details.load(panel, w, self.node, self.lang),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Finds bus packets and serverCron calls, which are not in the trace.
+
+use super::Model;
+use crate::base::{Dur, SimTime};
+use crate::player::text::about;
+use crate::tui::words::localized;
+use crate::world::probe::messages::{Flight, Search, flights, ticks};
+
+// Search ranges for a packet or a serverCron call. Both happen several times a second, so the short
+// range usually suffices.
+const NEAR: Dur = Dur::ms(300);
+const FAR: Dur = Dur::secs(3);
+
+/// The packets sent around the current time. Finding them means running a copy of the simulation,
+/// so it is done in the background, one interval at a time.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Packets {
+    of: Option<Interval>,
+    all: Vec<Flight>,
+    search: Option<(Interval, Search)>,
+}
+
+/// Identifies a time interval, as (branch index, number of user actions in the branch, interval
+/// index from the start of the run).
+type Interval = (usize, usize, u64);
+
+impl Model {
+    fn interval(&self) -> Interval {
+        let step = interval(self.nodes() as u64).0;
+        (self.future, self.timeline.actions().len(), self.now().0 / step)
+    }
+
+    /// Returns whether the packets around the current time have been computed.
+    pub fn has_packets(&self) -> bool {
+        self.derived.packets.of == Some(self.interval())
+    }
+
+    /// Continues the packet search, simulating at most `events` events.
+    pub(super) fn look_for_packets(&mut self, events: u64) {
+        let of = self.interval();
+        if self.derived.packets.search.as_ref().is_none_or(|(which, _)| *which != of) {
+            let step = interval(self.nodes() as u64).0;
+            let from = SimTime((of.2 * step).saturating_sub(step));
+            self.derived.packets.search =
+                Some((of, Search::new(&self.timeline, from, SimTime((of.2 + 2) * step))));
+        }
+        let Some((_, search)) = &mut self.derived.packets.search else { return };
+        if let Some(all) = search.go_on(events) {
+            self.derived.packets = Packets { of: Some(of), all, search: None };
+        }
+    }
+
+    /// Returns up to `rows` packets around the current time, two thirds of them before it. While a
+    /// search is running, falls back to the results for a neighbouring interval, since neighbouring
+    /// searches overlap.
+    pub(super) fn packets_around(&self, rows: usize) -> Vec<Flight> {
+        let (branch, actions, number) = self.interval();
+        let reach = |of: &Interval| (of.0, of.1) == (branch, actions) && of.2.abs_diff(number) <= 1;
+        let all: &[Flight] = if self.derived.packets.of.as_ref().is_some_and(reach) {
+            &self.derived.packets.all
+        } else {
+            &[]
+        };
+        let before = all.partition_point(|f| f.begins() <= self.now());
+        let first = before.saturating_sub((rows * 2 / 3).max(1));
+        all[first..].iter().take(rows).copied().collect()
+    }
+}
+
+/// Returns an interval long enough for about sixty packets, clamped to between 20 ms and 2 s.
+/// Larger clusters send more packets, so their interval is shorter.
+fn interval(nodes: u64) -> Dur {
+    Dur((60_000_000 / (nodes * nodes / 10 + 2 * nodes).max(1)).clamp(20_000, 2_000_000))
+}
+
+/// Events that the user can jump to, but that are not in the trace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Untraced {
+    Packet,
+    Cron,
+}
+
+impl Model {
+    /// Jumps to the next or previous packet read or serverCron call.
+    pub(super) fn jump_to_untraced(&mut self, what: Untraced, forward: bool) {
+        let now = self.now();
+        for reach in [NEAR, FAR] {
+            let back = SimTime(now.0.saturating_sub(reach.0));
+            let (from, to) =
+                if forward { (now, now + reach) } else { (back, SimTime(now.0.saturating_sub(1))) };
+            let found = match what {
+                Untraced::Packet => {
+                    let mut all: Vec<Flight> = flights(&self.timeline, from, to);
+                    all.retain(|f| f.read.is_some_and(|t| t > from && t <= to));
+                    all.sort_by_key(|f| f.read);
+                    let f = if forward { all.first() } else { all.last() };
+                    f.map(|f| (f.read.unwrap_or_default(), self.flight_words(f)))
+                }
+                Untraced::Cron => {
+                    let all = ticks(&self.timeline, from, to);
+                    let t = if forward { all.first() } else { all.last() };
+                    let runs = localized("{0} runs its serverCron", "{0} 执行 serverCron");
+                    t.map(|t| (t.at, runs.with(self.lang, &[&self.host_name(t.host)])))
+                }
+            };
+            if let Some((t, words)) = found {
+                self.seek(t);
+                self.note = Some(words);
+                return;
+            }
+        }
+        let none = match what {
+            Untraced::Packet => {
+                localized("There is no packet within {0} s.", "{0} s 之内没有报文。")
+            }
+            Untraced::Cron => {
+                localized("There is no serverCron within {0} s.", "{0} s 之内没有 serverCron。")
+            }
+        };
+        self.notify(none, &[&(FAR.0 / 1_000_000)]);
+    }
+
+    /// Returns a one-line description of a packet.
+    pub fn flight_words(&self, f: &Flight) -> String {
+        let to = f.to.map_or("?", |h| self.host_name(h));
+        let kind = crate::trace::text::packet_kind(f.kind);
+        let took = match (f.sent, f.read) {
+            (Some(a), Some(b)) => localized(", {0} after it was sent", "，发出后 {0}")
+                .with(self.lang, &[&about(b.since(a))]),
+            _ => String::new(),
+        };
+        localized("{0} reads {1} from {2}{3}", "{0} 读到 {2} 的 {1}{3}")
+            .with(self.lang, &[&to, &kind, &self.host_name(f.from), &took])
+    }
+}

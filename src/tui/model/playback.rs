@@ -1,0 +1,70 @@
+//! The state that playback keeps between frames.
+
+use std::collections::VecDeque;
+
+use ratatui::crossterm::event::KeyEvent;
+
+use super::Model;
+use crate::base::Dur;
+
+#[derive(Default)]
+pub(super) struct Playback {
+    /// Whether playback resumes when the popup closes.
+    pub(super) held: bool,
+    /// The rounding remainder from converting wall-clock time to simulated time.
+    carry: u64,
+    /// How long the run has been playing while the note was visible.
+    noted: Dur,
+    /// Key presses that wait for the current seek to complete.
+    queued_keys: VecDeque<KeyEvent>,
+}
+
+impl Playback {
+    /// Converts wall-clock time to simulated time at the speed `mul / div`. Rounding errors do not
+    /// accumulate.
+    pub(super) fn simulated(&mut self, passed: Dur, (mul, div): (u64, u64)) -> Dur {
+        let us = passed.0 * mul + self.carry;
+        self.carry = us % div;
+        Dur(us / div)
+    }
+
+    pub(super) fn restart_note(&mut self) {
+        self.noted = Dur::ZERO;
+    }
+
+    /// Adds to the time for which the note has been visible, and returns the total.
+    pub(super) fn show_note_for(&mut self, passed: Dur) -> Dur {
+        self.noted += passed;
+        self.noted
+    }
+
+    pub(super) fn queue_key(&mut self, key: KeyEvent) {
+        self.queued_keys.push_back(key);
+    }
+
+    pub(super) fn next_key(&mut self) -> Option<KeyEvent> {
+        self.queued_keys.pop_front()
+    }
+
+    pub(super) fn has_queued_keys(&self) -> bool {
+        !self.queued_keys.is_empty()
+    }
+}
+
+impl Model {
+    /// Starts playback. If a popup is open, playback starts when it closes.
+    pub fn play(&mut self) {
+        self.playing = true;
+        self.events.cursor = None;
+        self.hold_for_overlay();
+    }
+
+    /// Pauses playback while a popup needs the user's attention, and resumes it afterwards.
+    pub(in crate::tui) fn hold_for_overlay(&mut self) {
+        if !self.overlay.pauses_run() {
+            self.playing |= std::mem::take(&mut self.playback.held);
+        } else if self.awaited.is_none() {
+            self.playback.held |= std::mem::take(&mut self.playing);
+        }
+    }
+}
