@@ -1,6 +1,7 @@
 //! Converts a parsed scenario to a plan and a script. Collects all errors, and returns a plan only
 //! if there are none.
 
+mod bug;
 mod clients;
 mod deploy;
 mod expect;
@@ -12,6 +13,7 @@ mod replication;
 mod rules;
 mod sentinel;
 mod size;
+mod staging;
 mod steps;
 mod strange;
 
@@ -21,6 +23,7 @@ use std::{ops::Range, sync::Arc};
 use serde_spanned::Spanned;
 
 use super::diagnostics::{Diagnostics, MAX_PROBLEMS, Problem};
+use super::lesson::staging::Staging;
 use super::schema::{self, Words};
 use super::{Lesson, Oracle, Question, Scenario, lookalikes, read::read};
 use crate::base::{Dur, Lang};
@@ -48,7 +51,7 @@ pub(super) fn scenario(
     shown: &str,
     text: Arc<str>,
     dir: &Path,
-) -> Result<Scenario, Box<Diagnostics>> {
+) -> Result<(Scenario, Staging), Box<Diagnostics>> {
     let read = read(&text);
     let mut l = Lower {
         dir: dir.to_path_buf(),
@@ -61,9 +64,9 @@ pub(super) fn scenario(
         ..Lower::default()
     };
     let made = if read.usable { l.file(name, &read.file) } else { None };
-    let Lower { mut problems, sources, .. } = l;
+    let Lower { mut problems, sources, staging, .. } = l;
     if let Some(scenario) = made.filter(|_| problems.is_empty()) {
-        return Ok(scenario);
+        return Ok((scenario, staging));
     }
     problems.sort_by_key(|p| (p.source != 0, p.source, p.span.start));
     problems.truncate(MAX_PROBLEMS);
@@ -110,6 +113,7 @@ struct Lower {
     questions: Vec<Question>,
     /// The plan's user-visible strings, as (English, Chinese) pairs.
     translations: Vec<[String; 2]>,
+    staging: Staging,
 }
 
 impl Lower {

@@ -1,5 +1,6 @@
 //! Generates the reference page for the scenario file format.
 
+use super::lesson::pointer::FORMS;
 use super::schema::TABLES;
 use crate::check::{Cause, happening::HAPPENINGS, invariant::INVARIANTS};
 use crate::redis::tools::clients::{Rules, sentinel::Preset};
@@ -36,6 +37,13 @@ pub fn reference_markdown() -> String {
                 k.doc
             ));
         }
+    }
+    out.push_str(
+        "\n## Pointers\n\nValues of `points` and `shows` in a lesson: one pointer, or a list.\n\n\
+         | pointer | what the stage highlights |\n| --- | --- |\n",
+    );
+    for (form, shows) in FORMS {
+        out.push_str(&format!("| `{form}` | {shows} |\n"));
     }
     out.push_str("\n## Network presets\n\nOne-way latencies: median, 99th percentile.\n\n");
     out.push_str(

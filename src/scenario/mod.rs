@@ -53,6 +53,7 @@ mod write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use self::lesson::staging::Staging;
 use crate::base::{Dur, Lang, localized};
 use crate::check::{self, Outcome, Script};
 use crate::files;
@@ -176,6 +177,11 @@ pub fn load(path: &Path) -> Result<Scenario, Box<Diagnostics>> {
 /// # Errors
 /// Returns all errors with their positions.
 pub fn read(source: &Source) -> Result<Scenario, Box<Diagnostics>> {
+    Ok(read_staged(source)?.0)
+}
+
+/// Like [`read`](fn@read), but also returns the staging, which is empty unless it is a lesson.
+fn read_staged(source: &Source) -> Result<(Scenario, Staging), Box<Diagnostics>> {
     lower::scenario(&source.name, &source.shown, source.text.as_str().into(), &source.dir)
 }
 
@@ -255,7 +261,7 @@ pub fn parse(name: &str, text: &str, dir: &Path) -> Result<Scenario, Box<Diagnos
         return Err(Box::new(Diagnostics::whole_file(name, message, None)));
     }
     let (text, note) = read::without_paste(text.into());
-    let mut scenario = lower::scenario(name, name, text.into(), dir)?;
+    let (mut scenario, _) = lower::scenario(name, name, text.into(), dir)?;
     scenario.notes.extend(note.map(|note| format!("{name}: {note}")));
     Ok(scenario)
 }

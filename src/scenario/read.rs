@@ -151,7 +151,7 @@ impl Reader {
     }
 
     /// Reports an unknown word, and suggests a similar one or lists all allowed words.
-    fn unknown(&mut self, what: &str, word: &str, span: Range<usize>, known: &[&str]) {
+    pub fn unknown(&mut self, what: &str, word: &str, span: Range<usize>, known: &[&str]) {
         let near =
             nearest(word, known.iter().copied()).map(|near| format!("did you mean `{near}`?"));
         let help = near.unwrap_or_else(|| format!("known here: {}", known.join(", ")));

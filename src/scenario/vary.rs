@@ -74,6 +74,18 @@ pub fn varied_text(name: &str, text: &str, settings: &[Setting]) -> Result<Strin
     toml::to_string(&file).map_err(|e| format!("{name}: {e}"))
 }
 
+/// Checks that a deployment has the key, without reading its scenario.
+pub(super) fn check_key(key: &str, is_standalone: bool, has_sentinels: bool) -> Result<(), String> {
+    let mut file = Table::new();
+    if is_standalone {
+        file.insert("replication".into(), Table::new().into());
+    }
+    if has_sentinels {
+        file.insert("sentinel".into(), Table::new().into());
+    }
+    path_of(key, &file).map(drop)
+}
+
 // ---- helpers ----
 
 const TOP: &[&str] = &["seed", "end", "title"];

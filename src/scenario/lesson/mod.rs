@@ -2,14 +2,17 @@
 //!
 //! Lessons do not hard-code their answers. The answer to a [`Prediction`] is either measured in the
 //! run ([`Measure`]) or is the choice whose expectations hold. An [`Exercise`] is checked with the
-//! same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`.
+//! same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`. `staging` has
+//! what the texts point at, and the stops between the run and the exercise.
 
 pub mod exam;
 pub mod glossary;
+pub(crate) mod goal;
 pub mod page;
 pub mod panel;
 pub(crate) mod pointer;
 pub mod shown;
+pub(crate) mod staging;
 pub mod text;
 
 use crate::base::Dur;

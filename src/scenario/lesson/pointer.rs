@@ -4,7 +4,6 @@ use std::fmt;
 
 use crate::params::nearest;
 use crate::slot::SLOTS;
-use crate::world::plan::Plan;
 
 /// A part of the stage. Names are those of the scenario's nodes and clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,10 +87,10 @@ impl Pointer {
     ///
     /// # Errors
     /// Says what is wrong with the text, and what would be right.
-    pub fn parse(text: &str, plan: &Plan) -> Result<Pointer, String> {
+    pub fn parse(text: &str, nodes: &[&str], clients: &[&str]) -> Result<Pointer, String> {
         let text = text.trim();
-        let nodes = || plan.nodes.iter().map(|node| node.name.as_str());
-        let clients = || plan.clients.iter().map(|client| client.name.as_str());
+        let nodes = || nodes.iter().copied();
+        let clients = || clients.iter().copied();
         let hosts = || nodes().chain(clients());
         if hosts().any(|name| name == text) {
             return Ok(Pointer::Host(text.into()));

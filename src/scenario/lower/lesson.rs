@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
+use super::super::lesson::staging::{QuestionPointers, implied};
 use super::super::lesson::{
     Answer, Choice, Exercise, Lesson, Measure, Note, Picture, Prediction, Say, Shown, Text,
     TimeUnit, panel::Panel, shown, text::unfold,
@@ -25,6 +26,9 @@ impl Lower {
         let (t, place) = (l.get_ref(), l.span());
         self.need(&t.order, place.clone(), "the lesson has no order", "add: order = 1");
         let order = self.number(&t.order, 1..=999, "place of a lesson").unwrap_or(1) as u32;
+        self.staging.keys = t.keys.as_ref().map(|keys| self.keys(keys));
+        self.staging.dial = t.dial.as_ref().and_then(|dial| self.dial(dial));
+        self.staging.bugs = t.bug.iter().filter_map(|bug| self.bug(bug, &initial)).collect();
         Some(Lesson {
             order,
             chapter: t.chapter.clone().unwrap_or_default(),
@@ -36,7 +40,7 @@ impl Lower {
             exercise: self.exercise(&t.exercise, &place, initial)?,
             picture: t.picture.as_ref().map(|p| self.picture(p)),
             commands: t.commands.clone(),
-            versions: t.versions.as_ref().map(|v| self.text(Some(v), &v.span(), "versions")),
+            versions: self.optional_text(&t.versions, "versions"),
             notes: t.note.iter().map(|n| self.note(n)).collect(),
         })
     }
@@ -44,25 +48,27 @@ impl Lower {
     fn picture(&mut self, p: &Spanned<schema::Picture>) -> Picture {
         let caption = self.text(p.get_ref().caption.as_ref(), &p.span(), "caption");
         let at = self.time(&p.get_ref().at, &p.span(), "the picture");
+        self.staging.picture = self.pointers(&p.get_ref().points);
         Picture { at, keys: p.get_ref().keys.clone(), caption }
     }
 
     fn note(&mut self, n: &Spanned<schema::Note>) -> Note {
-        let section = n
-            .get_ref()
-            .section
-            .as_ref()
-            .map(|s| s.get_ref().trim().to_string())
-            .unwrap_or_default();
-        if section.is_empty() {
-            let help = "add for example: section = \"5.6.1\"";
-            self.missing(
-                n.span(),
-                "the note does not say which section of the textbook it is about",
-                help,
-            );
-        }
+        let section = self.section(&n.get_ref().section, n.span(), "the note");
         Note { section, text: self.text(n.get_ref().text.as_ref(), &n.span(), "text") }
+    }
+
+    pub(super) fn section(
+        &mut self,
+        section: &Option<Spanned<String>>,
+        place: Range<usize>,
+        what: &str,
+    ) -> String {
+        let section = section.as_ref().map_or("", |s| s.get_ref().trim());
+        if section.is_empty() {
+            let message = format!("{what} does not say which section of the textbook it is about");
+            self.missing(place, message, "add for example: section = \"5.6.1\"");
+        }
+        section.to_string()
     }
 
     fn says(&mut self, list: &[Spanned<schema::Say>]) -> Vec<Say> {
@@ -82,6 +88,14 @@ impl Lower {
             let action = Action::Say { text: self.with_translation(&text) };
             self.steps.insert(place, Step { at, action });
             let shown = self.shown(say.get_ref());
+            let mut pointers = self.pointers(&say.get_ref().points);
+            if pointers.is_empty() {
+                let nodes: Vec<&str> = self.nodes.iter().map(|n| n.name.as_str()).collect();
+                pointers = implied(shown, &nodes);
+            } else {
+                self.staging.pointing_says += 1;
+            }
+            self.staging.says.push(pointers);
             says.push(Say { at, text, shown });
         }
         says
@@ -112,6 +126,9 @@ impl Lower {
         }
         let question = self.text(t.question.as_ref(), &place, "question");
         let because = self.text(t.because.as_ref(), &place, "because");
+        let asked = self.pointers(&t.points);
+        let answered = if t.shows.0.is_empty() { asked.clone() } else { self.pointers(&t.shows) };
+        self.staging.questions.push(QuestionPointers { asked, answered });
         let answer = match (&t.number, t.choices.len()) {
             (Some(measure), 0) => {
                 let near = self.number(&t.near, 0..=1_000_000, "distance");
@@ -142,7 +159,7 @@ impl Lower {
         Choice { text, expect: expect.into_iter().map(|e| e.expect).collect() }
     }
 
-    fn measure(&mut self, m: &Spanned<schema::Measure>) -> Option<Measure> {
+    pub(super) fn measure(&mut self, m: &Spanned<schema::Measure>) -> Option<Measure> {
         let place = m.span();
         Some(match m.get_ref() {
             schema::Measure::Slot(key) => Measure::Slot(key.clone()),
@@ -198,21 +215,20 @@ impl Lower {
         let end = self.time(&t.end, &place, "the exercise (end)");
         steps.extend(self.apart(|l| l.steps(&t.step, true)).0);
         let (solution, _) = self.apart(|l| l.steps(&t.solution, true));
-        let (_, check) =
-            self.apart(|l| t.check.iter().for_each(|c| l.expect(c.get_ref(), c.span(), end, 0)));
-        if check.is_empty() || solution.is_empty() {
+        self.staging.exercise = self.task(t, end);
+        if t.check.is_empty() || solution.is_empty() {
             let help = "add [[lesson.exercise.check]] and [[lesson.exercise.solution]]";
             self.missing(place.clone(), "the exercise has no check, or no solution", help);
         }
         if steps.iter().chain(&solution).any(|s| s.at > end) {
             self.wrong(place, "the exercise ends before its last step", "");
         }
-        let check = check.into_iter().map(|e| e.expect).collect();
+        let check = self.staging.exercise.goals.iter().flat_map(|g| g.expect.clone()).collect();
         Some(Exercise { task, hints, steps, end, check, solution })
     }
 
     /// Runs `f` and captures the steps and expectations it adds, keeping them out of the main run.
-    fn apart(&mut self, f: impl FnOnce(&mut Lower)) -> (Vec<Step>, Vec<Expectation>) {
+    pub(super) fn apart(&mut self, f: impl FnOnce(&mut Lower)) -> (Vec<Step>, Vec<Expectation>) {
         let run = (std::mem::take(&mut self.steps), std::mem::take(&mut self.expectations));
         f(self);
         let found = (std::mem::take(&mut self.steps), std::mem::take(&mut self.expectations));
@@ -220,7 +236,7 @@ impl Lower {
         found
     }
 
-    fn time(
+    pub(super) fn time(
         &mut self,
         time: &Option<Spanned<schema::Time>>,
         place: &Range<usize>,
@@ -254,8 +270,16 @@ impl Lower {
         text.en.clone()
     }
 
+    pub(super) fn optional_text(
+        &mut self,
+        text: &Option<Spanned<schema::Text>>,
+        what: &str,
+    ) -> Option<Text> {
+        text.as_ref().map(|text| self.text(Some(text), &text.span(), what))
+    }
+
     /// Converts a string that must exist in every language.
-    fn text(
+    pub(super) fn text(
         &mut self,
         text: Option<&Spanned<schema::Text>>,
         place: &Range<usize>,

@@ -106,7 +106,7 @@ impl Lower {
 
     /// Converts a step's `do` key. Actions such as `kill` expand to one action per node. Returns
     /// `None` if a required key is missing or invalid.
-    fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
+    pub(super) fn action(&mut self, action: &Do, place: Range<usize>) -> Option<Vec<Action>> {
         let each = |l: &mut Lower, words: &Words, make: fn(String) -> Action| -> Vec<Action> {
             l.group(words, false).into_iter().map(make).collect()
         };

@@ -3,7 +3,10 @@
 use serde_spanned::Spanned;
 
 use super::super::table::{one_of, table};
-use super::{Expect, NODE, Setting, Step, TEXTS, TIME, Time, What};
+use super::{
+    Bug, Check, Dial, Expect, Keys, Mistake, NODE, POINTERS, Setting, Step, TEXTS, TIME, Time,
+    What, Words,
+};
 
 table! {
     Lesson = "[lesson]",
@@ -15,12 +18,15 @@ table! {
     say: Vec<Spanned<Say>> = "tables", "none", "The explanations; see `[[lesson.say]]`.";
     predict: Vec<Spanned<Predict>> = "tables", "none",
         "Questions about what will happen; see `[[lesson.predict]]`.";
+    keys: Option<Spanned<Keys>> = "table", "none", "A stop for typing keys; see `[lesson.keys]`.";
+    dial: Option<Spanned<Dial>> = "table", "none", "A setting to turn; see `[lesson.dial]`.";
+    bug: Vec<Spanned<Bug>> = "tables", "none", "Scripts with a mistake to fix; see `[[lesson.bug]]`.";
     exercise: Option<Spanned<Exercise>> = "table", "needed", "The exercise; see `[lesson.exercise]`.";
     summary: Option<Spanned<Text>> = TEXTS, "needed", "The summary.";
     versions: Option<Spanned<Text>> = TEXTS, "none", "How other versions of Redis and Valkey differ.";
     commands: Vec<String> = "list of texts", "none", "The real commands for everything that was shown.";
     picture: Option<Spanned<Picture>> = "table", "none",
-        "The screenshot on its page in the book; see `[lesson.picture]`.";
+        "The key moment, pictured in the book; see `[lesson.picture]`.";
     note: Vec<Spanned<Note>> = "tables", "none", "Notes for readers of the textbook; see `[[lesson.note]]`.";
 }
 
@@ -33,12 +39,13 @@ table! {
 
 table! {
     Say = "[[lesson.say]]",
-        "Ordered by time. Each one stays until it has been read. `panel`, `node` and `speed` apply until then, or until the learner changes them.";
+        "Ordered by time. The run stops at each one until the learner presses Enter.";
     at: Option<Spanned<Time>> = TIME, "needed", "When it appears.";
     text: Option<Spanned<Text>> = TEXTS, "needed", "The text.";
-    panel: Option<Spanned<String>> = "panel", "the learner's", "The panel to show, such as `votes`, `beliefs` or `writes`.";
-    node: Option<Spanned<String>> = NODE, "the learner's", "The node whose view of the cluster is shown.";
-    speed: Option<Spanned<Setting>> = "speed", "the learner's", "The speed relative to real time. `1/100` shows a millisecond in a tenth of a second.";
+    points: Words = POINTERS, "nothing", "What the text is about. The stage highlights it; see the pointers below.";
+    panel: Option<Spanned<String>> = "panel", "none", "Without `points`: a panel such as `votes` or `writes`. The text points at the same subject on the stage.";
+    node: Option<Spanned<String>> = NODE, "none", "Without `points`: the text points at this node's view of the cluster.";
+    speed: Option<Spanned<Setting>> = "speed", "automatic", "The speed up to the next text, relative to real time. `1/100` shows a millisecond in a tenth of a second.";
 }
 
 table! {
@@ -51,9 +58,11 @@ table! {
     Predict = "[[lesson.predict]]",
         "The correct answer is not part of the file, but measured in the run. A question has either `choices` or a `number`.";
     at: Option<Spanned<Time>> = TIME, "needed", "When the run stops and asks.";
-    until: Option<Spanned<Time>> = TIME, "needed", "When the answer is known.";
+    until: Option<Spanned<Time>> = TIME, "needed", "When the answer is known, and shown.";
+    points: Words = POINTERS, "nothing", "What the stage highlights while the question is open.";
+    shows: Words = POINTERS, "`points`", "What the stage highlights with the answer.";
     question: Option<Spanned<Text>> = TEXTS, "needed", "The question.";
-    choices: Vec<Spanned<Choice>> = "tables", "none", "Answers to choose from; see `choices`.";
+    choices: Vec<Spanned<Choice>> = "tables", "none", "Answers to choose from, shuffled by the seed; see `choices`.";
     number: Option<Spanned<Measure>> = "one measure", "none",
         "How to measure the answer in the run, if it is a number; see `number`.";
     near: Option<Spanned<i64>> = "number", "0", "Largest error of a number that still counts as correct.";
@@ -72,15 +81,20 @@ table! {
         "A separate run with the same deployment and clients, other steps, and the actions of the learner.";
     task: Option<Spanned<Text>> = TEXTS, "needed", "The goal.";
     hints: Vec<Spanned<Text>> = "list of texts", "none", "From a first clue to the complete solution.";
+    points: Words = POINTERS, "nothing", "What the stage highlights.";
+    pause: Option<Spanned<Time>> = TIME, "0s", "When the run waits for the learner.";
+    blind: bool = "true or false", "false", "Whether the stage shows only what the learner has asked a node.";
     end: Option<Spanned<Time>> = TIME, "needed", "When the result is checked.";
     step: Vec<Spanned<Step>> = "tables", "none", "Steps that happen without the learner; see `[[step]]`.";
-    check: Vec<Spanned<Expect>> = "tables", "needed", "Conditions that must hold at the end, with the keys of `expect`.";
+    check: Vec<Spanned<Check>> = "tables", "needed", "What must hold at the end; see `check`.";
     solution: Vec<Spanned<Step>> = "tables", "needed", "Steps that solve it; see `[[step]]`.";
+    mistake: Vec<Spanned<Mistake>> = "tables", "none", "Approaches that fail; see `[[lesson.exercise.mistake]]`.";
 }
 
 table! {
     Picture = "[lesson.picture]", "";
     at: Option<Spanned<Time>> = TIME, "needed", "The time of the screenshot.";
+    points: Words = POINTERS, "those of the text at that time", "What the stage highlights.";
     keys: String = "text", "none", "Keys to press before it.";
     caption: Option<Spanned<Text>> = TEXTS, "needed", "The caption.";
 }

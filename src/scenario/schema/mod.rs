@@ -5,6 +5,7 @@ mod clients;
 mod deploy;
 mod expect;
 mod lesson;
+mod staging;
 mod steps;
 mod values;
 
@@ -16,6 +17,7 @@ pub use clients::*;
 pub use deploy::*;
 pub use expect::*;
 pub use lesson::*;
+pub use staging::*;
 pub use steps::*;
 pub use values::*;
 
@@ -25,6 +27,7 @@ const NODES: &str = "nodes";
 const TIME: &str = "time";
 const COUNT: &str = "count";
 const TEXTS: &str = "texts, see `text`";
+const POINTERS: &str = "pointers";
 const TOLD: &str = "text, or texts";
 
 /// All tables, in the order they appear on the reference page.
@@ -36,7 +39,8 @@ pub(super) const TABLES: &[Table] = &[
     CopyFile::TABLE, Ask::TABLE, Expect::TABLE, Failover::TABLE, Refused::TABLE, Migrated::TABLE,
     Writes::TABLE, Key::TABLE, CliWanted::TABLE, Reply::TABLE, Happened::TABLE, What::TABLE, Oracle::TABLE,
     Lesson::TABLE, Text::TABLE, Say::TABLE, Note::TABLE, Predict::TABLE, Choice::TABLE, Exercise::TABLE,
-    Picture::TABLE, Measure::TABLE, Between::TABLE, WriteCount::TABLE, ReplyNumber::TABLE,
+    Goal::TABLE, Sent::TABLE, Mistake::TABLE, Keys::TABLE, Dial::TABLE, Notch::TABLE, Reading::TABLE,
+    Bug::TABLE, Fix::TABLE, Picture::TABLE, Measure::TABLE, Between::TABLE, WriteCount::TABLE, ReplyNumber::TABLE,
 ];
 
 table! {

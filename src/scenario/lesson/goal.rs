@@ -1,0 +1,106 @@
+//! The goals of exercises and scripts: conditions with a line that the author has written.
+
+use super::{Measure, Text};
+use crate::base::{Dur, Lang};
+use crate::check::{Book, Count, Expect, Expectation, Verdict, judge_in};
+use crate::redis::request::request;
+use crate::redis::server::command;
+use crate::trace::Fact;
+use crate::world::World;
+
+/// A goal is met if all its conditions hold.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Goal {
+    /// `None` describes the goal by its expectations.
+    pub text: Option<Text>,
+    pub expect: Vec<Expect>,
+    /// The number to show, and a condition on it.
+    pub number: Option<Measure>,
+    pub is: Option<Count>,
+    pub sent: Option<Sent>,
+    /// Part of a line that the script must print.
+    pub prints: Option<String>,
+}
+
+/// A command that must have been sent to any node.
+#[derive(Clone, Debug)]
+pub(crate) struct Sent {
+    /// Its first words.
+    pub command: String,
+    /// The number of its different keys.
+    pub keys: Option<Count>,
+    /// The start of its reply.
+    pub reply: Option<String>,
+}
+
+/// The result of checking a goal.
+#[derive(Clone, Debug)]
+pub(crate) struct Met {
+    /// `seen` is empty if the goal has a text.
+    pub verdict: Verdict,
+    pub number: Option<(Measure, u64)>,
+}
+
+impl Goal {
+    pub fn plain(expect: Expect) -> Goal {
+        Goal { expect: vec![expect], ..Goal::default() }
+    }
+
+    /// Checks the goal in the current state of `w`. `printed` is the output of a script.
+    pub fn check(&self, w: &World, book: &Book, printed: &[String], lang: Lang) -> Met {
+        let at: Dur = w.now().since(w.formed_at.unwrap_or_default());
+        let judge = |expect: &Expect| {
+            judge_in(w, book, &Expectation { at, line: 0, expect: expect.clone() }, lang)
+        };
+        let verdicts: Vec<Verdict> = self.expect.iter().map(judge).collect();
+        let number = self.measure().and_then(|m| m.value(w, book).map(|n| (m, n)));
+        let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
+        let ok = verdicts.iter().all(|v| v.ok)
+            && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
+            && self.sent.as_ref().is_none_or(|sent| sent.is_in(w))
+            && self.prints.as_ref().is_none_or(was_printed);
+        let mut verdict = Verdict { at, line: 0, text: String::new(), ok, seen: String::new() };
+        if let Some(text) = &self.text {
+            verdict.text = text.get(lang).into();
+        } else if let Some(shown) = verdicts.iter().find(|v| !v.ok).or(verdicts.first()) {
+            verdict.text.clone_from(&shown.text);
+            verdict.seen.clone_from(&shown.seen);
+        }
+        Met { verdict, number }
+    }
+
+    /// Returns the number to show: the author's choice, or the only count of writes or slots.
+    fn measure(&self) -> Option<Measure> {
+        if self.number.is_some() {
+            return self.number.clone();
+        }
+        let mut all: Vec<Measure> = self.expect.iter().flat_map(Measure::of).collect();
+        all.retain(|m| matches!(m, Measure::Writes { .. } | Measure::Slots(_)));
+        if all.len() == 1 { all.pop() } else { None }
+    }
+}
+
+impl Sent {
+    fn is_in(&self, w: &World) -> bool {
+        let formed = w.formed_at.unwrap_or_default();
+        w.trace.events.iter().any(|e| match &e.fact {
+            Fact::Command { text, reply } => e.at >= formed && self.matches(text, reply),
+            _ => false,
+        })
+    }
+
+    fn matches(&self, text: &str, reply: &str) -> bool {
+        let words: Vec<&str> = text.split(' ').collect();
+        let mut wanted = self.command.split_whitespace().enumerate();
+        if !wanted.all(|(i, word)| words.get(i).is_some_and(|w| w.eq_ignore_ascii_case(word))) {
+            return false;
+        }
+        let words = request(&words);
+        let found = command::find(&words);
+        let mut keys: Vec<_> = found.iter().flat_map(|found| found.spec.keys_of(&words)).collect();
+        keys.sort();
+        keys.dedup();
+        self.keys.is_none_or(|count| count.holds(keys.len() as u64))
+            && self.reply.as_ref().is_none_or(|start| reply.starts_with(start))
+    }
+}

@@ -1,0 +1,201 @@
+//! What a lesson adds to its [`Lesson`]: the pointers of its texts, the stops at which the learner
+//! types keys, turns a dial or fixes a script, and the goals of its exercise.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::goal::Goal;
+use super::panel::Panel;
+use super::pointer::Pointer;
+use super::{Lesson, Measure, Shown, Text};
+use crate::base::Dur;
+use crate::scenario::vary::{Setting, vary};
+use crate::scenario::{self, Scenario, Source, library};
+use crate::world::plan::{Plan, Step};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Staging {
+    /// The pointers of each of [`Lesson::says`].
+    pub says: Vec<Vec<Pointer>>,
+    /// The pointers of each of [`Lesson::predictions`].
+    pub questions: Vec<QuestionPointers>,
+    /// The pointers of the key moment.
+    pub picture: Vec<Pointer>,
+    pub keys: Option<Keys>,
+    pub dial: Option<Dial>,
+    pub bugs: Vec<Bug>,
+    pub exercise: Task,
+    /// The number of texts that have `points` in the file.
+    pub pointing_says: usize,
+    /// The lesson's file, which the dial varies.
+    pub source: Option<Source>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct QuestionPointers {
+    pub asked: Vec<Pointer>,
+    pub answered: Vec<Pointer>,
+}
+
+/// A stop at which the learner types keys and sees their slots.
+#[derive(Clone, Debug)]
+pub(crate) struct Keys {
+    /// `None` means after the last text.
+    pub at: Option<Dur>,
+    pub text: Text,
+    pub first: String,
+}
+
+/// A setting that the learner can turn.
+#[derive(Clone, Debug)]
+pub(crate) struct Dial {
+    pub text: Text,
+    /// The name of the setting on the screen.
+    pub label: Text,
+    pub notches: Vec<Notch>,
+    /// The index of the notch that the lesson itself runs with.
+    pub start: usize,
+    /// The moment to show.
+    pub at: Dur,
+    /// The moment to measure.
+    pub until: Dur,
+    pub pointers: Vec<Pointer>,
+    pub readings: Vec<Reading>,
+}
+
+/// A position of a dial.
+#[derive(Clone, Debug)]
+pub(crate) struct Notch {
+    pub label: Text,
+    pub settings: Vec<Setting>,
+}
+
+/// A number that a dial compares.
+#[derive(Clone, Debug)]
+pub(crate) struct Reading {
+    pub label: Text,
+    pub measure: Measure,
+    /// What to show if the run has no such number.
+    pub none: Option<Text>,
+}
+
+/// A script with a mistake, and its possible fixes.
+#[derive(Clone, Debug)]
+pub(crate) struct Bug {
+    pub section: String,
+    pub text: Text,
+    pub because: Text,
+    pub pointers: Vec<Pointer>,
+    /// When the script starts.
+    pub at: Dur,
+    /// When the goals are checked.
+    pub end: Dur,
+    pub goals: Vec<Goal>,
+    /// The lines of the script before the mistake, and after it.
+    pub before: Vec<String>,
+    pub after: Vec<String>,
+    /// The script as it is, then each fix.
+    pub variants: Vec<Variant>,
+}
+
+/// One version of a script.
+#[derive(Clone, Debug)]
+pub(crate) struct Variant {
+    /// The lines in which the versions differ.
+    pub lines: Vec<String>,
+    /// What the script does, as the file lists it, and when.
+    pub does: Vec<(Dur, String)>,
+    pub prints: Vec<String>,
+    /// The setup and the script's actions.
+    pub steps: Vec<Step>,
+    pub why: Option<Text>,
+}
+
+/// What a lesson adds to its [`super::Exercise`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Task {
+    pub pointers: Vec<Pointer>,
+    /// When the run waits for the learner.
+    pub pause: Dur,
+    pub blind: bool,
+    pub goals: Vec<Goal>,
+    pub mistakes: Vec<Mistake>,
+}
+
+/// A wrong approach to an exercise.
+#[derive(Clone, Debug)]
+pub(crate) struct Mistake {
+    pub steps: Vec<Step>,
+    /// Part of a console line by which to recognise it. `None` compares the steps.
+    pub like: Option<String>,
+    pub why: Text,
+}
+
+impl Staging {
+    /// Returns the staging of a lesson that was read from `source`. Without a source, a built-in
+    /// lesson is recognised by its name, and any other lesson gets [`Staging::plain`].
+    pub fn of(s: &Scenario, source: Option<&Source>) -> Option<Staging> {
+        let lesson = s.lesson.as_ref()?;
+        let built_in = || scenario::source(Path::new(&library::find(&s.name)?)).ok();
+        let staging = source.cloned().or_else(built_in).and_then(|source| {
+            let (read, staging) = scenario::read_staged(&source).ok()?;
+            let read = read.lesson?;
+            let is_same = read.says == lesson.says
+                && read.predictions == lesson.predictions
+                && read.exercise.task == lesson.exercise.task
+                && read.exercise.check == lesson.exercise.check;
+            is_same.then_some(Staging { source: Some(source), ..staging })
+        });
+        Some(staging.unwrap_or_else(|| Staging::plain(lesson, &s.plan)))
+    }
+
+    /// Returns the staging that follows from the lesson alone.
+    fn plain(lesson: &Lesson, plan: &Plan) -> Staging {
+        let nodes: Vec<&str> = plan.nodes.iter().map(|node| node.name.as_str()).collect();
+        let goals = lesson.exercise.check.iter().cloned().map(Goal::plain).collect();
+        Staging {
+            says: lesson.says.iter().map(|say| implied(say.shown, &nodes)).collect(),
+            questions: vec![QuestionPointers::default(); lesson.predictions.len()],
+            exercise: Task { goals, ..Task::default() },
+            ..Staging::default()
+        }
+    }
+
+    /// Returns the plan of the lesson with the settings of a notch.
+    ///
+    /// # Errors
+    /// Says why the settings are invalid.
+    pub fn varied(&self, notch: &Notch) -> Result<Arc<Plan>, String> {
+        let source = self.source.as_ref().ok_or("the dial needs the file of the lesson")?;
+        Ok(vary(&source.shown, &source.text, &source.dir, &notch.settings)?.plan)
+    }
+}
+
+/// Returns the pointers that a text's `panel` and `node` represent.
+pub(crate) fn implied(shown: Shown, nodes: &[&str]) -> Vec<Pointer> {
+    let node = shown.node.map(|i| nodes[i].to_string());
+    let pointer = match (shown.panel, node) {
+        (Some(Panel::Writes), _) => Pointer::Writes,
+        (Some(Panel::Votes), _) => Pointer::Majority,
+        (Some(Panel::Sentinels), _) => Pointer::Quorum,
+        (Some(Panel::Slot), _) => Pointer::Slots,
+        (Some(Panel::Health), Some(node)) => Pointer::Health(node),
+        (_, Some(node)) => Pointer::View(node),
+        (_, None) => return Vec::new(),
+    };
+    vec![pointer]
+}
+
+impl Bug {
+    /// Returns the lines of one version of the script.
+    pub fn code<'a>(&'a self, variant: &'a Variant) -> impl Iterator<Item = &'a String> {
+        self.before.iter().chain(&variant.lines).chain(&self.after)
+    }
+}
+
+impl Variant {
+    /// Returns the plan in which this script runs on the lesson's deployment.
+    pub fn plan(&self, lesson: &Plan) -> Arc<Plan> {
+        Arc::new(Plan { steps: self.steps.clone(), ..lesson.clone() })
+    }
+}

@@ -1,0 +1,204 @@
+//! Converts the parts of `[lesson]` that make up its [`Staging`].
+
+use std::ops::Range;
+
+use serde_spanned::Spanned;
+
+use super::super::lesson::Text;
+use super::super::lesson::goal::{Goal, Sent};
+use super::super::lesson::pointer::Pointer;
+use super::super::lesson::staging::{Dial, Keys, Mistake, Notch, Reading, Task};
+use super::super::schema::{self, Words};
+use super::super::vary::{Setting, check_key};
+use super::Lower;
+use crate::base::Dur;
+
+/// The maximum number of a dial's values and of its measures.
+const MAX_NOTCHES: usize = 7;
+const MAX_READINGS: usize = 2;
+
+impl Lower {
+    pub(super) fn pointers(&mut self, points: &Words) -> Vec<Pointer> {
+        let mut pointers = Vec::new();
+        for text in &points.0 {
+            let nodes: Vec<&str> = self.nodes.iter().map(|n| n.name.as_str()).collect();
+            let clients: Vec<&str> = self.clients.iter().map(|c| c.name.as_str()).collect();
+            match Pointer::parse(text.get_ref(), &nodes, &clients) {
+                Ok(pointer) => pointers.push(pointer),
+                Err(_) if self.names_unsure => {}
+                Err(why) => self.wrong(text.span(), why, ""),
+            }
+        }
+        pointers
+    }
+
+    pub(super) fn keys(&mut self, k: &Spanned<schema::Keys>) -> Keys {
+        let t = k.get_ref();
+        if self.standalone {
+            self.wrong(k.span(), "keys have slots only in a cluster", "remove [lesson.keys]");
+        }
+        let help = "add for example: first = \"user:1001\"";
+        let first = self.need(&t.first, k.span(), "there is no first key", help);
+        Keys {
+            at: t.at.map(|at| at.0),
+            text: self.text(t.text.as_ref(), &k.span(), "text"),
+            first: first.cloned().unwrap_or_default(),
+        }
+    }
+
+    pub(super) fn dial(&mut self, d: &Spanned<schema::Dial>) -> Option<Dial> {
+        let t = d.get_ref();
+        let place = d.span();
+        let text = self.text(t.text.as_ref(), &place, "text");
+        let at = self.time(&t.at, &place, "the dial");
+        let pointers = self.pointers(&t.points);
+        let readings = t.measure.iter().filter_map(|m| self.reading(m)).collect();
+        if !(1..=MAX_READINGS).contains(&t.measure.len()) {
+            let help = "give it one or two [[lesson.dial.measure]]";
+            self.missing(place.clone(), format!("the dial has {} measures", t.measure.len()), help);
+        }
+        if !(2..=MAX_NOTCHES).contains(&t.values.len()) {
+            let help = format!("give it 2 to {MAX_NOTCHES}, such as: values = [2000, 5000, 15000]");
+            self.missing(place.clone(), format!("the dial has {} values", t.values.len()), &help);
+        }
+        let help = "add for example: setting = \"cluster-node-timeout\"";
+        let key = self.need(&t.setting, place.clone(), "the dial has no setting", help)?;
+        self.setting_key(key.get_ref(), key.span());
+        let also: Vec<Setting> = t.also.iter().filter_map(|text| self.setting(text)).collect();
+        let mut notches = Vec::new();
+        let mut values = Vec::new();
+        for notch in &t.values {
+            let n = &notch.get_ref().0;
+            let help = "add for example: value = 5000";
+            let value = &self.need(&n.value, notch.span(), "there is no value", help)?.0;
+            let mut settings = also.clone();
+            settings.push(Setting { key: key.get_ref().clone(), value: value.clone() });
+            notches.push(Notch { label: self.label(&n.label, value), settings });
+            values.push(value.as_str());
+        }
+        let help = "add the value that the lesson runs with, such as: start = 5000";
+        let start = self.need(&t.start, place, "the dial has no start", help)?;
+        let start = Spanned::new(start.span(), start.get_ref().0.clone());
+        Some(Dial {
+            text,
+            label: self.label(&t.label, key.get_ref()),
+            notches,
+            start: self.pick(&start, "value", values.into_iter().zip(0..))?,
+            at,
+            until: t.until.map_or(at, |until| until.0),
+            pointers,
+            readings,
+        })
+    }
+
+    /// Converts a text that is the same in all languages, or one text per language.
+    fn label(&mut self, label: &Option<Spanned<schema::Told>>, default: &str) -> Text {
+        let same = |text: &str| Text { en: text.into(), zh: text.into() };
+        match label.as_ref().map(Spanned::get_ref) {
+            None => same(default),
+            Some(schema::Told::One(text)) => same(text),
+            Some(schema::Told::Each(each)) => self.text(Some(each), &each.span(), "label"),
+        }
+    }
+
+    fn setting(&mut self, text: &Spanned<String>) -> Option<Setting> {
+        match text.get_ref().parse::<Setting>() {
+            Ok(setting) => {
+                self.setting_key(&setting.key, text.span());
+                Some(setting)
+            }
+            Err(why) => self.reject(text.span(), why, ""),
+        }
+    }
+
+    fn setting_key(&mut self, key: &str, place: Range<usize>) {
+        let has_sentinels = self.nodes.iter().any(|node| node.sentinel.is_some());
+        if let Err(why) = check_key(key, self.standalone, has_sentinels) {
+            self.wrong(place, why, "");
+        }
+    }
+
+    fn reading(&mut self, r: &Spanned<schema::Reading>) -> Option<Reading> {
+        let t = r.get_ref();
+        let label = self.text(t.label.as_ref(), &r.span(), "label");
+        let none = self.optional_text(&t.none, "text");
+        let help = "add for example: number.writes = { count = \"lost\" }";
+        let number = self.need(&t.number, r.span(), "the measure has no number", help)?;
+        Some(Reading { label, measure: self.measure(number)?, none })
+    }
+
+    pub(super) fn task(&mut self, e: &schema::Exercise, end: Dur) -> Task {
+        let pause = e.pause.as_ref().map_or(Dur::ZERO, |pause| pause.get_ref().0);
+        if let Some(pause) = e.pause.as_ref().filter(|pause| pause.get_ref().0 > end) {
+            self.wrong(pause.span(), "the exercise ends before it pauses", "");
+        }
+        for prints in e.check.iter().filter_map(|check| check.get_ref().own.prints.as_ref()) {
+            let help = "use `sent`, `reply` or `redis-cli`";
+            self.wrong(prints.span(), "an exercise has no script that prints", help);
+        }
+        let mistakes = e.mistake.iter().map(|m| self.mistake(m, end)).collect();
+        let steps = e.solution.iter().chain(e.mistake.iter().flat_map(|m| &m.get_ref().step));
+        for at in steps.filter_map(|step| step.get_ref().at.as_ref()) {
+            if at.get_ref().0 < pause {
+                let help = format!("the learner takes over at {pause}");
+                self.wrong(at.span(), "this step is earlier than the pause", help);
+            }
+        }
+        let pointers = self.pointers(&e.points);
+        Task { pointers, pause, blind: e.blind, goals: self.goals(&e.check, end), mistakes }
+    }
+
+    fn mistake(&mut self, m: &Spanned<schema::Mistake>, end: Dur) -> Mistake {
+        let t = m.get_ref();
+        let (steps, _) = self.apart(|l| l.steps(&t.step, true));
+        if t.step.is_empty() {
+            let help = "add [[lesson.exercise.mistake.step]]";
+            self.missing(m.span(), "the mistake has no steps", help);
+        }
+        if steps.iter().any(|step| step.at > end) {
+            self.wrong(m.span(), "the exercise ends before the last step of this mistake", "");
+        }
+        Mistake { steps, like: t.like.clone(), why: self.text(t.why.as_ref(), &m.span(), "why") }
+    }
+
+    pub(super) fn goals(&mut self, checks: &[Spanned<schema::Check>], at: Dur) -> Vec<Goal> {
+        let mut goals = Vec::new();
+        for check in checks {
+            let schema::Check { own, expect } = check.get_ref();
+            let mut goal = Goal {
+                text: self.optional_text(&own.goal, "goal"),
+                expect: Vec::new(),
+                number: own.number.as_ref().and_then(|number| self.measure(number)),
+                is: own.is.map(|is| is.0),
+                sent: own.sent.as_ref().and_then(|sent| self.sent(sent)),
+                prints: own.prints.as_ref().map(|prints| prints.get_ref().clone()),
+            };
+            if own.is.is_some() && own.number.is_none() {
+                let help = "add for example: number.slots = \"n1\"";
+                self.missing(check.span(), "`is` has no number to compare", help);
+            }
+            let has_condition = own.is.is_some() || own.sent.is_some() || own.prints.is_some();
+            if has_condition && own.goal.is_none() {
+                self.text(None, &check.span(), "goal");
+            }
+            if expect.is_some() || !has_condition {
+                let expect = expect.clone().unwrap_or_default();
+                let (_, found) = self.apart(|l| l.expect(&expect, check.span(), at, 0));
+                goal.expect = found.into_iter().map(|e| e.expect).collect();
+            }
+            if goal.text.is_some() {
+                goals.push(goal);
+            } else {
+                goals.extend(goal.expect.into_iter().map(Goal::plain));
+            }
+        }
+        goals
+    }
+
+    fn sent(&mut self, s: &Spanned<schema::Sent>) -> Option<Sent> {
+        let t = s.get_ref();
+        let help = "add for example: command = \"MSET\"";
+        let command = self.need(&t.command, s.span(), "`sent` has no command", help)?.clone();
+        Some(Sent { command, keys: t.keys.map(|keys| keys.0), reply: t.reply.clone() })
+    }
+}
