@@ -5,6 +5,7 @@
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
 //! - `branches` keeps the unmodified run, and [`accounts`] counts writes, outages and takeovers.
+//! - `path` leads through a lesson, stop by stop.
 //! - `panels` builds the contents of the text-only panels.
 //! - [`answers`], [`text`] and [`words`] contain user-facing text in every language.
 //!
@@ -19,6 +20,7 @@ pub(crate) mod branches;
 pub(crate) mod checks;
 pub mod console;
 pub(crate) mod panels;
+pub(crate) mod path;
 pub mod save;
 pub(crate) mod stage;
 pub mod steps;

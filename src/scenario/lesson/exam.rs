@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Answer, Exercise, Lang, Lesson, Measure, Prediction, TimeUnit};
-use crate::base::{Dur, SimTime, localized};
+use crate::base::{Dur, Rng, SimTime, localized};
 use crate::check::expect::{ReplyWanted, SlotsWanted};
 use crate::check::ledger::{self, Book, ledger as count_writes};
 use crate::check::{
@@ -13,7 +13,7 @@ use crate::redis::bus::Bus;
 use crate::slot::key_slot;
 use crate::trace::{Event, Level};
 use crate::world::World;
-use crate::world::plan::{Action, Plan};
+use crate::world::plan::{Action, Plan, Step};
 
 /// The correct answer to a prediction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +66,32 @@ pub fn replay(
     (world, monitor.book)
 }
 
+/// Like [`replay`], for actions whose times are relative to when the deployment was formed.
+pub(crate) fn replay_steps(plan: &Arc<Plan>, seed: u64, steps: &[Step], to: Dur) -> (World, Book) {
+    let formed = replay(plan, seed, &[], Dur::ZERO).0.formed_at.unwrap_or_default();
+    let actions: Vec<_> = steps.iter().map(|s| (formed + s.at, s.action.clone())).collect();
+    replay(plan, seed, &actions, to)
+}
+
+/// Returns the numbers below `count` in an order that depends only on the seed and the name.
+pub(super) fn shuffled(count: usize, seed: u64, name: &str) -> Vec<usize> {
+    let mut rng = Rng::named(seed, name);
+    let mut order: Vec<usize> = (0..count).collect();
+    for i in 1..count {
+        order.swap(i, rng.below(i as u32 + 1) as usize);
+    }
+    order
+}
+
 impl Prediction {
+    /// Returns the indices of the choices in the order in which they are shown.
+    pub(crate) fn order(&self, seed: u64) -> Vec<usize> {
+        match &self.answer {
+            Answer::Choice(choices) => shuffled(choices.len(), seed, &self.question.en),
+            Answer::Number { .. } => Vec::new(),
+        }
+    }
+
     /// Returns the correct answer, or `None` if there is none or it is ambiguous. The world must
     /// have been run up to `until`.
     pub fn truth(&self, w: &World, book: &Book) -> Option<Truth> {
@@ -191,11 +216,8 @@ impl Exercise {
 
     /// Runs [`Exercise::plan`] with the model solution's actions and checks the result.
     pub fn solved(&self, plan: &Arc<Plan>, seed: u64) -> Vec<Verdict> {
-        let (world, _) = replay(plan, seed, &[], Dur::ZERO);
-        let formed = world.formed_at.unwrap_or_default();
-        let actions: Vec<(SimTime, Action)> =
-            self.solution.iter().map(|s| (formed + s.at, s.action.clone())).collect();
-        self.judge(plan, seed, &actions, Dur::ZERO)
+        let (w, book) = replay_steps(plan, seed, &self.solution, self.end);
+        self.find(&w, &book, Lang::En).into_iter().map(|found| found.verdict).collect()
     }
 }
 
@@ -212,10 +234,12 @@ pub fn changes(before: &[Found], after: &[Found], lang: Lang) -> Vec<Change> {
         }
         if out.len() == known && a.verdict.ok != b.verdict.ok {
             // Show "no" or "yes" unless a failover or a reply gives more detail.
-            let shown = |f: &Found| match (f.evidence == f.verdict.text, f.verdict.ok) {
-                (false, _) => f.evidence.clone(),
-                (true, false) => localized("no", "否").get(lang).into(),
-                (true, true) => localized("yes", "是").get(lang).into(),
+            let shown = |f: &Found| {
+                if f.evidence == f.verdict.text {
+                    yes_or_no(f.verdict.ok, lang)
+                } else {
+                    f.evidence.clone()
+                }
             };
             out.push(Change::Verdict {
                 what: b.verdict.text.clone(),
@@ -225,6 +249,10 @@ pub fn changes(before: &[Found], after: &[Found], lang: Lang) -> Vec<Change> {
         }
     }
     out
+}
+
+pub(super) fn yes_or_no(ok: bool, lang: Lang) -> String {
+    if ok { localized("yes", "是") } else { localized("no", "否") }.get(lang).into()
 }
 
 fn find(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
@@ -241,7 +269,7 @@ fn find(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Found {
     Found { verdict, numbers: numbers.collect(), evidence }
 }
 
-fn holds(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdict {
+pub(super) fn holds(w: &World, book: &Book, at: Dur, expect: &Expect, lang: Lang) -> Verdict {
     judge_in(w, book, &Expectation { at, line: 0, expect: expect.clone() }, lang)
 }
 

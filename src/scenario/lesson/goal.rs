@@ -1,8 +1,9 @@
 //! The goals of exercises and scripts: conditions with a line that the author has written.
 
+use super::exam::{Change, holds, yes_or_no};
 use super::{Measure, Text};
 use crate::base::{Dur, Lang};
-use crate::check::{Book, Count, Expect, Expectation, Verdict, judge_in};
+use crate::check::{Book, Count, Expect, Verdict};
 use crate::redis::request::request;
 use crate::redis::server::command;
 use crate::trace::Fact;
@@ -34,11 +35,42 @@ pub(crate) struct Sent {
 }
 
 /// The result of checking a goal.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Met {
-    /// `seen` is empty if the goal has a text.
-    pub verdict: Verdict,
+    pub ok: bool,
+    pub at: Dur,
+    pub text: Text,
+    /// What was observed. Empty if the goal has a text of its own.
+    pub seen: Text,
     pub number: Option<(Measure, u64)>,
+}
+
+/// Checks goals in the current state of `w`. `printed` is the output of a script.
+pub(crate) fn check_all(goals: &[Goal], w: &World, book: &Book, printed: &[String]) -> Vec<Met> {
+    goals.iter().map(|goal| goal.check(w, book, printed)).collect()
+}
+
+pub(crate) fn are_met(results: &[Met]) -> bool {
+    results.iter().all(|met| met.ok)
+}
+
+impl Met {
+    pub fn verdict(&self, lang: Lang) -> Verdict {
+        let text = self.text.get(lang).into();
+        Verdict { at: self.at, line: 0, text, ok: self.ok, seen: self.seen.get(lang).into() }
+    }
+
+    /// Compares the result with that of the same goal in another run.
+    pub fn change_from(&self, other: &Met, lang: Lang) -> Option<Change> {
+        if let (Some((_, before)), Some((what, after))) = (&other.number, &self.number)
+            && before != after
+        {
+            return Some(Change::Number { what: what.clone(), before: *before, after: *after });
+        }
+        let what = self.text.get(lang).into();
+        let [before, after] = [other.ok, self.ok].map(|ok| yes_or_no(ok, lang));
+        (before != after).then_some(Change::Verdict { what, before, after })
+    }
 }
 
 impl Goal {
@@ -46,27 +78,23 @@ impl Goal {
         Goal { expect: vec![expect], ..Goal::default() }
     }
 
-    /// Checks the goal in the current state of `w`. `printed` is the output of a script.
-    pub fn check(&self, w: &World, book: &Book, printed: &[String], lang: Lang) -> Met {
-        let at: Dur = w.now().since(w.formed_at.unwrap_or_default());
-        let judge = |expect: &Expect| {
-            judge_in(w, book, &Expectation { at, line: 0, expect: expect.clone() }, lang)
-        };
-        let verdicts: Vec<Verdict> = self.expect.iter().map(judge).collect();
+    fn check(&self, w: &World, book: &Book, printed: &[String]) -> Met {
+        let at = w.now().since(w.formed_at.unwrap_or_default());
         let number = self.measure().and_then(|m| m.value(w, book).map(|n| (m, n)));
         let was_printed = |part: &String| printed.iter().any(|line| line.contains(part));
-        let ok = verdicts.iter().all(|v| v.ok)
+        let ok = self.expect.iter().all(|expect| holds(w, book, at, expect, Lang::En).ok)
             && self.is.is_none_or(|is| number.as_ref().is_some_and(|(_, n)| is.holds(*n)))
             && self.sent.as_ref().is_none_or(|sent| sent.is_in(w))
             && self.prints.as_ref().is_none_or(was_printed);
-        let mut verdict = Verdict { at, line: 0, text: String::new(), ok, seen: String::new() };
+        let mut met = Met { ok, at, number, ..Met::default() };
         if let Some(text) = &self.text {
-            verdict.text = text.get(lang).into();
-        } else if let Some(shown) = verdicts.iter().find(|v| !v.ok).or(verdicts.first()) {
-            verdict.text.clone_from(&shown.text);
-            verdict.seen.clone_from(&shown.seen);
+            met.text = text.clone();
+        } else if let Some(expect) = self.expect.first() {
+            let [en, zh] = [Lang::En, Lang::Zh].map(|lang| holds(w, book, at, expect, lang));
+            met.text = Text { en: en.text, zh: zh.text };
+            met.seen = Text { en: en.seen, zh: zh.seen };
         }
-        Met { verdict, number }
+        met
     }
 
     /// Returns the number to show: the author's choice, or the only count of writes or slots.

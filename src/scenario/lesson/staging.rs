@@ -4,10 +4,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::goal::Goal;
+use super::exam::{replay, replay_steps, shuffled};
+use super::goal::{Goal, Met, check_all};
 use super::panel::Panel;
 use super::pointer::Pointer;
-use super::{Lesson, Measure, Shown, Text};
+use super::{Exercise, Lesson, Measure, Shown, Text};
 use crate::base::Dur;
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{self, Scenario, Source, library};
@@ -70,6 +71,13 @@ pub(crate) struct Notch {
     pub settings: Vec<Setting>,
 }
 
+/// The run of a notch.
+pub(crate) struct Turned {
+    pub plan: Arc<Plan>,
+    /// The value of each [`Reading`], if the run has one.
+    pub numbers: Vec<Option<u64>>,
+}
+
 /// A number that a dial compares.
 #[derive(Clone, Debug)]
 pub(crate) struct Reading {
@@ -111,7 +119,7 @@ pub(crate) struct Variant {
     pub why: Option<Text>,
 }
 
-/// What a lesson adds to its [`super::Exercise`].
+/// What a lesson adds to its [`Exercise`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Task {
     pub pointers: Vec<Pointer>,
@@ -161,13 +169,29 @@ impl Staging {
         }
     }
 
-    /// Returns the plan of the lesson with the settings of a notch.
+    /// Runs the lesson, whose plan is `own`, with a notch of its dial.
     ///
     /// # Errors
-    /// Says why the settings are invalid.
-    pub fn varied(&self, notch: &Notch) -> Result<Arc<Plan>, String> {
-        let source = self.source.as_ref().ok_or("the dial needs the file of the lesson")?;
-        Ok(vary(&source.shown, &source.text, &source.dir, &notch.settings)?.plan)
+    /// Says why the settings of the notch are invalid.
+    pub fn turned(&self, notch: usize, own: &Arc<Plan>, seed: u64) -> Result<Turned, String> {
+        let (dial, source) =
+            self.dial.as_ref().zip(self.source.as_ref()).ok_or("there is no dial")?;
+        let mut plan = own.clone();
+        if notch != dial.start {
+            plan =
+                vary(&source.shown, &source.text, &source.dir, &dial.notches[notch].settings)?.plan;
+        }
+        let (w, book) = replay(&plan, seed, &[], dial.until);
+        let numbers = dial.readings.iter().map(|r| r.measure.value(&w, &book)).collect();
+        Ok(Turned { plan, numbers })
+    }
+}
+
+impl Task {
+    /// Checks the goals after `steps`, such as those of the solution.
+    pub fn run(&self, exercise: &Exercise, steps: &[Step], lesson: &Plan, seed: u64) -> Vec<Met> {
+        let (w, book) = replay_steps(&exercise.plan(lesson), seed, steps, exercise.end);
+        check_all(&self.goals, &w, &book, &[])
     }
 }
 
@@ -187,6 +211,18 @@ pub(crate) fn implied(shown: Shown, nodes: &[&str]) -> Vec<Pointer> {
 }
 
 impl Bug {
+    /// Returns the indices of the fixes among the variants, in the order in which they are shown.
+    pub fn order(&self, seed: u64) -> Vec<usize> {
+        shuffled(self.variants.len() - 1, seed, &self.text.en).into_iter().map(|i| i + 1).collect()
+    }
+
+    /// Runs one version of the script, and checks the goals.
+    pub fn run(&self, variant: usize, lesson: &Plan, seed: u64) -> Vec<Met> {
+        let variant = &self.variants[variant];
+        let (w, book) = replay(&variant.plan(lesson), seed, &[], self.end);
+        check_all(&self.goals, &w, &book, &variant.prints)
+    }
+
     /// Returns the lines of one version of the script.
     pub fn code<'a>(&'a self, variant: &'a Variant) -> impl Iterator<Item = &'a String> {
         self.before.iter().chain(&variant.lines).chain(&self.after)

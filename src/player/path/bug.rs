@@ -1,0 +1,137 @@
+//! Spot the bug: the learner reads a script, watches it fail, and tries fixes until one passes.
+
+use super::card::{Block, Card, Choice, CodeLine, Input, Piece};
+use super::exercise::goal_line;
+use super::{Clock, Path, Run, with_section, words};
+use crate::base::Lang;
+use crate::player::panels::Ink;
+use crate::scenario::lesson::goal::{Met, are_met};
+use crate::scenario::lesson::staging::{Bug, Variant};
+
+#[derive(Default)]
+pub(super) struct Hunt {
+    step: Step,
+    /// The versions that have failed. Version 0 is the script with its mistake.
+    failed: Vec<usize>,
+    /// The goals after the last run.
+    results: Vec<Met>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Step {
+    #[default]
+    Read,
+    /// This version runs or has run.
+    Ran(usize),
+    Pick,
+    /// This version has passed, and the card explains why.
+    Fixed(usize),
+}
+
+impl Path {
+    pub(super) fn begin_hunt(&mut self, i: usize) {
+        self.hunt = Hunt::default();
+        self.clock = Clock::at(Run::Script(i, 0), self.staging.bugs[i].at);
+    }
+
+    pub(super) fn fixes_on_offer(&self, i: usize) -> usize {
+        if self.hunt.step == Step::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
+    }
+
+    pub(super) fn continue_hunt(&mut self, i: usize) {
+        let order = self.staging.bugs[i].order(self.seed);
+        match self.hunt.step {
+            Step::Read => self.run_script(i, 0),
+            Step::Pick => self.run_script(i, order[self.highlighted]),
+            Step::Ran(version) if version > 0 && are_met(&self.hunt.results) => {
+                self.hunt.step = Step::Fixed(version);
+            }
+            Step::Ran(version) => {
+                self.hunt.failed.push(version);
+                self.hunt.step = Step::Pick;
+                match order.iter().position(|version| !self.hunt.failed.contains(version)) {
+                    Some(untried) => self.highlighted = untried,
+                    // With another seed, no fix may pass.
+                    None => self.forward(),
+                }
+            }
+            Step::Fixed(_) => self.forward(),
+        }
+    }
+
+    fn run_script(&mut self, i: usize, version: usize) {
+        let bug = &self.staging.bugs[i];
+        self.hunt.results = bug.run(version, &self.plan, self.seed);
+        self.hunt.step = Step::Ran(version);
+        self.clock = Clock { run: Run::Script(i, version), from: bug.at, to: bug.end };
+    }
+
+    pub(super) fn bug_card(&self, card: &mut Card, i: usize, lang: Lang) {
+        let bug = &self.staging.bugs[i];
+        card.heading = with_section(words::BUG.get(lang), &bug.section, lang);
+        match self.hunt.step {
+            Step::Read => {
+                card.text(bug.text.get(lang), Ink::Voice);
+                card.blocks.push(listing(bug, &bug.variants[0], Ink::Text));
+                card.button(Input::Enter, words::RUN.get(lang));
+            }
+            Step::Ran(_) if self.clock.is_playing() => card.aside(words::RUNNING.get(lang)),
+            Step::Ran(version) => self.outcome_card(card, bug, version, lang),
+            Step::Pick => {
+                card.blocks.push(listing(bug, &bug.variants[0], Ink::Bad));
+                card.text(words::PICK.get(lang), Ink::Strong);
+                let choice = |version: usize| Choice {
+                    pieces: vec![Piece { text: snippet(&bug.variants[version]), is_code: true }],
+                    has_failed: self.hunt.failed.contains(&version),
+                };
+                let choices = bug.order(self.seed).into_iter().map(choice).collect();
+                card.blocks.push(Block::Choices { choices, highlighted: self.highlighted });
+                card.button(Input::Enter, words::RUN.get(lang));
+            }
+            Step::Fixed(version) => {
+                card.blocks.push(listing(bug, &bug.variants[version], Ink::Good));
+                card.text(bug.because.get(lang), Ink::Voice);
+            }
+        }
+    }
+
+    fn outcome_card(&self, card: &mut Card, bug: &Bug, version: usize, lang: Lang) {
+        let variant = &bug.variants[version];
+        card.cue.pointers.clone_from(&bug.pointers);
+        if !variant.prints.is_empty() {
+            let label = words::PRINTS.get(lang);
+            card.code(variant.prints.iter().map(|line| format!("{label}{line}")), Ink::Text);
+        }
+        for met in &self.hunt.results {
+            card.verdict(met.ok, &goal_line(met, None, lang));
+        }
+        if version > 0 && are_met(&self.hunt.results) {
+            return;
+        }
+        if let Some(why) = &variant.why {
+            card.text(why.get(lang), Ink::Voice);
+        }
+        card.button(
+            Input::Enter,
+            if version == 0 { words::FIX } else { words::TRY_AGAIN }.get(lang),
+        );
+    }
+}
+
+/// Returns a version of the script, with the lines in which it differs in `ink`.
+fn listing(bug: &Bug, variant: &Variant, ink: Ink) -> Block {
+    let marked = bug.before.len()..bug.before.len() + variant.lines.len();
+    let line = |(i, text): (usize, &String)| CodeLine {
+        text: text.clone(),
+        ink: if marked.contains(&i) { ink } else { Ink::Text },
+    };
+    Block::Code { lines: bug.code(variant).enumerate().map(line).collect() }
+}
+
+/// Returns the lines of a fix without their common indentation.
+fn snippet(variant: &Variant) -> String {
+    let first = &variant.lines[0];
+    let indent = &first[..first.len() - first.trim_start().len()];
+    let lines = variant.lines.iter().map(|line| line.strip_prefix(indent).unwrap_or(line));
+    lines.collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,154 @@
+//! A [`Card`] holds every word of one stop, but no positions: the terminal and the page lay it out.
+//! The page receives it as JSON.
+
+use serde::{Deserialize, Serialize};
+
+use crate::player::panels::Ink;
+use crate::player::stage::Cue;
+
+/// What the learner does on the path.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Input {
+    Enter,
+    /// Return to the previous stop.
+    Back,
+    /// Highlight a choice, by its position on the card.
+    Highlight(usize),
+    /// Highlight a choice and press Enter.
+    Choose(usize),
+    /// Leave a question unanswered.
+    Skip,
+    /// Replace the text of the card's field.
+    Type(String),
+    /// Turn the dial to one of its values.
+    Turn(usize),
+    /// Check the exercise, even if nothing has changed since the last check.
+    Check,
+    Hint,
+    Solution,
+    /// Go to the exercise, or start it again.
+    Exercise,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Card {
+    /// The kind of stop, such as "Predict". Empty for a text.
+    pub heading: String,
+    /// The number of this stop, from 1, and the number of stops.
+    pub progress: (usize, usize),
+    pub blocks: Vec<Block>,
+    /// The first button is always [`Input::Enter`].
+    pub buttons: Vec<Button>,
+    /// Whether the learner types commands now.
+    pub has_console: bool,
+    #[serde(skip)]
+    pub cue: Cue,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Button {
+    pub input: Input,
+    pub label: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "lowercase")]
+pub(crate) enum Block {
+    Text {
+        pieces: Vec<Piece>,
+        ink: Ink,
+    },
+    /// A reminder that a small screen may leave out.
+    Aside {
+        pieces: Vec<Piece>,
+    },
+    /// A goal or an answer, with a tick or a cross.
+    Verdict {
+        ok: bool,
+        pieces: Vec<Piece>,
+    },
+    Code {
+        lines: Vec<CodeLine>,
+    },
+    Choices {
+        choices: Vec<Choice>,
+        highlighted: usize,
+    },
+    /// A number or a key that the learner types. `after` is a unit or a tolerance.
+    Field {
+        text: String,
+        is_number: bool,
+        after: String,
+    },
+    Dial {
+        label: String,
+        values: Vec<String>,
+        chosen: usize,
+    },
+}
+
+/// Part of a paragraph.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Piece {
+    pub text: String,
+    pub is_code: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct CodeLine {
+    pub text: String,
+    /// `Bad` for the mistake, `Good` for its fix.
+    pub ink: Ink,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Choice {
+    /// Code may have line breaks.
+    pub pieces: Vec<Piece>,
+    /// Whether the learner has tried it in vain.
+    pub has_failed: bool,
+}
+
+/// Splits a paragraph at its backquotes. A backquote without a partner stays in the text.
+pub(crate) fn pieces(mut text: &str) -> Vec<Piece> {
+    let mut all = Vec::new();
+    while let Some((before, rest)) = text.split_once('`')
+        && let Some((code, after)) = rest.split_once('`')
+    {
+        all.push(Piece { text: before.into(), is_code: false });
+        all.push(Piece { text: code.into(), is_code: true });
+        text = after;
+    }
+    all.push(Piece { text: text.into(), is_code: false });
+    all.retain(|piece| !piece.text.is_empty());
+    all
+}
+
+impl Card {
+    /// Adds a block for each paragraph.
+    pub(super) fn text(&mut self, text: &str, ink: Ink) {
+        for paragraph in text.split("\n\n") {
+            self.blocks.push(Block::Text { pieces: pieces(paragraph), ink });
+        }
+    }
+
+    pub(super) fn aside(&mut self, text: &str) {
+        for paragraph in text.split("\n\n") {
+            self.blocks.push(Block::Aside { pieces: pieces(paragraph) });
+        }
+    }
+
+    pub(super) fn verdict(&mut self, ok: bool, text: &str) {
+        self.blocks.push(Block::Verdict { ok, pieces: pieces(text) });
+    }
+
+    pub(super) fn code(&mut self, lines: impl IntoIterator<Item = String>, ink: Ink) {
+        let lines = lines.into_iter().map(|text| CodeLine { text, ink }).collect();
+        self.blocks.push(Block::Code { lines });
+    }
+
+    pub(super) fn button(&mut self, input: Input, label: &str) {
+        self.buttons.push(Button { input, label: label.into() });
+    }
+}

@@ -1,0 +1,107 @@
+//! The dial: each turn runs the lesson with another setting, and compares it with its own run.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::card::{Block, Card, Input};
+use super::{Clock, Path, Run, words};
+use crate::base::Lang;
+use crate::player::answers::with_unit;
+use crate::player::panels::Ink;
+use crate::player::stage::{Figure, Gauge, Row, Segment, Span, Texture, WHOLE};
+use crate::scenario::lesson::staging::{Dial, Turned};
+use crate::world::plan::Plan;
+
+#[derive(Default)]
+pub(super) struct Turns {
+    notch: usize,
+    /// Whether the learner has turned the dial since coming to it.
+    has_turned: bool,
+    /// The notches that have been run.
+    results: BTreeMap<usize, Result<Turned, String>>,
+}
+
+impl Path {
+    pub(super) fn begin_dial(&mut self) {
+        self.turn(self.staging.dial.as_ref().map_or(0, |dial| dial.start));
+        self.turns.has_turned = false;
+    }
+
+    pub(super) fn turn(&mut self, notch: usize) {
+        let Some(dial) = &self.staging.dial else { return };
+        if notch >= dial.notches.len() {
+            return;
+        }
+        let run = || self.staging.turned(notch, &self.plan, self.seed);
+        let result = self.turns.results.entry(notch).or_insert_with(run);
+        let is_varied = notch != dial.start && result.is_ok();
+        self.clock = Clock::at(if is_varied { Run::Dial(notch) } else { Run::Lesson }, dial.at);
+        self.turns.has_turned |= notch != dial.start;
+        self.turns.notch = notch;
+    }
+
+    /// Goes on, but not before the dial has been turned once.
+    pub(super) fn leave_dial(&mut self) {
+        let Some(dial) = &self.staging.dial else { return };
+        if self.turns.has_turned {
+            self.forward();
+        } else if dial.start + 1 < dial.notches.len() {
+            self.turn(dial.start + 1);
+        } else {
+            self.turn(dial.start - 1);
+        }
+    }
+
+    pub(super) fn turned_plan(&self, notch: usize) -> Arc<Plan> {
+        match self.turns.results.get(&notch) {
+            Some(Ok(turned)) => turned.plan.clone(),
+            _ => self.plan.clone(),
+        }
+    }
+
+    pub(super) fn dial_card(&self, card: &mut Card, lang: Lang) {
+        let Some(dial) = &self.staging.dial else { return };
+        card.heading = words::DIAL.get(lang).into();
+        card.text(dial.text.get(lang), Ink::Voice);
+        let values = dial.notches.iter().map(|notch| notch.label.get(lang).into()).collect();
+        let label = dial.label.get(lang).into();
+        card.blocks.push(Block::Dial { label, values, chosen: self.turns.notch });
+        if !self.turns.has_turned {
+            card.button(Input::Enter, words::TURN.get(lang));
+        }
+        let mut compared = vec![dial.start, self.turns.notch];
+        compared.dedup();
+        let mut runs = Vec::new();
+        for notch in compared {
+            match &self.turns.results[&notch] {
+                Ok(turned) => runs.push((notch, turned)),
+                Err(why) => card.code(why.lines().map(String::from), Ink::Bad),
+            }
+        }
+        card.cue.pointers.clone_from(&dial.pointers);
+        card.cue.figures.push(comparison(dial, &runs, lang));
+    }
+}
+
+/// Returns a bar for each measure and run. The first run is the lesson's own.
+fn comparison(dial: &Dial, runs: &[(usize, &Turned)], lang: Lang) -> Figure {
+    let mut rows = Vec::new();
+    for (i, reading) in dial.readings.iter().enumerate() {
+        let largest = runs.iter().filter_map(|(_, run)| run.numbers[i]).max().unwrap_or(0);
+        for (notch, run) in runs {
+            let ink = if *notch == dial.start { Ink::Text } else { Ink::Accent };
+            let value = dial.notches[*notch].label.get(lang);
+            let label = format!("{} · {value}", reading.label.get(lang));
+            let Some(n) = run.numbers[i] else {
+                let none = reading.none.as_ref().map_or(words::NONE.get(lang), |t| t.get(lang));
+                rows.push(Row { label, gauge: None, text: vec![Span::new(none, Ink::Warn)] });
+                continue;
+            };
+            let length = (u128::from(n) * u128::from(WHOLE)).div_ceil(largest.max(1).into()) as u32;
+            let gauge = Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }]));
+            let text = vec![Span::new(with_unit(&reading.measure, &n, lang), ink)];
+            rows.push(Row { label, gauge, text });
+        }
+    }
+    Figure { rows, lit: true }
+}

@@ -1,0 +1,247 @@
+//! The exercise: the learner types commands, and Enter checks them. A learner who is stuck gets the
+//! hints, then the solution, and can then go on.
+
+use super::card::{Card, Input};
+use super::{Clock, Path, Run, words};
+use crate::base::{Dur, Lang, SimTime};
+use crate::player::answers::{PAIR, with_unit};
+use crate::player::panels::Ink;
+use crate::player::{steps, text::seconds};
+use crate::scenario::lesson::exam::{Change, replay};
+use crate::scenario::lesson::goal::{Met, are_met, check_all};
+use crate::scenario::lesson::staging::Mistake;
+use crate::world::plan::{Action, Step};
+
+/// The state of the front end's timeline.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Attempt<'a> {
+    /// The learner's actions.
+    pub actions: &'a [(SimTime, Action)],
+    /// The time since the deployment was formed.
+    pub now: Dur,
+}
+
+#[derive(Default)]
+pub(super) struct Work {
+    starts: usize,
+    /// The number of hints that have been given.
+    hints: usize,
+    shows_solution: bool,
+    has_passed: bool,
+    /// The actions of the last check.
+    checked: Option<Vec<(SimTime, Action)>>,
+    /// The result of the last check, while it is shown.
+    outcome: Option<Outcome>,
+}
+
+struct Outcome {
+    results: Vec<Met>,
+    /// The goals without the learner's actions, if the learner has met them.
+    without: Vec<Met>,
+    /// The index of the mistake that the learner has made.
+    mistake: Option<usize>,
+    /// Where the learner was.
+    left_at: Dur,
+}
+
+/// Returns the console lines that carry out `steps` in a run that has paused at `now`.
+pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in steps {
+        if step.at > now {
+            now = step.at;
+            let time = seconds(now.0 as i64, 6);
+            lines.push(format!("go {}", time.trim_end_matches('0').trim_end_matches('.')));
+        }
+        lines.push(steps::line(&step.action));
+    }
+    lines
+}
+
+/// Returns a goal's line with its number. `without` is the goal without the learner's actions.
+pub(super) fn goal_line(met: &Met, without: Option<&Met>, lang: Lang) -> String {
+    let text = met.text.get(lang);
+    let Some((measure, n)) = &met.number else {
+        let seen = met.seen.get(lang).lines().next().unwrap_or_default();
+        if met.ok || seen.is_empty() {
+            return text.into();
+        }
+        return words::ACTUAL.with(lang, &[&text, &seen]);
+    };
+    let line =
+        PAIR.with(lang, &[&text.trim_end_matches(['.', '。']), &with_unit(measure, n, lang)]);
+    match without.and_then(|met| met.number.as_ref()) {
+        Some((_, before)) if before != n => {
+            words::WITHOUT.with(lang, &[&line, &with_unit(measure, before, lang)])
+        }
+        _ => line,
+    }
+}
+
+impl Path {
+    pub fn has_passed(&self) -> bool {
+        self.work.has_passed
+    }
+
+    pub fn hints(&self) -> usize {
+        self.work.hints
+    }
+
+    /// Returns the result of the check that the card shows. Empty while the learner works.
+    pub fn results(&self) -> &[Met] {
+        self.work.outcome.as_ref().map_or(&[], |outcome| &outcome.results)
+    }
+
+    /// Returns what the learner's solution has changed.
+    pub fn changes(&self, lang: Lang) -> Vec<Change> {
+        let Some(outcome) = &self.work.outcome else { return Vec::new() };
+        let both = outcome.without.iter().zip(&outcome.results);
+        both.filter_map(|(before, after)| after.change_from(before, lang)).collect()
+    }
+
+    pub(super) fn begin_exercise(&mut self) {
+        self.work.starts += 1;
+        self.work.checked = None;
+        self.work.outcome = None;
+        self.clock = Clock::at(Run::Exercise(self.work.starts), self.staging.exercise.pause);
+    }
+
+    /// Returns what Enter does while the learner works. `Skip` means going on unsolved.
+    fn next_help(&self, attempt: Attempt<'_>) -> Input {
+        if self.work.checked.as_deref() != Some(attempt.actions) {
+            Input::Check
+        } else if self.work.hints < self.lesson.exercise.hints.len() {
+            Input::Hint
+        } else if !self.work.shows_solution {
+            Input::Solution
+        } else {
+            Input::Skip
+        }
+    }
+
+    pub(super) fn work_on(&mut self, input: &Input, attempt: Attempt<'_>) {
+        if let Some(outcome) = &self.work.outcome {
+            if are_met(&outcome.results) {
+                if *input == Input::Enter {
+                    self.forward();
+                }
+                return;
+            }
+            self.clock = Clock::at(self.clock.run, outcome.left_at);
+            self.work.outcome = None;
+            if matches!(input, Input::Enter | Input::Check) {
+                return;
+            }
+        }
+        let hints = self.lesson.exercise.hints.len();
+        match input {
+            Input::Enter => self.work_on(&self.next_help(attempt), attempt),
+            Input::Check => self.check(attempt),
+            Input::Hint => self.work.hints = hints.min(self.work.hints + 1),
+            Input::Solution => {
+                // The solution is written for a run in which nothing else has been done.
+                self.begin_exercise();
+                self.work.checked = Some(Vec::new());
+                self.work.hints = hints;
+                self.work.shows_solution = true;
+            }
+            Input::Skip => self.forward(),
+            _ => {}
+        }
+    }
+
+    fn check(&mut self, attempt: Attempt<'_>) {
+        let plan = self.lesson.exercise.plan(&self.plan);
+        let end = self.lesson.exercise.end.max(attempt.now);
+        let goals = &self.staging.exercise.goals;
+        let run = |actions| {
+            let (w, book) = replay(&plan, self.seed, actions, end);
+            check_all(goals, &w, &book, &[])
+        };
+        let results = run(attempt.actions);
+        let mut outcome =
+            Outcome { results, without: Vec::new(), mistake: None, left_at: attempt.now };
+        if are_met(&outcome.results) {
+            outcome.without = run(&[]);
+            self.work.has_passed = true;
+        } else {
+            let mut mistakes = self.staging.exercise.mistakes.iter();
+            outcome.mistake = mistakes.position(|m| self.has_made(m, attempt, &outcome.results));
+        }
+        self.work.checked = Some(attempt.actions.to_vec());
+        self.work.outcome = Some(outcome);
+        self.clock = Clock { run: self.clock.run, from: attempt.now, to: end };
+    }
+
+    /// Returns whether the learner has taken the steps of a mistake, and misses the same goals.
+    fn has_made(&self, mistake: &Mistake, attempt: Attempt<'_>, results: &[Met]) -> bool {
+        let line = |action: &Action| steps::line(action).to_lowercase();
+        let typed: Vec<String> = attempt.actions.iter().map(|(_, action)| line(action)).collect();
+        let has_typed = match &mistake.like {
+            Some(part) => typed.iter().any(|line| line.contains(&part.to_lowercase())),
+            None => mistake.steps.iter().all(|step| typed.contains(&line(&step.action))),
+        };
+        if !has_typed {
+            return false;
+        }
+        let exercise = &self.lesson.exercise;
+        let expected = self.staging.exercise.run(exercise, &mistake.steps, &self.plan, self.seed);
+        expected.iter().zip(results).all(|(a, b)| a.ok == b.ok)
+    }
+
+    pub(super) fn exercise_card(&self, card: &mut Card, attempt: Attempt<'_>, lang: Lang) {
+        let task = &self.staging.exercise;
+        card.heading = words::EXERCISE.get(lang).into();
+        card.cue.blind = task.blind;
+        card.cue.pointers.clone_from(&task.pointers);
+        let Some(outcome) = &self.work.outcome else { return self.task_card(card, attempt, lang) };
+        if self.clock.is_playing() {
+            return card.aside(words::CHECKING.get(lang));
+        }
+        for (i, met) in outcome.results.iter().enumerate() {
+            card.verdict(met.ok, &goal_line(met, outcome.without.get(i), lang));
+        }
+        if are_met(&outcome.results) {
+            card.heading = words::SOLVED.get(lang).into();
+            card.cue.blind = false;
+            return;
+        }
+        card.heading = words::NOT_YET.get(lang).into();
+        if let Some(i) = outcome.mistake {
+            card.text(task.mistakes[i].why.get(lang), Ink::Voice);
+        } else if attempt.actions.is_empty() {
+            card.text(words::NOTHING_DONE.get(lang), Ink::Voice);
+        }
+        card.button(Input::Enter, words::TRY_AGAIN.get(lang));
+        card.button(Input::Exercise, words::START_OVER.get(lang));
+    }
+
+    fn task_card(&self, card: &mut Card, attempt: Attempt<'_>, lang: Lang) {
+        let exercise = &self.lesson.exercise;
+        card.has_console = true;
+        if self.work.shows_solution {
+            card.heading = words::SOLUTION.get(lang).into();
+            card.aside(exercise.task.get(lang));
+            card.code(solution_lines(&exercise.solution, self.staging.exercise.pause), Ink::Text);
+        } else if let Some(i) = self.work.hints.checked_sub(1) {
+            card.text(exercise.task.get(lang), Ink::Voice);
+            let hint = exercise.hints[i].get(lang);
+            card.text(
+                &words::HINT.with(lang, &[&(i + 1), &exercise.hints.len(), &hint]),
+                Ink::Text,
+            );
+        } else {
+            card.text(exercise.task.get(lang), Ink::Voice);
+            let other = self.plan.nodes.get(1).unwrap_or(&self.plan.nodes[0]);
+            card.aside(&words::HOW_TO_TYPE.with(lang, &[&other.name]));
+        }
+        let enter = match self.next_help(attempt) {
+            Input::Check => words::CHECK,
+            Input::Hint => words::GET_HINT,
+            Input::Solution => words::GET_SOLUTION,
+            _ => words::GIVE_UP,
+        };
+        card.button(Input::Enter, enter.get(lang));
+        card.button(Input::Exercise, words::START_OVER.get(lang));
+    }
+}

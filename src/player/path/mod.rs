@@ -1,0 +1,444 @@
+//! The path through a lesson: a list of stops that the terminal and the page walk with Enter.
+//!
+//! A front end passes the learner's [`Input`] to [`Path::press`], shows [`Path::card`], and keeps
+//! its timeline where [`Path::clock`] says:
+//!
+//! - If the clock's `run` has changed, it opens [`Path::plan`] in a new timeline. It does so too if
+//!   the clock has changed and the learner has acted in a run other than the exercise.
+//! - If the clock has changed, it seeks to `from`. If `to` is later, it plays until then and calls
+//!   [`Path::arrive`].
+//!
+//! The path measures answers and goals in runs of its own, so it never reads that timeline.
+//! `question`, `dial`, `bug` and `exercise` each have the state and the cards of one kind of stop.
+
+mod bug;
+mod card;
+mod dial;
+mod exercise;
+mod question;
+mod words;
+
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use self::bug::Hunt;
+pub(crate) use self::card::{Block, Card, Input, Piece};
+use self::dial::Turns;
+use self::exercise::Work;
+pub(crate) use self::exercise::{Attempt, solution_lines};
+pub use self::question::Reply;
+use super::answers::command;
+use super::panels::Ink;
+use super::stage::Phrase;
+use crate::base::{Dur, Lang, localized};
+use crate::scenario::lesson::pointer::Pointer;
+use crate::scenario::lesson::staging::Staging;
+use crate::scenario::{Lesson, Scenario, Source, library};
+use crate::world::plan::Plan;
+
+/// The wall-clock time that the way to the next stop should take, apart from slow motion.
+const WAY: Dur = Dur::secs(4);
+/// The maximum length of a typed key and of a typed number, in characters.
+const MAX_KEY: usize = 40;
+const MAX_DIGITS: usize = 9;
+
+/// The numbers are indices of the lesson's texts, questions and bugs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stop {
+    Goal,
+    Say(usize),
+    Ask(usize),
+    Answer(usize),
+    Keys,
+    Dial,
+    Bug(usize),
+    Exercise,
+    Summary,
+    Notes,
+    Commands,
+}
+
+/// Which run the stage shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Run {
+    Lesson,
+    /// The lesson with this value of its dial.
+    Dial(usize),
+    /// A bug and a version of its script.
+    Script(usize, usize),
+    /// The exercise, and how often it has been started.
+    Exercise(usize),
+}
+
+/// Where the front end's timeline should be. Times count from the formation of the deployment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Clock {
+    pub run: Run,
+    pub from: Dur,
+    pub to: Dur,
+}
+
+impl Clock {
+    fn at(run: Run, time: Dur) -> Clock {
+        Clock { run, from: time, to: time }
+    }
+
+    pub fn is_playing(self) -> bool {
+        self.from < self.to
+    }
+
+    /// Returns the lowest speed at which to play, as a multiple of real time, unless the stage asks
+    /// for slow motion.
+    pub fn least_speed(self) -> u64 {
+        (self.to.0 - self.from.0).div_ceil(WAY.0).max(1)
+    }
+}
+
+/// A learner's way through one lesson.
+pub(crate) struct Path {
+    lesson: Arc<Lesson>,
+    staging: Staging,
+    plan: Arc<Plan>,
+    seed: u64,
+    end: Dur,
+    /// Whether a built-in lesson follows.
+    has_next: bool,
+    /// Each stop, with its time if it belongs to the lesson's own run.
+    stops: Vec<(Stop, Option<Dur>)>,
+    index: usize,
+    clock: Clock,
+    /// The text of the card's field.
+    typed: String,
+    /// The position of the highlighted choice.
+    highlighted: usize,
+    replies: Vec<Reply>,
+    turns: Turns,
+    hunt: Hunt,
+    work: Work,
+    is_finished: bool,
+}
+
+/// Returns the title of a lesson, with its number and its section of the textbook.
+pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
+    let name = with_section(lesson.title.get(lang), &lesson.chapter, lang);
+    let long = localized("Lesson {0} of {1} · {2}", "第 {0} 课（共 {1} 课）· {2}");
+    let short =
+        localized("Lesson {0} · {1}", "第 {0} 课 · {1}").with(lang, &[&lesson.order, &name]);
+    let phrase = if lesson.order as usize <= library::count() {
+        Phrase::new(long.with(lang, &[&lesson.order, &library::count(), &name]), Ink::Strong)
+            .or(short)
+    } else {
+        Phrase::new(short, Ink::Strong)
+    };
+    phrase.or(format!("{} · {name}", lesson.order))
+}
+
+/// Appends a section of the textbook, if there is one.
+pub(crate) fn with_section(text: &str, section: &str, lang: Lang) -> String {
+    if section.is_empty() {
+        return text.into();
+    }
+    localized("{0} (§{1})", "{0}（§{1}）").with(lang, &[&text, &section])
+}
+
+fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
+    // At the same time, an answer comes before the texts, which may give it away.
+    let mut timed = Vec::new();
+    for (i, say) in lesson.says.iter().enumerate() {
+        timed.push((say.at, 1, Stop::Say(i)));
+    }
+    for (i, p) in lesson.predictions.iter().enumerate() {
+        timed.push((p.at, 3, Stop::Ask(i)));
+        timed.push((p.until, if p.until == p.at { 3 } else { 0 }, Stop::Answer(i)));
+    }
+    if let Some(keys) = &staging.keys {
+        let last = timed.iter().map(|(at, ..)| *at).max().unwrap_or_default();
+        timed.push(keys.at.map_or((last, 4, Stop::Keys), |at| (at, 2, Stop::Keys)));
+    }
+    timed.sort_by_key(|(at, rank, _)| (*at, *rank));
+    let mut rest = Vec::new();
+    if staging.dial.is_some() {
+        rest.push(Stop::Dial);
+    }
+    rest.extend((0..staging.bugs.len()).map(Stop::Bug));
+    rest.extend([Stop::Exercise, Stop::Summary]);
+    if !lesson.notes.is_empty() {
+        rest.push(Stop::Notes);
+    }
+    if !lesson.commands.is_empty() {
+        rest.push(Stop::Commands);
+    }
+    let mut all = vec![(Stop::Goal, Some(Dur::ZERO))];
+    all.extend(timed.into_iter().map(|(at, _, stop)| (stop, Some(at))));
+    all.extend(rest.into_iter().map(|stop| (stop, None)));
+    all
+}
+
+impl Path {
+    /// Starts a lesson. Returns `None` if the scenario is not a lesson. See [`Staging::of`] for
+    /// `source`.
+    pub fn new(s: &Scenario, source: Option<&Source>, seed: u64) -> Option<Path> {
+        let lesson = s.lesson.clone()?;
+        let staging = Staging::of(s, source)?;
+        let is_built_in = library::find(&s.name).is_some_and(|p| p.starts_with("@/lessons/"));
+        Some(Path {
+            plan: s.plan.clone(),
+            seed,
+            end: s.script.end,
+            has_next: is_built_in && (lesson.order as usize) < library::count(),
+            stops: stops(&lesson, &staging),
+            index: 0,
+            clock: Clock::at(Run::Lesson, Dur::ZERO),
+            typed: String::new(),
+            highlighted: 0,
+            replies: vec![Reply::default(); lesson.predictions.len()],
+            turns: Turns::default(),
+            hunt: Hunt::default(),
+            work: Work::default(),
+            is_finished: false,
+            lesson,
+            staging,
+        })
+    }
+
+    pub fn staging(&self) -> &Staging {
+        &self.staging
+    }
+
+    /// Returns the current stop or, while the clock is playing, the one that it leads to.
+    pub fn stop(&self) -> Stop {
+        self.stops[self.index].0
+    }
+
+    pub fn clock(&self) -> Clock {
+        self.clock
+    }
+
+    /// Returns the plan of the clock's run, and the length of that run.
+    pub fn plan(&self) -> (Arc<Plan>, Dur) {
+        match self.clock.run {
+            Run::Lesson => (self.plan.clone(), self.end),
+            Run::Dial(notch) => (self.turned_plan(notch), self.end),
+            Run::Script(bug, variant) => {
+                let bug = &self.staging.bugs[bug];
+                (bug.variants[variant].plan(&self.plan), bug.end)
+            }
+            Run::Exercise(_) => (self.lesson.exercise.plan(&self.plan), self.lesson.exercise.end),
+        }
+    }
+
+    /// Returns the speed that the lesson sets for the way to the current stop, as an index into
+    /// [`crate::scenario::lesson::shown::SPEEDS`].
+    pub fn authored_speed(&self) -> Option<usize> {
+        if self.clock.run != Run::Lesson || !self.clock.is_playing() {
+            return None;
+        }
+        self.lesson.says[self.lesson.saying(self.clock.from)?].shown.speed
+    }
+
+    pub fn replies(&self) -> &[Reply] {
+        &self.replies
+    }
+
+    pub fn typed(&self) -> &str {
+        &self.typed
+    }
+
+    /// Returns whether the learner has pressed Enter at the last stop.
+    pub fn is_finished(&self) -> bool {
+        self.is_finished
+    }
+
+    /// Returns whether a built-in lesson follows this one.
+    pub fn has_next(&self) -> bool {
+        self.has_next
+    }
+
+    /// Handles an input. `attempt` matters only in the exercise.
+    pub fn press(&mut self, input: Input, attempt: Attempt<'_>) {
+        self.is_finished = false;
+        match (input, self.stop()) {
+            (Input::Exercise, _) => self.go_to(self.position(Stop::Exercise)),
+            (Input::Back, _) => self.back(),
+            (Input::Enter, _) if self.clock.is_playing() => self.arrive(),
+            _ if self.clock.is_playing() => {}
+            (Input::Type(text), Stop::Keys) => {
+                self.typed = text.chars().filter(|c| !c.is_control()).take(MAX_KEY).collect();
+            }
+            (Input::Type(text), Stop::Ask(_)) => {
+                self.typed = text.chars().filter(char::is_ascii_digit).take(MAX_DIGITS).collect();
+            }
+            (Input::Highlight(i), _) if i < self.choices() => self.highlighted = i,
+            (Input::Choose(i), _) if i < self.choices() => {
+                self.highlighted = i;
+                self.press(Input::Enter, attempt);
+            }
+            (Input::Enter, Stop::Ask(i)) => self.give_answer(i),
+            (Input::Skip, Stop::Ask(_)) => self.forward(),
+            (Input::Turn(notch), Stop::Dial) => self.turn(notch),
+            (Input::Enter, Stop::Dial) => self.leave_dial(),
+            (Input::Enter, Stop::Bug(i)) => self.continue_hunt(i),
+            (input, Stop::Exercise) => self.work_on(&input, attempt),
+            (Input::Enter, _) => self.forward(),
+            _ => {}
+        }
+    }
+
+    /// Ends the way to the current stop.
+    pub fn arrive(&mut self) {
+        self.clock.from = self.clock.to;
+        match self.stop() {
+            Stop::Ask(i) => self.replies[i].asked = true,
+            Stop::Answer(i) => self.reveal(i),
+            _ => {}
+        }
+    }
+
+    /// Returns the number of choices on the card.
+    fn choices(&self) -> usize {
+        match self.stop() {
+            Stop::Ask(i) => self.lesson.predictions[i].order(self.seed).len(),
+            Stop::Bug(i) => self.fixes_on_offer(i),
+            _ => 0,
+        }
+    }
+
+    fn position(&self, stop: Stop) -> usize {
+        self.stops.iter().position(|(s, _)| *s == stop).unwrap_or(self.index)
+    }
+
+    /// Returns whether the learner has seen the answer to the question at this stop.
+    fn is_answered(&self, index: usize) -> bool {
+        matches!(self.stops[index].0, Stop::Ask(i) if self.replies[i].truth.is_some())
+    }
+
+    fn forward(&mut self) {
+        let Some(next) = (self.index + 1..self.stops.len()).find(|i| !self.is_answered(*i)) else {
+            self.is_finished = true;
+            return;
+        };
+        match self.stops[self.index].1.zip(self.stops[next].1) {
+            Some((from, to)) if from < to => {
+                self.enter(next);
+                self.clock = Clock { run: Run::Lesson, from, to };
+            }
+            _ => self.go_to(next),
+        }
+    }
+
+    fn back(&mut self) {
+        if let Some(previous) = (0..self.index).rfind(|i| !self.is_answered(*i)) {
+            self.go_to(previous);
+        }
+    }
+
+    /// Goes to a stop without playing.
+    fn go_to(&mut self, index: usize) {
+        self.enter(index);
+        self.arrive();
+    }
+
+    fn enter(&mut self, index: usize) {
+        self.index = index;
+        self.typed.clear();
+        self.highlighted = 0;
+        let (stop, at) = self.stops[index];
+        if let Some(at) = at {
+            self.clock = Clock::at(Run::Lesson, at);
+        }
+        match stop {
+            Stop::Keys => self.typed.extend(self.staging.keys.iter().map(|k| k.first.as_str())),
+            Stop::Dial => self.begin_dial(),
+            Stop::Bug(i) => self.begin_hunt(i),
+            Stop::Exercise => self.begin_exercise(),
+            _ => {}
+        }
+    }
+
+    /// Returns what to show now.
+    pub fn card(&self, attempt: Attempt<'_>, lang: Lang) -> Card {
+        let mut card = Card { progress: (self.index + 1, self.stops.len()), ..Card::default() };
+        if self.clock.is_playing() {
+            card.button(Input::Enter, words::SKIP_AHEAD.get(lang));
+        }
+        match self.stop() {
+            Stop::Bug(i) => self.bug_card(&mut card, i, lang),
+            Stop::Exercise => self.exercise_card(&mut card, attempt, lang),
+            _ if self.clock.is_playing() => self.way_card(&mut card, lang),
+            Stop::Goal => {
+                card.heading = words::GOAL.get(lang).into();
+                card.text(self.lesson.goal.get(lang), Ink::Voice);
+                card.button(Input::Enter, words::START.get(lang));
+            }
+            Stop::Say(i) => {
+                card.text(self.lesson.says[i].text.get(lang), Ink::Voice);
+                card.cue.pointers.clone_from(&self.staging.says[i]);
+            }
+            Stop::Ask(i) => self.question_card(&mut card, i, lang),
+            Stop::Answer(i) => self.answer_card(&mut card, i, lang),
+            Stop::Keys => self.keys_card(&mut card, lang),
+            Stop::Dial => self.dial_card(&mut card, lang),
+            Stop::Summary => self.summary_card(&mut card, lang),
+            Stop::Notes => {
+                card.heading = words::NOTES.get(lang).into();
+                for note in &self.lesson.notes {
+                    card.text(&format!("§{} {}", note.section, note.text.get(lang)), Ink::Voice);
+                }
+            }
+            Stop::Commands => {
+                card.heading = words::COMMANDS.get(lang).into();
+                card.code(self.lesson.commands.iter().map(|c| command(c, lang)), Ink::Text);
+            }
+        }
+        if card.buttons.is_empty() {
+            let label = match (self.index + 1 == self.stops.len(), self.has_next) {
+                (false, _) => words::CONTINUE,
+                (true, true) => words::NEXT_LESSON,
+                (true, false) => words::ALL_LESSONS,
+            };
+            card.button(Input::Enter, label.get(lang));
+        }
+        if self.index > 0 && self.stop() != Stop::Exercise {
+            card.button(Input::Back, words::BACK.get(lang));
+        }
+        card
+    }
+
+    /// Fills the card for the way between two stops. The stage keeps the figures of the stop
+    /// before, because those of the next one might give it away.
+    fn way_card(&self, card: &mut Card, lang: Lang) {
+        match self.stops[self.index - 1].0 {
+            Stop::Say(i) => {
+                card.aside(self.lesson.says[i].text.get(lang));
+                card.cue.pointers.clone_from(&self.staging.says[i]);
+            }
+            Stop::Ask(i) => self.waiting_card(card, i, lang),
+            Stop::Answer(i) => card.cue.pointers.clone_from(&self.staging.questions[i].answered),
+            _ => {}
+        }
+    }
+
+    fn keys_card(&self, card: &mut Card, lang: Lang) {
+        let Some(keys) = &self.staging.keys else { return };
+        card.heading = words::KEYS.get(lang).into();
+        card.text(keys.text.get(lang), Ink::Voice);
+        let text = self.typed.clone();
+        if !text.is_empty() {
+            card.cue.pointers.push(Pointer::Key(text.clone()));
+        }
+        card.blocks.push(Block::Field { text, is_number: false, after: String::new() });
+    }
+
+    fn summary_card(&self, card: &mut Card, lang: Lang) {
+        card.heading = words::SUMMARY.get(lang).into();
+        card.text(self.lesson.summary.get(lang), Ink::Voice);
+        if let Some(versions) = &self.lesson.versions {
+            card.text(versions.get(lang), Ink::Text);
+        }
+        let right = self.replies.iter().filter(|reply| reply.right).count();
+        let score = if self.has_passed() { words::SCORE_SOLVED } else { words::SCORE_UNSOLVED };
+        card.text(&score.with(lang, &[&right, &self.replies.len()]), Ink::Faint);
+    }
+}

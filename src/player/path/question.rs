@@ -1,0 +1,122 @@
+//! Predictions: the question, and its answer at the moment when the run gives it.
+
+use super::card::{Block, Card, Choice, Input, pieces};
+use super::{Path, words};
+use crate::base::{Lang, Localized};
+use crate::player::answers::{answer, tolerance, with_unit};
+use crate::player::panels::Ink;
+use crate::scenario::lesson::Answer;
+use crate::scenario::lesson::exam::{Truth, replay};
+
+/// The learner's answer to a question, along with the correct answer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Reply {
+    pub asked: bool,
+    /// The learner's answer, or `None` if the question is still open or was skipped.
+    pub given: Option<Truth>,
+    pub truth: Option<Truth>,
+    pub right: bool,
+}
+
+/// The truth of a question that the run does not answer, which can happen with another seed.
+const UNDECIDED: Truth = Truth::Choice(usize::MAX);
+
+impl Path {
+    pub(super) fn give_answer(&mut self, i: usize) {
+        let p = &self.lesson.predictions[i];
+        self.replies[i].given = match p.answer {
+            Answer::Choice(_) => Some(Truth::Choice(p.order(self.seed)[self.highlighted])),
+            Answer::Number { .. } => self.typed.parse().ok().map(Truth::Number),
+        };
+        self.forward();
+    }
+
+    pub(super) fn reveal(&mut self, i: usize) {
+        let p = &self.lesson.predictions[i];
+        let reply = &mut self.replies[i];
+        if reply.truth.is_none() {
+            let (w, book) = replay(&self.plan, self.seed, &[], p.until);
+            let truth = p.truth(&w, &book).unwrap_or(UNDECIDED);
+            reply.truth = Some(truth);
+            reply.right = reply.given.is_some_and(|given| p.is_right(given, truth));
+        }
+    }
+
+    pub(super) fn question_card(&self, card: &mut Card, i: usize, lang: Lang) {
+        let p = &self.lesson.predictions[i];
+        card.heading = words::PREDICT.get(lang).into();
+        card.cue.pointers.clone_from(&self.staging.questions[i].asked);
+        card.text(p.question.get(lang), Ink::Strong);
+        let mut enter = words::ANSWER;
+        match &p.answer {
+            Answer::Choice(all) => {
+                let choice =
+                    |i: usize| Choice { pieces: pieces(all[i].text.get(lang)), has_failed: false };
+                let choices = p.order(self.seed).into_iter().map(choice).collect();
+                card.blocks.push(Block::Choices { choices, highlighted: self.highlighted });
+            }
+            Answer::Number { measure, near } => {
+                let unit = with_unit(measure, &"", lang);
+                let after = format!("{unit} {}", tolerance(measure, *near, lang)).trim().into();
+                card.blocks.push(Block::Field { text: self.typed.clone(), is_number: true, after });
+                if self.typed.is_empty() {
+                    enter = words::SKIP;
+                }
+            }
+        }
+        card.button(Input::Enter, enter.get(lang));
+    }
+
+    /// Fills the card for the time after a question.
+    pub(super) fn waiting_card(&self, card: &mut Card, i: usize, lang: Lang) {
+        card.cue.pointers.clone_from(&self.staging.questions[i].asked);
+        if self.replies[i].truth.is_none() {
+            card.heading = words::PREDICT.get(lang).into();
+            card.aside(self.lesson.predictions[i].question.get(lang));
+            if let Some(said) = self.sentence(words::YOU_SAID, i, self.replies[i].given, lang) {
+                card.text(&said, Ink::Text);
+            }
+        }
+    }
+
+    pub(super) fn answer_card(&self, card: &mut Card, i: usize, lang: Lang) {
+        let p = &self.lesson.predictions[i];
+        let reply = self.replies[i];
+        card.heading = words::RESULT.get(lang).into();
+        card.cue.pointers.clone_from(&self.staging.questions[i].answered);
+        card.aside(p.question.get(lang));
+        let Some(truth) = self.sentence(words::THE_ANSWER, i, reply.truth, lang) else {
+            return card.text(words::UNDECIDED.get(lang), Ink::Warn);
+        };
+        let is_close = reply.given.zip(reply.truth).is_some_and(|(a, b)| p.is_close(a, b));
+        let form = match (reply.right, is_close) {
+            (true, _) if reply.given == reply.truth => words::RIGHT,
+            (true, _) => words::CLOSE_ENOUGH,
+            (false, true) => words::CLOSE,
+            (false, false) => words::YOU_SAID,
+        };
+        match self.sentence(form, i, reply.given, lang) {
+            None => card.text(&truth, Ink::Strong),
+            Some(said) if reply.given == reply.truth => card.verdict(true, &said),
+            Some(said) => card.verdict(reply.right, &words::BOTH.with(lang, &[&said, &truth])),
+        }
+        card.text(p.because.get(lang), Ink::Voice);
+    }
+
+    /// Puts an answer to question `i` into a sentence. Choices are quoted.
+    fn sentence(
+        &self,
+        form: Localized,
+        i: usize,
+        given: Option<Truth>,
+        lang: Lang,
+    ) -> Option<String> {
+        let mut text = answer(&self.lesson.predictions[i], given?, lang)?;
+        if matches!(given, Some(Truth::Choice(_))) {
+            text = format!("“{}”", text.trim_end_matches(['.', '。']));
+        } else if lang == Lang::Zh {
+            text.insert(0, ' ');
+        }
+        Some(form.with(lang, &[&text]))
+    }
+}
