@@ -17,6 +17,10 @@ pub(crate) fn ignored(name: &str, value: &str) -> Option<Unmodelled> {
     if !known.is_modelled() && !later.is_some_and(Later::is_modelled) {
         return Some(Unmodelled { name, line: 0, why: NOT_MODELLED });
     }
+    if known.name == "maxmemory-policy" && !value.eq_ignore_ascii_case("noeviction") {
+        let why = "keys are not evicted, and maxmemory sets no limit";
+        return Some(Unmodelled { name, line: 0, why });
+    }
     for &(of, word, _, substitute) in VALUES {
         let is_given = value.split(' ').any(|given| given.eq_ignore_ascii_case(word));
         if of == known.name && is_given && (substitute.is_empty() || substitute == known.default) {

@@ -369,10 +369,10 @@ directives! {
         "rdb-key-save-delay" => rdb_key_save_delay: i64, int(INT_MIN, INT), "0", HIDDEN,
             "For tests: microseconds to sleep per saved key.";
         // Memory and buffers
-        "maxmemory" => maxmemory: u64, umem(0, ULONG).unit(Unit::Bytes), "0", NO_EFFECT,
-            "Memory for the dataset; 0 means no limit.";
-        "maxmemory-policy" => maxmemory_policy: MaxmemoryPolicy, choice(MaxmemoryPolicy::NAMES), "noeviction", NO_EFFECT,
-            "Which keys to remove when maxmemory is reached.";
+        "maxmemory" => maxmemory: u64, umem(0, ULONG).unit(Unit::Bytes), "0", RUNTIME,
+            "Memory for the dataset; 0 means no limit. Above it, commands that need memory fail with OOM.";
+        "maxmemory-policy" => maxmemory_policy: MaxmemoryPolicy, choice(MaxmemoryPolicy::NAMES), "noeviction", RUNTIME,
+            "Which keys to remove when maxmemory is reached. Only noeviction is simulated: the other policies set no limit.";
         "client-output-buffer-limit" => client_output_buffer_limit: OutputLimits, Kind::OutputLimit, "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", RUNTIME,
             "Per class of client: hard limit, soft limit, and seconds above the soft limit until it is closed.";
         "proto-max-bulk-len" => proto_max_bulk_len: u64, mem(1048576, LONG).unit(Unit::Bytes), "536870912", NO_EFFECT,

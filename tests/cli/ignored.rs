@@ -9,7 +9,7 @@ const KILL: &str = "[[step]]\nat = '1s'\ndo.kill = 'n1'\n";
 fn run(scenario: &str, command: &str) -> Output {
     let dir = tempfile::tempdir().expect("a folder");
     std::fs::write(dir.path().join("scenario.toml"), scenario).expect("a file");
-    let session = "# slotscope session 1\n0.000001 1 > config set MAXMEMORY 1mb\n";
+    let session = "# slotscope session 1\n0.000001 1 > config set MAXCLIENTS 9\n";
     std::fs::write(dir.path().join("session"), session).expect("a file");
     output(program(command.split(' ')).current_dir(dir.path()))
 }
@@ -18,27 +18,27 @@ fn run(scenario: &str, command: &str) -> Output {
 fn every_part_of_a_scenario_gets_the_note() {
     let step = "[[step]]\nat = '1s'\n";
     for (place, part) in [
-        ("config", "config = { maxmemory = '1mb' }".to_string()),
-        ("config", "[[node]]\nname = 'n4'\nconfig = { maxmemory = '1mb' }".to_string()),
+        ("config", "config = { maxclients = 9 }".to_string()),
+        ("config", "[[node]]\nname = 'n4'\nconfig = { maxclients = 9 }".to_string()),
         (
             "CONFIG SET",
-            format!("{step}do.command = {{ node = 'n1', run = 'CONFIG SET hz 5 maxmemory 1' }}"),
+            format!("{step}do.command = {{ node = 'n1', run = 'CONFIG SET hz 5 maxclients 9' }}"),
         ),
         (
             "CONFIG SET",
-            format!("{step}do.redis-cli.run = '--cluster call {{n1}} config set maxmemory 1'"),
+            format!("{step}do.redis-cli.run = '--cluster call {{n1}} config set maxclients 9'"),
         ),
         ("CONFIG SET", "[[client]]\nkind = 'outside'\nsession = 'session'".to_string()),
     ] {
         let printed = run(&format!("{CLUSTER}{part}"), "run scenario.toml");
-        printed.has(&[&format!("note: {place}: without effect in the simulator: `maxmemory`\n")]);
+        printed.has(&[&format!("note: {place}: without effect in the simulator: `maxclients`\n")]);
     }
     run(&format!("{CLUSTER}config = {{ hz = 5 }}"), "run scenario.toml").lacks(&["without effect"]);
 }
 
 #[test]
 fn every_command_that_runs_a_scenario_prints_the_note() {
-    let scenario = format!("{CLUSTER}config = {{ maxmemory = '1mb' }}\n{KILL}");
+    let scenario = format!("{CLUSTER}config = {{ maxclients = 9 }}\n{KILL}");
     for command in [
         "explain scenario.toml",
         "export scenario.toml --svg out.svg",
@@ -48,7 +48,7 @@ fn every_command_that_runs_a_scenario_prints_the_note() {
         "hunt scenario.toml --seeds 1..1",
         "verify scenario.toml --ports 2000..2001",
     ] {
-        run(&scenario, command).has(&["config: without effect in the simulator: `maxmemory`"]);
+        run(&scenario, command).has(&["config: without effect in the simulator: `maxclients`"]);
     }
 }
 
@@ -59,7 +59,8 @@ fn settings_of_an_experiment_get_the_note() {
         ("--set timeout=5", "timeout"),
         ("--set locale-collate=C", "locale-collate"),
         ("--set shutdown-on-sigterm=safe", "shutdown-on-sigterm safe"),
-        ("--sweep maxmemory=1mb,2mb", "maxmemory"),
+        ("--sweep maxclients=8,9", "maxclients"),
+        ("--set maxmemory-policy=allkeys-lru", "maxmemory-policy"),
     ] {
         run(&format!("{CLUSTER}{KILL}"), &format!("lab scenario.toml --trials 1 {option}"))
             .has(&[&format!("without effect in the simulator: `{noted}`")]);

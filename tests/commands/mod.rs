@@ -3,6 +3,7 @@
 mod channels;
 mod create;
 mod data;
+mod memory;
 mod migration;
 mod scripts;
 

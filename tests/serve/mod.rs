@@ -172,7 +172,7 @@ fn options_choose_the_version_and_directives() {
 
 #[test]
 fn directives_without_effect_get_one_note_each() {
-    let served = Served::start(&["--masters", "1", "--config", "maxmemory=10mb"]);
+    let served = Served::start(&["--masters", "1", "--config", "tcp-backlog=100"]);
     let mut client = buffers::Raw::connect(served.port);
     for _ in 0..2 {
         assert_eq!(client.ask("CONFIG SET hz 20 maxclients 5"), "+OK");
@@ -180,7 +180,7 @@ fn directives_without_effect_get_one_note_each() {
     }
     assert_eq!(
         served.notes(),
-        "slotscope serve: config: without effect in the simulator: `maxmemory`\n\
+        "slotscope serve: config: without effect in the simulator: `tcp-backlog`\n\
          slotscope serve: CONFIG SET: without effect in the simulator: `maxclients`\n\
          slotscope serve: CONFIG SET: without effect in the simulator: `timeout`\n"
     );

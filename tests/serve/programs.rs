@@ -247,7 +247,7 @@ fn a_cluster_node_refuses_data_from_other_databases() {
 fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
     let place = Place::new();
     let port = place.ports.0[0];
-    let conf = format!("port {port}\nlogfile log\npidfile pid\nmaxmemory 1mb\n");
+    let conf = format!("port {port}\nlogfile log\npidfile pid\nmaxclients 99\n");
     fs::write(place.path("a.conf"), conf).expect("a file");
     let mut program = place.run("redis-server", &["a.conf", "--io-threads", "2"]);
     let mut conn = until("it answers", || to(port).ok());
@@ -257,7 +257,7 @@ fn a_program_reads_a_whole_pipeline_and_logs_directives_without_effect() {
     program.wait().expect("it ends");
     let log = fs::read_to_string(place.path("log")).expect("its log");
     for note in [
-        "# a.conf and command line: without effect in the simulator: `maxmemory`, `io-threads`\n",
+        "# a.conf and command line: without effect in the simulator: `maxclients`, `io-threads`\n",
         "# CONFIG SET: without effect in the simulator: `timeout`\n",
     ] {
         assert!(log.contains(note), "{log}");

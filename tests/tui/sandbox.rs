@@ -243,8 +243,8 @@ fn the_console_says_when_a_line_does_nothing() {
         assert_eq!(m.note.as_deref(), Some(note));
         assert_eq!(m.timeline().actions().len(), 1, "{typed}");
     }
-    line(&mut m, "n2> CONFIG SET maxmemory 1mb");
+    line(&mut m, "n2> CONFIG SET maxclients 9");
     let printed: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
-    let expected = ["OK", "(CONFIG SET: without effect in the simulator: `maxmemory`)"];
+    let expected = ["OK", "(CONFIG SET: without effect in the simulator: `maxclients`)"];
     assert!(printed.ends_with(&expected.map(String::from)), "{printed:?}");
 }

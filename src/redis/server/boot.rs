@@ -62,6 +62,7 @@ impl Server {
             rewritten: None,
             force_propagation: false,
             in_exec: false,
+            began_out_of_memory: false,
             keeps_expired: false,
             expire_cursors: BTreeMap::new(),
             random: cx.stream("commands"),

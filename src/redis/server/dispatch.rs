@@ -138,7 +138,6 @@ impl Server {
     /// Runs a command if it passes the checks, which are made in the same order as in Redis.
     ///
     /// redis: processCommand @7.0.15
-    /// deviates: there is no eviction.
     fn process(
         &mut self,
         cx: &mut Cx<'_>,
@@ -207,6 +206,9 @@ impl Server {
                 }
                 return Outcome::Answer(redirect);
             }
+        }
+        if self.conf.maxmemory != 0 && self.lacks_memory_for(cx.now.ms(), spec, props, in_multi) {
+            return self.reject(conn, Some(spec), Value::error(super::memory::OOM));
         }
         if (props.has(prop::WRITE) || spec.name == "ping")
             && let Some(error) = self.disk_error()

@@ -10,6 +10,7 @@ pub mod command;
 pub mod commands;
 pub(crate) mod dispatch;
 mod failover;
+pub(crate) mod memory;
 mod migrate;
 #[cfg(test)]
 mod move_steps;
@@ -93,6 +94,8 @@ pub struct Server {
     pub(crate) force_propagation: bool,
     /// Whether a transaction or script is running, in which commands must not block.
     pub(crate) in_exec: bool,
+    /// Whether memory was exhausted when the current command arrived. Only valid with `maxmemory`.
+    pub(crate) began_out_of_memory: bool,
     /// Whether DEBUG SET-ACTIVE-EXPIRE has turned off active expiry, so that expired keys are only
     /// deleted on access.
     pub(crate) keeps_expired: bool,

@@ -54,7 +54,7 @@ pub fn doctor(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
 /// no allocator overhead.
 pub fn stats(s: &mut Server, _: &mut Cx<'_>, _: Caller, _: &Command) -> Reply {
     let (keys, data) = s.db.total();
-    let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.histlen(s.repl.offset).max(0) as u64);
+    let backlog = s.backlog_memory();
     let aof = s.persist.aof.buffer;
     let total = data + backlog + aof;
     let numbers = [

@@ -10,7 +10,7 @@ use crate::base::Bytes;
 use crate::redis::server::command::{Caller, Found, Spec, find, prop};
 use crate::resp::{self, Protocol};
 use crate::slot::key_slot;
-use crate::redis::server::{Server, commands::absent::absent, dispatch::Props};
+use crate::redis::server::{Server, commands::absent::absent, dispatch::Props, memory::OOM};
 use crate::redis::{Cx, request::Command, users::Denial};
 
 /// The cost charged for running a Redis command, measured in Lua instructions.
@@ -25,6 +25,8 @@ pub struct RunCtx<'a, 'b> {
     pub cx: &'a mut Cx<'b>,
     pub caller: Caller,
     pub read_only: bool,
+    /// Whether the script has a shebang, so that memory was checked before it started.
+    pub allows_oom: bool,
     /// Whether the script may access keys in multiple slots, provided this node serves them all.
     pub cross_slot: bool,
     /// The slot of the keys that the script has declared or used so far, or `None` if there are
@@ -72,6 +74,7 @@ impl RunCtx<'_, '_> {
             Ok(())
         };
         let verdict = verdict.and_then(|()| {
+            self.check_memory(spec)?;
             self.has_written |= spec.is(prop::WRITE);
             self.check_slots(spec, &words)
         });
@@ -96,6 +99,15 @@ let props = Props::own(prop::WRITE | prop::STALE | prop::LOADING);
 let state = s.refusal(&self.cx.rules.texts, self.caller.conn, props);
         let why = if s.repl.is_replica() { state.or(s.disk_error()) } else { s.disk_error().or(state) };
         why.map_or(Ok(()), |why| Err(why.to_string()))
+    }
+
+    /// redis: scriptVerifyOOM @7.0.15
+    fn check_memory(&self, spec: &Spec) -> std::result::Result<(), String> {
+        let is_full = self.server.conf.maxmemory != 0 && self.server.began_out_of_memory;
+        if is_full && spec.is(prop::DENYOOM) && !self.allows_oom && !self.has_written {
+            return Err(OOM.to_string());
+        }
+        Ok(())
     }
 
     /// Fails if this node does not serve the command's keys, or if they are in a different slot

@@ -84,6 +84,7 @@ impl Server {
         let run = RunCtx {
             caller,
             read_only: request.read_only || flags.has(Flags::NO_WRITES),
+            allows_oom: !flags.has(Flags::NONE),
             cross_slot: flags.has(Flags::NONE) || flags.has(Flags::CROSS_SLOT),
             slot: request.keys.first().map(|key| key_slot(key)),
             has_written: false,

@@ -32,9 +32,9 @@ fn decimal(hundredths: u64, out: &mut String) {
 /// deviates: counts only keys, values and the backlog, without the allocator's overhead.
 pub fn memory(s: &Server, _: &Cx<'_>, out: &mut Fields) {
     let (_, data) = s.db.total();
-    let backlog = s.repl.backlog.as_ref().map_or(0, |b| b.histlen(s.repl.offset).max(0) as u64);
-    out.put("used_memory", data + backlog);
-    out.put("used_memory_human", Human(data + backlog));
+    let backlog = s.backlog_memory();
+    out.put("used_memory", s.used_memory());
+    out.put("used_memory_human", Human(s.used_memory()));
     out.put("used_memory_overhead", backlog);
     out.put("used_memory_dataset", data);
     out.put("maxmemory", s.conf.maxmemory);

@@ -1,0 +1,48 @@
+//! `maxmemory`: refuses commands that need memory once the limit is exceeded.
+
+use super::Server;
+use super::command::{Spec, prop};
+use super::dispatch::Props;
+use crate::params::MaxmemoryPolicy;
+
+pub(crate) const OOM: &str = "OOM command not allowed when used memory > 'maxmemory'.";
+
+impl Server {
+    /// Returns the bytes that INFO reports as `used_memory`: keys, values and the backlog.
+    pub fn used_memory(&self) -> u64 {
+        let (_, data) = self.db.total();
+        data + self.backlog_memory()
+    }
+
+    pub(crate) fn backlog_memory(&self) -> u64 {
+        self.repl.backlog.as_ref().map_or(0, |b| b.histlen(self.repl.offset).max(0) as u64)
+    }
+
+    /// Returns whether the server is over its limit and may not evict keys.
+    ///
+    /// redis: performEvictions, isSafeToPerformEvictions, getMaxmemoryState @7.0.15
+    /// deviates: keys are never evicted, so policies other than noeviction set no limit. Memory is
+    /// counted as in INFO, without overhead. Replicas always ignore the limit.
+    pub fn is_out_of_memory(&self) -> bool {
+        self.conf.maxmemory != 0
+            && self.conf.maxmemory_policy == MaxmemoryPolicy::NoEviction
+            && !self.repl.is_replica()
+            && !self.loading
+            && self.used_memory() > self.conf.maxmemory
+    }
+
+    /// Returns whether a command must be refused for lack of memory. Queueing a command in a
+    /// transaction needs memory, whatever the command is.
+    #[cold]
+    pub(super) fn lacks_memory_for(
+        &mut self,
+        now_ms: u64,
+        spec: &Spec,
+        props: Props,
+        in_multi: bool,
+    ) -> bool {
+        self.began_out_of_memory = self.is_out_of_memory() && !self.is_paused(now_ms);
+        let is_queued = in_multi && !matches!(spec.name, "exec" | "discard" | "quit" | "reset");
+        self.began_out_of_memory && (is_queued || props.has(prop::DENYOOM))
+    }
+}
