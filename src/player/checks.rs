@@ -58,6 +58,9 @@ pub(crate) struct Checked {
 pub(crate) fn faults(world: &World, actions: Vec<Action>, lang: Lang) -> Result<Checked, String> {
     let mut checked = Checked::default();
     for action in actions {
+        if let Action::Copy { from, to } = &action {
+            super::files::check(world, from, to, lang)?;
+        }
         let name = action.node().unwrap_or_default();
         match obstacle(world, &action) {
             None => checked.actions.push(action),

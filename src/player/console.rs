@@ -2,19 +2,22 @@
 //!
 //! A line can be:
 //! - a command for a node: `7003> CLUSTER FAILOVER FORCE`, or `PING` for the selected node
-//! - a redis-cli invocation: `redis-cli --cluster check {n1}`
+//! - a redis-cli invocation: `redis-cli -c -p 7000 GET cart`, `redis-cli --cluster check n1`
+//! - a file operation: `cp n1:dump.rdb /backup/n1.rdb`, `rm n1:appendonlydir`, `ls n1`
 //! - a fault, written as in scenario files: `kill n1`, `cut n1 from n2`, `slow n1 50ms`
 //! - a command for the player: `go 12.5`, `when n3 n1 pfail`, `save my.toml`
 //!
 //! Menus and keys produce the same lines.
 
+use super::files;
 use crate::base::{Dur, Localized, address, localized};
 #[doc(hidden)]
 pub use crate::deprecated::player::console::*;
 use crate::files::lookalike;
-use crate::redis::{Addr, server::command, tools::cli::Line as CliLine};
+use crate::redis::tools::cli::{Line as CliLine, has_subcommand};
+use crate::redis::{Addr, server::command};
 use crate::resp::split_args;
-use crate::scenario::lesson::Lang;
+use crate::scenario::{lesson::Lang, typed};
 use crate::slot::{SLOTS, key_slot};
 use crate::world::plan::{Action, Plan};
 use crate::world::probe::view::Opinion;
@@ -70,7 +73,7 @@ pub struct Verb {
 impl Verb {
     /// Returns whether the command acts on the deployment rather than the player.
     pub fn is_fault(&self) -> bool {
-        !matches!(self.word, "go" | "when" | "slot" | "name" | "save" | "steps" | "help")
+        !matches!(self.word, "ls" | "go" | "when" | "slot" | "name" | "save" | "steps" | "help")
     }
 }
 
@@ -99,15 +102,29 @@ pub const VERBS: &[Verb] = verbs! {
     "free-disk" "NODE..." localized("make room on its disk again", "重新腾出磁盘空间");
     "slow-disk" "NODE TIME" localized("make each fsync take this much longer", "让每次 fsync 多用这么久");
     "error" "NODE COMMAND [TEXT]" localized("make it answer COMMAND with this error; leave out TEXT to restore normal replies", "让节点对某个命令返回这个错误；不写错误文字则恢复正常");
-    "redis-cli" "--cluster ..." localized("run redis-cli; write {n1} for the address of n1", "运行 redis-cli；{n1} 代表 n1 的地址");
+    "redis-cli" "ARGUMENTS" localized("run redis-cli: -c -p 7000 GET cart, or --cluster check n1", "运行 redis-cli：-c -p 7000 GET cart，或 --cluster check n1");
+    "ls" "[NODE]" localized("list a node's files, or your own", "列出节点的文件，或你自己的文件");
+    "cp" "FILE FILE" localized("copy a file: cp n1:dump.rdb /backup/n1.rdb", "复制文件：cp n1:dump.rdb /backup/n1.rdb");
+    "rm" "FILE..." localized("remove a file: rm n1:appendonlydir", "删除文件：rm n1:appendonlydir");
     "go" "TIME" localized("go to a time: 12.5, 250ms, 2m", "跳到某个时间：12.5、250ms、2m");
-    "when" "NODE NODE [ok|pfail|fail]" localized("go to the last moment when the first node saw the second one like this", "第一个节点上次这样看待第二个节点是什么时候？");
+    "when" "NODE NODE [ok|pfail|fail]" localized("go to the last moment when the first node saw the second one like this", "跳到第一个节点最后一次认为第二个节点处于该状态的时刻");
     "slot" "NUMBER or KEY" localized("look up a slot", "查看一个槽");
     "name" "WORDS" localized("name this branch", "给这个分支起名");
     "save" "FILE" localized("save this branch as a scenario file", "把这个分支另存为场景文件");
     "steps" "" localized("print your actions as steps of a scenario", "把你的操作打印成场景步骤");
     "help" "" localized("list these commands", "列出这些命令");
 };
+
+/// Returns the lines that `help` prints. The faults come first.
+pub(crate) fn help(lang: Lang) -> Vec<String> {
+    let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
+    let mut rows: Vec<_> =
+        VERBS.iter().map(|v| (format!("{} {}", v.word, v.form), v.what)).collect();
+    let redis_cli = VERBS.iter().position(|verb| verb.word == "redis-cli").unwrap_or(rows.len());
+    rows.insert(redis_cli, ("NODE> COMMAND".into(), any));
+    let width = rows.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
+    rows.iter().map(|(form, what)| format!("{form:<width$}  {}", what.get(lang))).collect()
+}
 
 /// Redis commands offered by tab completion. Others must be typed in full.
 const COMMANDS: &[&str] = &[
@@ -200,8 +217,19 @@ pub(crate) fn read_among(
     let plain = lookalike::plain(line);
     let is_verb = |word: &str| VERBS.iter().any(|verb| verb.word == word);
     // A command for a node may contain keys, which keep their bytes.
-    let line =
-        if plain.split_whitespace().next().is_some_and(is_verb) { plain.trim() } else { line };
+    let has_keys = line.starts_with("redis-cli ") && !plain.contains("--cluster");
+    let starts_with_verb = plain.split_whitespace().next().is_some_and(is_verb);
+    let mut line = if starts_with_verb && !has_keys { plain.trim() } else { line };
+    if line.starts_with("redis-cli ") {
+        line = typed::without_comment(line);
+        if let Some(pipe) = typed::pipe(line) {
+            let no_shell = localized(
+                "The console is not a shell. Leave out `{0}`.",
+                "控制台不是 shell，请去掉 `{0}`。",
+            );
+            return Err(no_shell.with(lang, &[&pipe]));
+        }
+    }
     let (node, rest) = match named(line) {
         Some((name, rest)) => (find(plan, lookalike::plain(name).trim(), lang)?, rest.trim()),
         None => (selected, line),
@@ -222,12 +250,13 @@ pub(crate) fn read_among(
     }
     super::checks::spelling(&words, if named { &[] } else { verbs }, lang)?;
     let node = plan.nodes[node].name.clone();
-    let words = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
+    let words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
+    let words = typed::command_with_nodes(&words, &plan.nodes);
     Ok(Request::Do(vec![Action::Command { node, words }]))
 }
 
 /// Finds a node by its name or its port.
-fn find(plan: &Plan, word: &str, lang: Lang) -> Result<usize, String> {
+pub(super) fn find(plan: &Plan, word: &str, lang: Lang) -> Result<usize, String> {
     plan.nodes.iter().position(|n| n.is_called_by(word)).ok_or_else(|| {
         let names: Vec<&str> =
             plan.nodes.iter().map(|n| n.name.as_str()).filter(|n| !n.is_empty()).take(12).collect();
@@ -326,10 +355,20 @@ fn verb_line(
             let error = (!text.is_empty()).then(|| text.join(" "));
             act(Action::Error { node, command: command.clone(), error })
         }
-        "redis-cli" => {
-            let words: Vec<String> = words.iter().map(|w| with_addresses(w, plan)).collect();
-            CliLine::parse(&words)?;
-            act(Action::RedisCli { words, answers: vec!["yes".into()] })
+        "redis-cli" => act(redis_cli(words, plan)?),
+        "cp" => {
+            let [from, to] = words else { return Err(usage()) };
+            let from = files::name(&with_ip_and_port(from, plan), plan, lang)?;
+            let to = files::name(&with_ip_and_port(to, plan), plan, lang)?;
+            act(Action::Copy { from, to })
+        }
+        "rm" => {
+            let mut actions = Vec::new();
+            for word in words.iter().filter(|word| !word.starts_with('-')) {
+                let from = files::name(&with_ip_and_port(word, plan), plan, lang)?;
+                actions.push(Action::Copy { from, to: String::new() });
+            }
+            if actions.is_empty() { Err(usage()) } else { Ok(Request::Do(actions)) }
         }
         "go" => Ok(Request::GoTo(tail())),
         "slot" if !words.is_empty() => Ok(Request::Slot(words[0].clone())),
@@ -340,7 +379,7 @@ fn verb_line(
         "when" => {
             let ([believer, about] | [believer, about, _]) = words else { return Err(usage()) };
             let unknown =
-                localized("The opinion must be ok, pfail or fail.", "看法只能是 ok、pfail 或 fail");
+                localized("The opinion must be ok, pfail or fail.", "状态只能是 ok、pfail 或 fail");
             let mut all = [Opinion::Fine, Opinion::Suspected, Opinion::Failed].into_iter();
             let parse = |word: &String| {
                 all.find(|o| o.word().eq_ignore_ascii_case(word)).ok_or(unknown.get(lang))
@@ -364,17 +403,25 @@ fn with_ip_and_port(word: &str, plan: &Plan) -> String {
     out
 }
 
-/// Replaces `{n3}` in an argument of redis-cli, or an argument that is just `n3`, with the address
-/// of n3.
+/// Replaces `{n3}` in an argument of redis-cli with the address of n3.
 fn with_addresses(word: &str, plan: &Plan) -> String {
-    let mut out = with_ip_and_port(word, plan);
+    let mut out = word.to_string();
     for n in &plan.nodes {
         out = out.replace(&format!("{{{}}}", n.name), &n.addr().to_string());
     }
-    match plan.nodes.iter().find(|n| n.name == out) {
-        Some(n) => n.addr().to_string(),
-        None => out,
+    out
+}
+
+fn redis_cli(words: &[String], plan: &Plan) -> Result<Action, String> {
+    let mut words: Vec<String> = words.iter().map(|w| with_ip_and_port(w, plan)).collect();
+    // In a Redis command, braces may be a key's hash tag.
+    if has_subcommand(&words) {
+        words = words.iter().map(|w| with_addresses(w, plan)).collect();
     }
+    let words = typed::redis_cli_with_nodes(&words, &plan.nodes);
+    CliLine::parse(&words)?;
+    let answers = if has_subcommand(&words) { vec!["yes".into()] } else { Vec::new() };
+    Ok(Action::RedisCli { words, answers })
 }
 
 /// Returns every possible completion of `line`.

@@ -1,6 +1,7 @@
 //! L5: the parts of the player that the terminal and browser front ends share.
 //!
 //! - [`console`] parses a line that the user types, and [`transcript`] lists the replies.
+//! - `pending` decides whether time must run for a command, and `files` has the file commands.
 //! - `checks` finds typos in a line, and faults that would do nothing.
 //! - [`steps`] writes actions as scenario steps, and [`save`] writes a whole run as a scenario
 //!   file.
@@ -19,8 +20,10 @@ pub mod answers;
 pub(crate) mod branches;
 pub(crate) mod checks;
 pub mod console;
+pub(crate) mod files;
 pub(crate) mod panels;
 pub(crate) mod path;
+pub(crate) mod pending;
 pub mod save;
 pub(crate) mod stage;
 pub mod steps;

@@ -38,7 +38,12 @@ pub fn line(action: &Action) -> String {
         }
         Action::Command { node, words } => format!("{node}> {}", scenario::command_line(words)),
         Action::RedisCli { words, .. } => format!("redis-cli {}", scenario::command_line(words)),
-        Action::Copy { from, to } => format!("copy {from} to {to}"),
+        Action::Copy { from, to } if to.is_empty() => {
+            format!("rm {}", scenario::command_line(std::slice::from_ref(from)))
+        }
+        Action::Copy { from, to } => {
+            format!("cp {}", scenario::command_line(&[from.clone(), to.clone()]))
+        }
         Action::Say { text } => format!("say {text}"),
     }
 }
@@ -171,6 +176,12 @@ mod tests {
                 words: vec![s("--cluster"), s("check"), s("127.0.0.1:7000")],
                 answers: vec![s("yes")],
             },
+            Action::RedisCli {
+                words: ["-c", "-p", "7000", "MSET", "a{n1}", "#", "{1}b", "|"].map(s).to_vec(),
+                answers: vec![],
+            },
+            Action::Copy { from: s("n1:dump.rdb"), to: s("/backup/n1.rdb") },
+            Action::Copy { from: s("n1:appendonlydir"), to: s("") },
             Action::Say { text: s("a word, \"quoted\"") },
         ];
         let file = Path::new("@/cluster/chapter-cluster.toml");

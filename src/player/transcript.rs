@@ -1,88 +1,237 @@
-//! The lines that the user typed in the console, with their output.
+//! The commands of a run with their output: those of the scenario, and those that the user typed.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::pending::{Blocker, blocker};
 use super::steps;
 use crate::base::{Id, Lang, Localized, SimTime, localized};
 use crate::params::{ignored_in_command, without_effect};
-use crate::redis::tools::cli::no_connection;
-use crate::trace::{Event, Fact, HostId};
-use crate::world::{plan::Action, timeline::Timeline};
+use crate::redis::{Addr, tools::cli::no_connection};
+use crate::resp::Value;
+use crate::trace::{Event, Fact, FactId, HostId};
+use crate::world::{World, plan::Action, timeline::Timeline};
 
-const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有回答）");
-const STILL_RUNS: Localized = localized(
-    "(still running: waiting for the server's reply)",
-    "（还在运行：正在等待服务器回答）",
+const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有响应）");
+const STILL_RUNS: Localized = localized("(still running)", "（还在运行）");
+const WAITS: Localized = localized("(waiting for {0})", "（正在等待 {0}）");
+const WAITS_IN_VAIN: Localized =
+    localized("(waiting for {0}, which does not respond)", "（正在等待 {0}，它没有响应）");
+const UNREACHABLE: Localized =
+    localized("(no answer: {0} is unreachable)", "（没有响应：连不上 {0}）");
+const CLOSED: Localized =
+    localized("(no answer: {0} closed the connection)", "（没有响应：{0} 关闭了连接）");
+const REDIRECTED: Localized = localized(
+    "({0} replied {1}, so redis-cli asked {2})",
+    "（{0} 返回 {1}，于是 redis-cli 转向 {2}）",
 );
 
-/// Returns the console transcript up to the current time. The flag marks lines that the user typed.
-pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String)> {
-    let mut out: Vec<(SimTime, bool, String)> = Vec::new();
-    let now = timeline.now();
-    let actions = timeline.actions().iter().filter(|(at, _)| *at <= now);
-    for (at, action) in actions {
-        out.push((*at, true, steps::line(action)));
-        out.extend(refusal(timeline, *at, action, lang).map(|text| (*at, false, text)));
+/// A command and what has come of it so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Exchange {
+    pub at: SimTime,
+    /// Whether the user typed the command. Otherwise it is a step of the scenario.
+    pub by_user: bool,
+    /// The line as a person would type it, such as `n1> GET cart` or `kill n1`.
+    pub command: String,
+    /// The node that the command was sent to, or the host of the redis-cli that it started.
+    pub host: Option<HostId>,
+    /// The output as redis-cli prints it on a terminal.
+    pub reply: Vec<Arc<str>>,
+    /// Remarks in parentheses that redis-cli would not print, such as whom it is waiting for.
+    pub notes: Vec<String>,
+    pub outcome: Outcome,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Pending,
+    Done,
+    /// The reply is an error, or redis-cli has failed.
+    Failed,
+    /// The command never reached a server.
+    Refused,
+}
+
+/// Returns the commands up to the current time, oldest first. The scenario's faults are left out,
+/// but the user's are included.
+///
+/// The cost grows with the number of commands, not with the length of the trace.
+pub(crate) fn exchanges(timeline: &Timeline, lang: Lang) -> Vec<Exchange> {
+    let world = timeline.world();
+    if world.formed_at.is_none() {
+        return Vec::new();
     }
-    let mine = |t: SimTime| timeline.actions().iter().any(|(at, _)| *at == t);
-    // The trace event for a command already includes the reply, even if it is still in flight. The
-    // world's `replies` only lists those that have arrived.
-    let replies = &timeline.world().replies;
-    let answered = |e: &Event, reply: &str| {
-        replies.iter().find(|r| r.0 >= e.at && r.1 == e.host && r.2 == reply).map(|r| r.0)
-    };
-    for e in timeline.record().iter().take_while(|e| e.at <= now) {
-        match &e.fact {
-            Fact::Command { reply, .. } if mine(e.at) => match answered(e, reply) {
-                None => out.push((e.at, false, NO_ANSWER.get(lang).into())),
-                Some(at) => {
-                    out.extend(reply.lines().map(|l| (e.at, false, l.to_string())));
-                    // redis: redis-cli prints how long a reply took if it was half a second or
-                    // more.
-                    let took = at.since(e.at).0 / 10_000;
-                    let slow = (took >= 50).then(|| format!("({}.{:02}s)", took / 100, took % 100));
-                    out.extend(slow.map(|text| (e.at, false, text)));
-                }
-            },
-            Fact::Printed { text, .. } => out.push((e.at, false, text.to_string())),
-            _ => {}
+    // While a seek is under way, the steps of the current moment may still be in the queue.
+    let is_due = |at| at <= world.now() && world.next_time() != Some(at);
+    let mut steps: Vec<_> = world.step_times().filter(|(at, _)| is_due(*at)).collect();
+    steps.sort_by_key(|(at, _)| *at);
+    let mut reader = Reader::new(world, lang);
+    let mut out = Vec::new();
+    for (at, step) in steps {
+        let action = &step.action;
+        reader.track_power(action);
+        let by_user = timeline.actions().binary_search_by_key(&at, |(at, _)| *at).is_ok();
+        let is_command = matches!(
+            action,
+            Action::Command { .. } | Action::RedisCli { .. } | Action::Copy { .. }
+        );
+        if by_user || is_command {
+            out.push(reader.exchange(at, action, by_user));
         }
     }
-    for (at, action) in timeline.actions().iter().filter(|(at, _)| *at <= now) {
-        if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
-            let note = without_effect(command, &ignored, &mut Vec::new());
-            out.extend(note.map(|note| (*at, false, format!("({note})"))));
-        }
-    }
-    out.extend(hanging(timeline).map(|at| (at, false, STILL_RUNS.get(lang).into())));
-    out.sort_by_key(|(at, mine, _)| (*at, !mine));
     out
 }
 
-/// For each user-started redis-cli that is still running, returns the time of its last event.
-fn hanging(timeline: &Timeline) -> impl Iterator<Item = SimTime> {
-    let past = &timeline.record()[..timeline.record().partition_point(|e| e.at <= timeline.now())];
-    let tools = past.iter().enumerate().filter(|(_, e)| matches!(e.fact, Fact::ToolStarted { .. }));
-    tools.filter_map(move |(i, begun)| {
-        let of_tool = || past[i..].iter().rev().filter(|e| e.host == begun.host);
-        let ended = of_tool().any(|e| matches!(e.fact, Fact::ToolEnded { .. }));
-        let mine = timeline.actions().iter().any(|(at, _)| *at == begun.at);
-        of_tool().next().filter(|_| mine && !ended).map(|e| e.at)
-    })
+/// Returns the console transcript up to the current time. The flag marks lines that the user typed.
+pub fn transcript(timeline: &Timeline, lang: Lang) -> Vec<(SimTime, bool, String)> {
+    let mut out = Vec::new();
+    for exchange in exchanges(timeline, lang).into_iter().filter(|exchange| exchange.by_user) {
+        out.push((exchange.at, true, exchange.command));
+        let reply = exchange.reply.iter().map(|line| line.to_string());
+        out.extend(reply.chain(exchange.notes).map(|line| (exchange.at, false, line)));
+    }
+    out
 }
 
-/// Returns the console's text for a command to a node that was down: redis-cli's "Connection
-/// refused", or "(no answer yet)" if the node's machine had crashed. `None` if the node received
-/// the command.
-fn refusal(timeline: &Timeline, at: SimTime, action: &Action, lang: Lang) -> Option<String> {
-    let Action::Command { node, .. } = action else { return None };
-    let i = timeline.world().plan.nodes.iter().position(|n| n.name == *node)?;
-    let past = &timeline.record()[..timeline.record().partition_point(|e| e.at <= at)];
-    let mut of_node = past.iter().rev().filter(|e| e.host == HostId::new(i));
-    if of_node.clone().any(|e| e.at == at && matches!(e.fact, Fact::Command { .. })) {
-        return None;
+/// Finds the results of steps, which it must be given in order.
+struct Reader<'a> {
+    world: &'a World,
+    lang: Lang,
+    /// The first reply to each command, with the time at which it arrived.
+    answers: BTreeMap<FactId, (SimTime, &'a Value)>,
+    /// The events that belong to earlier steps.
+    claimed: BTreeSet<usize>,
+    /// The nodes whose machines have lost power.
+    off: BTreeSet<&'a str>,
+}
+
+impl<'a> Reader<'a> {
+    fn new(world: &'a World, lang: Lang) -> Reader<'a> {
+        let mut answers = BTreeMap::new();
+        for (command, at, value) in world.answers() {
+            answers.entry(command).or_insert((at, value));
+        }
+        Reader { world, lang, answers, claimed: BTreeSet::new(), off: BTreeSet::new() }
     }
-    let last = of_node.find(|e| matches!(e.fact, Fact::Crashed | Fact::Started { .. }));
-    if last.is_some_and(|e| e.fact == Fact::Crashed) {
-        return Some(NO_ANSWER.get(lang).into());
+
+    fn track_power(&mut self, action: &'a Action) {
+        match action {
+            Action::Crash { node } => _ = self.off.insert(node),
+            Action::Start { node, .. }
+            | Action::Restart { node, .. }
+            | Action::Move { node, .. }
+            | Action::Upgrade { node, .. } => _ = self.off.remove(node.as_str()),
+            _ => {}
+        }
     }
-    Some(no_connection(timeline.world().plan.nodes[i].addr(), "Connection refused"))
+
+    fn exchange(&mut self, at: SimTime, action: &Action, by_user: bool) -> Exchange {
+        let mut exchange = Exchange {
+            at,
+            by_user,
+            command: steps::line(action),
+            host: action.node().and_then(|node| self.world.host(node)),
+            reply: Vec::new(),
+            notes: Vec::new(),
+            outcome: Outcome::Done,
+        };
+        match action {
+            Action::Command { node, .. } => self.command(node, &mut exchange),
+            Action::RedisCli { .. } => self.redis_cli(&mut exchange),
+            Action::Copy { from, to } => self.copy(from, to, &mut exchange),
+            _ => {}
+        }
+        if let Some((command, ignored)) = action.request().and_then(ignored_in_command) {
+            let note = without_effect(command, &ignored, &mut Vec::new());
+            exchange.notes.extend(note.map(|note| format!("({note})")));
+        }
+        exchange
+    }
+
+    /// Returns the first matching event at time `at` that no earlier step has claimed.
+    fn claim(&mut self, at: SimTime, is: impl Fn(&Event) -> bool) -> Option<(FactId, &'a Event)> {
+        let events = &self.world.trace.events;
+        let first = events.partition_point(|e| e.at < at);
+        let mut of_moment = (first..events.len()).take_while(|&i| events[i].at == at);
+        let found = of_moment.find(|i| is(&events[*i]) && !self.claimed.contains(i))?;
+        self.claimed.insert(found);
+        Some((FactId::new(found), &events[found]))
+    }
+
+    fn command(&mut self, node: &str, exchange: &mut Exchange) {
+        let Some(host) = exchange.host else { return };
+        let is_command = |e: &Event| e.host == host && matches!(e.fact, Fact::Command { .. });
+        let Some((command, _)) = self.claim(exchange.at, is_command) else {
+            exchange.outcome = Outcome::Refused;
+            if self.off.contains(node) {
+                exchange.notes.push(UNREACHABLE.with(self.lang, &[&node]));
+            } else if let Some(spec) = self.world.plan.nodes.get(host.index()) {
+                exchange.reply.push(no_connection(spec.addr(), "Connection refused").into());
+            }
+            return;
+        };
+        if let Some(&(arrived, value)) = self.answers.get(&command) {
+            let text = value.to_string();
+            exchange.reply.extend(text.lines().map(|line| line.trim_end_matches('\r').into()));
+            // redis: redis-cli prints how long a reply took if it was half a second or more.
+            let took = arrived.since(exchange.at).0 / 10_000;
+            if took >= 50 {
+                exchange.reply.push(format!("({}.{:02}s)", took / 100, took % 100).into());
+            }
+            if value.is_error() {
+                exchange.outcome = Outcome::Failed;
+            }
+        } else if self.world.awaits_reply(command) {
+            exchange.outcome = Outcome::Pending;
+            exchange.notes.push(match Blocker::at(self.world, host) {
+                Blocker::Silent(_) => WAITS_IN_VAIN.with(self.lang, &[&node]),
+                Blocker::Working(_) => NO_ANSWER.get(self.lang).into(),
+            });
+        } else {
+            exchange.notes.push(CLOSED.with(self.lang, &[&node]));
+        }
+    }
+
+    fn redis_cli(&mut self, exchange: &mut Exchange) {
+        let started = self.claim(exchange.at, |e| matches!(e.fact, Fact::ToolStarted { .. }));
+        exchange.host = started.map(|(_, event)| event.host);
+        let Some(tool) = exchange.host.and_then(|host| self.world.tool(host)) else { return };
+        exchange.reply = tool.output().to_vec();
+        for hop in tool.redirects() {
+            let from = self.name_of(hop.from);
+            let to = self.name_of(hop.to);
+            exchange.notes.push(REDIRECTED.with(self.lang, &[&from, &hop.error, &to]));
+        }
+        let ends_with = |start| tool.output().last().is_some_and(|line| line.starts_with(start));
+        exchange.outcome = match tool.exit_code() {
+            None if tool.is_listening() => Outcome::Done,
+            None => Outcome::Pending,
+            Some(0) if !ends_with("(error) ") => Outcome::Done,
+            Some(_) if ends_with("Could not connect") => Outcome::Refused,
+            Some(_) => Outcome::Failed,
+        };
+        if exchange.outcome == Outcome::Pending {
+            exchange.notes.push(match blocker(self.world, tool) {
+                Some(Blocker::Silent(at)) => WAITS_IN_VAIN.with(self.lang, &[&self.name_of(at)]),
+                Some(Blocker::Working(at)) => WAITS.with(self.lang, &[&self.name_of(at)]),
+                None => STILL_RUNS.get(self.lang).into(),
+            });
+        }
+    }
+
+    fn copy(&mut self, from: &str, to: &str, exchange: &mut Exchange) {
+        let copied = self.claim(exchange.at, |e| matches!(e.fact, Fact::FileCopied { .. }));
+        if copied.is_some_and(|(_, e)| matches!(e.fact, Fact::FileCopied { found: false, .. })) {
+            let program = if to.is_empty() { "rm" } else { "cp" };
+            exchange.reply.push(format!("{program}: {from}: No such file or directory").into());
+            exchange.outcome = Outcome::Failed;
+        }
+    }
+
+    /// Returns the name of the node at an address, or the address if there is none.
+    fn name_of(&self, addr: Addr) -> String {
+        let host = self.world.host_at(addr);
+        host.map_or_else(|| addr.to_string(), |host| self.world.names.host_name(host).to_string())
+    }
 }

@@ -226,6 +226,10 @@ pub enum Effect {
     /// Notifies the world that the program recorded this event while a scenario step was waiting
     /// for one. Has no effect on the program.
     Recorded(FactId),
+    /// Sends an operator's command, which the trace shows on the server that receives it.
+    Issue(ConnId, Command),
+    /// Reports the server's reply to the last [`Effect::Issue`] on this connection.
+    Answered(ConnId, Message),
 }
 
 impl Effect {

@@ -46,6 +46,7 @@ mod named;
 mod read;
 mod schema;
 mod table;
+pub(crate) mod typed;
 mod units;
 pub mod vary;
 mod write;

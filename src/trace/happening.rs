@@ -117,7 +117,7 @@ pub const HAPPENINGS: &[Happening] = happenings! {
     "-failover-abort-no-good-slave", "No replica was suitable.", Fact::Sentinel(e) if e.event == Kind::AbortNoGoodSlave => watched(e);
     "-failover-abort-slave-timeout", "The replica was not promoted in time.", Fact::Sentinel(e) if e.event == Kind::AbortSlaveTimeout => watched(e);
     "-failover-abort-master-timeout", "The master could not be asked in time to hand over.", Fact::Sentinel(e) if e.event == Kind::AbortMasterTimeout => watched(e);
-    "file-copied", "An operator copied a file.", Fact::FileCopied { found: true, .. } => Nobody;
+    "file-copied", "An operator copied a file.", Fact::FileCopied { found: true, to, .. } if !to.is_empty() => Nobody;
     "file-missing", "The file that an operator wanted to copy does not exist.",
         Fact::FileCopied { found: false, .. } => Nobody;
     "clock-jumped", "The clock of `on` was set.", Fact::ClockJumped { .. } => Nobody;

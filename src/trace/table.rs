@@ -674,6 +674,10 @@ facts! { names, lang;
         "cannot save a write on its disk, and goes on", "无法把写操作记到磁盘，继续运行";
     DiskFull => Headline Action, "has a full disk", "磁盘已满";
     DiskFreed => Headline Action, "has room on its disk again", "磁盘又有空间了";
+    FileCopied { from, to, found: true } if to.is_empty() => Headline Action,
+        "removes {0}", "删除 {0}" [from];
+    FileCopied { from, to, found: false } if to.is_empty() => Headline Action,
+        "finds no {0} to remove", "没有 {0} 可删除" [from];
     FileCopied { from, to, found: true } => Headline Action, "copies {0} to {1}", "把 {0} 复制到 {1}" [from, to];
     FileCopied { from, found: false, .. } => Headline Action, "finds no {0} to copy", "没有 {0} 可复制" [from];
     DiskSlowed { by } => Headline Action,

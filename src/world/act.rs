@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use super::host::{Host, Power, Program};
 use super::plan::Action;
-use super::{DUMP, Ev, NODES_CONF, World, net};
+use super::{Ev, World, net};
 use crate::base::{Dur, Id, SimTime};
-use crate::redis::{Addr, Disk, File, Input, Message, request::request, tools::cli::Admin};
-use crate::resp::glob_match;
-use crate::trace::{Fact, FactId, HostId};
+use crate::redis::request::{Command, request};
+use crate::redis::{Addr, Disk, Input, Message, tools::cli::Admin};
+use crate::trace::{ConnId, Fact, FactId, HostId};
 
 impl World {
     /// Adds a future step to the plan of a formed deployment.
@@ -177,17 +177,15 @@ impl World {
                 }
             }
             Action::Copy { from, to } => {
-                let (from, to) = (self.fill_ids(from), self.fill_ids(to));
-                let file = self.file(&from);
-                let found = file.is_some();
-                if let Some(file) = file {
-                    self.put_file(&to, file);
-                }
-                self.emit(
-                    world,
-                    FactId::NONE,
-                    Fact::FileCopied { from: from.into(), to: to.into(), found },
-                );
+                let from = self.fill_ids(from);
+                let to = self.fill_ids(to);
+                let found = if to.is_empty() {
+                    self.remove_file(&from)
+                } else {
+                    self.copy_file(&from, &to)
+                };
+                let fact = Fact::FileCopied { from: from.into(), to: to.into(), found };
+                self.emit(world, FactId::NONE, fact);
             }
             Action::Restart { node, wipe } => self.restart(node, *wipe, |_, _| {}),
             Action::Move { node, ip, wipe } => self.restart(node, *wipe, |w, h| {
@@ -218,43 +216,6 @@ impl World {
         self.act(&Action::Start { node: node.into(), wipe });
     }
 
-    /// Looks up a node's file, such as `n1:dump.rdb` or `n1:nodes.conf`, or an operator's file.
-    /// Returns `None` if there is no such file, or if a glob pattern matches more than one.
-    fn file(&self, name: &str) -> Option<File> {
-        let Some((h, name)) = self.on_a_node(name) else {
-            let mut fitting = self
-                .files
-                .iter()
-                .filter(|(path, _)| glob_match(name.as_bytes(), path.as_bytes(), false));
-            let found = fitting.next().filter(|_| fitting.next().is_none());
-            return found.map(|(_, file)| file.clone());
-        };
-        let disk = &self.hosts[h].disk;
-        match name {
-            DUMP => disk.rdb.clone().map(File::Rdb),
-            _ => disk.nodes_conf.clone().map(File::NodesConf),
-        }
-    }
-
-    /// Writes a file. A running process does not notice when its files are replaced.
-    fn put_file(&mut self, name: &str, file: File) {
-        let Some((h, name)) = self.on_a_node(name) else {
-            self.files.insert(name.to_string(), file);
-            return;
-        };
-        let disk = &mut self.hosts[h].disk;
-        match (name, file) {
-            (DUMP, File::Rdb(rdb)) => disk.rdb = Some(rdb),
-            (NODES_CONF, File::NodesConf(file)) => disk.nodes_conf = Some(file),
-            _ => {}
-        }
-    }
-
-    fn on_a_node<'a>(&self, name: &'a str) -> Option<(HostId, &'a str)> {
-        let (node, name) = name.split_once(':')?;
-        Some((self.host(node)?, name))
-    }
-
     /// Starts redis-cli on the first node's machine, using the same version as that node.
     pub fn run_redis_cli(&mut self, words: &[String], answers: &[String]) -> HostId {
         let ip = self.plan.nodes.first().map_or(std::net::Ipv4Addr::LOCALHOST, |n| n.ip);
@@ -273,7 +234,7 @@ impl World {
     }
 
     /// Replaces placeholders such as `{n3.id}` in the word with the node's cluster id.
-    fn fill_ids(&self, word: &str) -> String {
+    pub(crate) fn fill_ids(&self, word: &str) -> String {
         let fill = |part: &str| {
             let (before, name) = part.split_at(part.find('{').unwrap_or(part.len()));
             before.to_string() + &self.with_ids(name)
@@ -343,6 +304,32 @@ impl World {
         self.input(host, Input::Message { conn, tag, message }, fact);
     }
 
+    /// Sends a command of the redis-cli on host `tool`, and records it like an operator's command.
+    #[cold]
+    pub(super) fn issue(&mut self, tool: HostId, conn: ConnId, words: Command, at: SimTime) {
+        let server = self.net.conn(conn).hosts[net::SERVER];
+        let text: Vec<_> = words.iter().map(|word| String::from_utf8_lossy(word)).collect();
+        let command = Fact::Command { text: text.join(" ").into(), reply: "".into() };
+        let fact = self.emit(server, FactId::NONE, command);
+        // Connection ids are reused, and the previous connection may have closed without a reply.
+        self.asked.retain(|(_, earlier, _)| *earlier != conn);
+        self.asked.push((server, conn, fact));
+        self.send(tool, conn, Message::Request(words), fact, at);
+    }
+
+    /// Records the reply to a command from [`World::issue`].
+    #[cold]
+    pub(super) fn answered(&mut self, conn: ConnId, message: Message) {
+        let server = self.net.conn(conn).hosts[net::SERVER];
+        self.tell_operator(server, conn, message, FactId::NONE);
+    }
+
+    /// Returns the replies that have arrived, each with the event of its command and its time.
+    pub(crate) fn answers(&self) -> impl Iterator<Item = (FactId, SimTime, &crate::resp::Value)> {
+        let replies = self.replied_to.iter().zip(&self.replies);
+        replies.map(|(command, (at, _, _, value))| (*command, *at, value))
+    }
+
     /// Records a reply and attaches it to the corresponding command in the trace.
     pub(super) fn operator_reply(
         &mut self,
@@ -357,6 +344,9 @@ impl World {
         {
             *reply = shown.clone();
         }
+        // `replies` is public, and may have been cleared.
+        self.replied_to.resize(self.replies.len(), FactId::NONE);
+        self.replied_to.push(cause);
         self.replies.push((self.now, host, shown.to_string(), value));
     }
 }

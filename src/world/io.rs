@@ -182,7 +182,13 @@ impl World {
     }
 
     #[cold]
-    fn tell_operator(&mut self, host: HostId, id: ConnId, message: Message, cause: FactId) {
+    pub(super) fn tell_operator(
+        &mut self,
+        host: HostId,
+        id: ConnId,
+        message: Message,
+        cause: FactId,
+    ) {
         let (value, asked) = match message {
             // Replies on a connection arrive in the same order as the commands.
             Message::Reply(value) => {

@@ -32,6 +32,7 @@
 mod act;
 pub(crate) mod dataset;
 mod external;
+pub(crate) mod files;
 pub mod host;
 mod inbox;
 mod io;
@@ -156,6 +157,8 @@ pub struct World {
     conns: ConnIds,
     /// Replies to operator commands, as (time, node, reply text, reply value).
     pub replies: Vec<(SimTime, HostId, String, crate::resp::Value)>,
+    /// The command that each of `replies` answers.
+    replied_to: Vec<FactId>,
     /// The operator's files, keyed by path.
     pub files: BTreeMap<String, File>,
     /// Disk writes that [`World::written`] has not returned yet. `None` if disk writes are not
@@ -212,6 +215,7 @@ impl World {
             write: 0,
             conns: ConnIds::default(),
             replies: Vec::new(),
+            replied_to: Vec::new(),
             files: BTreeMap::new(),
             copies: None,
             boot_model: plan.host.boot,

@@ -378,6 +378,7 @@ pub enum Action {
     Error { node: String, command: String, error: Option<String> },
     /// Copies a file. `n1:dump.rdb` and `n1:nodes.conf` refer to a node's files; any other path
     /// refers to an operator's file. `{n3.id}` in a path is replaced with n3's current cluster id.
+    /// An empty `to` removes the file instead.
     Copy { from: String, to: String },
     /// Kills the process and starts it again immediately.
     Restart { node: String, wipe: bool },

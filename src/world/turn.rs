@@ -294,6 +294,8 @@ impl World {
                 Effect::Disarm(timer) => self.hosts[host].timer_mut(timer).disarm(),
                 Effect::Persist(write) => self.persist(host, write),
                 Effect::Busy(_) | Effect::Recorded(_) | Effect::FsyncNow => {}
+                Effect::Issue(conn, words) => self.issue(host, conn, words, leave),
+                Effect::Answered(conn, message) => self.answered(conn, message),
                 Effect::Exit(code) => exit = Some(code),
             }
         }
@@ -572,6 +574,8 @@ fn is_of(effect: &Effect, waits_for: ConnId) -> bool {
         Effect::Busy(_) | Effect::Recorded(_) => true,
         Effect::Persist(_)
         | Effect::Exit(_)
+        | Effect::Issue(..)
+        | Effect::Answered(..)
         | Effect::ArmWhenSent(..)
         | Effect::Fsync(_)
         | Effect::FsyncNow

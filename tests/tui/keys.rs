@@ -170,7 +170,11 @@ fn wraps_console_output() {
     assert!(screen.concat().replace(' ', "").contains("myself,master-0"), "{screen:#?}");
     type_keys(&mut m, "power-loss n1\nn1> PING\n");
     let answers: Vec<String> = m.transcript().into_iter().map(|(_, _, text)| text).collect();
-    assert_eq!(answers.last().map(String::as_str), Some("(no answer yet)"), "{answers:#?}");
+    assert_eq!(
+        answers.last().map(String::as_str),
+        Some("(no answer: n1 is unreachable)"),
+        "{answers:#?}"
+    );
 }
 
 #[test]

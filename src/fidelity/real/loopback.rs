@@ -109,7 +109,10 @@ pub fn obstacles(plan: &Plan) -> Vec<String> {
             | Action::Slow { .. }
             | Action::Command { .. }
             | Action::Say { .. } => true,
-            Action::RedisCli { ref answers, .. } => answers.is_empty(),
+            // Only the addresses of `--cluster` are changed to those of the real processes.
+            Action::RedisCli { ref words, ref answers } => {
+                answers.is_empty() && crate::redis::tools::cli::has_subcommand(words)
+            }
             _ => false,
         };
         if !can || trigger.is_some() {

@@ -4,16 +4,16 @@ use std::ops::Range;
 
 use serde_spanned::Spanned;
 
-use super::super::Question;
 use super::super::schema::{self, Do, Words};
+use super::super::{Question, typed};
 use super::{Lower, MAX_STEPS};
 use crate::base::{Dur, address};
 use crate::check::happening::happening;
 use crate::redis::server::command;
-use crate::redis::tools::cli::{ATOMIC, Line};
+use crate::redis::tools::cli::{ATOMIC, Line, has_subcommand};
 use crate::resp::split_args;
 use crate::world::plan::{Action, Step};
-use crate::world::{DUMP, NODES_CONF, trigger::Trigger};
+use crate::world::{DUMP, NODES_CONF, files::AOF_DIR, trigger::Trigger};
 
 impl Lower {
     pub(super) fn steps(&mut self, list: &[Spanned<schema::Step>], is_lesson: bool) {
@@ -194,6 +194,10 @@ impl Lower {
             Do::Command(c) => vec![self.command(c, place)?],
             Do::RedisCli(c) => vec![self.redis_cli(c, place)?],
             Do::Copy(c) => vec![self.copy(c, place)?],
+            Do::Remove(files) => {
+                let names = files.0.iter().map(|name| self.file_name(name, true));
+                names.map(|from| Action::Copy { from, to: String::new() }).collect()
+            }
         })
     }
 
@@ -240,8 +244,22 @@ impl Lower {
     fn redis_cli(&mut self, c: &schema::RedisCli, place: Range<usize>) -> Option<Action> {
         let help = "add: run = \"--cluster check {n1}\"";
         let run = self.need(&c.run, place, "redis-cli does not say what to run", help)?;
-        let words = self.split(run)?;
-        let mut words: Vec<String> = words.into_iter().map(|w| self.addresses(w, run)).collect();
+        let line = typed::without_comment(run.get_ref()).to_string();
+        let mut words = self.split(&Spanned::new(run.span(), line.clone()))?;
+        // In a Redis command, braces may be a key's hash tag.
+        let mut options = words.len();
+        if !has_subcommand(&words) {
+            options = typed::count_options(&words);
+            if let Some(pipe) = typed::pipe(&line) {
+                self.wrong(run.span(), "a step has no shell", format!("leave out `{pipe}`"));
+            }
+        }
+        for (i, word) in words.iter_mut().enumerate() {
+            let text = std::mem::take(word);
+            *word =
+                if i < options { self.addresses(text, run) } else { self.placeholder(text, run) };
+        }
+        let mut words = typed::redis_cli_with_nodes(&words, &self.nodes);
         if c.atomic && !words.iter().any(|w| w == ATOMIC) {
             words.push(ATOMIC.into());
         }
@@ -255,7 +273,11 @@ impl Lower {
         let help = "write: copy = { from = \"n1:dump.rdb\", to = \"/backup/n1.rdb\" }";
         let both = c.from.as_ref().zip(c.to.as_ref());
         let &(from, to) = self.need(&both, place, "copy needs from and to", help)?;
-        let (a, b) = (self.file_name(from), self.file_name(to));
+        let a = self.file_name(from, false);
+        let b = self.file_name(to, false);
+        if b.is_empty() {
+            self.wrong(to.span(), "the target is empty", help);
+        }
         if let (Some((_, a)), Some((_, b))) = (a.split_once(':'), b.split_once(':'))
             && a != b
         {
@@ -264,13 +286,19 @@ impl Lower {
         Some(Action::Copy { from: a, to: b })
     }
 
-    /// Expands the placeholders in the name of a file to copy. Reports an error for a `NODE:FILE`
-    /// that does not exist.
-    fn file_name(&mut self, name: &Spanned<String>) -> String {
+    /// Expands the placeholders in the name of a file. Reports an error for a `NODE:FILE` that
+    /// does not exist.
+    fn file_name(&mut self, name: &Spanned<String>, is_removed: bool) -> String {
         let text = self.addresses(name.get_ref().clone(), name);
         if let Some((node, file)) = text.split_once(':') {
             let known = self.node_index(&Spanned::new(name.span(), node.to_string())).is_some();
-            if known && file != DUMP && file != NODES_CONF {
+            if !known || file == DUMP || file == NODES_CONF {
+                return text;
+            }
+            if is_removed && file != AOF_DIR {
+                let help = format!("there are {DUMP}, {NODES_CONF} and {AOF_DIR}");
+                self.wrong(name.span(), format!("a node has no file `{file}` to remove"), help);
+            } else if !is_removed {
                 let help = format!("there are {node}:{DUMP} and {node}:{NODES_CONF}");
                 self.wrong(name.span(), format!("a node has no file `{file}` to copy"), help);
             }

@@ -47,9 +47,10 @@ one_of! {
     ClockJump(ClockJump) = "table", "Set a clock; see `do.clock-jump`.";
     Busy(Busy) = "table", "Block an event loop; see `do.busy`.";
     Command(Command) = "table", "Send a command to a node; see `do.command`.";
-    RedisCli(RedisCli) = "table", "Run `redis-cli --cluster`; see `do.redis-cli`.";
+    RedisCli(RedisCli) = "table", "Run redis-cli; see `do.redis-cli`.";
     Error(ErrorOf) = "table", "Make a node reply to a command with an error; see `do.error`.";
     Copy(CopyFile) = "table", "Copy a file; see `do.copy`.";
+    Remove(Words) = "file or list of files", "Remove files, named as in `do.copy`. `n1:appendonlydir` is the append-only file of n1.";
 }
 
 table! {
@@ -112,7 +113,7 @@ table! {
     RedisCli = "do.redis-cli",
         "Runs on the machine of the first node, with the commands and output of the real tool.";
     run: Option<Spanned<String>> = "text", "needed",
-        "The arguments of `redis-cli`: `--cluster` with create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout or backup, and their options. The tool has the version of the first node. `{n3}` is replaced by the address of n3, and `{n3.id}` by its id at that time.";
+        "The arguments of `redis-cli`: a Redis command after `-h`, `-p`, `-c` or `-n`, or `--cluster` with create, check, info, fix, reshard, rebalance, add-node, del-node, call, set-timeout or backup, and their options. The tool has the version of the first node. `{n3}` is replaced by the address of n3, and `{n3.id}` by its id at that time. A bare `n3` works wherever a host, a port, an address or an id is expected. A comment starts with ` # `.";
     answers: Vec<String> = "list of texts", "none", "Lines for its standard input.";
     atomic: bool = "true or false", "false",
         "Whether `reshard` uses atomic slot migration instead of moving keys one by one, like `--cluster-use-atomic-slot-migration`. Requires `redis-8.4`, `valkey-9.0` or later.";

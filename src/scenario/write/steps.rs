@@ -96,6 +96,7 @@ fn word(action: &Action) -> &'static str {
         Action::SlowDisk { .. } => "slow-disk",
         Action::Error { .. } => "error",
         Action::Restart { .. } | Action::Move { .. } | Action::Upgrade { .. } => "restart",
+        Action::Copy { to, .. } if to.is_empty() => "remove",
         Action::Copy { .. } => "copy",
         Action::Say { .. } => "say",
     }
@@ -148,6 +149,7 @@ fn value(plan: &Plan, action: &Action) -> String {
         Action::Upgrade { node, version, wipe } => {
             of_node(node, &[("version", Some(quoted(&version.name()))), disk(*wipe)])
         }
+        Action::Copy { from, to } if to.is_empty() => quoted(from),
         Action::Copy { from, to } => {
             table(&[("from", Some(quoted(from))), ("to", Some(quoted(to)))])
         }
@@ -166,7 +168,7 @@ fn other_group(plan: &Plan, from: &[String], to: &[String]) -> Option<String> {
 /// Joins words into a command line that round-trips through [`crate::resp::split_args`].
 pub fn command_line(words: &[String]) -> String {
     let plain = |w: &str| {
-        !w.is_empty()
+        !matches!(w, "" | "#" | "|")
             && w.bytes().all(|b| b.is_ascii_graphic() && !matches!(b, b'"' | b'\'' | b'\\'))
     };
     let quote = |w: &String| if plain(w) { w.clone() } else { crate::resp::quote(w.as_bytes()) };

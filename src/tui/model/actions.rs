@@ -5,11 +5,11 @@ use std::path::Path;
 use super::{Accounts, Ask, Model, Overlay};
 use crate::base::{Dur, Id, SimTime};
 use crate::player::save::{Run, save};
-use crate::player::{branches, checks, transcript::transcript};
+use crate::player::{branches, checks, files, transcript::transcript};
 use crate::scenario;
 use crate::trace::{Event, Fact, HostId};
 use crate::tui::console::{self, Request};
-use crate::tui::{panel::Panel, steps, words::localized};
+use crate::tui::{layout::areas, panel::Panel, steps, words::localized};
 use crate::world::{plan::Action, probe::view::Process, timeline::Timeline};
 
 /// A branch of the run.
@@ -75,6 +75,15 @@ impl Model {
     /// Runs a console line.
     pub(super) fn do_line(&mut self, line: &str) {
         self.history.add(line);
+        self.stale = true;
+        if self.panel == Panel::Console {
+            self.scroll = 0;
+        }
+        match files::list(line, self.timeline.world(), self.lang) {
+            Some(Ok(files)) => return self.print([vec![line.trim().to_string()], files].concat()),
+            Some(Err(why)) => return self.note = Some(why),
+            None => {}
+        }
         let asked = console::read(line, &self.timeline.world().plan, self.node, self.lang);
         match asked {
             Ok(Request::Do(actions)) => self.do_checked(actions),
@@ -84,23 +93,17 @@ impl Model {
             Ok(Request::Save(file)) => self.save(&file),
             Ok(Request::Name(name)) => self.futures[self.future].name = name,
             Ok(Request::Steps) => self.overlay = Overlay::Steps,
-            Ok(Request::Help) => {
-                let (now, lang) = (self.now(), self.lang);
-                let any =
-                    localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
-                let verbs =
-                    console::VERBS.iter().map(|v| (format!("{} {}", v.word, v.form), v.what));
-                let lines: Vec<_> = verbs.chain([("NODE> COMMAND".into(), any)]).collect();
-                let width = lines.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
-                let printed = lines
-                    .iter()
-                    .map(|(form, what)| (now, format!("{form:<width$}  {}", what.get(lang))));
-                self.printed.extend(printed);
-                self.show_panel(Panel::Console);
-            }
+            Ok(Request::Help) => self.print(console::help(self.lang)),
             Err(why) => self.note = Some(why),
         }
-        self.stale = true;
+    }
+
+    /// Adds lines to the console, and scrolls so that the first of them is visible.
+    fn print(&mut self, lines: Vec<String>) {
+        self.show_panel(Panel::Console);
+        self.scroll = crate::tui::view::console::overflow(&lines, areas(self).panel());
+        let now = self.now();
+        self.printed.extend(lines.into_iter().map(|line| (now, line)));
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.
@@ -294,7 +297,7 @@ impl Model {
         let mut out = transcript(&self.timeline, self.lang);
         let printed = self.printed.iter().filter(|(at, _)| *at <= self.now());
         out.extend(printed.map(|(at, l)| (*at, false, l.clone())));
-        out.sort_by_key(|(at, mine, _)| (*at, !mine));
+        out.sort_by_key(|(at, ..)| *at);
         out
     }
 

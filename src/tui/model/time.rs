@@ -74,7 +74,11 @@ impl Model {
         self.count_waiting(passed);
         self.narrated += passed;
         let to = self.now() + self.playback.simulated(passed, self.pace());
-        let hold = self.hold.into_iter().chain(self.story_hold()).min();
+        let mut hold = self.hold.into_iter().chain(self.story_hold()).min();
+        if self.awaited.is_some() {
+            // A command that was typed where playback had stopped must still finish.
+            hold = self.hold.filter(|hold| *hold > self.now());
+        }
         self.goal = Goal::At(hold.map_or(to, |hold| to.min(hold.max(self.now()))));
     }
 

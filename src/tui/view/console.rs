@@ -28,18 +28,24 @@ const FORMS: [(&str, Localized); 5] = [
         ),
     ),
     (
-        "redis-cli --cluster check {n1}",
-        localized(
-            "run redis-cli; {n1} is the address of n1",
-            "运行 redis-cli；{n1} 代表 n1 的地址",
-        ),
+        "redis-cli -c -p 7000 GET cart",
+        localized("run redis-cli, also with --cluster", "运行 redis-cli，也可以带 --cluster"),
     ),
     ("kill n1   pause n2   cut n3   heal", localized("inject faults", "注入故障")),
     ("help", localized("list all commands", "列出全部命令")),
 ];
 
+const MORE: Localized = localized("PgDn shows more", "按 PgDn 查看更多");
+
 /// Width of the timestamp column.
 const MARGIN: usize = 14;
+
+/// Returns how many rows of this output do not fit into the console.
+pub fn overflow(output: &[String], area: Rect) -> u16 {
+    let width = usize::from(area.width).saturating_sub(MARGIN);
+    let rows: usize = output.iter().map(|line| fold(line, width).len()).sum();
+    u16::try_from(rows).unwrap_or(u16::MAX).saturating_sub(area.height)
+}
 
 pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let t = m.theme;
@@ -65,10 +71,16 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         let all = about.chain([String::new()]).chain(forms);
         lines.extend(all.map(|text| t.line(text, Ink::Text)));
     }
-    let rest = completions(m, area.width);
+    let mut rest = completions(m, area.width);
+    // The hint replaces the last row, so that the first one stays in place.
+    let mut scroll = usize::from(m.scroll);
+    if rest.is_none() && scroll > 0 && lines.len() > usize::from(area.height) {
+        rest = Some(t.line(format!("{:MARGIN$}{}", "", m.say(MORE)), Ink::Faint));
+        scroll += 1;
+    }
     let rows = usize::from(area.height).saturating_sub(usize::from(rest.is_some()));
     let most = lines.len().saturating_sub(rows);
-    let skip = most.saturating_sub(usize::from(m.scroll));
+    let skip = most.saturating_sub(scroll);
     frame.render_widget(Text::from_iter(lines.into_iter().skip(skip).take(rows)), area);
     if let Some(line) = rest {
         put_line(frame, area, area.height - 1, line);

@@ -3,7 +3,7 @@
 mod beliefs;
 mod branches;
 mod chart;
-mod console;
+pub(super) mod console;
 mod events;
 pub(super) mod list;
 mod nodes;

@@ -75,6 +75,13 @@ impl World {
     pub fn client(&self, host: HostId) -> Option<&Client> {
         self.hosts.get(host)?.client()
     }
+    /// Returns the redis-cli that runs or ran on this host.
+    pub(crate) fn tool(&self, host: HostId) -> Option<&Admin> {
+        match &self.hosts.get(host)?.program {
+            Some(Program::Admin(tool)) => Some(tool),
+            _ => None,
+        }
+    }
     /// Returns the redis-cli invocations, in the order they were started.
     pub fn tools(&self) -> impl Iterator<Item = &Admin> {
         self.hosts.iter().filter_map(|h| match &h.program {

@@ -1,5 +1,6 @@
-//! Command-line parsing for `redis-cli --cluster`.
+//! Command-line parsing for redis-cli.
 
+use super::command::Invocation;
 use super::single::Single;
 use crate::base::address;
 use crate::redis::Addr;
@@ -7,17 +8,46 @@ use crate::redis::Addr;
 /// A subcommand with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
-    Create { nodes: Vec<Addr> },
-    Check { at: Addr },
-    Info { at: Addr },
-    Fix { at: Addr },
-    Reshard { at: Addr },
-    Rebalance { at: Addr },
-    AddNode { new: Addr, at: Addr },
-    DelNode { at: Addr, id: String },
-    Call { at: Addr, words: Vec<String> },
-    SetTimeout { at: Addr, ms: u32 },
-    Backup { at: Addr, dir: String },
+    Create {
+        nodes: Vec<Addr>,
+    },
+    Check {
+        at: Addr,
+    },
+    Info {
+        at: Addr,
+    },
+    Fix {
+        at: Addr,
+    },
+    Reshard {
+        at: Addr,
+    },
+    Rebalance {
+        at: Addr,
+    },
+    AddNode {
+        new: Addr,
+        at: Addr,
+    },
+    DelNode {
+        at: Addr,
+        id: String,
+    },
+    Call {
+        at: Addr,
+        words: Vec<String>,
+    },
+    SetTimeout {
+        at: Addr,
+        ms: u32,
+    },
+    Backup {
+        at: Addr,
+        dir: String,
+    },
+    /// A single command, without `--cluster`.
+    Command(Invocation),
 }
 
 /// The options of all subcommands. redis: redis-cli.c struct clusterManagerCommand @7.0.15
@@ -77,6 +107,10 @@ impl Line {
     /// deviates: `reshard` requires options for slots, source and target, whereas redis-cli prompts
     /// for them. Passwords, TLS, hostnames and `import` are not modelled.
     pub fn parse(words: &[String]) -> Result<Line, String> {
+        if !has_subcommand(words) {
+            let operation = Operation::Command(Invocation::parse(words)?);
+            return Ok(Line { operation, options: Options::default() });
+        }
         let mut name = None;
         let mut args: Vec<String> = Vec::new();
         let (timeout, pipeline, threshold) = (60_000, 10, Single::from_int(2));
@@ -118,6 +152,7 @@ impl Line {
                 "--cluster-only-masters" => o.only_masters = true,
                 "--cluster-only-replicas" => o.only_replicas = true,
                 ATOMIC => o.atomic = true,
+                "-c" => {}
                 other if other.starts_with('-') => {
                     return Err(format!(
                         "Unrecognized option or bad number of args for: '{other}'"
@@ -130,14 +165,18 @@ impl Line {
                 other => return Err(format!("unexpected `{other}`: begin with `--cluster`")),
             }
         }
-        let name = name
-            .ok_or("only `redis-cli --cluster ...` is supported; send other commands to a node")?;
+        let name = name.ok_or("`--cluster` needs a subcommand, such as check")?;
         if name == "reshard" && (o.slots == 0 || o.from.is_none() || o.to.is_none()) {
             let needed = "--cluster-from, --cluster-to and --cluster-slots";
             return Err(format!("redis-cli would prompt for input here. Pass {needed}"));
         }
         Ok(Line { operation: operation(&name, &args)?, options: o })
     }
+}
+
+/// Returns whether these arguments of redis-cli run a `--cluster` subcommand.
+pub fn has_subcommand(words: &[String]) -> bool {
+    words.iter().any(|word| word == "--cluster")
 }
 
 fn operation(name: &str, args: &[String]) -> Result<Operation, String> {
@@ -193,7 +232,7 @@ fn address(text: &str) -> Option<Addr> {
     Some(Addr { ip: address::read(ip)?, port })
 }
 
-fn number(option: &str, text: &str) -> Result<u32, String> {
+pub(super) fn number(option: &str, text: &str) -> Result<u32, String> {
     text.parse().map_err(|_| format!("{option}: `{text}` is not a number"))
 }
 
@@ -243,6 +282,7 @@ mod tests {
         assert!(error("--cluster check 10.0.0.1:7000 --cluster-bogus").contains("--cluster-bogus"));
         assert!(error("--cluster reshard 10.0.0.1:7000").contains("--cluster-slots"));
         assert!(error("--cluster set-timeout 10.0.0.1:7000 50").contains("bad idea"));
-        assert!(error("GET key").contains("--cluster"));
+        assert!(error("-p 7000").contains("Add a command"));
+        assert!(error("-p 7000 --latency").contains("no option `--latency`"));
     }
 }

@@ -1,5 +1,5 @@
-//! A simulated `redis-cli --cluster`. It sends the same commands in the same order as the real one,
-//! and prints the same output.
+//! A simulated redis-cli. It sends the same commands in the same order as the real one, and
+//! prints the same output.
 //!
 //! Each subcommand is a sequence of `Step`s. A step is a state machine, and can run other steps.
 //! [`Admin`] keeps all steps on a stack. A step receives an `Event`, such as a reply, and returns a
@@ -20,6 +20,7 @@ mod allocate;
 mod backup;
 mod call;
 mod check;
+mod command;
 mod create;
 mod fix;
 mod line;
@@ -36,14 +37,15 @@ mod step;
 mod tool;
 
 pub use allocate::master_range;
-pub use line::{ATOMIC, Line, Operation, Options};
+pub use command::{DEFAULT_PORT, Invocation, Redirect};
+pub use line::{ATOMIC, Line, Operation, Options, has_subcommand};
 pub use load::no_connection;
 
 use std::sync::Arc;
 
 // The submodules import most of these from here, too.
 use crate::base::Dur;
-use crate::redis::{Addr, Cx, Input, Message, Timer};
+use crate::redis::{Addr, Cx, Effect, Input, Message, Timer, pubsub::published};
 use crate::resp::Value;
 use crate::trace::{ConnId, Fact};
 use step::{Event, Flow, Step};
@@ -121,6 +123,24 @@ impl Admin {
         self.exit
     }
 
+    /// Returns the address of the server whose reply or connection redis-cli is waiting for.
+    pub fn waits_for(&self) -> Option<Addr> {
+        match self.waiting.as_ref()?.1 {
+            Wait::Reply(node) | Wait::Connection(node, _) if !self.is_listening() => {
+                Some(self.tool.addr(node))
+            }
+            _ => None,
+        }
+    }
+    /// Returns whether redis-cli prints messages until it is interrupted, as after SUBSCRIBE.
+    pub fn is_listening(&self) -> bool {
+        self.tool.listens
+    }
+    /// Returns the redirections that `-c` has followed so far.
+    pub fn redirects(&self) -> &[Redirect] {
+        &self.tool.redirects
+    }
+
     #[inline(never)] // see `Program::handle`
     pub fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         if self.exit.is_some() {
@@ -160,7 +180,13 @@ impl Admin {
             }
             Input::Closed { conn, .. } => self.closed(cx, conn),
             Input::Message { message, conn, .. } => {
+                if matches!(self.waiting, Some((Step::Issue(_), _))) {
+                    cx.out.push(Effect::Answered(conn, message.clone()));
+                }
                 let event = match message {
+                    Message::Published(words) if self.tool.listens => {
+                        Event::Reply(published(&words))
+                    }
                     Message::Reply(value) => Event::Reply(value),
                     Message::Bulk(part) => Event::Bulk(part),
                     _ => return,
@@ -204,14 +230,19 @@ impl Admin {
         let wait = loop {
             let flow = step.run(&mut self.tool, cx, event);
             let failed = matches!(flow, Flow::Fail);
+            let is_traced = matches!(flow, Flow::Issue(..));
             match flow {
-                Flow::Ask(node, words) => {
+                Flow::Ask(node, words) | Flow::Issue(node, words) => {
                     let Some(conn) = self.tool.nodes[node].conn else {
                         event = Event::Lost;
                         continue;
                     };
                     cx.busy(cx.machine.tool_request);
-                    cx.send(conn, Message::Request(words));
+                    if is_traced {
+                        cx.out.push(Effect::Issue(conn, words));
+                    } else {
+                        cx.send(conn, Message::Request(words));
+                    }
                     break Wait::Reply(node);
                 }
                 Flow::Listen(node) => break Wait::Reply(node),

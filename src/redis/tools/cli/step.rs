@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    Cx, Dur, Tool, Value, backup, call, check, create, fix, load, members, move_slot, move_slots,
-    rebalance, repair, reshard,
+    Cx, Dur, Tool, Value, backup, call, check, command, create, fix, load, members, move_slot,
+    move_slots, rebalance, repair, reshard,
 };
 use crate::redis::repl::BulkPart;
 use crate::redis::request::{Command, request};
@@ -31,6 +31,8 @@ pub(super) enum Event {
 pub(super) enum Flow {
     /// Send a command to a node and wait for the reply.
     Ask(usize, Command),
+    /// Like [`Flow::Ask`], but the trace shows the command and its reply on that node.
+    Issue(usize, Command),
     /// Wait for more data from a node.
     Listen(usize),
     Connect(usize),
@@ -103,6 +105,7 @@ steps! {
     Rebalance(rebalance::Rebalance),
     Backup(backup::Backup),
     Call(call::Call),
+    Issue(command::Issue),
     SetTimeout(call::SetTimeout),
 }
 

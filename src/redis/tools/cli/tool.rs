@@ -5,8 +5,8 @@ use std::{collections::VecDeque, sync::Arc};
 use super::line::{Operation, Options};
 use super::node::Node;
 use super::{
-    Addr, Cx, Event, Flow, Step, Value, backup, call, check, create, load, members, rebalance,
-    reshard,
+    Addr, Cx, Event, Flow, Step, Value, backup, call, check, command, create, load, members,
+    rebalance, reshard,
 };
 use crate::trace::{Fact, Level};
 
@@ -36,6 +36,9 @@ pub(super) struct Tool {
     /// Whether the current line is routine, repetitive output, which is traced at notice level
     /// instead of headline level.
     routine: bool,
+    pub redirects: Vec<command::Redirect>,
+    /// Whether redis-cli only prints messages from now on, as it does after SUBSCRIBE.
+    pub listens: bool,
     /// All complete lines of output so far.
     pub output: Vec<Arc<str>>,
 }
@@ -93,6 +96,7 @@ impl Tool {
                 ]
             }
             Operation::Call { at, words } => vec![self.load(at), call::Call::new(words).into()],
+            Operation::Command(call) => vec![command::Issue::new(self, cx, call).into()],
             Operation::SetTimeout { at, ms } => {
                 vec![self.load(at), call::SetTimeout::new(ms).into()]
             }

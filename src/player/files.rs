@@ -1,0 +1,95 @@
+//! The console's file commands: checks the arguments of `cp` and `rm`, and runs `ls`.
+
+use super::console::find;
+use crate::base::{Id, Lang, localized};
+use crate::redis::File;
+use crate::trace::HostId;
+use crate::world::files::AOF_DIR;
+use crate::world::{DUMP, NODES_CONF, World, plan::Plan};
+
+const NODE_FILES: [&str; 3] = [AOF_DIR, DUMP, NODES_CONF];
+
+/// Checks a file name, and returns it in the form that actions use.
+pub(super) fn name(word: &str, plan: &Plan, lang: Lang) -> Result<String, String> {
+    if word.is_empty() {
+        return Err(localized("The file name is empty.", "文件名不能为空。").get(lang).into());
+    }
+    let Some((node, file)) = word.split_once(':') else { return Ok(word.to_string()) };
+    let node = &plan.nodes[find(plan, node, lang)?].name;
+    let file = file.trim_end_matches('/');
+    if NODE_FILES.contains(&file) {
+        return Ok(format!("{node}:{file}"));
+    }
+    let unknown =
+        localized("`{0}` is not a node's file. Write {1}.", "节点没有文件 `{0}`。请写 {1}。");
+    let known = NODE_FILES.map(|file| format!("{node}:{file}"));
+    Err(unknown.with(lang, &[&word, &known.join(localized(" or ", " 或 ").get(lang))]))
+}
+
+/// Checks that a file can be copied to `to`, or removed if `to` is empty.
+pub(super) fn check(world: &World, from: &str, to: &str, lang: Lang) -> Result<(), String> {
+    let from = world.fill_ids(from);
+    if !world.has_file(&from) {
+        let missing = localized(
+            "`{0}` does not name exactly one file. `ls` lists your files, and `ls NODE` a node's.",
+            "`{0}` 不存在，或匹配了多个文件。`ls` 列出你的文件，`ls 节点` 列出节点的文件。",
+        );
+        return Err(missing.with(lang, &[&from]));
+    }
+    let target = to.split_once(':').map(|(_, file)| file);
+    let why = match (world.file(&from), target) {
+        _ if to.is_empty() => return Ok(()),
+        (None, _) | (_, Some(AOF_DIR)) => localized(
+            "The simulator cannot copy append-only files. Use dump.rdb.",
+            "模拟器不能复制 AOF 文件，请使用 dump.rdb。",
+        ),
+        (_, None) | (Some(File::Rdb(_)), Some(DUMP)) => return Ok(()),
+        (Some(File::NodesConf(_)), Some(NODES_CONF)) => return Ok(()),
+        _ => localized(
+            "`{0}` is not the same kind of file as `{1}`.",
+            "`{0}` 和 `{1}` 不是同一种文件。",
+        ),
+    };
+    Err(why.with(lang, &[&from, &to]))
+}
+
+/// Runs the line if it is an `ls` command, and returns its output or its error.
+pub(crate) fn list(line: &str, world: &World, lang: Lang) -> Option<Result<Vec<String>, String>> {
+    let mut words = line.split_whitespace();
+    if words.next() != Some("ls") {
+        return None;
+    }
+    let place = words.find(|word| !word.starts_with('-')).unwrap_or("/");
+    let mut lines = Vec::new();
+    if place.starts_with('/') {
+        for (path, file) in &world.files {
+            if place == "/" || path.starts_with(place) {
+                lines.push(describe(path, Some(file), lang));
+            }
+        }
+    } else {
+        let node = match find(&world.plan, place.trim_end_matches(':'), lang) {
+            Ok(node) => world.names.host_name(HostId::new(node)),
+            Err(why) => return Some(Err(why)),
+        };
+        for name in NODE_FILES.map(|file| format!("{node}:{file}")) {
+            if world.has_file(&name) {
+                lines.push(describe(&name, world.file(&name).as_ref(), lang));
+            }
+        }
+    }
+    if lines.is_empty() {
+        lines.push(localized("(no files)", "（没有文件）").get(lang).into());
+    }
+    Some(Ok(lines))
+}
+
+fn describe(name: &str, file: Option<&File>, lang: Lang) -> String {
+    let Some(File::Rdb(rdb)) = file else { return name.to_string() };
+    let (keys, _) = rdb.data.total();
+    let noun = if keys == 1 { "key" } else { "keys" };
+    match lang {
+        Lang::En => format!("{name}  ({keys} {noun})"),
+        Lang::Zh => format!("{name}  （{keys} 个键）"),
+    }
+}

@@ -1,0 +1,110 @@
+//! Decides whether time must run for the user's last command to finish.
+
+use crate::base::Id;
+use crate::redis::{Addr, tools::cli::Admin};
+use crate::trace::{Event, Fact, FactId, HostId, sentinel::Kind};
+use crate::world::{World, plan::Action, probe::view::Process, timeline::Timeline};
+
+/// The server that a command is waiting for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Blocker {
+    /// It will reply if time runs.
+    Working(Addr),
+    /// It is paused or powered off, or there is no such machine. Waiting does not help.
+    Silent(Addr),
+}
+
+impl Blocker {
+    pub(super) fn at(world: &World, node: HostId) -> Blocker {
+        let addr = world.plan.nodes.get(node.index()).map(|spec| spec.addr()).unwrap_or_default();
+        match world.process(node) {
+            Process::Paused | Process::Off => Blocker::Silent(addr),
+            _ => Blocker::Working(addr),
+        }
+    }
+}
+
+pub(super) fn blocker(world: &World, tool: &Admin) -> Option<Blocker> {
+    let addr = tool.waits_for()?;
+    if let Some(node) = world.host_at(addr) {
+        return Some(Blocker::at(world, node));
+    }
+    // A running machine refuses the connection.
+    let has_machine = world.plan.nodes.iter().any(|node| node.ip == addr.ip);
+    Some(if has_machine { Blocker::Working(addr) } else { Blocker::Silent(addr) })
+}
+
+/// Returns whether the user's last action before now is a command that needs more time: it may
+/// still get a reply, or it has started a failover that is in progress.
+///
+/// A command that waits for a paused or unreachable node is not pending, because only the user can
+/// end that wait. The transcript names the node.
+pub(crate) fn is_pending(timeline: &Timeline) -> bool {
+    let world = timeline.world();
+    let last = timeline.actions().iter().rfind(|(at, _)| *at <= world.now());
+    let Some((at, action)) = last else { return false };
+    let events = &world.trace.events;
+    let first = events.partition_point(|e| e.at < *at);
+    match action {
+        Action::Command { .. } => {
+            let command = (first..events.len()).find(|&i| is_command(&events[i]));
+            command.is_some_and(|i| events[i].at == *at && is_node_working(world, i))
+        }
+        Action::RedisCli { .. } => {
+            let started =
+                events[first..].iter().find(|e| matches!(e.fact, Fact::ToolStarted { .. }));
+            let Some(host) = started.map(|e| e.host) else { return false };
+            let Some(tool) = world.tool(host) else { return false };
+            if !tool.is_done() {
+                let is_stuck = matches!(blocker(world, tool), Some(Blocker::Silent(_)));
+                return !is_stuck && !tool.is_listening();
+            }
+            let has_ended = |e: &Event| e.host == host && matches!(e.fact, Fact::ToolEnded { .. });
+            let while_running = (first..events.len()).take_while(|&i| !has_ended(&events[i]));
+            let command = while_running.filter(|&i| is_command(&events[i])).last();
+            command.is_some_and(|i| is_node_working(world, i))
+        }
+        _ => false,
+    }
+}
+
+fn is_command(event: &Event) -> bool {
+    matches!(event.fact, Fact::Command { .. })
+}
+
+/// Returns whether a node is still working on the command with this index in the trace.
+fn is_node_working(world: &World, command: usize) -> bool {
+    let events = &world.trace.events[command..];
+    let node = events[0].host;
+    // Paused and stopped nodes don't reply.
+    if !matches!(world.process(node), Process::Up | Process::Busy) {
+        return false;
+    }
+    if world.awaits_reply(FactId::new(command)) {
+        return true;
+    }
+    let mut is_open = false;
+    for e in events.iter().filter(|e| e.host == node) {
+        match &e.fact {
+            Fact::Killed | Fact::Crashed | Fact::Exited { .. } => return false,
+            Fact::ManualAccepted { .. } | Fact::FailoverRequested { .. } => is_open = true,
+            Fact::Promoted { .. }
+            | Fact::ManualTimedOut
+            | Fact::FailoverAborted { .. }
+            | Fact::PartialResync { .. }
+            | Fact::FullResync { .. } => is_open = false,
+            Fact::Sentinel(e) => match e.event {
+                Kind::TryFailover => is_open = true,
+                Kind::Switch
+                | Kind::ConfigUpdate
+                | Kind::AbortNotElected
+                | Kind::AbortNoGoodSlave
+                | Kind::AbortSlaveTimeout
+                | Kind::AbortMasterTimeout => is_open = false,
+                _ => {}
+            },
+            _ => {}
+        }
+    }
+    is_open
+}

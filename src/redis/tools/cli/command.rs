@@ -1,0 +1,177 @@
+//! redis-cli without `--cluster`: sends one command to one server and prints the reply.
+
+use super::{Addr, Cx, Event, Flow, Tool, Value, no_connection};
+use crate::base::address;
+use crate::redis::request::request;
+
+pub const DEFAULT_PORT: u16 = 6379;
+const MAX_REDIRECTS: usize = 16;
+/// Commands after which the server keeps sending messages.
+const ENDLESS: [&str; 4] = ["subscribe", "psubscribe", "ssubscribe", "monitor"];
+
+/// A command with the options that say where to send it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Invocation {
+    pub at: Addr,
+    /// Whether to follow MOVED and ASK.
+    pub follows: bool,
+    pub database: u32,
+    pub words: Vec<String>,
+}
+
+impl Invocation {
+    /// Parses the options, which end at the first word that does not start with a dash.
+    ///
+    /// redis: redis-cli.c parseOptions @7.0.15
+    /// deviates: the only options are -h, -p, -c and -n, and there is no interactive mode.
+    pub(super) fn parse(words: &[String]) -> Result<Invocation, String> {
+        let at = Addr { ip: std::net::Ipv4Addr::LOCALHOST, port: DEFAULT_PORT };
+        let mut call = Invocation { at, follows: false, database: 0, words: Vec::new() };
+        let mut rest = words.iter().peekable();
+        while let Some(option) = rest.next_if(|word| word.starts_with('-')) {
+            let missing = || format!("Unrecognized option or bad number of args for: '{option}'");
+            let mut value = || rest.next().ok_or_else(missing);
+            match option.as_str() {
+                "-c" => call.follows = true,
+                "-h" => match value()?.as_str() {
+                    "localhost" => call.at.ip = at.ip,
+                    host => call.at.ip = address::host(host),
+                },
+                "-p" => {
+                    let port = value()?;
+                    let wrong = |_| format!("-p: `{port}` is neither a port nor a node's name");
+                    call.at.port = port.parse().map_err(wrong)?;
+                }
+                "-n" => call.database = super::line::number(option, value()?)?,
+                _ => {
+                    return Err(format!(
+                        "The simulated redis-cli has no option `{option}`. It has -h, -p, -c, -n \
+                         and --cluster."
+                    ));
+                }
+            }
+        }
+        call.words = rest.cloned().collect();
+        if call.words.is_empty() {
+            return Err(
+                "The simulated redis-cli is not interactive. Add a command, such as PING, \
+                        or use --cluster."
+                    .into(),
+            );
+        }
+        Ok(call)
+    }
+
+    fn is(&self, command: &str) -> bool {
+        self.words[0].eq_ignore_ascii_case(command)
+    }
+}
+
+/// A MOVED or ASK that redis-cli has followed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Redirect {
+    pub from: Addr,
+    pub to: Addr,
+    /// The server's reply.
+    pub error: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    Connecting,
+    Selecting,
+    Asking,
+    Sent,
+}
+
+/// redis: redis-cli.c issueCommandRepeat, cliSendCommand, cliReadReply @7.0.15
+/// deviates: gives up after 16 redirections, whereas redis-cli follows them forever.
+#[derive(Clone, Debug)]
+pub(super) struct Issue {
+    call: Invocation,
+    node: usize,
+    phase: Phase,
+    /// Whether the last redirection was ASK.
+    asks: bool,
+}
+
+impl Issue {
+    pub fn new(t: &mut Tool, cx: &Cx<'_>, call: Invocation) -> Issue {
+        // Simulated machines have no loopback interface, so 127.0.0.1 means this machine.
+        let is_local = call.at.ip == std::net::Ipv4Addr::LOCALHOST && !address::is_loopback(cx.ip);
+        let node = t.add(if is_local { Addr { ip: cx.ip, ..call.at } } else { call.at });
+        Issue { call, node, phase: Phase::Connecting, asks: false }
+    }
+
+    pub fn run(&mut self, t: &mut Tool, cx: &mut Cx<'_>, event: Event) -> Flow {
+        match event {
+            Event::Go => Flow::Connect(self.node),
+            Event::Refused(error) => t.fail(cx, no_connection(self.call.at, error)),
+            Event::Connected if self.call.database != 0 => {
+                self.phase = Phase::Selecting;
+                Flow::Issue(self.node, request(&["SELECT", &self.call.database.to_string()]))
+            }
+            Event::Connected => self.send(),
+            Event::Reply(value) if self.phase == Phase::Sent => self.replied(t, cx, &value),
+            Event::Reply(value) => {
+                if let Value::Error(error) = value {
+                    match self.phase {
+                        Phase::Selecting => {
+                            say!(t, cx, "SELECT {} failed: {error}", self.call.database);
+                        }
+                        _ => say!(t, cx, "ASKING failed: {error}"),
+                    }
+                }
+                self.send()
+            }
+            Event::Lost if self.call.is("shutdown") => Flow::Done,
+            Event::Lost => t.fail(cx, "Error: Server closed the connection"),
+            Event::Bulk(_) | Event::Woken | Event::Failed => Flow::Listen(self.node),
+        }
+    }
+
+    /// Sends the command, or first ASKING if that is due.
+    fn send(&mut self) -> Flow {
+        if std::mem::take(&mut self.asks) {
+            self.phase = Phase::Asking;
+            return Flow::Issue(self.node, request(&["ASKING"]));
+        }
+        self.phase = Phase::Sent;
+        let words: Vec<&str> = self.call.words.iter().map(String::as_str).collect();
+        Flow::Issue(self.node, request(&words))
+    }
+
+    fn replied(&mut self, t: &mut Tool, cx: &mut Cx<'_>, value: &Value) -> Flow {
+        if let Value::Error(error) = value
+            && self.call.follows
+            && t.redirects.len() < MAX_REDIRECTS
+            && let Some(to) = target(error, t.addr(self.node))
+        {
+            t.redirects.push(Redirect { from: t.addr(self.node), to, error: error.to_string() });
+            t.disconnect(cx, self.node);
+            self.node = t.add(to);
+            self.call.at = to;
+            self.asks = error.starts_with("ASK");
+            self.phase = Phase::Connecting;
+            return Flow::Connect(self.node);
+        }
+        let is_endless = !value.is_error() && ENDLESS.iter().any(|command| self.call.is(command));
+        if is_endless && !t.listens && !self.call.is("monitor") {
+            t.println(cx, "Reading messages... (press Ctrl-C to quit)");
+        }
+        for line in value.to_string().lines() {
+            t.routine();
+            t.println(cx, line.trim_end_matches('\r'));
+        }
+        t.listens |= is_endless;
+        if t.listens { Flow::Listen(self.node) } else { Flow::Done }
+    }
+}
+
+/// Returns the address in a MOVED or ASK error of the server at `from`.
+fn target(error: &str, from: Addr) -> Option<Addr> {
+    let rest = error.strip_prefix("MOVED ").or(error.strip_prefix("ASK "))?;
+    let (_slot, endpoint) = rest.split_once(' ')?;
+    let (host, port) = endpoint.rsplit_once(':')?;
+    Some(Addr { ip: address::told(host).unwrap_or(from.ip), port: port.parse().ok()? })
+}

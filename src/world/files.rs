@@ -1,0 +1,78 @@
+//! The files that an operator can list, copy and remove. `n1:dump.rdb` names a file of a node, and
+//! any other name is a path on the operator's machine.
+
+use super::{DUMP, NODES_CONF, World};
+use crate::redis::File;
+use crate::resp::glob_match;
+use crate::trace::HostId;
+
+/// The folder with a node's append-only files. It can be removed, but not copied.
+pub(crate) const AOF_DIR: &str = "appendonlydir";
+
+impl World {
+    /// Returns `None` if there is no such file, or if a glob pattern matches more than one.
+    pub(crate) fn file(&self, name: &str) -> Option<File> {
+        let Some((host, name)) = self.on_a_node(name) else {
+            return self.files.get(self.operator_path(name)?).cloned();
+        };
+        let disk = &self.hosts[host].disk;
+        match name {
+            DUMP => disk.rdb.clone().map(File::Rdb),
+            NODES_CONF => disk.nodes_conf.clone().map(File::NodesConf),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a file or a node's folder of append-only files exists.
+    pub(crate) fn has_file(&self, name: &str) -> bool {
+        match self.on_a_node(name) {
+            Some((host, AOF_DIR)) => self.hosts[host].disk.aof.is_some(),
+            _ => self.file(name).is_some(),
+        }
+    }
+
+    /// Returns whether the source exists. A running process does not notice when its files are
+    /// replaced.
+    pub(super) fn copy_file(&mut self, from: &str, to: &str) -> bool {
+        let Some(file) = self.file(from) else { return false };
+        let Some((host, name)) = self.on_a_node(to) else {
+            self.files.insert(to.to_string(), file);
+            return true;
+        };
+        let disk = &mut self.hosts[host].disk;
+        match (name, file) {
+            (DUMP, File::Rdb(rdb)) => disk.rdb = Some(rdb),
+            (NODES_CONF, File::NodesConf(file)) => disk.nodes_conf = Some(file),
+            _ => {}
+        }
+        true
+    }
+
+    /// Returns whether the file existed.
+    pub(super) fn remove_file(&mut self, name: &str) -> bool {
+        let Some((host, name)) = self.on_a_node(name) else {
+            let path = self.operator_path(name).cloned();
+            return path.is_some_and(|path| self.files.remove(&path).is_some());
+        };
+        let disk = &mut self.hosts[host].disk;
+        match name {
+            DUMP => disk.rdb.take().is_some(),
+            NODES_CONF => disk.nodes_conf.take().is_some(),
+            AOF_DIR => disk.aof.take().is_some(),
+            _ => false,
+        }
+    }
+
+    /// Returns the operator's only file that matches the pattern.
+    fn operator_path(&self, pattern: &str) -> Option<&String> {
+        let matches = |path: &&String| glob_match(pattern.as_bytes(), path.as_bytes(), false);
+        let mut paths = self.files.keys().filter(matches);
+        let first = paths.next()?;
+        paths.next().is_none().then_some(first)
+    }
+
+    fn on_a_node<'a>(&self, name: &'a str) -> Option<(HostId, &'a str)> {
+        let (node, name) = name.split_once(':')?;
+        Some((self.host(node)?, name))
+    }
+}

@@ -1,0 +1,217 @@
+//! The console: redis-cli as people type it, commands that wait, files, and the help.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use slotscope::base::Dur;
+use slotscope::scenario::{self, Scenario};
+use slotscope::trace::{Fact, Level};
+use slotscope::tui::theme::{Depth, Theme};
+use slotscope::tui::{Model, Msg, update};
+
+use super::{draw, rows, settle, type_keys};
+
+const CLUSTER: &str = "[cluster]\nmasters = 3\nreplicas-per-master = 1\nform = 'nodes.conf'\n\
+                       config = { cluster-node-timeout = 1000, appendonly = 'yes' }\n";
+const STANDALONE: &str = "[replication]\nreplicas = 1\nbase-port = 6379\n";
+
+fn parse(deployment: &str) -> Scenario {
+    let text = format!("title = 'Console'\nend = '60s'\n{deployment}");
+    scenario::parse("console.toml", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}"))
+}
+
+fn open(scenario: &Scenario) -> Model {
+    let plan = Arc::clone(&scenario.plan);
+    let mut m = Model::new(plan, scenario.seed, None, Theme::new(Depth::Sixteen), (80, 24));
+    settle(&mut m);
+    wait(&mut m, 3);
+    m
+}
+
+fn wait(m: &mut Model, seconds: u64) {
+    m.seek(m.now() + Dur::secs(seconds));
+    settle(m);
+}
+
+/// Runs a line until the clock stops, and returns what the console shows below it.
+fn run(m: &mut Model, line: &str) -> Vec<String> {
+    let before = m.timeline().actions().len();
+    m.note = None;
+    update(m, Msg::Line(line.into()));
+    settle(m);
+    assert!(m.timeline().actions().len() > before, "{line}: {:?}", m.note);
+    while m.playing {
+        update(m, Msg::Tick(Dur::ms(50)));
+        settle(m);
+    }
+    let all = m.transcript();
+    let command = all.iter().rposition(|(_, typed, _)| *typed).expect("a command");
+    all[command + 1..].iter().map(|(.., text)| text.clone()).collect()
+}
+
+fn error(m: &mut Model, line: &str) -> String {
+    let before = m.timeline().actions().len();
+    update(m, Msg::Line(line.into()));
+    assert_eq!(m.timeline().actions().len(), before, "{line}");
+    m.note.take().unwrap_or_default()
+}
+
+/// Returns the commands that nodes have received, with their replies.
+fn received(m: &Model) -> Vec<String> {
+    let mut all = Vec::new();
+    for event in m.record() {
+        if let Fact::Command { text, reply } = &event.fact {
+            all.push(format!("{}> {text}: {reply}", m.host_name(event.host)));
+        }
+    }
+    all
+}
+
+#[test]
+fn redis_cli_follows_redirections_only_with_c() {
+    let mut m = open(&parse(CLUSTER));
+    let start = m.now();
+    let moved = "MOVED 11673 127.0.0.1:7002";
+    assert_eq!(
+        run(&mut m, "redis-cli -c -p 7000 set order:3001 42   # it's n3's key"),
+        ["OK".to_string(), format!("(n1 replied {moved}, so redis-cli asked n3)")]
+    );
+    assert_eq!(
+        received(&m),
+        [format!("n1> set order:3001 42: (error) {moved}"), "n3> set order:3001 42: OK".into()]
+    );
+    assert_eq!(run(&mut m, "redis-cli -p 7000 GET order:3001"), [format!("(error) {moved}")]);
+    for node in ["-p 7002", "-h localhost -p 7002", "-h n3", "-p n3", "-p {n3.port}"] {
+        assert_eq!(run(&mut m, &format!("redis-cli {node} GET order:3001")), ["\"42\""]);
+    }
+    run(&mut m, "redis-cli -p 7001 CLUSTER SETSLOT 5061 IMPORTING n1");
+    run(&mut m, "n1> CLUSTER SETSLOT 5061 MIGRATING n2");
+    assert_eq!(run(&mut m, "redis-cli -c -p 7002 SET bar '#'")[0], "OK");
+    assert!(received(&m).ends_with(&["n2> ASKING: OK".into(), "n2> SET bar #: OK".into()]));
+    assert!(m.now().since(start) < Dur::ms(50), "quick commands take no noticeable time");
+}
+
+#[test]
+fn redis_cli_prints_what_the_real_one_prints() {
+    let mut m = open(&parse(STANDALONE));
+    assert_eq!(run(&mut m, "redis-cli -n 1 SET a{n1} n1"), ["OK"]);
+    assert_eq!(run(&mut m, "redis-cli GET a{n1}"), ["(nil)"]);
+    assert_eq!(run(&mut m, "redis-cli -n 1 GET a{n1}"), ["\"n1\""]);
+    assert_eq!(
+        run(&mut m, "redis-cli -n 99 PING"),
+        ["SELECT 99 failed: ERR DB index is out of range", "PONG"]
+    );
+    assert_eq!(
+        run(&mut m, "redis-cli -p 1234 PING"),
+        ["Could not connect to Redis at 127.0.0.1:1234: Connection refused"]
+    );
+    let info = run(&mut m, "redis-cli INFO replication");
+    assert_eq!(info[..2], ["# Replication", "role:master"]);
+    assert_eq!(
+        run(&mut m, "redis-cli SUBSCRIBE news")[..2],
+        ["Reading messages... (press Ctrl-C to quit)", "1) \"subscribe\""]
+    );
+    run(&mut m, "redis-cli PUBLISH news hello");
+    wait(&mut m, 1);
+    assert!(m.transcript().iter().any(|(.., line)| line == "3) \"hello\""));
+    assert!(run(&mut m, "redis-cli SHUTDOWN NOSAVE").is_empty());
+    assert!(error(&mut m, "redis-cli INFO | grep role").contains("Leave out `| grep role`"));
+    assert!(error(&mut m, "redis-cli --latency").contains("no option `--latency`"));
+}
+
+#[test]
+fn redis_cli_reaches_a_port_on_another_machine() {
+    let scenario = scenario::load(Path::new("@/sentinel/sandbox.toml")).expect("a scenario");
+    let mut m = open(&scenario);
+    let reply = run(&mut m, "redis-cli -p 26379 SENTINEL get-master-addr-by-name mymaster");
+    assert_eq!(reply.last().map(String::as_str), Some("2) \"6379\""), "{reply:?}");
+}
+
+#[test]
+fn steps_run_redis_cli_like_the_console() {
+    let scenario = parse(&format!(
+        "{CLUSTER}[[step]]\nat = '3s'\n\
+         do.redis-cli.run = \"-c -p 7000 MSET 'user{{1001}}:a' 1 'user{{1001}}:b' 2  # one slot\"\n\
+         [[step]]\nat = '4s'\nexpect.reply = {{ node = 'n3', contains = 'OK' }}\n\
+         expect.redis-cli = {{ exit = 0, prints = 'OK' }}\n\
+         [[step]]\nat = '4.1s'\n\
+         do.redis-cli.run = '--cluster reshard n1 --cluster-from n1,n2 --cluster-to n3 \
+         --cluster-slots 2 --cluster-yes'\n\
+         [[step]]\nat = '5s'\nexpect.redis-cli = {{ exit = 0, prints = 'Moving slot 5461' }}\n"
+    ));
+    let outcome = scenario.run(1, Level::Headline);
+    assert!(outcome.ok(), "{:#?}", outcome.verdicts);
+}
+
+#[test]
+fn the_clock_stops_for_a_node_that_cannot_answer() {
+    let mut m = open(&parse(CLUSTER));
+    for (fault, node) in [("pause", "n6"), ("power-loss", "n6")] {
+        run(&mut m, &format!("{fault} {node}"));
+        let start = m.now();
+        let output = run(&mut m, "redis-cli --cluster check n1");
+        assert_eq!(output.last().expect("a note"), "(waiting for n6, which does not respond)");
+        assert!(m.now().since(start) < Dur::ms(100));
+    }
+}
+
+#[test]
+fn commands_finish_in_a_lesson() {
+    let lesson = scenario::load(Path::new("21-wait")).expect("a lesson");
+    let mut m = open(&parse(STANDALONE));
+    m.lesson = lesson.lesson.map(Arc::from);
+    m.hold = Some(m.now());
+    assert_eq!(run(&mut m, "redis-cli WAIT 5 1500"), ["(integer) 1"]);
+}
+
+#[test]
+fn the_transcript_has_nothing_from_the_future() {
+    let mut m = open(&parse(STANDALONE));
+    run(&mut m, "redis-cli BLPOP list 2");
+    run(&mut m, "redis-cli PING");
+    m.seek(m.timeline().actions()[0].0 + Dur::secs(1));
+    settle(&mut m);
+    let lines: Vec<String> = m.transcript().into_iter().map(|(.., text)| text).collect();
+    assert!(lines.len() == 2 && lines[1].starts_with("(waiting for "), "{lines:?}");
+}
+
+/// With `appendonly yes`, a node ignores dump.rdb even if it has no append-only file.
+#[test]
+fn restores_a_lost_shard_from_a_backup() {
+    let mut m = open(&parse(CLUSTER));
+    let mut all = |lines: &str| {
+        for line in lines.split("; ") {
+            run(&mut m, line);
+        }
+        wait(&mut m, 3);
+        run(&mut m, "redis-cli -c -p 7000 GET order:3001").remove(0)
+    };
+    all("n3> SET order:3001 42; n3> SAVE");
+    all("cp n3:dump.rdb /backup/n3.rdb; cp n3:nodes.conf /backup/n3.conf");
+    let lost = all("kill n3 n6; rm n3:dump.rdb n3:nodes.conf n3:appendonlydir");
+    assert!(lost.contains("CLUSTERDOWN"), "{lost}");
+    assert_eq!(
+        all("cp /backup/n3.rdb n3:dump.rdb; cp /backup/n3.conf n3:nodes.conf; start n3"),
+        "(nil)"
+    );
+    assert_eq!(all("n3> CONFIG SET appendonly no; n3> CONFIG REWRITE; restart n3"), "\"42\"");
+    all("n3> CONFIG SET appendonly yes; n3> CONFIG REWRITE");
+    assert_eq!(all("rm n3:dump.rdb; restart n3"), "\"42\"");
+
+    update(&mut m, Msg::Line("ls".into()));
+    assert_eq!(m.transcript().last().expect("a file").2, "/backup/n3.rdb  (1 key)");
+    assert!(error(&mut m, "cp n3:dump.rdb /x").contains("`n3:dump.rdb` does not name"));
+    assert!(error(&mut m, "cp /backup/n3.conf n3:dump.rdb").contains("not the same kind"));
+    assert!(error(&mut m, "rm n3:dump").contains("n3:dump.rdb"));
+}
+
+#[test]
+fn help_opens_at_the_faults() {
+    let mut m = open(&parse(CLUSTER));
+    type_keys(&mut m, ":CLUSTER INFO\nhelp\n");
+    let screen = rows(&draw(&m)).join("\n");
+    assert!(screen.contains("kill NODE...") && screen.contains("PgDn shows more"), "{screen}");
+    assert!(!screen.contains("cluster_size"), "{screen}");
+    type_keys(&mut m, "PING\n");
+    assert!(rows(&draw(&m)).join("\n").contains("PONG"));
+}
