@@ -313,7 +313,7 @@ impl Expect {
                     ReplyWanted::StartsWith(t) => format!("{t}..."),
                     ReplyWanted::Contains(t) => format!("...{t}..."),
                 };
-                localized("{0} replied {1}", "{0} 回答 {1}").with(lang, &[node, &reply])
+                localized("{0} replied {1}", "{0} 返回 {1}").with(lang, &[node, &reply])
             }
             Expect::Happened { what, times, since } => {
                 let text = match times {
@@ -337,7 +337,7 @@ impl Expect {
             }
             Expect::Agreement => localized(
                 "all running nodes agree on slots and roles",
-                "所有运行中的节点对槽和角色看法一致",
+                "所有运行中的节点对槽和角色的视图一致",
             )
             .get(lang)
             .into(),

@@ -164,7 +164,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
         },
         Expect::Health { node, overall } => {
             each(w, node, lang, |host, _| match w.health_in(host, lang) {
-                None => (false, say(localized("it does not answer", "它没有回答"))),
+                None => (false, say(localized("it does not answer", "它没有响应"))),
                 Some(health) => (health.overall == *overall, health.text(lang)),
             })
         }
@@ -173,7 +173,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
             let Some(text) = last_reply(w, node) else {
                 return (
                     false,
-                    say(localized("it has not answered any command", "它还没有回答过任何命令")),
+                    say(localized("it has not answered any command", "它还没有响应过任何命令")),
                 );
             };
             let ok = match want {
@@ -182,7 +182,7 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
                 ReplyWanted::Contains(t) => text.contains(t.as_str()),
             };
             let reply: String = text.chars().take(200).collect();
-            (ok, localized("it replied {0}", "它回答 {0}").with(lang, &[&reply]))
+            (ok, localized("it replied {0}", "它返回 {0}").with(lang, &[&reply]))
         }
         Expect::Happened { what, times, since } => {
             let from = w.formed_at.unwrap_or_default() + since.unwrap_or_default();
@@ -413,14 +413,14 @@ fn agreement(w: &World, lang: Lang) -> Answer {
         if !bus.owners.same_as(&reference.owners) {
             let text = localized(
                 "{0} and {1} disagree about the owner of a slot",
-                "{0} 和 {1} 对某个槽由谁负责看法不同",
+                "{0} 和 {1} 对某个槽由谁负责有分歧",
             );
             return (false, text.with(lang, &[&a, &b]));
         }
         if roles(w, bus) != wanted {
             let text = localized(
                 "{0} and {1} disagree about who is a replica of whom",
-                "{0} 和 {1} 对谁是谁的从节点看法不同",
+                "{0} 和 {1} 对谁是谁的从节点有分歧",
             );
             return (false, text.with(lang, &[&a, &b]));
         }

@@ -15,7 +15,7 @@ const COUNTS: [Localized; 7] = [
     localized("kept writes", "保留下来的写入"),
     localized("lost writes", "丢失的写入"),
     localized("refused writes", "被拒绝的写入"),
-    localized("writes without an answer", "没有回答的写入"),
+    localized("writes without an answer", "没有响应的写入"),
     localized("writes that no node serves now", "目前没有节点能读到的写入"),
     localized("stale reads", "读到旧值的次数"),
 ];
@@ -77,10 +77,10 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
             }
         }
         Measure::Reply { node, field: None } => {
-            localized("the reply of {0}", "{0} 的回答").with(lang, &[node])
+            localized("the reply of {0}", "{0} 的响应").with(lang, &[node])
         }
         Measure::Reply { node, field: Some(field) } => {
-            localized("{1} in the reply of {0}", "{0} 的回答里的 {1}").with(lang, &[node, field])
+            localized("{1} in the reply of {0}", "{0} 的响应里的 {1}").with(lang, &[node, field])
         }
     }
 }

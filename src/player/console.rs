@@ -102,7 +102,7 @@ pub const VERBS: &[Verb] = verbs! {
     "free-disk" "NODE..." localized("make room on its disk again", "重新腾出磁盘空间");
     "slow-disk" "NODE TIME" localized("make each fsync take this much longer", "让每次 fsync 多用这么久");
     "error" "NODE COMMAND [TEXT]" localized("make it answer COMMAND with this error; leave out TEXT to restore normal replies", "让节点对某个命令返回这个错误；不写错误文字则恢复正常");
-    "redis-cli" "ARGUMENTS" localized("run redis-cli: -c -p 7000 GET cart, or --cluster check n1", "运行 redis-cli：-c -p 7000 GET cart，或 --cluster check n1");
+    "redis-cli" "ARGUMENTS" localized("run redis-cli; a node's name works as an address or an id", "运行 redis-cli；节点名可以代替地址或 ID");
     "ls" "[NODE]" localized("list a node's files, or your own", "列出节点的文件，或你自己的文件");
     "cp" "FILE FILE" localized("copy a file: cp n1:dump.rdb /backup/n1.rdb", "复制文件：cp n1:dump.rdb /backup/n1.rdb");
     "rm" "FILE..." localized("remove a file: rm n1:appendonlydir", "删除文件：rm n1:appendonlydir");
@@ -116,10 +116,10 @@ pub const VERBS: &[Verb] = verbs! {
 };
 
 /// Returns the lines that `help` prints. The faults come first.
-pub(crate) fn help(lang: Lang) -> Vec<String> {
+pub(crate) fn help(is_cluster: bool, lang: Lang) -> Vec<String> {
     let any = localized("any Redis command, sent to a node", "任何 Redis 命令，发给某个节点");
-    let mut rows: Vec<_> =
-        VERBS.iter().map(|v| (format!("{} {}", v.word, v.form), v.what)).collect();
+    let verbs = VERBS.iter().filter(|verb| is_cluster || !matches!(verb.word, "slot" | "when"));
+    let mut rows: Vec<_> = verbs.map(|v| (format!("{} {}", v.word, v.form), v.what)).collect();
     let redis_cli = VERBS.iter().position(|verb| verb.word == "redis-cli").unwrap_or(rows.len());
     rows.insert(redis_cli, ("NODE> COMMAND".into(), any));
     let width = rows.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
@@ -508,6 +508,13 @@ pub const ACTS: &[(char, Localized, &str)] = &[
         "{}> CLUSTER FAILOVER TAKEOVER",
     ),
 ];
+
+/// Returns the entries of [`ACTS`] that apply to this kind of deployment.
+pub(crate) fn acts(
+    is_cluster: bool,
+) -> impl Iterator<Item = &'static (char, Localized, &'static str)> {
+    ACTS.iter().filter(move |(_, _, line)| is_cluster || !line.contains("CLUSTER"))
+}
 
 #[cfg(test)]
 mod tests {

@@ -60,10 +60,43 @@ pub fn short(action: &Action) -> String {
     }
 }
 
+/// Like [`short`], but faults are translated. Commands stay as they were typed.
+pub(crate) fn short_in(action: &Action, lang: Lang) -> String {
+    if lang == Lang::En {
+        return short(action);
+    }
+    match action {
+        Action::Kill { node } => format!("杀死 {node}"),
+        Action::Start { node, wipe: false } => format!("启动 {node}"),
+        Action::Start { node, wipe: true } => format!("用空磁盘启动 {node}"),
+        Action::Restart { node, .. } | Action::Move { node, .. } | Action::Upgrade { node, .. } => {
+            format!("重启 {node}")
+        }
+        Action::Terminate { node } => format!("停止 {node}"),
+        Action::Crash { node } => format!("{node} 断电"),
+        Action::Pause { node } => format!("暂停 {node}"),
+        Action::Resume { node } => format!("让 {node} 继续"),
+        Action::Cut { from, .. } => format!("{} 断网", from.join("、")),
+        Action::Heal { .. } => "恢复网络".into(),
+        Action::Slow { from, extra, .. } => format!("{} 延迟 {extra}", from.join("、")),
+        Action::ClockJump { node, by_us } => format!("{node} 时钟 {}", scenario::signed(*by_us)),
+        Action::Busy { node, time } => format!("{node} 阻塞 {time}"),
+        Action::DiskFull { node, full: true } => format!("{node} 磁盘写满"),
+        Action::DiskFull { node, full: false } => format!("{node} 磁盘恢复"),
+        Action::SlowDisk { node, .. } => format!("{node} 磁盘变慢"),
+        Action::Error { node, command, error: Some(_) } => format!("{node} 对 {command} 报错"),
+        Action::Error { node, command, error: None } => format!("{node} 恢复 {command}"),
+        Action::Command { .. }
+        | Action::RedisCli { .. }
+        | Action::Copy { .. }
+        | Action::Say { .. } => short(action),
+    }
+}
+
 /// Names a branch after its first action, which happens `at` microseconds after the deployment was
 /// formed.
 pub fn branch_name(first: &Action, at: i64, lang: Lang) -> String {
-    localized("{0} at {1} s", "{0} 于 {1} s").with(lang, &[&short(first), &seconds(at, 3)])
+    localized("{0} at {1} s", "{0}（{1} s）").with(lang, &[&short_in(first, lang), &seconds(at, 3)])
 }
 
 /// Returns whether an action can change the run. Read-only commands cannot.

@@ -2,7 +2,8 @@
 
 use crate::base::{Dur, Lang, Localized, localized};
 use crate::scenario::lesson::text::is_wide;
-use crate::trace::{Event, Fact, Level, Names, text::headline_in};
+use crate::trace::{Event, Fact, HostId, Level, Names, text::headline_in};
+use crate::world::timeline::Timeline;
 
 /// Formats microseconds as seconds with a sign: `+12.346`.
 pub fn seconds(us: i64, decimals: usize) -> String {
@@ -74,6 +75,37 @@ pub(crate) fn words_in(names: &impl Names, event: &Event, lang: Lang) -> String 
     match &event.fact {
         Fact::Say { text } => format!("“{text}”"),
         fact => headline_in(fact, names, lang),
+    }
+}
+
+/// Describes an event of this run. Outside a cluster, writes are described without their slots.
+pub(crate) fn describe(timeline: &Timeline, event: &Event, lang: Lang) -> String {
+    if timeline.world().is_cluster() {
+        return words_in(timeline.names(), event, lang);
+    }
+    let is_server = |by: &HostId| *by == HostId(u32::MAX);
+    match &event.fact {
+        Fact::WriteAccepted { by, .. } if is_server(by) => {
+            localized("accepts a write", "接受写入").get(lang).into()
+        }
+        Fact::WriteAccepted { .. } => localized("can write", "写入成功").get(lang).into(),
+        Fact::WriteRefused { by, error, .. } if is_server(by) => {
+            localized("refuses a write: {0}", "拒绝写入：{0}").with(lang, &[error])
+        }
+        Fact::WriteRefused { error, .. } => {
+            localized("cannot write: {0}", "写入失败：{0}").with(lang, &[error])
+        }
+        Fact::WriteAcked { key, version, .. } => localized(
+            "write {0} to its key {1} is acknowledged",
+            "对键 {1} 的第 {0} 次写入得到确认",
+        )
+        .with(lang, &[version, key]),
+        Fact::WriteFailed { key, version, error, .. } => localized(
+            "write {0} to its key {1} is not acknowledged: {2}",
+            "对键 {1} 的第 {0} 次写入没有得到确认：{2}",
+        )
+        .with(lang, &[version, key, error]),
+        _ => words_in(timeline.names(), event, lang),
     }
 }
 

@@ -124,10 +124,10 @@ facts! { names, lang;
     // ---- the world: faults, processes, the plan
     Formed => Headline Action,
         "the deployment is formed: all nodes agree and every replica is in sync",
-        "部署组建完成：所有节点看法一致，所有从节点都已同步";
+        "部署组建完成：所有节点视图一致，所有从节点都已同步";
     Begun => Headline Action,
         "the scenario begins: the nodes start alone, and the steps that follow connect them",
-        "场景开始：节点各自启动，由后面的步骤把它们连成集群";
+        "场景开始：节点各自启动，由后面的步骤把它们连接起来";
     Started { boot: 0, pid } => Headline Process,
         "was already running (pid {0})", "此前已在运行（pid {0}）" [pid];
     Started { boot: 1, pid } => Headline Process,
@@ -143,7 +143,7 @@ facts! { names, lang;
     Crashed => Headline Action, "loses power", "断电";
     Moved { ip } => Headline Action, "now has the address {0}", "地址变为 {0}" [shown(*ip)];
     Upgraded { release } => Headline Action, "now runs {0}", "从现在起是 {0}" [release];
-    Paused => Headline Action, "is paused: it neither reads nor answers", "被暂停：既不读取也不回答";
+    Paused => Headline Action, "is paused: it neither reads nor answers", "被暂停：既不读取也不响应";
     Resumed => Headline Action, "runs again after the pause", "暂停结束，继续运行";
     Busy { what, time } => Headline Action, "is busy for {0} ({1})", "忙于 {1}，持续 {0}" [apart(time), busy_with(what, lang)];
     LinkCut { from, to } => Headline Action,
@@ -156,7 +156,7 @@ facts! { names, lang;
         "has its clock changed by {0} ms", "时钟被调整 {0} ms" [format!("{by_ms:+}")];
     Command { text, reply } if reply.is_empty() => Headline Action, "receives {0}", "收到命令 {0}" [text];
     Command { text, reply } => Headline Action,
-        "receives {0}, replies {1}", "收到命令 {0}，回答 {1}" [text, brief(reply)];
+        "receives {0}, replies {1}", "收到命令 {0}，返回 {1}" [text, brief(reply)];
     Say { text } => Headline Action, "{0}", "{0}" [text];
 
     // ---- start
@@ -241,13 +241,13 @@ facts! { names, lang;
 
     // ---- failure detection
     Pfail { node } => Headline Detection, log Debug "*** NODE {} possibly failing" [names.node_hex(*node)],
-        "suspects {0} (PFAIL): it gets no answer", "怀疑 {0} 下线（PFAIL）：没有收到它的回答"
+        "suspects {0} (PFAIL): it gets no answer", "怀疑 {0} 下线（PFAIL）：没有收到它的响应"
         [names.nick(*node)];
     PfailCleared { node } => Headline Detection,
-        "hears from {0} again and no longer suspects it", "又收到 {0} 的回答，不再怀疑它" [names.nick(*node)];
+        "hears from {0} again and no longer suspects it", "又收到 {0} 的响应，不再怀疑它" [names.nick(*node)];
     Reported { by, node } => Headline Detection,
         log Verbose "Node {} reported node {} as not reachable." [names.node_hex(*by), names.node_hex(*node)],
-        "hears from {0} that {1} does not answer", "从 {0} 得知 {1} 没有回答" [names.nick(*by), names.nick(*node)];
+        "hears from {0} that {1} does not answer", "从 {0} 得知 {1} 没有响应" [names.nick(*by), names.nick(*node)];
     ReportedBack { by, node } => Debug Detection,
         log Verbose "Node {} reported node {} is back online." [names.node_hex(*by), names.node_hex(*node)],
         "hears from {0} that {1} is back", "从 {0} 得知 {1} 恢复了" [names.nick(*by), names.nick(*node)];
@@ -266,7 +266,7 @@ facts! { names, lang;
         "收到 {0} 的通知：{1} 已下线（FAIL）" [names.nick(*from), names.nick(*node)];
     NodeReplaced { node, by } => Headline Detection,
         "declares {0} FAIL: {1} answers at its address",
-        "宣布 {0} 下线（FAIL）：在它的地址上回答的是 {1}" [names.nick(*node), names.nick(*by)];
+        "宣布 {0} 下线（FAIL）：在它的地址上响应的是 {1}" [names.nick(*node), names.nick(*by)];
     FailMessageUnknown { from, node } => Notice Detection,
         log Notice "Ignoring FAIL message from unknown node {} about {}"
             [names.node_hex(*from), names.node_hex(*node)],
@@ -274,18 +274,18 @@ facts! { names, lang;
         "忽略未知节点发来的通知：{0} 已下线（FAIL）" [names.nick(*node)];
     FailCleared { node, why: FailClearReason::ReplicaReachable } => Headline Detection,
         log Notice "Clear FAIL state for node {}: replica is reachable again." [names.node_hex(*node)],
-        "clears the FAIL of {0}: the replica answers again", "撤销 {0} 的 FAIL：这个从节点恢复了回答"
+        "clears the FAIL of {0}: the replica answers again", "撤销 {0} 的 FAIL：这个从节点恢复了响应"
         [names.nick(*node)];
     FailCleared { node, why: FailClearReason::MasterWithoutSlots } => Headline Detection,
         log Notice "Clear FAIL state for node {}: master without slots is reachable again."
             [names.node_hex(*node)],
-        "clears the FAIL of {0}: it answers again and has no slots", "撤销 {0} 的 FAIL：它恢复了回答，而且没有槽"
+        "clears the FAIL of {0}: it answers again and has no slots", "撤销 {0} 的 FAIL：它恢复了响应，而且没有槽"
         [names.nick(*node)];
     FailCleared { node, why: FailClearReason::NobodyServesItsSlots } => Headline Detection,
         log Notice "Clear FAIL state for node {}: is reachable again and nobody is serving its slots after some time."
             [names.node_hex(*node)],
         "clears the FAIL of {0}: it answers again and nobody took its slots",
-        "撤销 {0} 的 FAIL：它恢复了回答，而且没有节点接管它的槽" [names.nick(*node)];
+        "撤销 {0} 的 FAIL：它恢复了响应，而且没有节点接管它的槽" [names.nick(*node)];
     StateChanged { ok: true } => Headline State, log Warning "Cluster state changed: ok",
         "says cluster_state:ok", "报告 cluster_state:ok";
     StateChanged { ok: false } => Headline State, log Warning "Cluster state changed: fail",
@@ -463,7 +463,7 @@ facts! { names, lang;
     SyncConnectFailed { error } => Notice Replication, log Warning "Error condition on socket for SYNC: {error}",
         "cannot reach its master: {0}", "连不上主节点：{0}" [error];
     MasterPonged => Notice Replication, log Notice "Master replied to PING, replication can continue...",
-        "gets an answer from its master", "收到主节点的回答";
+        "gets an answer from its master", "收到主节点的响应";
     MasterPingError { error } => Notice Replication, log Warning "Error reply to PING from master: '-{error}'",
         "gets an error from its master: {0}", "收到主节点的错误：{0}" [error];
     MasterAuthError { error } => Notice Replication, log Warning "Unable to AUTH to MASTER: -{error}",
@@ -503,7 +503,7 @@ facts! { names, lang;
     MasterTimedOut => Notice Replication, log Warning "MASTER timeout: no data nor PING received...",
         "hears nothing from its master and drops the connection", "收不到主节点的任何数据，断开连接";
     SyncTimedOut { transfer: false } => Notice Replication, log Warning "Timeout connecting to the MASTER...",
-        "gives up connecting to its master: no answer", "放弃连接主节点：没有回答";
+        "gives up connecting to its master: no answer", "放弃连接主节点：没有响应";
     SyncTimedOut { transfer: true } => Notice Replication,
         log Warning "Timeout receiving bulk data from MASTER... If the problem persists try to set the \
                      'repl-timeout' parameter in redis.conf to a larger value.",
@@ -684,7 +684,7 @@ facts! { names, lang;
         "has a slow disk: each fsync takes {0} more", "磁盘变慢：每次 fsync 多用 {0}" [by];
     ErrorSet { command, error } => Headline Action,
         "now answers {0} with an error: {1}", "从现在起对 {0} 返回错误：{1}" [command, error];
-    ErrorUnset { command } => Headline Action, "answers {0} normally again", "对 {0} 恢复正常回答" [command];
+    ErrorUnset { command } => Headline Action, "answers {0} normally again", "对 {0} 恢复正常响应" [command];
     AofTailLost { bytes } => Headline Action,
         "loses {0} bytes of its append-only file that were not on the disk yet", "丢失 AOF 中还没落盘的 {0} 字节"
         [bytes];
@@ -765,6 +765,6 @@ mod tests {
         let fact = Fact::Say { text: "no node runs".into() };
         assert_eq!(headline_in(&fact, &Plain, Lang::Zh), "no node runs");
         let command = Fact::Command { text: "SET is killed".into(), reply: "OK".into() };
-        assert_eq!(headline_in(&command, &Plain, Lang::Zh), "收到命令 SET is killed，回答 OK");
+        assert_eq!(headline_in(&command, &Plain, Lang::Zh), "收到命令 SET is killed，返回 OK");
     }
 }

@@ -118,10 +118,10 @@ impl SentinelThought {
 impl DownWhy {
     fn text(self) -> Localized {
         match self {
-            DownWhy::Silent => localized("has not answered", "没有回答"),
+            DownWhy::Silent => localized("has not answered", "没有响应"),
             DownWhy::SaysReplica => localized("has said it is a replica", "自称是从节点"),
             DownWhy::Rebooted => {
-                localized("has been restarted and not answered", "重启过，没有回答")
+                localized("has been restarted and not answered", "重启过，没有响应")
             }
         }
     }

@@ -142,7 +142,7 @@ impl Group {
 pub struct Key(pub KeyCode, pub KeyModifiers);
 
 impl Key {
-    fn of(event: KeyEvent) -> Key {
+    pub(crate) fn of(event: KeyEvent) -> Key {
         let held =
             event.modifiers & (KeyModifiers::SHIFT | KeyModifiers::CONTROL | KeyModifiers::ALT);
         match event.code {
@@ -248,8 +248,8 @@ pub const KEYMAP: &[Binding] = keymap! {
         Faster ['+' '='] localized("faster, up to 100,000 times real time", "加速，最快十万倍"), footer 11 localized("speed", "加速");
         Slower ['-'] localized("slower, down to 1/1000 of real time", "减速，最慢千分之一");
         RealTime ['\\'] localized("real time", "实时速度");
-        NextEvent [Right] localized("the next event of the list", "列表中的下一个事件"), footer 2 localized("step", "单步");
-        PrevEvent [Left] localized("the previous event", "上一个事件");
+        NextEvent [Right ')'] localized("the next event of the list; on the stage, → selects a node instead", "列表中的下一个事件；在主画面上 → 用来选节点"), footer 2 localized("step", "单步");
+        PrevEvent [Left '('] localized("the previous event; on the stage, ← selects a node instead", "上一个事件；在主画面上 ← 用来选节点");
         Skip(1000) [(SHIFT Right) '.'] localized("1 s forward", "前进 1 s");
         Skip(-1000) [(SHIFT Left) ','] localized("1 s back", "后退 1 s");
         Skip(10_000) [(CTRL Right) '>'] localized("10 s forward", "前进 10 s");
@@ -262,7 +262,7 @@ pub const KEYMAP: &[Binding] = keymap! {
         PrevFailure ['F'] localized("the previous failure or election", "上一次故障或选举");
         NextElection ['e'] localized("the next election or its result", "下一次选举或它的结果");
         PrevElection ['E'] localized("the previous election", "上一次选举");
-        NextDisagreement ['d'] localized("the next time that nodes disagree about a failure, a state or a slot owner", "下一次节点看法出现分歧：关于故障、状态或槽的归属");
+        NextDisagreement ['d'] localized("the next time that nodes disagree about a failure, a state or a slot owner", "下一次节点视图出现分歧：关于故障、状态或槽的归属");
         PrevDisagreement ['D'] localized("the previous disagreement", "上一次分歧");
         NextLoss ['u'] localized("the next lost write", "下一次丢失已确认的写入");
         PrevLoss ['U'] localized("the previous lost write", "上一次丢失");
@@ -270,21 +270,21 @@ pub const KEYMAP: &[Binding] = keymap! {
         PrevPacket ['R'] localized("the previous packet", "上一个报文");
         NextCron ['c'] localized("the next serverCron", "下一次 serverCron");
         PrevCron ['C'] localized("the previous serverCron", "上一次 serverCron");
-        Believed ['y'] localized("the last time that the observer changed its opinion of the selected node", "当前视角的节点上次改变对选中节点看法的时刻");
+        Believed ['y'] localized("the last time that the observer changed its opinion of the selected node", "当前视角的节点上次改变对选中节点的判断的时刻");
         Bookmark ['b'] localized("set or remove a bookmark", "在这里设书签，或删除");
         NextBookmark ['\''] localized("the next bookmark", "下一个书签");
         PrevBookmark ['"'] localized("the previous bookmark", "上一个书签");
         GoTo ['g'] localized("go to a time: 12.5, 250ms, 2m, -3", "跳到某个时间：12.5、250ms、2m、-3");
-        Home [Home '0'] localized("time zero, when the cluster is formed", "零时刻：集群组建完成");
+        Home [Home '0'] localized("time zero, when all nodes are ready", "零时刻：所有节点就绪");
         End [End '$'] localized("the end of the scenario", "场景结束");
     }
     Look {
-        Picture [Tab] localized("switch between the picture of the cluster and the tables", "在集群图和表格之间切换"), footer 5 localized("picture", "图");
+        Picture [Tab] localized("switch between the stage and the tables with all details", "在主画面和详细表格之间切换"), footer 5 localized("picture", "图");
         NextObserver ['v'] localized("switch to the next node's view; after the last one, to the actual state", "切换到下一个节点的视角，最后一个之后是实际情况"), footer 5 localized("view", "视角");
         ObserveNode ['i'] localized("switch to the selected node's view", "切换到选中节点的视角");
         ObserveTruth ['t'] localized("show the actual state, which no single node knows", "看实际情况：没有哪个节点知道全部");
-        NodeUp [Up] localized("select the previous node", "选上一个节点");
-        NodeDown [Down] localized("select the next node", "选下一个节点"), footer 15 localized("select", "选择");
+        NodeUp [Up 'k'] localized("select the node above", "选上面的节点");
+        NodeDown [Down 'j'] localized("select the node below", "选下面的节点"), footer 15 localized("select", "选择");
         NodeByNumber ['1' '2' '3' '4' '5' '6' '7' '8' '9'] localized("select a node by its number in the list", "按列表中的位置选节点");
         ZoomIn ['z'] localized("zoom in on the time around now", "放大当前时刻附近");
         ZoomOut ['x'] localized("zoom out", "缩小");
@@ -306,10 +306,10 @@ pub const KEYMAP: &[Binding] = keymap! {
         Why ['w'] localized("show the causes of the selected event", "显示选中事件的起因"), footer 7 localized("why", "为什么");
     }
     Break {
-        KillOrStart ['K' 'k'] localized("kill (kill -9) or restart the selected node; this starts a new branch of the run", "对选中的节点 kill -9，或重新启动它；从这里起是新的分支"), footer 14 localized("kill", "杀死");
+        KillOrStart ['K'] localized("kill the selected node (kill -9), or start it again", "杀死选中的节点（kill -9），或重新启动它"), footer 14 localized("kill", "杀死");
         PauseOrResume ['S'] localized("pause (SIGSTOP) or resume the selected node", "暂停选中的节点（SIGSTOP），或让它继续");
         Acts ['!'] localized("open the menu of actions on the selected node", "打开对选中节点的操作菜单"), footer 8 localized("act", "操作");
-        Console [':'] localized("open the console for Redis commands, redis-cli and faults; tab completes, up recalls", "控制台：节点命令、redis-cli、故障；tab 补全，↑ 历史"), footer 9 localized("console", "控制台");
+        Console [':'] localized("open the console for Redis commands, redis-cli and faults", "打开控制台：Redis 命令、redis-cli、故障"), footer 9 localized("console", "控制台");
         Undo [Backspace] localized("go back to just before your last action", "回到你上一次操作之前");
     }
     Futures {
@@ -349,7 +349,7 @@ pub(crate) const PICTURE_KEYS: [Action; 11] = [
     Action::Lessons,
     Action::Help,
     Action::LessonWords,
-    Action::NextEvent,
+    Action::Undo,
     Action::Console,
     Action::Quit,
 ];
@@ -360,7 +360,34 @@ pub fn action(event: KeyEvent) -> Option<Action> {
     KEYMAP.iter().find(|b| b.keys.contains(&key)).map(|b| b.action)
 }
 
+impl Action {
+    /// Returns whether the action makes sense only in a Redis Cluster.
+    pub(crate) fn needs_cluster(self) -> bool {
+        use Action::{Believed, NextDisagreement, NextPacket, PrevDisagreement, PrevPacket, Slot};
+        matches!(
+            self,
+            Slot | Believed | NextPacket | PrevPacket | NextDisagreement | PrevDisagreement
+        )
+    }
+}
+
+/// Returns the direction in which a key moves the selection on the stage, as (right, down).
+pub(crate) fn direction(key: Key) -> Option<(isize, isize)> {
+    match key {
+        Key(KeyCode::Left, KeyModifiers::NONE) => Some((-1, 0)),
+        Key(KeyCode::Right, KeyModifiers::NONE) => Some((1, 0)),
+        Key(KeyCode::Up | KeyCode::Char('k'), KeyModifiers::NONE) => Some((0, -1)),
+        Key(KeyCode::Down | KeyCode::Char('j'), KeyModifiers::NONE) => Some((0, 1)),
+        _ => None,
+    }
+}
+
 impl Binding {
+    /// Returns the first key that triggers the action on the stage as well as in the tables.
+    pub(crate) fn universal_key(&self) -> Key {
+        let is_sideways = |key: &Key| matches!(direction(*key), Some((_, 0)));
+        self.keys.iter().copied().find(|key| !is_sideways(key)).unwrap_or(self.keys[0])
+    }
     /// Returns the names of the keys, such as `+ or =` or `1-9`.
     pub fn keys_text(&self) -> String {
         self.keys_in(Lang::En)
@@ -414,7 +441,7 @@ mod tests {
         assert_eq!(press('?', SHIFT), Some(Action::Help));
         assert_eq!(press('c', CTRL), Some(Action::Quit));
         assert_eq!(press('c', KeyModifiers::NONE), Some(Action::NextCron));
-        assert_eq!(press('j', KeyModifiers::NONE), None);
+        assert_eq!(press('J', KeyModifiers::NONE), None);
         let right = |m| action(KeyEvent::new(KeyCode::Right, m));
         assert_eq!(right(SHIFT), Some(Action::Skip(1000)));
         assert_eq!(right(CTRL), Some(Action::Skip(10_000)));

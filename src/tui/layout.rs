@@ -441,6 +441,9 @@ fn columns(m: &Model, width: u16) -> Vec<(Column, u16)> {
     let mut room = (width * 47 / 100).max(34);
     let mut chosen = Vec::new();
     for (c, w) in wanted {
+        if !m.is_cluster() && matches!(c, Column::Slots | Column::Epoch | Column::Pong) {
+            continue;
+        }
         if w >= room {
             break;
         }

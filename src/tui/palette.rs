@@ -3,7 +3,7 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::console::{ACTS, VERBS};
+use super::console::{VERBS, acts};
 use super::keys::{Action, Group, KEYMAP, Key};
 use super::words::{Localized, localized};
 use super::{model::Model, panel::Panel, picker::Entry};
@@ -166,11 +166,14 @@ fn keys(m: &Model, lang: Lang, items: &mut Vec<Item>) {
     let mut all: Vec<_> = KEYMAP.iter().collect();
     all.sort_by_key(|b| b.footer.map_or(u8::MAX, |(rank, _)| rank));
     for b in all {
+        if b.action.needs_cluster() && !m.is_cluster() {
+            continue;
+        }
         let for_lessons = b.group == Group::Lesson && m.lesson.is_none();
         if for_lessons || b.action == Action::Everything || b.action == Action::NodeByNumber {
             continue;
         }
-        let (key, name, what) = (b.keys[0], b.help.get(lang), b.group.title().get(lang));
+        let (key, name, what) = (b.universal_key(), b.help.get(lang), b.group.title().get(lang));
         let also = format!("{} {}", b.help.en, b.footer.map_or("", |(_, name)| name.en));
         items.push(Item::new(&key.name(lang), name, what, &also, Command::Press(key)));
     }
@@ -187,7 +190,7 @@ fn nodes(m: &Model, lang: Lang, items: &mut Vec<Item>) {
         items.push(Item::new(NODE.get(lang), m.node_name(i), what, "", Command::Select(i)));
     }
     for i in (0..m.nodes()).filter(|&i| m.nodes() <= MANY || i == m.node) {
-        for (_, what, line) in ACTS.iter().filter(|(_, _, line)| line.contains("{}")) {
+        for (_, what, line) in acts(m.is_cluster()).filter(|(_, _, line)| line.contains("{}")) {
             let line = line.replace("{}", m.node_name(i));
             let command = Command::Line(line.clone());
             items.push(Item::new(NODE.get(lang), &line, what.get(lang), what.en, command));

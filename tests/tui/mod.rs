@@ -14,6 +14,7 @@ mod screen;
 mod session;
 mod story;
 mod terminal;
+mod vocabulary;
 mod walk;
 
 use ratatui::Terminal;

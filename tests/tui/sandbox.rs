@@ -98,7 +98,7 @@ fn names_the_new_master_under_sentinels() {
     type_keys(&mut m, "1K");
     go(&mut m, 30_000);
     type_keys(&mut m, "|");
-    let killed = row(&m, "kill n1");
+    let killed = row(&m, "杀 死  n1");
     assert!(killed.contains("n1 → n") && !killed.contains(" 无"), "{killed}");
     assert!(row(&m, "原 来 的 运 行").contains("无") && row(&m, "接 管").contains("中 断"));
 }

@@ -151,11 +151,9 @@ fn explains_each_kind_of_kill() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.press(KeyCode::Down).type_in("K").wait(1.0).sees("n4 is down. It is only a replica");
     v.press(KeyCode::Up).type_in("K").wait(1.0).sees("nobody can take over").sees("K: start");
-    v.press(KeyCode::Down)
-        .press(KeyCode::Down)
-        .type_in("k")
-        .wait(1.0)
-        .sees("At least half of the masters are down");
+    // The arrows move as the boxes lie, and `k` only moves up.
+    v.press(KeyCode::Right).press(KeyCode::Down).type_in("kk").wait(1.0).sees_no("At least half");
+    v.type_in("K").wait(1.0).sees("At least half of the masters are down");
     v.type_in("K").type_in("1K").until("n4 is down. It is only a replica");
 }
 

@@ -17,7 +17,7 @@ const RULE: [Localized; 4] = [
     localized(
         "A monitor sees the cluster through the node that it asks. An isolated node may report ok \
          for up to one cluster-node-timeout.",
-        "这只是被询问的那个节点的看法：被隔离的节点在整个 cluster-node-timeout 之内都可能回答 ok。",
+        "这只是被询问的那个节点的视图：被隔离的节点在整个 cluster-node-timeout 之内都可能返回 ok。",
     ),
     localized(
         "Slots of a suspected node (PFAIL) don't count: a cluster with a dead master looks \
@@ -46,7 +46,7 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     out.push(m.heading(&m.say(localized("node", "节点")), &m.say(what)));
     for (i, verdict) in m.details.health.iter().enumerate() {
         let (text, ink) = match verdict {
-            None => (m.say(localized("does not answer", "没有回答")), Ink::Faint),
+            None => (m.say(localized("does not answer", "没有响应")), Ink::Faint),
             Some(v) if v.hides_a_failure => (v.text(m.lang), Ink::Bad),
             Some(v) => match v.overall {
                 Overall::Healthy => (v.text(m.lang), Ink::Good),

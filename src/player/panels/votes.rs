@@ -116,8 +116,8 @@ fn ballot(m: &Moment<'_>, b: &Ballot, is_open: bool, out: &mut Vec<Line>) {
     }
     for by in &b.silent {
         let text = match is_open {
-            true => localized("       …    {0} has not answered yet", "       …    {0} 还没有回答"),
-            false => localized("       …    {0} did not answer", "       …    {0} 没有回答"),
+            true => localized("       …    {0} has not answered yet", "       …    {0} 还没有响应"),
+            false => localized("       …    {0} did not answer", "       …    {0} 没有响应"),
         };
         out.push(vec![(text.with(m.lang, &[&m.name(*by)]), Ink::Faint)]);
     }

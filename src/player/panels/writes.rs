@@ -33,10 +33,11 @@ pub(super) fn lines(m: &Moment<'_>) -> Vec<Line> {
     let mut out = vec![vec![(sent, Ink::Strong), (behind, Ink::Warn)]];
     out.extend(clients(m));
     let unserved =
-        localized("acknowledged, but its slot is down", "已确认，但现在没有节点为它的槽服务");
+        localized("acknowledged, but its master is down", "已确认，但它的主节点现在不可用");
     let unknown =
-        localized("never answered: may have succeeded or not", "没有回答：可能写了，也可能没写");
-    let refused = localized("answered with an error: not written", "返回了错误：没有写");
+        localized("never answered: may have succeeded or not", "没有响应：可能写了，也可能没写");
+    let refused =
+        localized("rejected, or no connection: not written", "被拒绝或连接失败：没有写入");
     let rows = [
         (KEPT, l.kept, Ink::Good, localized("acknowledged, and still there", "已确认，数据还在")),
         (LOST, l.lost, Ink::Bad, localized("acknowledged, but gone", "已确认，数据没了")),

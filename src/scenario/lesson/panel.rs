@@ -55,19 +55,16 @@ fn always(_: &Plan) -> bool {
     true
 }
 
-/// Returns whether the deployment has cluster nodes. Any deployment without sentinels counts as a
-/// cluster.
 fn has_cluster(plan: &Plan) -> bool {
-    !plan.has_sentinels()
-        || plan.nodes.iter().any(|n| n.conf.cluster_enabled && n.sentinel.is_none())
+    plan.nodes.iter().any(|n| n.conf.cluster_enabled && n.sentinel.is_none())
 }
 
 /// All panels, in display order.
 const PANELS: &[Row] = panels! {
     Events 'e' "Events" "事件" "what happened, in order" "按顺序发生的事件" always;
     Inspector 'i' "Inspector" "节点详情" "everything about the selected node" "选中节点的全部信息" always;
-    Topology 't' "Topology" "拓扑" "shards, replicas, offsets, locations, links" "分片、从节点、偏移量、位置、链路" always;
-    Beliefs 'b' "Beliefs" "看法" "how each node sees every other node" "每个节点怎样看待其他节点" has_cluster;
+    Topology 't' "Topology" "拓扑" "masters, replicas, offsets, locations, links" "主节点、从节点、偏移量、位置、链路" always;
+    Beliefs 'b' "Beliefs" "节点视图" "how each node sees every other node" "每个节点眼中其他节点的状态" has_cluster;
     Slot 's' "Slot" "槽" "one slot: its owner in each node's view, its keys" "一个槽：各节点认为由谁负责，以及其中的键" has_cluster;
     Sentinels 'n' "Sentinels" "哨兵" "the state, timers and votes of each sentinel" "每个哨兵的状态、计时器和投票" Plan::has_sentinels;
     Writes 'w' "Writes" "写入" "which writes of the clients were kept, lost or refused" "客户端的写入：保留、丢失、被拒绝" |plan| !plan.clients.is_empty();

@@ -93,7 +93,7 @@ impl Model {
             Ok(Request::Save(file)) => self.save(&file),
             Ok(Request::Name(name)) => self.futures[self.future].name = name,
             Ok(Request::Steps) => self.overlay = Overlay::Steps,
-            Ok(Request::Help) => self.print(console::help(self.lang)),
+            Ok(Request::Help) => self.print(console::help(self.is_cluster(), self.lang)),
             Err(why) => self.note = Some(why),
         }
     }
@@ -126,7 +126,7 @@ impl Model {
     pub(super) fn do_all(&mut self, actions: Vec<Action>) {
         let Some(formed) = self.timeline.formed_at().filter(|t| *t <= self.now()) else {
             return self
-                .notify(localized("Wait until the cluster is formed.", "请等集群组建完成。"), &[]);
+                .notify(localized("Wait until all nodes are ready.", "请等所有节点就绪。"), &[]);
         };
         let Some(first) = actions.first() else { return };
         self.goal = super::Goal::Nothing;
@@ -201,7 +201,7 @@ impl Model {
             );
             return self.notify(none, &[]);
         };
-        let words = steps::short(action);
+        let words = steps::short_in(action, self.lang);
         self.seek(SimTime(at.0 - 1));
         let back = localized(
             "Rewound to just before \"{0}\". Your next action starts a new branch.",

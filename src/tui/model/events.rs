@@ -76,10 +76,19 @@ impl Model {
         }
     }
 
+    /// Returns whether the filter's level of detail includes an event. The headlines leave out the
+    /// formation of the deployment and writes that simply succeed.
+    pub(crate) fn has_listed_level(&self, e: &Event) -> bool {
+        let is_early = self.timeline.formed_at().is_some_and(|formed| e.at < formed);
+        let is_noise = is_early || matches!(e.fact, Fact::WriteAccepted { .. });
+        let level = if is_noise { e.fact.level().max(Level::Notice) } else { e.fact.level() };
+        level <= self.filter.level
+    }
+
     pub(super) fn is_listed(&self, e: &Event) -> bool {
         let f = &self.filter;
         let is_muted = self.muted && matches!(e.fact, Fact::Say { .. });
-        if is_muted || e.fact.level() > f.level || !self.is_noticed(e) {
+        if is_muted || !self.has_listed_level(e) || !self.is_noticed(e) {
             return false;
         }
         if let Some(node) = f.node

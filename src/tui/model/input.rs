@@ -13,8 +13,12 @@ use crate::trace::{HostId, Level};
 use crate::tui::keys::{self, Action};
 use crate::tui::layout::{Areas, areas};
 use crate::tui::view::{glossary_height, help_height};
+use crate::tui::words::{Localized, localized};
 use crate::tui::{console, panel::Panel, session::Request};
 use crate::world::probe::view::Observer;
+
+const ONLY_IN_CLUSTER: Localized =
+    localized("That key only works in a Redis Cluster.", "这个按键只能用于 Redis Cluster。");
 
 impl Model {
     pub(super) fn key(&mut self, key: KeyEvent) {
@@ -129,7 +133,9 @@ impl Model {
     }
 
     fn choose_act(&mut self, key: KeyEvent) {
-        if let Some((_, _, line)) = console::ACTS.iter().find(|(k, ..)| key.code.is_char(*k)) {
+        if let Some((_, _, line)) =
+            console::acts(self.is_cluster()).find(|(k, ..)| key.code.is_char(*k))
+        {
             let line = line.replace("{}", self.node_name(self.node));
             self.do_line(&line);
         }
@@ -170,7 +176,11 @@ impl Model {
             Some(at.min(height.saturating_sub(self.area().height)))
         };
         self.overlay = match overlay {
-            Overlay::Help(at) => scrolled(at, help_height(self)).map(Overlay::Help),
+            Overlay::Help(0) => scrolled(0, u16::MAX).map(|at| Overlay::Help(at.min(1))),
+            Overlay::Help(at) => {
+                let height = help_height(self).max(self.area().height) + 1;
+                scrolled(at, height).map(Overlay::Help)
+            }
             Overlay::Glossary(at) => scrolled(at, glossary_height(self)).map(Overlay::Glossary),
             _ => None,
         }
@@ -178,6 +188,14 @@ impl Model {
     }
 
     fn act_on_run(&mut self, action: Action, key: KeyEvent) {
+        if self.has_picture()
+            && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
+        {
+            return self.select(self.neighbour(dx, dy).unwrap_or(self.node));
+        }
+        if action.needs_cluster() && !self.is_cluster() {
+            return self.notify(ONLY_IN_CLUSTER, &[]);
+        }
         match action {
             Action::PlayPause if self.playing => self.playing = false,
             Action::PlayPause => self.play(),
@@ -217,8 +235,8 @@ impl Model {
             Action::PrevObserver => self.observe(-1),
             Action::ObserveNode => self.observer = Observer::Node(HostId::new(self.node)),
             Action::ObserveTruth => self.observer = Observer::Truth,
-            Action::NodeUp => self.walk(-1),
-            Action::NodeDown => self.walk(1),
+            Action::NodeUp => self.select(self.node.saturating_sub(1)),
+            Action::NodeDown => self.select(self.node + 1),
             Action::NodeByNumber => {
                 let number = key.code.as_char().and_then(|c| c.to_digit(10));
                 if let Some(i) =
@@ -322,15 +340,13 @@ impl Model {
         };
     }
 
-    /// Moves the selection by `by` nodes, in display order.
-    fn walk(&mut self, by: isize) {
-        let order: Vec<usize> = match self.has_picture() {
-            true => self.shards.iter().flat_map(|s| &s.nodes).copied().collect(),
-            false => (0..self.nodes()).collect(),
-        };
-        let at = order.iter().position(|i| *i == self.node).unwrap_or(0);
-        let to = at.saturating_add_signed(by).min(order.len().saturating_sub(1));
-        self.select(order.get(to).copied().unwrap_or(0));
+    /// Returns the node next to the selected one on the stage, or `None` at the edge.
+    fn neighbour(&self, dx: isize, dy: isize) -> Option<usize> {
+        let column = self.shards.iter().position(|shard| shard.nodes.contains(&self.node))?;
+        let row = self.shards[column].nodes.iter().position(|node| *node == self.node)?;
+        let nodes = &self.shards.get(column.checked_add_signed(dx)?)?.nodes;
+        let row = row.checked_add_signed(dy)?;
+        nodes.get(row).or(nodes.last()).copied()
     }
 
     pub fn select(&mut self, i: usize) {

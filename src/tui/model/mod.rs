@@ -97,7 +97,7 @@ impl Ask {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Overlay {
     None,
-    /// The help screen, with its scroll position in lines.
+    /// The help. Position 0 is its first page, and the list of all keys starts at 1.
     Help(u16),
     Why,
     Panels,
@@ -393,6 +393,9 @@ impl Model {
     /// formed.
     pub fn relative(&self, t: SimTime) -> i64 {
         t.0 as i64 - self.timeline.formed_at().unwrap_or_default().0 as i64
+    }
+    pub(crate) fn is_cluster(&self) -> bool {
+        self.timeline.world().is_cluster()
     }
     pub fn nodes(&self) -> usize {
         self.timeline.world().plan.nodes.len()

@@ -180,6 +180,7 @@ impl Model {
     fn form(&mut self, events: u64) {
         let Some(formed) = self.timeline.form(events) else { return };
         self.goal = Goal::Nothing;
+        self.rebuild_list();
         if !formed {
             let never = localized(
                 "This deployment did not form a cluster within 10 minutes.",
@@ -385,7 +386,7 @@ impl Model {
             (None, None) => {
                 let never = localized(
                     "{0} has never changed its opinion of {1}.",
-                    "{0} 对 {1} 的看法从未改变。",
+                    "{0} 对 {1} 的判断从未改变。",
                 );
                 return self.notify(never, &[&who, &whom]);
             }
@@ -429,7 +430,7 @@ impl Model {
                 let whom = self.node_name(self.node).to_string();
                 let nobody = localized(
                     "No node changed its opinion of {0} before this moment.",
-                    "在这之前没有节点改变过对 {0} 的看法。",
+                    "在这之前没有节点改变过对 {0} 的判断。",
                 );
                 self.notify(nobody, &[&whom]);
             }

@@ -33,7 +33,7 @@ impl Model {
     pub fn words_of(&self, branch: &Timeline, event: &Event) -> String {
         match &event.fact {
             Fact::Say { text } => format!("“{}”", self.translated(text)),
-            _ => text::words_in(branch.names(), event, self.lang),
+            _ => text::describe(branch, event, self.lang),
         }
     }
     /// Translates text from the scenario.

@@ -1,12 +1,15 @@
 //! Draws a matrix of how each node sees the others, and which node it believes owns each slot.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use ratatui::text::{Line, Span};
 use ratatui::{Frame, layout::Rect, style::Modifier};
 
 use super::{head, put_line};
 use crate::base::Id;
 use crate::trace::HostId;
-use crate::tui::words::{self, localized};
+use crate::tui::lesson::wrap::wrap;
+use crate::tui::words::{self, Localized, localized};
 use crate::tui::{model::Model, theme::Ink};
 use crate::world::probe::beliefs::{Belief, SlotBelief};
 use crate::world::probe::view::{Observer, Opinion, Role};
@@ -29,31 +32,15 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     // tens.
     let ruled = cell == 1;
     let top = if ruled { 3 } else { 2 };
-    let rows = usize::from(area.height.saturating_sub(top + 1)).min(n);
+    let key = wrap(&key(m, cell), usize::from(area.width).saturating_sub(2));
+    let rows = usize::from(area.height.saturating_sub(top)).saturating_sub(key.len()).clamp(1, n);
     let first_row = (m.node + 1).saturating_sub(rows).min(n - rows);
     let t = m.theme;
 
-    let differ = (0..n).filter(|&i| m.details.beliefs.differ_about(i)).collect::<Vec<_>>();
-    let knows_others = |row: &Vec<Option<Belief>>| row.iter().flatten().count() > 1;
-    let disputed = m.details.owners.iter().any(|(_, all)| !agree(all));
-    let more = match differ.len() {
-        0 if disputed => m
-            .say(localized("they disagree about the owners of slots", "对槽归谁负责看法不一致"))
-            .to_string(),
-        0 if !m.details.beliefs.rows.iter().flatten().any(knows_others) => String::new(),
-        0 => m.say(localized("all running nodes agree", "运行中的节点看法一致")).to_string(),
-        k if k <= 4 => {
-            let names: Vec<&str> = differ.iter().map(|&i| m.node_name(i)).collect();
-            localized("they disagree about {0}", "看法不一致：{0}")
-                .with(m.lang, &[&names.join(", ")])
-        }
-        k => localized("they disagree about {0} nodes", "对 {0} 个节点看法不一致")
-            .with(m.lang, &[&k]),
-    };
-    let title =
-        localized(" How each row's node sees the others  ", " 每行的节点怎样看待其他节点  ");
-    let ink = if differ.is_empty() && !disputed { Ink::Good } else { Ink::Warn };
-    put_line(frame, area, 0, vec![t.span(m.say(title), Ink::Accent), t.span(more, ink)]);
+    let differ: Vec<usize> = (0..n).filter(|&i| differ_about(m, i)).collect();
+    let title = localized(" How each row's node sees the others  ", " 每行是一个节点的视图  ");
+    let (verdict, ink) = verdict(m, &differ);
+    put_line(frame, area, 0, vec![t.span(m.say(title), Ink::Accent), t.span(verdict, ink)]);
 
     if ruled {
         let names = (first_column..first_column + columns).map(|i| m.node_name(i));
@@ -84,18 +71,81 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
             spans.push(t.span(fit(&text, cell), ink));
         }
         if let Some(me) = m.details.beliefs.get(i, i) {
-            let ok = m.shot.nodes[i].state_ok == Some(true);
+            let ok = is_ok(m, i) == Some(true);
             let (word, ink) = if ok { ("ok   ", Ink::Good) } else { ("fail ", Ink::Bad) };
             spans.push(t.span(format!("  {word}"), ink));
             spans.push(t.span(format!(" {}", me.epoch), Ink::Text));
         }
         put_line(frame, area, row as u16 + top, Line::from(spans));
     }
-    let used = rows as u16 + top;
+    let mut used = rows as u16 + top;
+    for line in key {
+        put_line(frame, area, used, t.line(format!(" {line}"), Ink::Faint));
+        used += 1;
+    }
     if used + 2 <= area.height {
         let below = Rect { y: area.y + used, height: area.height - used, ..area };
         owners(m, frame, below);
     }
+}
+
+/// Returns a running node's `cluster_state`.
+fn is_ok(m: &Model, node: usize) -> Option<bool> {
+    m.timeline().world().bus(HostId::new(node)).map(|bus| bus.state_ok)
+}
+
+/// Returns whether the running nodes differ in anything that the table shows about a node.
+fn differ_about(m: &Model, node: usize) -> bool {
+    let beliefs = &m.details.beliefs;
+    let mut epochs = BTreeSet::new();
+    for row in beliefs.rows.iter().flatten() {
+        // `None` stands for not knowing the node.
+        epochs.insert(row[node].map(|b| if b.role == Role::Master { b.epoch } else { 0 }));
+    }
+    epochs.len() > 1 || beliefs.differ_about(node)
+}
+
+/// Says whether the nodes agree. `differ` lists the nodes that they disagree about.
+fn verdict(m: &Model, differ: &[usize]) -> (String, Ink) {
+    let knows_others = |row: &Vec<Option<Belief>>| row.iter().flatten().count() > 1;
+    let have_met = m.details.beliefs.rows.iter().flatten().any(knows_others);
+    let states: BTreeSet<bool> = (0..m.nodes()).filter_map(|node| is_ok(m, node)).collect();
+    let names: Vec<&str> = differ.iter().map(|&node| m.node_name(node)).collect();
+    let text = if m.details.owners.iter().any(|(_, all)| !agree(all)) {
+        m.say(localized("they disagree about the owners of slots", "槽映射表不一致")).into()
+    } else if !have_met {
+        String::new()
+    } else if differ.len() > 4 {
+        localized("they disagree about {0} nodes", "对 {0} 个节点的判断不一致")
+            .with(m.lang, &[&differ.len()])
+    } else if !differ.is_empty() {
+        localized("they disagree about {0}", "对 {0} 的判断不一致")
+            .with(m.lang, &[&names.join(", ")])
+    } else if states.len() > 1 {
+        m.say(localized("they report different states", "报告的状态不一致")).into()
+    } else {
+        let same = localized("all running nodes agree", "运行中的节点视图一致");
+        return (m.say(same).into(), Ink::Good);
+    };
+    (text, Ink::Warn)
+}
+
+/// Explains the symbols of cells that are this wide.
+fn key(m: &Model, cell: u16) -> String {
+    const ALWAYS: Localized =
+        localized("◉ itself   - unknown   ~ handshake", "◉ 自己   - 不认识   ~ 握手中");
+    let signs = match cell {
+        9.. => localized(
+            "M2 master with epoch 2   r replica   FAIL 1 with 1 failure report",
+            "M2 纪元为 2 的主节点   r 从节点   FAIL 1 带 1 份故障报告",
+        ),
+        4.. => localized(
+            "M2 master with epoch 2   r replica   ? PFAIL   F1 FAIL with 1 report",
+            "M2 纪元为 2 的主节点   r 从节点   ? PFAIL   F1 FAIL，带 1 份故障报告",
+        ),
+        _ => localized("· ok   ? PFAIL   █ FAIL", "· 正常   ? PFAIL   █ FAIL"),
+    };
+    format!("{}   {}", m.say(signs), m.say(ALWAYS))
 }
 
 /// Returns the ruler above narrow columns, which shows only the first name and names that end in 0.
@@ -133,9 +183,9 @@ fn content(b: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
     let number =
         |sign: &str| if b.reports > 0 { format!("{sign}{}", b.reports) } else { sign.into() };
     let role = match b.role {
-        Role::Master => "M",
-        Role::Replica => "r",
-        Role::Sentinel | Role::Unknown => "-",
+        Role::Master => format!("M{}", b.epoch),
+        Role::Replica => "r".into(),
+        Role::Sentinel | Role::Unknown => "-".into(),
     };
     match (b.opinion, cell) {
         (Opinion::Failed, 9..) => (number("FAIL "), Ink::Bad),
@@ -146,8 +196,8 @@ fn content(b: Option<Belief>, runs: bool, cell: u16) -> (String, Ink) {
         (Opinion::Suspected, _) => ("?".into(), Ink::Warn),
         (Opinion::Stranger, _) => ("~".into(), Ink::Paused),
         (Opinion::Unknown, _) => ("-".into(), Ink::Faint),
-        (Opinion::Fine, 9..) => (format!("ok {role}{}", b.epoch), Ink::Good),
-        (Opinion::Fine, 4..) => (format!("{role}{}", b.epoch), Ink::Good),
+        (Opinion::Fine, 9..) => (format!("ok {role}"), Ink::Good),
+        (Opinion::Fine, 4..) => (role, Ink::Good),
         (Opinion::Fine, _) => ("·".into(), Ink::Good),
     }
 }
@@ -160,24 +210,26 @@ fn agree(beliefs: &[SlotBelief]) -> bool {
 /// Draws which node owns each slot range, according to each node.
 fn owners(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     let t = m.theme;
-    let more = m.say(localized("owner in each node's view", "各节点认为由谁负责"));
+    let more = m.say(localized("each range and its owner", "每段槽及其负责节点"));
     put_line(frame, area, 0, head(m, m.say(words::SLOTS), more));
-    for (row, (slot, beliefs)) in
-        m.details.owners.iter().take(usize::from(area.height) - 1).enumerate()
-    {
-        let agree = agree(beliefs);
-        let mut spans = vec![t.span(format!(" {slot:>5}… "), Ink::Faint)];
-        for b in beliefs {
-            let who = m.host_name(b.believer);
-            let owner = b.owner.map_or(m.say(words::NOBODY), |h| m.host_name(h));
-            let ink = match b.owner {
-                Some(h) if agree => Ink::Node(h.index()),
-                _ => Ink::Warn,
-            };
-            spans.push(t.span(format!("{who}:"), Ink::Faint));
-            spans.push(t.span(format!("{owner} "), ink));
+    let ranges = m.details.owners.iter().zip(&m.shot.slots).take(usize::from(area.height) - 1);
+    for (row, ((first, beliefs), range)) in (1..).zip(ranges) {
+        let mut spans = vec![t.span(format!(" {first:>5}-{:<5} ", range.last), Ink::Faint)];
+        let mut believers: BTreeMap<Option<HostId>, Vec<&str>> = BTreeMap::new();
+        for belief in beliefs {
+            believers.entry(belief.owner).or_default().push(m.host_name(belief.believer));
         }
-        put_line(frame, area, row as u16 + 1, Line::from(spans));
+        for (owner, names) in &believers {
+            let name = owner.map_or(m.say(words::NOBODY), |host| m.host_name(host));
+            if believers.len() == 1 {
+                spans.push(t.span(name, owner.map_or(Ink::Warn, |host| Ink::Node(host.index()))));
+                continue;
+            }
+            let by = localized(" (according to {0})  ", "（{0} 认为）  ");
+            spans.push(t.span(name, Ink::Warn));
+            spans.push(t.span(by.with(m.lang, &[&names.join(", ")]), Ink::Faint));
+        }
+        put_line(frame, area, row, Line::from(spans));
     }
 }
 

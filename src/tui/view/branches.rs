@@ -11,7 +11,7 @@ use crate::tui::lesson::wrap::{width, wrap};
 use crate::tui::model::{Model, Row, merged};
 use crate::tui::words::{EPOCH, Localized, NOBODY, health, localized};
 use crate::tui::{steps, text::seconds, theme::Ink};
-use crate::world::probe::view::{ClusterView, Observer};
+use crate::world::probe::view::{ClusterView, Observer, Role};
 use crate::world::timeline::Timeline;
 
 const ONLY_ONE: Localized = localized(
@@ -76,7 +76,7 @@ fn totals_table(m: &Model, frame: &mut Frame<'_>, area: Rect) -> u16 {
     }
     // Automatic failover needs a cluster or sentinels.
     let plan = &m.timeline().world().plan;
-    let elects = plan.has_sentinels() || plan.nodes.iter().any(|n| n.conf.cluster_enabled);
+    let elects = plan.has_sentinels() || m.is_cluster();
     if elects {
         head.push_str(&format!("   {}", m.say(localized("failovers", "接管"))));
     }
@@ -140,7 +140,7 @@ fn side_by_side(m: &Model, frame: &mut Frame<'_>, area: Rect, other: &Timeline) 
         put(frame, rule, 0, "│", t.style(Ink::Faint));
     }
     let (a, b) = (other.record(), m.record());
-    let rows = merged(a, b, |e| e.fact.level() <= m.filter.level);
+    let rows = merged(a, b, |e| m.has_listed_level(e));
     let first = rows.iter().position(|r| !matches!(r, Row::Both(..)));
     let at = |r: &Row| match *r {
         Row::Both(i, _) | Row::Left(i) => a[i].at,
@@ -195,16 +195,22 @@ fn summary(
     let (ink, dot) = health_ink(view.health.level);
     let world = t.world();
     let name = shorten(name, usize::from(area.width).saturating_sub(24));
-    let title = vec![
+    let mut title = vec![
         Span::styled(format!(" {name} "), theme.style(Ink::Accent).reversed()),
         theme.span(format!(" {dot} {}", m.say(health(view.health.level))), ink),
-        theme.span(format!(" {} {}", m.say(EPOCH), view.health.current_epoch), Ink::Text),
     ];
+    if m.is_cluster() {
+        title.push(
+            theme.span(format!(" {} {}", m.say(EPOCH), view.health.current_epoch), Ink::Text),
+        );
+    }
     put_line(frame, area, 0, title);
     let mut spans = vec![Span::raw(" ")];
     for (i, n) in view.nodes.iter().enumerate() {
         let (sign, ink) = match n.slots {
             _ if n.host.is_some_and(|h| !world.process(h).runs()) => ('†', Ink::Bad),
+            0 if n.role == Role::Master => ('●', Ink::Text),
+            0 if n.role == Role::Sentinel => ('◇', Ink::Faint),
             0 => ('↳', Ink::Faint),
             _ => (theme.owner_glyph(i), Ink::Node(i)),
         };
@@ -217,7 +223,7 @@ fn summary(
     let done = m.own_actions(future, Some(other));
     let done: Vec<String> = done
         .iter()
-        .map(|(at, a)| format!("{} {}", seconds(m.relative(*at), 3), steps::short(a)))
+        .map(|(at, a)| format!("{} {}", seconds(m.relative(*at), 3), steps::short_in(a, m.lang)))
         .collect();
     let (done, ink) = match done.is_empty() {
         true => (m.say(localized("no actions", "没有操作")).to_string(), Ink::Faint),

@@ -223,7 +223,13 @@ fn summary(m: &Model, f: &FailoverPhases) -> String {
     let victim = m.host_name(f.victim);
     match (f.winner, f.extent()) {
         (Some(w), Some((from, to))) => {
-            format!("{victim} → {}  {}", m.host_name(w), about(to.since(from)))
+            // The stage counts up to the first successful write, so name the end point.
+            let until = match f.spread {
+                Some(_) => localized("{0} until peers knew", "{0} 后其他节点得知"),
+                None => localized("{0} until promotion", "{0} 后成为主节点"),
+            };
+            let total = until.with(m.lang, &[&about(to.since(from))]);
+            format!("{victim} → {}  {total}", m.host_name(w))
         }
         _ => format!("{victim} → ?"),
     }

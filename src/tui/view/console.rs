@@ -17,23 +17,26 @@ const ABOUT: Localized = localized(
      backspace 回到你上一次操作之前。",
 );
 
-/// Example commands, each with a description.
-const FORMS: [(&str, Localized); 5] = [
-    ("CLUSTER NODES", localized("send a command to the selected node", "发给选中节点的命令")),
-    (
-        "7003> CLUSTER FAILOVER",
-        localized(
-            "send a command to a node, by its port or name",
-            "按端口或名字发给某个节点的命令",
-        ),
-    ),
-    (
-        "redis-cli -c -p 7000 GET cart",
-        localized("run redis-cli, also with --cluster", "运行 redis-cli，也可以带 --cluster"),
-    ),
-    ("kill n1   pause n2   cut n3   heal", localized("inject faults", "注入故障")),
-    ("help", localized("list all commands", "列出全部命令")),
-];
+/// Returns example commands for the deployment, each with a description.
+fn examples(m: &Model) -> Vec<(String, Localized)> {
+    let Some(node) = m.timeline().world().plan.nodes.first() else { return Vec::new() };
+    let name = &node.name;
+    let port = node.conf.port;
+    let selected = localized("send a command to the selected node", "发给选中节点的命令");
+    let named = localized("send a command to a node, by name or port", "按名字或端口发给某个节点");
+    let redis_cli = localized("run redis-cli", "运行 redis-cli");
+    let mut all = vec![("INFO replication".into(), selected), (format!("{name}> ROLE"), named)];
+    if m.is_cluster() {
+        all.push((format!("redis-cli -c -p {port} GET cart"), redis_cli));
+        let check = localized("check the cluster", "检查集群");
+        all.push((format!("redis-cli --cluster check {name}"), check));
+    } else {
+        all.push((format!("redis-cli -p {port} GET cart"), redis_cli));
+    }
+    all.push((format!("kill {name}   cut {name}   heal"), localized("inject faults", "注入故障")));
+    all.push(("help".into(), localized("list all commands", "列出全部命令")));
+    all
+}
 
 const MORE: Localized = localized("PgDn shows more", "按 PgDn 查看更多");
 
@@ -64,10 +67,11 @@ pub fn draw(m: &Model, frame: &mut Frame<'_>, area: Rect) {
     if lines.is_empty() {
         let room = usize::from(area.width).saturating_sub(2);
         let about = wrap(m.say(ABOUT), room).into_iter().map(|l| format!(" {l}"));
-        let width = FORMS.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
+        let examples = examples(m);
+        let width = examples.iter().map(|(form, _)| form.len()).max().unwrap_or(0);
         let form =
-            |(form, what): &(&str, Localized)| format!("   {form:<width$}  {}", m.say(*what));
-        let forms = FORMS.iter().flat_map(|each| fold(&form(each), room));
+            |(form, what): &(String, Localized)| format!("   {form:<width$}  {}", m.say(*what));
+        let forms = examples.iter().flat_map(|each| fold(&form(each), room));
         let all = about.chain([String::new()]).chain(forms);
         lines.extend(all.map(|text| t.line(text, Ink::Text)));
     }

@@ -294,10 +294,10 @@ fn header(m: &Model, frame: &mut Frame<'_>, area: Rect) {
         true => ((Ink::Warn, '◐'), localized("partitioned", "网络分区")),
         false => (health_ink(h.level), words::health(h.level)),
     };
-    let mut right = vec![
-        t.span(format!("{dot} {}", m.say(health)), ink),
-        t.span(format!("  {} {}", m.say(words::EPOCH), h.current_epoch), Ink::Text),
-    ];
+    let mut right = vec![t.span(format!("{dot} {}", m.say(health)), ink)];
+    if m.is_cluster() {
+        right.push(t.span(format!("  {} {}", m.say(words::EPOCH), h.current_epoch), Ink::Text));
+    }
     if area.width >= 110 && !m.shot.slots.is_empty() {
         let state = if h.state_ok { "ok" } else { "fail" };
         // When showing the true state, make clear that this is what the nodes report, which may

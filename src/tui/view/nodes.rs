@@ -69,8 +69,15 @@ fn cell(
     put(frame, at, 0, &text, style);
 }
 
+/// Returns the deployment's words for a node that one peer suspects, and one that is agreed to be
+/// down.
+fn verdicts(m: &Model) -> (&'static str, &'static str) {
+    if m.is_cluster() { ("PFAIL", "FAIL") } else { ("SDOWN", "ODOWN") }
+}
+
 fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
     let known = n.opinion != Opinion::Unknown || m.observer == Observer::Truth;
+    let (suspected, failed) = verdicts(m);
     let dash = || ("-".to_string(), Ink::Faint);
     match column {
         Column::Name => {
@@ -90,8 +97,8 @@ fn content(m: &Model, n: &NodeView, column: Column, i: usize) -> (String, Ink) {
         Column::Epoch => (n.epoch.to_string(), Ink::Text),
         Column::Pong => n.pong_age.map_or_else(dash, |d| (about(d), Ink::Text)),
         Column::Held => match n.opinion {
-            Opinion::Failed => (format!("FAIL {}", n.doubts), Ink::Bad),
-            Opinion::Suspected => (format!("PFAIL {}", n.doubts), Ink::Warn),
+            Opinion::Failed => (format!("{failed} {}", n.doubts), Ink::Bad),
+            Opinion::Suspected => (format!("{suspected} {}", n.doubts), Ink::Warn),
             _ => dash(),
         },
         Column::Link => match n.link {
@@ -129,9 +136,10 @@ fn status(m: &Model, n: &NodeView) -> (String, Ink) {
         };
         return (m.say(words::process(n.process)).to_string(), ink);
     }
+    let (suspected, failed) = verdicts(m);
     match n.opinion {
-        Opinion::Failed => (by("FAIL"), Ink::Bad),
-        Opinion::Suspected => (by("PFAIL"), Ink::Warn),
+        Opinion::Failed => (by(failed), Ink::Bad),
+        Opinion::Suspected => (by(suspected), Ink::Warn),
         Opinion::Stranger => ("handshake".to_string(), Ink::Paused),
         Opinion::Unknown => (m.say(words::UNKNOWN).to_string(), Ink::Faint),
         Opinion::Fine if n.is_observer => match n.state_ok {

@@ -7,11 +7,11 @@ use super::events::{causes, origin};
 use super::{chart, padded, popup, put_line};
 use crate::scenario::lesson::glossary::{GLOSSARY, Term};
 use crate::trace::text::Topic;
-use crate::tui::keys::{Group, KEYMAP, PICTURE_KEYS};
+use crate::tui::keys::{Action, Group, KEYMAP};
 use crate::tui::lesson::wrap::{width as columns, wrap};
 use crate::tui::text::{about, seconds};
 use crate::tui::words::{self, Localized, localized};
-use crate::tui::{console::ACTS, layout::Areas, model::Model, panel::Panel, theme::Ink};
+use crate::tui::{console, layout::Areas, model::Model, panel::Panel, theme::Ink};
 
 /// Minimum screen width for laying out the help in two columns.
 const WIDE: u16 = 110;
@@ -80,8 +80,9 @@ fn two_columns(keys: usize, signs: usize) -> usize {
     (keys + signs).div_ceil(2).max(signs)
 }
 
-/// Draws the help: the keys by group, then a legend of the symbols. `skip` is the scroll position.
-pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
+/// Draws the help: its first page at position 0, then all keys by group and a legend of the symbols.
+pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, position: u16) {
+    let Some(skip) = position.checked_sub(1) else { return first_page(m, frame, all) };
     let two = all.width >= WIDE;
     let (width, column) = help_columns(all.width);
     let (mut keys, signs) = (key_lines(m, column), sign_lines(m, column));
@@ -99,16 +100,36 @@ pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, skip: u16) {
     }
 }
 
-/// Returns the keyboard shortcuts, by group. If the picture of the cluster is visible, the most
-/// useful shortcuts come first.
-fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
-    let first = PICTURE_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a));
-    let first = m.has_picture().then(|| (words::FIRST_KEYS, first.collect::<Vec<_>>()));
-    let groups = Group::ALL.map(|g| (g.title(), KEYMAP.iter().filter(|b| b.group == g).collect()));
+/// Draws the first page of the help, which has only the keys that a newcomer needs.
+fn first_page(m: &Model, frame: &mut Frame<'_>, all: Rect) {
+    let width = all.width.min(78);
+    let column = usize::from(width).saturating_sub(2);
     let mut lines = Vec::new();
-    for (title, keys) in first.into_iter().chain(groups) {
-        lines.push(m.theme.line(format!(" {}", m.say(title)), Ink::Accent));
-        lines.extend(keys.iter().flat_map(|b| pair(m, &b.keys_in(m.lang), m.say(b.help), column)));
+    for binding in FIRST_KEYS.iter().filter_map(|a| KEYMAP.iter().find(|b| b.action == *a)) {
+        if binding.action == Action::NodeDown {
+            let arrows = if m.has_picture() { "← ↑ ↓ →" } else { "↑ ↓" };
+            lines.extend(pair(m, arrows, m.say(localized("select a node", "选择节点")), column));
+        } else {
+            lines.extend(pair(m, &binding.keys[0].name(m.lang), m.say(binding.help), column));
+        }
+    }
+    let more = localized("  Press ↓ for all keys and symbols.", "  按 ↓ 查看全部按键与符号。");
+    lines.push(m.theme.line(m.say(more), Ink::Accent));
+    let size = (width, lines.len() as u16 + 2);
+    let inside = popup(m.theme, frame, all, size, m.say(words::FIRST_KEYS));
+    frame.render_widget(Text::from(lines), inside);
+}
+
+/// Returns the keyboard shortcuts that apply to the deployment, by group.
+fn key_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for group in Group::ALL {
+        lines.push(m.theme.line(format!(" {}", m.say(group.title())), Ink::Accent));
+        for binding in KEYMAP.iter().filter(|b| b.group == group) {
+            if m.is_cluster() || !binding.action.needs_cluster() {
+                lines.extend(pair(m, &binding.keys_in(m.lang), m.say(binding.help), column));
+            }
+        }
     }
     lines
 }
@@ -118,45 +139,65 @@ fn sign_lines(m: &Model, column: usize) -> Vec<Line<'static>> {
     let explain = |(sign, means): (&str, Localized)| pair(m, sign, m.say(means), column);
     let mut lines = vec![title(words::SIGNS_CHART)];
     lines.extend(LANE_SIGNS.into_iter().flat_map(explain));
+    if m.is_cluster() {
+        lines.extend(CLUSTER_SIGNS.into_iter().flat_map(explain));
+    } else if m.timeline().world().plan.has_sentinels() {
+        lines.extend(SENTINEL_SIGNS.into_iter().flat_map(explain));
+    }
     for (kind, means) in chart::MARKS {
         lines.extend(explain((&chart::mark(kind).1.to_string(), means)));
     }
-    lines.push(title(words::SIGNS_SLOTS));
-    lines.extend(SLOT_SIGNS.into_iter().flat_map(explain));
+    if m.is_cluster() {
+        lines.push(title(words::SIGNS_SLOTS));
+        lines.extend(SLOT_SIGNS.into_iter().flat_map(explain));
+    }
     lines.push(title(words::SIGNS_EVENTS));
     for topic in Topic::ALL {
-        lines.extend(explain((&topic.mark().to_string(), words::topic(topic))));
+        let name = match topic {
+            Topic::State if !m.is_cluster() => continue,
+            Topic::Role if !m.is_cluster() => localized("roles", "角色"),
+            _ => words::topic(topic),
+        };
+        lines.extend(explain((&topic.mark().to_string(), name)));
     }
     lines
 }
 
-const LANE_SIGNS: [(&str, Localized); 8] = [
+const FIRST_KEYS: [Action; 12] = [
+    Action::Proceed,
+    Action::PlayPause,
+    Action::NodeDown,
+    Action::KillOrStart,
+    Action::Acts,
+    Action::Console,
+    Action::Undo,
+    Action::Picture,
+    Action::Lessons,
+    Action::LessonWords,
+    Action::Back,
+    Action::Quit,
+];
+
+#[rustfmt::skip]
+const LANE_SIGNS: [(&str, Localized); 4] = [
     ("━ ─", localized("master, replica", "正常的主节点、从节点")),
-    (
-        "▁ ▆",
-        localized(
-            "PFAIL: suspected by few or many nodes",
-            "疑似下线（PFAIL）：被少数、多数节点怀疑",
-        ),
-    ),
+    ("·", localized("not running", "没有运行")),
+    ("∘ ↓", localized("loading its data; full sync from its master", "启动并加载数据；接收主节点的全部数据")),
+    ("╌ ≈", localized("paused; busy with a slow command", "被暂停；被一条慢命令占用")),
+];
+#[rustfmt::skip]
+const CLUSTER_SIGNS: [(&str, Localized); 4] = [
+    ("▁ ▆", localized("PFAIL: suspected by few or many nodes", "疑似下线（PFAIL）：被少数、多数节点怀疑")),
+    ("▄", localized("in a node's view: PFAIL in its own opinion", "某个节点的视角：它自己认为疑似下线（PFAIL）")),
     ("█", localized("FAIL: a majority of masters agreed", "已下线（FAIL）：多数主节点已认定")),
     ("×", localized("reports cluster_state:fail", "它报告 cluster_state:fail")),
-    ("·", localized("not running", "没有运行")),
-    (
-        "∘ ↓",
-        localized(
-            "loading its data; full sync from its master",
-            "启动并加载数据；接收主节点的全部数据",
-        ),
-    ),
-    (
-        "▄",
-        localized(
-            "in a node's view: PFAIL in its own opinion",
-            "某个节点的视角：它自己认为疑似下线（PFAIL）",
-        ),
-    ),
-    ("╌ ≈", localized("paused; busy with a slow command", "被暂停；被一条慢命令占用")),
+];
+#[rustfmt::skip]
+const SENTINEL_SIGNS: [(&str, Localized); 4] = [
+    ("┄", localized("sentinel", "哨兵")),
+    ("▁ ▆", localized("SDOWN for few or many sentinels", "主观下线（SDOWN）：少数、多数哨兵这样认为")),
+    ("▄", localized("in a sentinel's view: SDOWN in its own opinion", "某个哨兵的视角：它自己认为主观下线（SDOWN）")),
+    ("█", localized("ODOWN: a quorum of sentinels agreed", "客观下线（ODOWN）：认定的哨兵数达到 quorum")),
 ];
 const SLOT_SIGNS: [(&str, Localized); 4] = [
     (
@@ -170,11 +211,11 @@ const SLOT_SIGNS: [(&str, Localized); 4] = [
     (
         "×",
         localized(
-            "the owner has failed (FAIL); in the actual state, it does not respond",
+            "the owner is down: FAIL in a node's view, or not responding in the actual state",
             "负责节点已下线（FAIL）；在实际情况里：它没有回应",
         ),
     ),
-    ("·", localized("no owner", "没有负责节点")),
+    ("·", localized("no owner: not assigned to any node", "没有负责节点：尚未分配")),
 ];
 
 /// Formats a key or symbol next to its meaning, wrapped to `width`.
@@ -206,11 +247,12 @@ pub fn panels(m: &Model, frame: &mut Frame<'_>, all: Rect) {
 /// Draws the menu of actions on the selected node, in two columns if there is space.
 pub fn acts(m: &Model, frame: &mut Frame<'_>, all: Rect) {
     let two = all.width >= 76;
-    let rows = if two { ACTS.len().div_ceil(2) } else { ACTS.len() };
+    let acts: Vec<_> = console::acts(m.is_cluster()).collect();
+    let rows = if two { acts.len().div_ceil(2) } else { acts.len() };
     let width = if two { 74 } else { 40 };
     let name = words::ACTS.with(m.lang, &[&m.node_name(m.node)]);
     let inside = popup(m.theme, frame, all, (width, rows as u16 + 2), &name);
-    for (i, (key, what, _)) in ACTS.iter().enumerate() {
+    for (i, (key, what, _)) in acts.into_iter().enumerate() {
         let (column, row) = (i / rows, i % rows);
         let area = Rect { x: inside.x + column as u16 * 36, width: inside.width.min(36), ..inside };
         let line = vec![

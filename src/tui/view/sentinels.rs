@@ -4,7 +4,7 @@ use ratatui::text::Line;
 use ratatui::{Frame, layout::Rect};
 
 use super::{bar, lines, padded};
-use crate::tui::words::{self, localized};
+use crate::tui::words::{self, Localized, localized};
 use crate::tui::{model::Model, text::about, theme::Ink};
 use crate::world::probe::sentinels::{GroupView, SentinelView};
 use crate::world::probe::view::Process;
@@ -48,12 +48,27 @@ fn sentinel_box(m: &Model, s: &SentinelView, width: u16) -> Vec<Line<'static>> {
     out
 }
 
+/// Translates the name that Sentinel has for the state of a failover.
+fn failover_state(name: &'static str) -> Localized {
+    let zh = match name {
+        "none" => "无",
+        "wait_start" => "等待当选",
+        "select_slave" => "挑选从节点",
+        "send_slaveof_noone" => "发送提升命令",
+        "wait_promotion" => "等待提升完成",
+        "reconf_slaves" => "重新配置从节点",
+        "update_config" => "更新配置",
+        other => other,
+    };
+    localized(name, zh)
+}
+
 /// Appends lines describing a master and its replicas, as seen by the sentinel `me`.
 fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'static>>) {
     let t = m.theme;
     let (down, ink) = match (g.master.o_down, g.master.s_down) {
-        (true, _) => ("O_DOWN", Ink::Bad),
-        (_, true) => ("S_DOWN", Ink::Warn),
+        (true, _) => ("ODOWN", Ink::Bad),
+        (_, true) => ("SDOWN", Ink::Warn),
         _ => ("ok", Ink::Good),
     };
     let master =
@@ -69,8 +84,8 @@ fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'
     let state_ink = if g.in_failover { Ink::Warn } else { Ink::Faint };
     let promoted = g.promoted.as_ref().map_or(String::new(), |p| format!(" {p}"));
     out.push(Line::from(vec![
-        t.span(m.say(localized("  state ", "  状态 ")), Ink::Faint),
-        t.span(format!("{}{promoted}", g.state), state_ink),
+        t.span(m.say(localized("  failover: ", "  故障转移：")), Ink::Faint),
+        t.span(format!("{}{promoted}", m.say(failover_state(g.state))), state_ink),
         t.span(epoch, Ink::Faint),
     ]));
     let others = g.sentinels.iter().filter_map(|s| Some((&s.name, s.voted_for.as_ref()?)));
@@ -98,7 +113,7 @@ fn group(m: &Model, me: &String, g: &GroupView, width: u16, out: &mut Vec<Line<'
         out.push(Line::from(spans));
     }
     for r in &g.replicas {
-        let (word, ink) = if r.s_down { ("S_DOWN", Ink::Warn) } else { ("ok", Ink::Good) };
+        let (word, ink) = if r.s_down { ("SDOWN", Ink::Warn) } else { ("ok", Ink::Good) };
         let link = if r.link_up { "" } else { m.say(localized(" link down", " 链路断开")) };
         let more = localized("offset {0} priority {1}{2}", "偏移量 {0} 优先级 {1}{2}");
         out.push(Line::from(vec![

@@ -114,6 +114,9 @@ fn row(m: &Model, i: usize, n: &NodeView, tree: &str) -> Line<'static> {
         return Line::from(spans);
     }
     match n.role {
+        Role::Unknown if !n.process.runs() && !m.is_cluster() => {
+            spans.push(t.span(m.say(localized("not running", "没有运行")), Ink::Faint));
+        }
         Role::Unknown if !n.process.runs() => {
             let (slots, ranges) = (format!("{:>5}", owned(m, i)), format!("{:<13}", ranges(m, i)));
             let text = localized("{0} slots {1} not running", "{0} 个槽 {1} 没有运行")
@@ -269,7 +272,12 @@ fn broken_links(m: &Model) -> Vec<Line<'static>> {
         "{0} of {1} pairs have both connections, {2} are transferring data",
         "{1} 对节点中有 {0} 对两条连接都在，{2} 对正在传数据",
     );
-    let mut out = vec![head(m, m.say(LINKS), &counts.with(m.lang, &[&whole, &all.len(), &moving]))];
+    // Only the cluster bus has two connections for each pair.
+    let mut summary = String::new();
+    if m.is_cluster() {
+        summary = counts.with(m.lang, &[&whole, &all.len(), &moving]);
+    }
+    let mut out = vec![head(m, m.say(LINKS), &summary)];
     for l in all.iter().filter(|l| l.cut[0] || l.cut[1] || l.slow.0 > 0).take(40) {
         let what = m.say(if l.cut[0] || l.cut[1] { CUT } else { SLOW });
         let text = localized("   {0} and {1}: {2}", "   {0} 与 {1}：{2}")

@@ -69,9 +69,9 @@ fn link_state(state: LinkState) -> Localized {
         LinkState::Connect => localized("not opened yet", "待建立"),
         LinkState::Connecting => localized("connecting", "正在连接"),
         LinkState::ReceivePing => localized("waiting for PONG", "等待 PONG"),
-        LinkState::ReceiveAuth => localized("waiting for the reply to AUTH", "等待 AUTH 的回答"),
+        LinkState::ReceiveAuth => localized("waiting for the reply to AUTH", "等待 AUTH 的响应"),
         LinkState::Replconf(_) => localized("sending REPLCONF", "正在发送 REPLCONF"),
-        LinkState::ReceivePsync => localized("waiting for the reply to PSYNC", "等待 PSYNC 的回答"),
+        LinkState::ReceivePsync => localized("waiting for the reply to PSYNC", "等待 PSYNC 的响应"),
         LinkState::Transfer => localized("receiving a full copy", "正在接收全部数据"),
         LinkState::Connected => localized("up", "正常"),
     }

@@ -527,7 +527,7 @@ fn health(
     let (slots_pfail, slots_fail) = (count(SlotState::Suspected), count(SlotState::Failed));
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
     let counts = [
-        (slots_fail, localized("{0} slots have no available owner", "{0} 个槽没有可用的负责节点")),
+        (slots_fail, localized("the owner of {0} slots is down", "{0} 个槽的负责节点已下线")),
         (SLOTS - slots_assigned, localized("{0} slots have no owner", "{0} 个槽没有负责节点")),
         (
             slots_pfail,

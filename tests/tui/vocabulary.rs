@@ -1,0 +1,141 @@
+//! The words behind Tab: they suit the kind of deployment, and they agree with what is shown.
+
+use std::path::Path;
+
+use ratatui::crossterm::event::KeyCode;
+use slotscope::scenario::lesson::Lang;
+use slotscope::trace::{Fact, HostId, Level};
+use slotscope::tui::model::Overlay;
+use slotscope::tui::{Model, panel::Panel};
+use slotscope::world::probe::view::Observer;
+
+use super::futures::{go, key, line, play};
+use super::{draw, rows, settle, type_keys};
+
+const CLUSTER: &str = "@/cluster/sandbox.toml";
+const SENTINEL: &str = "@/sentinel/sandbox.toml";
+
+fn screen(m: &Model) -> String {
+    rows(&draw(m)).join("\n")
+}
+
+/// Returns the words of Redis Cluster that a text contains.
+fn cluster_words(text: &str) -> Vec<&'static str> {
+    let words = text.to_lowercase();
+    // A Chinese character takes two cells, of which the second is blank.
+    let chinese = text.replace(' ', "");
+    let mut found = Vec::new();
+    let english =
+        ["slot", "cluster", "epoch", "pfail", "gossip", "shard", "answered with an error"];
+    found.extend(english.into_iter().filter(|word| words.contains(word)));
+    found
+        .extend(["FAIL", "槽", "集群", "纪元", "分片"].into_iter().filter(|w| chinese.contains(w)));
+    found
+}
+
+/// Returns every panel and popup at this moment, and all events so far.
+fn everything(m: &mut Model) -> Vec<String> {
+    let mut texts = Vec::new();
+    for panel in Panel::of(m) {
+        m.show_panel(panel);
+        settle(m);
+        texts.push(screen(m));
+    }
+    for overlay in [Overlay::Help(0), Overlay::Help(1), Overlay::Acts, Overlay::Panels] {
+        m.overlay = overlay;
+        texts.push(screen(m));
+    }
+    m.overlay = Overlay::None;
+    texts.extend(m.record().iter().map(|event| m.words(event)));
+    texts
+}
+
+/// Kills the first node, and returns the Cluster words on the screens before and after that.
+fn survey(mut m: Model) -> Vec<String> {
+    m.size = (200, 110);
+    let mut texts = everything(&mut m);
+    go(&mut m, 1_000);
+    type_keys(&mut m, "1K");
+    line(&mut m, "help");
+    for (ms, lang) in [(6_100, Lang::En), (6_200, Lang::Zh), (12_000, Lang::En)] {
+        go(&mut m, ms);
+        m.lang = lang;
+        for observer in [Observer::Truth, Observer::Node(HostId(m.nodes() as u32 - 1))] {
+            m.observer = observer;
+            texts.extend(everything(&mut m));
+        }
+    }
+    let has_sentinels = m.timeline().world().plan.has_sentinels();
+    let mut found = Vec::new();
+    for row in texts.iter().flat_map(|text| text.lines()) {
+        let mut words = cluster_words(row);
+        // Sentinels number their elections with epochs too. The table of nodes leaves them out.
+        if has_sentinels && !row.contains("role") && !row.contains("healthy") {
+            words.retain(|word| !matches!(*word, "epoch" | "纪元"));
+        }
+        if !words.is_empty() {
+            found.push(format!("{words:?} in {row}"));
+        }
+    }
+    found.sort();
+    found.dedup();
+    found
+}
+
+#[test]
+fn only_a_cluster_has_the_words_of_cluster() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("standalone.toml");
+    let text = "title = 'Two servers'\nend = '20s'\n[replication]\nreplicas = 1\n\
+                [[client]]\nkind = 'app'\n";
+    std::fs::write(&file, text).expect("a file");
+    for scenario in [file.as_path(), Path::new(SENTINEL)] {
+        let found = survey(play(scenario.to_str().expect("a plain path")));
+        assert!(found.is_empty(), "{:#?}", &found[..found.len().min(20)]);
+    }
+    let of_cluster = everything(&mut play(CLUSTER)).concat();
+    assert!(cluster_words(&of_cluster).len() >= 4, "the search finds the words where they are");
+}
+
+#[test]
+fn headlines_leave_out_the_formation_and_successful_writes() {
+    let mut m = play(CLUSTER);
+    go(&mut m, 2_000);
+    let formed = m.timeline().formed_at().expect("formed");
+    let noise = |m: &Model| {
+        let events = || m.listed.iter().map(|&i| &m.record()[i]);
+        let writes = events().any(|e| matches!(e.fact, Fact::WriteAccepted { .. }));
+        (events().any(|e| e.at < formed), writes)
+    };
+    assert_eq!(noise(&m), (false, false));
+    type_keys(&mut m, "M");
+    assert_eq!((m.filter.level, noise(&m)), (Level::Notice, (true, true)));
+}
+
+#[test]
+fn nodes_with_different_states_do_not_agree() {
+    let mut m = play(CLUSTER);
+    m.show_panel(Panel::Beliefs);
+    go(&mut m, 1_000);
+    assert!(screen(&m).contains("all running nodes agree"), "{}", screen(&m));
+    assert!(screen(&m).contains("M2 master with epoch 2"), "{}", screen(&m));
+    // A master that has just restarted reports `fail` for two seconds.
+    line(&mut m, "restart n1");
+    go(&mut m, 2_500);
+    assert!(screen(&m).contains("they report different states"), "{}", screen(&m));
+}
+
+#[test]
+fn the_first_page_of_the_help_is_for_newcomers() {
+    let mut m = play(CLUSTER);
+    m.size = (80, 24);
+    type_keys(&mut m, "?");
+    assert!(screen(&m).contains("kill the selected node"), "{}", screen(&m));
+    assert!(screen(&m).contains("Press ↓ for all keys") && !screen(&m).contains("serverCron"));
+    let mut rest = String::new();
+    for _ in 0..12 {
+        key(&mut m, KeyCode::PageDown);
+        rest += &screen(&m);
+    }
+    assert!(rest.contains("serverCron") && screen(&m).contains("replication"), "{rest}");
+}
