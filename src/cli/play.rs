@@ -204,7 +204,7 @@ pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
 }
 
 pub(super) fn model(s: &Scenario, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
-    Model::new(Arc::clone(&s.plan), seed, Some(s.script.end), theme, size)
+    Model::new(Arc::clone(&s.plan), seed, Some(s.script.end), theme, size).with_picture()
 }
 
 fn is_terminal() -> bool {

@@ -6,7 +6,8 @@
 use std::sync::Arc;
 
 use crate::base::{Dur, Localized, SimTime};
-use crate::check::{Book, Cause, Ledger, ledger, ledger::longest_gaps};
+use crate::check::ledger::{WriteSet, longest_gaps, lost_writes};
+use crate::check::{Book, Cause, Ledger, ledger};
 use crate::explain::sentinel::{self, Outcome};
 use crate::explain::{self, Failover};
 use crate::trace::{Event, Fact, Level, sentinel::Kind};
@@ -46,6 +47,8 @@ pub struct Accounts {
     /// Like `pages`, but separately for each client. Recorded only if there are 2 to [`SEPARATE`]
     /// clients.
     by_client: Vec<(SimTime, Vec<Ledger>)>,
+    /// The lost writes, recorded whenever their number changes.
+    lost: Vec<(SimTime, WriteSet)>,
     /// The longest outage so far, recorded whenever it changes.
     outages: Vec<(SimTime, Dur)>,
     takeovers: Vec<Takeover>,
@@ -65,6 +68,7 @@ impl Accounts {
             actions: timeline.actions().len(),
             pages: Vec::new(),
             by_client: Vec::new(),
+            lost: Vec::new(),
             outages: Vec::new(),
             takeovers: Vec::new(),
             explained: 0,
@@ -94,6 +98,11 @@ impl Accounts {
 
     pub fn at(&self, t: SimTime) -> Option<&Ledger> {
         last_before(&self.pages, t)
+    }
+
+    /// Returns the writes that have been lost by time `t`, if there are any.
+    pub(crate) fn lost_at(&self, t: SimTime) -> Option<&WriteSet> {
+        last_before(&self.lost, t)
     }
 
     /// Returns the write counts of each client in plan order, or `None` if there is only one client
@@ -183,7 +192,11 @@ impl Accounts {
     }
 
     fn page(&mut self, world: &World, book: &Book) {
-        put(&mut self.pages, world.now(), ledger(world, book, None));
+        let counts = ledger(world, book, None);
+        if counts.lost != self.pages.last().map_or(0, |(_, before)| before.lost) {
+            self.lost.push((world.now(), lost_writes(world, book)));
+        }
+        put(&mut self.pages, world.now(), counts);
         if (2..=SEPARATE).contains(&self.clients()) {
             let each = self.plan.clients.iter().map(|c| ledger(world, book, Some(&c.name)));
             put(&mut self.by_client, world.now(), each.collect());

@@ -1,8 +1,9 @@
 //! The home screen. It shows a running cluster to experiment with, and suggests the learner's next
 //! lesson or, after a failover, the failover lesson.
 
-use super::model::{Model, scene::Scene};
+use super::model::Model;
 use super::picker::Entry;
+use crate::player::stage::Situation;
 
 /// Name of the lesson about automatic failover.
 const EXPLAINS: &str = "lessons/18-automatic-failover";
@@ -47,8 +48,10 @@ impl Offers {
 impl Model {
     /// Returns the lesson that the Enter key currently opens.
     pub(crate) fn offer(&self) -> Option<&Offer> {
-        match self.scene {
-            Scene::Recovered { .. } | Scene::Returned { .. } if !self.shot.slots.is_empty() => {
+        match self.situation() {
+            Situation::Recovered { .. } | Situation::Returned { .. }
+                if !self.shot.slots.is_empty() =>
+            {
                 self.offers.explains.as_ref().or(self.offers.next.as_ref())
             }
             _ => self.offers.next.as_ref(),

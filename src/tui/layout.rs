@@ -1,4 +1,4 @@
-//! The screen layout, used for both drawing and mouse hit-testing.
+//! The layout of the details behind Tab, used for both drawing and mouse hit-testing.
 
 use ratatui::layout::{Position, Rect};
 use ratatui::text::Span;
@@ -54,6 +54,7 @@ impl Column {
 
 /// The parts of the screen. Hidden parts have height 0.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Areas {
     pub header: Rect,
     pub voice: Rect,
@@ -82,34 +83,6 @@ pub struct Areas {
     pub first_event: usize,
     pub inspector: Rect,
     pub footer: Rect,
-    /// Areas of the cluster picture. If it is shown, it replaces the slots, the nodes and the
-    /// chart.
-    pub(crate) picture: Option<Picture>,
-}
-
-/// The layout of the cluster picture.
-#[derive(Clone, Debug)]
-pub(crate) struct Picture {
-    /// For each shard, the areas of its heading, its nodes and its write bars.
-    pub columns: Vec<(Rect, Vec<Rect>, Rect)>,
-    /// Whether nodes have borders.
-    pub boxed: bool,
-    /// The middle row of each gap between rows of nodes. If there is only one row of nodes, the gap
-    /// is below it.
-    pub gaps: Vec<u16>,
-    /// The legend row for the bars. Its height is zero if there are no bars or it doesn't fit.
-    pub label: Rect,
-    /// The area that lists the steps of the last failover.
-    pub steps: Rect,
-}
-
-impl Picture {
-    /// Returns the index of the node at screen position `at`.
-    pub fn node_at(&self, m: &Model, at: Position) -> Option<usize> {
-        let columns = self.columns.iter().zip(&m.shards);
-        let mut nodes = columns.flat_map(|((_, nodes, _), s)| nodes.iter().zip(&s.nodes));
-        nodes.find(|(r, _)| r.contains(at)).map(|(_, node)| *node)
-    }
 }
 
 impl Areas {
@@ -129,140 +102,8 @@ const WIDE: u16 = 140;
 /// chart.
 const LOW: u16 = 34;
 
-/// Maximum width of the cluster picture.
-const PAGE: u16 = 156;
-/// Number of rows above the picture for text that explains the situation. Lessons omit them and use
-/// their own captions.
-const GUIDE: u16 = 3;
-/// Number of steps in a failover.
-const STEPS: u16 = 6;
-/// Width of the longest description of a failover step.
-const STEP: u16 = 64;
-/// Minimum number of rows for a panel below the picture.
-const PANEL: u16 = 10;
-/// Minimum screen width for showing the event list next to the failover steps.
-const BESIDE: u16 = 110;
-
-/// Returns the layout for the cluster picture, or `None` if the picture is turned off or doesn't
-/// fit.
-fn picture(m: &Model) -> Option<Areas> {
-    if !m.wants_picture() {
-        return None;
-    }
-    let screen = m.area();
-    let (w, h) = (screen.width, screen.height);
-    let guide = if m.muted { 0 } else { GUIDE };
-    let has_panel = m.panel != Panel::Events;
-    let deep = m.shards.iter().map(|s| s.nodes.len()).max().unwrap_or(1) as u16;
-    let gaps = (deep - 1).max(1);
-    // At minimum, the picture needs a row for each node in the largest shard, one for each gap
-    // between them, one for the heading and one for client writes.
-    let writes = u16::from(m.has_writers());
-    let room = h.checked_sub(2 + guide)?.checked_sub(deep + gaps + 1 + writes)?;
-    let lower = match has_panel {
-        true => PANEL,
-        false if room < STEPS => 0,
-        false => STEPS,
-    };
-    let mut spare = room.checked_sub(lower)?;
-    let width = w.saturating_sub(4).min(PAGE);
-    let page = Rect { x: (w - width) / 2, y: 0, width, height: h };
-    let n = (m.shards.len() as u16).max(1);
-    let column = (page.width + 2).checked_div(n)?.saturating_sub(2);
-    if column < 9 {
-        return None;
-    }
-    // Hand out the spare rows in priority order, which is the order of the calls below. Any left
-    // over go to the area under the picture.
-    let mut take = |each: u16, rows: u16| {
-        let n = (spare / each).min(rows);
-        spare -= n * each;
-        n
-    };
-    let label = take(1, writes);
-    let boxed = column >= 16 && take(2 * deep, 1) > 0;
-    let mut bars = writes + take(1, writes);
-    let mut inside = 1 + if boxed { take(deep, 1) } else { 0 };
-    let air = take(1, 1);
-    let mut gap = 1;
-    if !has_panel {
-        gap += take(gaps, 2);
-        bars += take(1, 3 * writes);
-        inside += if boxed { take(deep, 1) } else { 0 };
-        bars += take(1, 4 * writes);
-    }
-    let node = inside + if boxed { 2 } else { 0 };
-    let top = 1 + guide;
-    let first = top + 1;
-    let bottom = first + deep * node + gaps * gap;
-    let columns = m.shards.iter().enumerate().map(|(i, s)| {
-        let at = Rect { x: page.x + i as u16 * (column + 2), width: column, y: top, height: 1 };
-        let nodes = (0..s.nodes.len() as u16).map(|row| Rect {
-            y: first + row * (node + gap),
-            height: node,
-            ..at
-        });
-        (at, nodes.collect(), Rect { y: bottom, height: bars, ..at })
-    });
-    let below = bottom + bars + label + air;
-    let rest = Rect { y: below, height: (h - 1).saturating_sub(below), ..page };
-    let none = Rect { y: h - 1, height: 0, ..screen };
-    let (steps, log) = match (has_panel, page.width >= BESIDE) {
-        (true, _) => (none, Rect { x: 0, width: w, ..rest }),
-        (_, true) => {
-            let left = (page.width / 2).max(STEP);
-            let log = Rect { x: page.x + left + 2, width: page.width - left - 2, ..rest };
-            (Rect { width: left, ..rest }, log)
-        }
-        _ => {
-            let used = lower.min(rest.height);
-            let log =
-                Rect { y: below + used + 1, height: rest.height.saturating_sub(used + 1), ..rest };
-            (Rect { height: used, ..rest }, if log.height > 2 { log } else { none })
-        }
-    };
-    let log_title = Rect { height: log.height.min(1), ..log };
-    let log_rows =
-        Rect { y: log.y + log_title.height, height: log.height - log_title.height, ..log };
-    Some(Areas {
-        header: Rect { height: 1, ..screen },
-        voice: Rect { y: 1, height: guide, ..page },
-        slots_title: none,
-        slots: none,
-        nodes_title: none,
-        table_head: none,
-        node_rows: none,
-        first_node: 0,
-        columns: Vec::new(),
-        chart: none,
-        phases: none,
-        log_title,
-        log_rows,
-        panel_rows: None,
-        tabs: if has_panel { tabs(m, log_title) } else { Vec::new() },
-        // End the list at the current event, so that later ones don't give away the result of a
-        // vote that is still on screen.
-        first_event: (m.current_row() + 1).saturating_sub(usize::from(log_rows.height)),
-        inspector: none,
-        footer: Rect { y: h - 1, height: 1, ..screen },
-        picture: Some(Picture {
-            columns: columns.collect(),
-            boxed,
-            gaps: (0..gaps).map(|row| first + row * (node + gap) + node + gap / 2).collect(),
-            label: Rect { y: bottom + bars, height: label, ..page },
-            steps,
-        }),
-    })
-}
-
-/// Returns the screen layout: the cluster picture if it is turned on and fits, otherwise the
-/// tables.
+/// Returns the layout of the details: the slots, the nodes, the chart and a panel.
 pub fn areas(m: &Model) -> Areas {
-    picture(m).unwrap_or_else(|| tables(m))
-}
-
-/// Returns the table layout, which shows the slots, the nodes and the chart.
-fn tables(m: &Model) -> Areas {
     let screen = m.area();
     let (w, h) = (screen.width, screen.height);
     let mut y = 0;
@@ -360,7 +201,6 @@ fn tables(m: &Model) -> Areas {
         first_event: first_event(m, usize::from(log_rows.height)),
         inspector,
         footer,
-        picture: None,
     }
 }
 

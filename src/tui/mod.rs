@@ -20,6 +20,7 @@ pub mod picker;
 pub mod picture;
 mod run;
 pub mod session;
+pub(crate) mod stage;
 pub mod theme;
 pub mod view;
 pub mod words;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use smallvec::SmallVec;
 
 use super::owners::{Move, Owners, Process};
-use super::{Cause, Ledger, clients};
+use super::{Cause, Ledger, WriteSet, clients};
 use crate::base::{SimTime, SparseVec};
 use crate::check::shards::Shards;
 use crate::redis::data::keyspace::Object;
@@ -57,6 +57,14 @@ pub(super) struct Cut {
     pub was_reachable: bool,
     /// Whether the new owner had restarted, and not synchronised with a master since.
     pub was_restarted: bool,
+}
+
+/// What has become of an acknowledged write.
+#[derive(Clone, Copy)]
+pub(super) enum Fate {
+    Kept,
+    Unserved,
+    Lost(Cause),
 }
 
 /// The kind of a node's last fault.
@@ -412,29 +420,32 @@ impl Book {
             }
             return;
         }
-        let ClientSpec::Writer { node, key, .. } = &c.spec else { return };
-        let by = w.last_host_at(*node);
         out.sent += c.writes.len() as u64;
         for (i, write) in c.writes.iter().enumerate() {
-            let Some((at, outcome)) = write.done else { continue };
-            match outcome {
-                Outcome::Refused => out.refused += 1,
-                Outcome::Unknown => out.unknown += 1,
-                Outcome::Acked => {
-                    out.acked += 1;
-                    let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
-                    match self.owners.of(write.slot).filter(|&o| self.owners.serves(w, o)) {
-                        None if self.is_erased(w, write.slot) && !has_copy() => {
-                            out.lose(Cause::EmptyRestart, 1);
-                        }
-                        None => out.unserved += 1,
-                        Some(o) if has_member(w, o, key, i) => {}
-                        Some(_) => {
-                            let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                            out.lose(self.killer(by, write.slot, at, self.survived(host, i)), 1);
-                        }
-                    }
-                }
+            match write.done {
+                Some((_, Outcome::Refused)) => out.refused += 1,
+                Some((_, Outcome::Unknown)) => out.unknown += 1,
+                Some((_, Outcome::Acked)) => out.add_acked(self.fate(w, host, c, i)),
+                None => {}
+            }
+        }
+    }
+
+    /// Returns what has become of a writer's acknowledged write with index `i`.
+    fn fate(&self, w: &World, host: HostId, c: &Client, i: usize) -> Fate {
+        let write = &c.writes[i];
+        let (ClientSpec::Writer { node, key, .. }, Some((at, _))) = (&c.spec, write.done) else {
+            return Fate::Kept;
+        };
+        let has_copy = || copies(w, key.as_bytes()).any(|set| is_member(set, i));
+        match self.owners.of(write.slot).filter(|&o| self.owners.serves(w, o)) {
+            None if self.is_erased(w, write.slot) && !has_copy() => Fate::Lost(Cause::EmptyRestart),
+            None => Fate::Unserved,
+            Some(o) if has_member(w, o, key, i) => Fate::Kept,
+            Some(_) => {
+                let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
+                let by = w.last_host_at(*node);
+                Fate::Lost(self.killer(by, write.slot, at, self.survived(host, i)))
             }
         }
     }
@@ -450,22 +461,53 @@ impl Book {
         let acked = c.acks.len() as u64;
         let unknown = c.unacked.len() as u64;
         out.sent += c.sent;
-        out.acked += acked;
         out.unknown += unknown;
         out.refused += c.sent.saturating_sub(acked + unknown + c.under_way());
-        for (i, &(n, at, addr)) in c.acks.iter().enumerate() {
-            let key = format!("{}:{n}", c.spec.prefix);
-            let slot = key_slot(key.as_bytes());
-            let by = w.last_host_at(c.addrs[addr]);
-            match self.owners.of(slot).filter(|&o| self.owners.serves(w, o)) {
-                None => out.unserved += 1,
-                Some(o) if has_key(w, o, &key) => {}
-                Some(_) => {
-                    let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
-                    out.lose(self.killer(by, slot, at, self.survived(host, i)), 1);
+        for i in 0..c.acks.len() {
+            out.add_acked(self.fate_with_sentinels(w, host, c, i));
+        }
+    }
+
+    /// Like [`Book::fate`], for a Sentinel client.
+    fn fate_with_sentinels(&self, w: &World, host: HostId, c: &SentinelClient, i: usize) -> Fate {
+        let (n, at, addr) = c.acks[i];
+        let key = format!("{}:{n}", c.spec.prefix);
+        let slot = key_slot(key.as_bytes());
+        match self.owners.of(slot).filter(|&o| self.owners.serves(w, o)) {
+            None => Fate::Unserved,
+            Some(o) if has_key(w, o, &key) => Fate::Kept,
+            Some(_) => {
+                let at = SimTime(at.0.saturating_sub(w.plan.epoch_us));
+                let by = w.last_host_at(c.addrs[addr]);
+                Fate::Lost(self.killer(by, slot, at, self.survived(host, i)))
+            }
+        }
+    }
+
+    /// Returns the lost writes. The book must be closed.
+    pub(super) fn lost_writes(&self, w: &World) -> WriteSet {
+        let mut set = WriteSet::default();
+        for (host, c) in clients(w) {
+            if let (Some(app), Some(page)) = (c.app(), self.pages.get(&host)) {
+                for (&key, ranges) in &page.lost {
+                    for &(a, b) in ranges {
+                        set.add(host, key, (a, b), app.history.acked_between(key, a, b));
+                    }
+                }
+            }
+            for i in c.acked().filter(|&i| matches!(self.fate(w, host, c, i), Fate::Lost(_))) {
+                set.add_one(host, i);
+            }
+        }
+        for host in w.hosts.ids() {
+            let Some(c) = w.sentinel_client(host) else { continue };
+            for i in 0..c.acks.len() {
+                if matches!(self.fate_with_sentinels(w, host, c, i), Fate::Lost(_)) {
+                    set.add_one(host, i);
                 }
             }
         }
+        set
     }
 
     /// Returns whether the sentinels have replaced a healthy master, and have since made it a
@@ -615,7 +657,7 @@ fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
     at(p.host).max(target.map_or(0, at))
 }
 
-fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
+pub(super) fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {
     write_number(w.server(host).and_then(|s| s.db.get(&app.key(key))))
 }
 
@@ -649,6 +691,6 @@ fn has_member(w: &World, p: Process, key: &str, i: usize) -> bool {
     found.is_some_and(|value| is_member(value, i))
 }
 
-fn is_member(value: &Object, i: usize) -> bool {
+pub(super) fn is_member(value: &Object, i: usize) -> bool {
     matches!(value, Object::Set(set) if set.contains(i.to_string().as_bytes()))
 }

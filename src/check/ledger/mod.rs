@@ -12,6 +12,7 @@
 mod book;
 mod owners;
 mod prevention;
+mod write_set;
 
 use std::{borrow::Cow, collections::BTreeMap};
 
@@ -21,6 +22,8 @@ use crate::trace::HostId;
 use crate::world::{World, host::Program};
 
 pub use book::Book;
+use book::Fate;
+pub(crate) use write_set::{WriteSet, lost_writes, unreplicated};
 
 /// The reason why an acknowledged write was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -211,6 +214,14 @@ impl Ledger {
         self.unknown += c.unknown;
         self.reads += c.reads;
         self.stale_reads += c.stale_reads;
+    }
+    fn add_acked(&mut self, fate: Fate) {
+        self.acked += 1;
+        match fate {
+            Fate::Kept => {}
+            Fate::Unserved => self.unserved += 1,
+            Fate::Lost(cause) => self.lose(cause, 1),
+        }
     }
     fn lose(&mut self, cause: Cause, n: u64) {
         if n > 0 {

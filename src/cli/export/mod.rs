@@ -25,7 +25,7 @@ pub mod picture;
 /// A page or picture covers at most 7 days of the run and 100 million client commands. A page is
 /// limited to 256 MiB, and a recording to 20,000 frames.
 #[derive(Args, Debug)]
-#[command(group(ArgGroup::new("output").required(true).multiple(true).args(["html", "site", "deploy", "svg", "cast"])))]
+#[command(group(ArgGroup::new("output").required(true).multiple(true).args(["html", "site", "deploy", "svg", "cast", "animation"])))]
 pub struct ExportArgs {
     /// Scenario file, or name of a built-in scenario
     file: PathBuf,

@@ -1,5 +1,5 @@
-//! The player's screen as an SVG picture or as a terminal recording: `slotscope export --svg` and
-//! `--cast`.
+//! The player's screen as an SVG picture or as a terminal recording: `slotscope export --svg`,
+//! `--animation` and `--cast`.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -14,13 +14,15 @@ use crate::files;
 use crate::scenario::{Scenario, lesson::Lang};
 use crate::trace::HostId;
 use crate::tui::cast::{self, Recording, settle};
+use crate::tui::picture::Animation;
 use crate::tui::theme::{Depth, Palette, Theme};
 use crate::tui::{Model, Msg, panel::Panel, picture, text, update};
+use crate::tui::{home::Offers, library::Library, session::Catalog};
 use crate::world::probe::view::Observer;
 
 /// Capture or record the player's screen (same as `export --svg` and `--cast`)
 #[derive(Args, Debug)]
-#[command(group(ArgGroup::new("output").required(true).multiple(true).args(["svg", "cast"])))]
+#[command(group(ArgGroup::new("output").required(true).multiple(true).args(["svg", "cast", "animation"])))]
 pub struct ShotArgs {
     /// Scenario file, or name of a built-in scenario
     file: PathBuf,
@@ -36,6 +38,7 @@ pub struct ShotArgs {
 
 #[derive(Args, Debug)]
 #[command(next_help_heading = "Pictures and recordings")]
+#[command(group(ArgGroup::new("moving").multiple(true).args(["cast", "animation"])))]
 pub(super) struct PictureArgs {
     /// Write an SVG picture of the player's screen (`-` for standard output)
     #[arg(long, value_name = "OUT.svg")]
@@ -43,14 +46,19 @@ pub(super) struct PictureArgs {
     /// Write a recording for asciinema (`-` for standard output)
     #[arg(long, value_name = "OUT.cast")]
     cast: Option<PathBuf>,
+    /// Write an animated SVG picture at the player's own speed (`-` for standard output)
+    ///
+    /// It begins at time zero, and the options that change the view or the run apply at --at
+    #[arg(long, value_name = "OUT.svg")]
+    animation: Option<PathBuf>,
     /// Time of the picture, or start of the recording
     ///
     /// In seconds since the deployment was formed, or with a unit, such as 250ms
     #[arg(long, value_name = "TIME", default_value = "0", allow_hyphen_values = true)]
     at: String,
-    /// Panel in the lower half, such as votes. An unknown name lists all panels
-    #[arg(long, value_name = "PANEL", default_value = "events")]
-    view: String,
+    /// Show the details with this panel, such as events or votes. An unknown name lists all panels
+    #[arg(long, value_name = "PANEL")]
+    view: Option<String>,
     /// Show everything as this node sees it
     #[arg(long = "as", value_name = "NODE")]
     observer: Option<String>,
@@ -76,13 +84,13 @@ pub(super) struct PictureArgs {
     #[arg(long, value_parser = palette, default_value = "okabe-ito")]
     palette: Palette,
     /// End of the recording [default: the scenario's end]
-    #[arg(long, value_name = "TIME", requires = "cast")]
+    #[arg(long, value_name = "TIME", requires = "moving")]
     until: Option<String>,
     /// Playback speed of the recording, as a multiple of real time
     #[arg(long, value_name = "N", default_value_t = 1.0, requires = "cast")]
     speed: f64,
     /// Frames per second of the recording
-    #[arg(long, value_name = "N", default_value_t = 10, requires = "cast", value_parser = clap::value_parser!(u32).range(1..=60))]
+    #[arg(long, value_name = "N", default_value_t = 10, requires = "moving", value_parser = clap::value_parser!(u32).range(1..=60))]
     frames: u32,
 }
 
@@ -95,18 +103,29 @@ pub fn run(args: &ShotArgs) -> ExitCode {
 impl PictureArgs {
     /// Writes the picture and the recording, if requested.
     pub(super) fn draw(&self, s: &Scenario, seed: u64, lang: Lang) -> Result<(), String> {
-        if self.svg.is_none() && self.cast.is_none() {
+        let outputs = || self.svg.iter().chain(&self.cast).chain(&self.animation);
+        if outputs().next().is_none() {
             return Ok(());
         }
         let size = parse_size(&self.size)?;
         if !(self.speed.is_finite() && (0.001..=100_000.0).contains(&self.speed)) {
             return Err(format!("--speed {}: must be from 0.001 to 100000", self.speed));
         }
-        self.svg.iter().chain(&self.cast).try_for_each(|out| check_out(out))?;
+        outputs().try_for_each(|out| check_out(out))?;
         length::check(&s.plan, self.last_moment(s)?, "choose an earlier moment")?;
-        let mut m = model(s, seed, Theme::new(Depth::True).with(self.palette), size);
-        m.lang = lang;
-        settle(&mut m);
+        let theme = Theme::new(Depth::True).with(self.palette);
+        let player = || {
+            let mut m = model(s, seed, theme, size);
+            m.lang = lang;
+            settle(&mut m);
+            m
+        };
+        if let Some(out) = &self.animation {
+            let mut m = player();
+            m.offers = Offers::new(&Library::new(lang, theme, None).entries());
+            write_out(out, &self.animate(m)?)?;
+        }
+        let mut m = player();
         self.prepare(&mut m)?;
         if let Some(out) = &self.svg {
             write_out(out, &picture::picture(&m))?;
@@ -119,7 +138,7 @@ impl PictureArgs {
         let time =
             |option: &str, t: &str| text::parse_time(t).map_err(|e| format!("{option}: {e}"));
         let at = time("--at", &self.at)?.saturating_add(time("--then", &self.then)?.max(0));
-        let until = match (&self.cast, &self.until) {
+        let until = match (self.cast.as_ref().or(self.animation.as_ref()), &self.until) {
             (None, _) => 0,
             (_, Some(t)) => time("--until", t)?,
             (_, None) => s.script.end.0 as i64,
@@ -127,11 +146,26 @@ impl PictureArgs {
         Ok(Dur(at.max(until).max(0) as u64))
     }
 
+    /// Returns the end of the recording or the animation.
+    fn end(&self, m: &Model) -> Result<SimTime, String> {
+        match &self.until {
+            Some(t) => moment(m, t).map_err(|e| format!("--until: {e}")),
+            None => Ok(m.end()),
+        }
+    }
+
+    fn animate(&self, mut m: Model) -> Result<String, String> {
+        let at = moment(&m, &self.at).map_err(|e| format!("--at: {e}"))?;
+        let end = self.end(&m)?;
+        let mut animation = Animation::new(self.frames);
+        animation.play(&mut m, at)?;
+        self.prepare(&mut m)?;
+        animation.play(&mut m, end)?;
+        Ok(animation.finish(&m))
+    }
+
     fn record(&self, m: &mut Model, out: &Path) -> Result<(), String> {
-        let to = match &self.until {
-            Some(t) => moment(m, t).map_err(|e| format!("--until: {e}"))?,
-            None => m.end(),
-        };
+        let to = self.end(m)?;
         let per_second = Dur((self.speed * 1e6) as u64);
         let recording = Recording { from: m.now(), to, per_second, frames: self.frames };
         let (frames, most) = (recording.pictures(), cast::MAX_FRAMES);
@@ -174,10 +208,15 @@ impl PictureArgs {
             m.observer =
                 Observer::Node(HostId::new(find(m, name).map_err(|e| format!("--as: {e}"))?));
         }
-        m.show_panel(Panel::named(&self.view).ok_or_else(|| {
-            let names: Vec<String> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
-            format!("--view {}: must be one of {}", self.view, names.join(", "))
-        })?);
+        if let Some(view) = &self.view {
+            m.show_picture(false);
+            m.show_panel(Panel::named(view).ok_or_else(|| {
+                let names: Vec<_> = Panel::ALL.iter().map(|p| p.name().to_lowercase()).collect();
+                format!("--view {view}: must be one of {}", names.join(", "))
+            })?);
+        } else {
+            m.show_panel(Panel::Events);
+        }
         m.expanded = self.zoom;
         settle(m);
         press_all(m, &self.keys);

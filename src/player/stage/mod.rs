@@ -1,11 +1,44 @@
 //! The stage: one picture of a run for the sandbox, the lessons and the incidents, in the terminal
 //! and on the page.
+//!
+//! A [`Scene`] works out what is going on at a [`Moment`], and [`Scene::stage`] turns that into the
+//! [`Stage`] to draw. Both depend only on the past, so going back in time shows the same picture.
+//! Start with `parts`. Each other file builds one kind of part.
 
+mod actors;
+mod arrows;
+mod axis;
+mod blind;
+mod failover;
+mod figures;
+mod guide;
+mod map;
+mod meters;
+mod pace;
 mod parts;
+mod shards;
+mod situation;
+mod transcript;
+mod writes;
 
+use std::fmt::Display;
+
+pub(crate) use pace::{first_vote, on_screen};
 pub(crate) use parts::*;
+pub(crate) use shards::successor;
+pub(crate) use situation::Situation;
 
+use self::{failover::Failover, shards::Shard, writes::AtRisk};
+use super::{accounts::Accounts, panels::Ink, words};
+use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
 use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::{Event, HostId};
+use crate::world::probe::lanes::Lanes;
+use crate::world::probe::view::{ClusterView, HealthLevel, NodeView, Observer, Process, Role};
+use crate::world::{World, timeline::Timeline};
+
+/// The largest deployment that the stage shows, in nodes.
+pub(crate) const MAX_NODES: usize = 200;
 
 /// What a lesson asks of the stage.
 #[derive(Clone, Debug, Default)]
@@ -15,4 +48,236 @@ pub(crate) struct Cue {
     pub figures: Vec<Figure>,
     /// Whether the stage shows only what the learner has asked a node.
     pub blind: bool,
+}
+
+impl Cue {
+    fn has(&self, pointer: &Pointer) -> bool {
+        self.pointers.contains(pointer)
+    }
+
+    fn has_host(&self, name: &str) -> bool {
+        self.pointers.iter().any(|pointer| matches!(pointer, Pointer::Host(host) if host == name))
+    }
+}
+
+/// A run at the current time of its timeline.
+#[derive(Clone, Copy)]
+pub(crate) struct Moment<'a> {
+    pub timeline: &'a Timeline,
+    pub lanes: &'a Lanes,
+    /// Lost writes are shown as far as they have been counted.
+    pub accounts: &'a Accounts,
+    pub lang: Lang,
+    /// The simulated time for which a message stays visible: see [`on_screen`].
+    pub on_screen: Dur,
+}
+
+/// What is going on at a moment.
+pub(crate) struct Scene<'a> {
+    timeline: &'a Timeline,
+    world: &'a World,
+    lanes: &'a Lanes,
+    accounts: &'a Accounts,
+    lang: Lang,
+    on_screen: Dur,
+    view: ClusterView,
+    shards: Vec<Shard>,
+    /// The groups of hosts that can reach each other, the one with the most nodes first.
+    sides: Vec<Vec<usize>>,
+    failover: Option<Failover>,
+    pub situation: Situation,
+}
+
+impl<'a> Scene<'a> {
+    pub fn new(moment: Moment<'a>) -> Scene<'a> {
+        let world = moment.timeline.world();
+        let mut scene = Scene {
+            timeline: moment.timeline,
+            world,
+            lanes: moment.lanes,
+            accounts: moment.accounts,
+            lang: moment.lang,
+            on_screen: moment.on_screen,
+            view: world.view_in(Observer::Truth, moment.lang),
+            shards: Vec::new(),
+            sides: Vec::new(),
+            failover: None,
+            situation: Situation::Forming,
+        };
+        scene.shards = scene.find_shards();
+        scene.sides = scene.find_sides();
+        if world.formed_at.is_some() {
+            scene.failover = scene.find_failover();
+            scene.situation = scene.find_situation();
+        }
+        scene
+    }
+
+    /// Returns the picture of this moment, with the figures and highlights that the cue asks for.
+    pub fn stage(&self, cue: &Cue) -> Stage {
+        if cue.blind {
+            return self.blind_stage(cue);
+        }
+        let at_risk = self.writes_at_risk(cue);
+        let is_wall = self.sides.len() > 1;
+        let wall = || Wall { sides: self.sides[1..].to_vec(), lit: cue.has(&Pointer::Wall) };
+        let column = |nodes: Vec<usize>| {
+            nodes.into_iter().map(|node| self.server_actor(node, &at_risk, cue)).collect()
+        };
+        Stage {
+            status: self.status(),
+            maps: self.maps(cue),
+            clients: self.client_actors(cue),
+            shards: self.columns().into_iter().map(column).collect(),
+            sentinels: self.sentinel_actors(cue),
+            wall: is_wall.then(wall),
+            arrows: self.arrows(cue),
+            figures: self.figures(cue, &at_risk),
+            timeline: self.axis(cue),
+            transcript: self.transcript(cue),
+        }
+    }
+
+    fn status(&self) -> Vec<Span> {
+        let level = self.view.health.level;
+        let is_missing = |node: &usize| !self.answers(*node) && self.was_started(*node);
+        let missing = (0..self.node_count()).filter(is_missing).count();
+        let state = if self.sides.len() > 1 {
+            self.span(localized("partitioned", "网络分区"), &[], Ink::Warn)
+        } else if level == HealthLevel::Healthy && missing == 1 {
+            self.span(localized("1 node down", "1 个节点不可用"), &[], Ink::Warn)
+        } else if level == HealthLevel::Healthy && missing > 1 {
+            self.span(localized("{0} nodes down", "{0} 个节点不可用"), &[&missing], Ink::Warn)
+        } else {
+            self.span(words::health(level), &[], level.into())
+        };
+        let mut status = vec![state];
+        let lost = self.accounts.at(self.now()).map_or(0, |ledger| ledger.lost);
+        if lost > 0 {
+            status.push(self.span(localized("lost {0}", "丢失 {0}"), &[&lost], Ink::Bad));
+        }
+        status
+    }
+
+    // ---- the run --------------------------------------------------------------------------------
+
+    fn now(&self) -> SimTime {
+        self.world.now()
+    }
+
+    fn formed(&self) -> SimTime {
+        self.timeline.formed_at().unwrap_or_default()
+    }
+
+    /// Converts a time to microseconds since the deployment was formed.
+    fn relative(&self, time: SimTime) -> i64 {
+        time.0 as i64 - self.formed().0 as i64
+    }
+
+    /// Returns the events from `from` until now.
+    fn since(&self, from: SimTime) -> &'a [Event] {
+        let record = self.timeline.record();
+        let past = &record[..record.partition_point(|event| event.at <= self.now())];
+        &past[past.partition_point(|event| event.at < from)..]
+    }
+
+    fn ago(&self, span: Dur) -> SimTime {
+        SimTime(self.now().0.saturating_sub(span.0))
+    }
+
+    // ---- hosts ----------------------------------------------------------------------------------
+
+    fn node_count(&self) -> usize {
+        self.world.plan.nodes.len()
+    }
+
+    /// The hosts of the scenario's clients.
+    fn client_hosts(&self) -> std::ops::Range<usize> {
+        self.node_count()..self.operator()
+    }
+
+    /// The number that represents the operator's redis-cli among the hosts.
+    fn operator(&self) -> usize {
+        self.node_count() + self.world.plan.clients.len()
+    }
+
+    fn node(&self, node: usize) -> &NodeView {
+        &self.view.nodes[node]
+    }
+
+    fn name(&self, host: usize) -> &'a str {
+        let plan = &self.world.plan;
+        match host.checked_sub(plan.nodes.len()) {
+            None => &plan.nodes[host].name,
+            Some(client) => plan.clients.get(client).map_or("redis-cli", |client| &client.name),
+        }
+    }
+
+    fn host_named(&self, name: &str) -> Option<usize> {
+        (0..self.operator()).find(|&host| self.name(host) == name)
+    }
+
+    /// Joins the names of hosts with spaces.
+    fn names(&self, hosts: &[usize]) -> String {
+        let names: Vec<&str> = hosts.iter().map(|&host| self.name(host)).collect();
+        names.join(" ")
+    }
+
+    fn is_cluster(&self) -> bool {
+        !self.view.slots.is_empty()
+    }
+
+    fn is_sentinel(&self, node: usize) -> bool {
+        self.world.plan.nodes[node].sentinel.is_some()
+    }
+
+    fn is_master(&self, node: usize) -> bool {
+        self.node(node).role == Role::Master
+    }
+
+    /// Whether the node replies to commands, if only after a slow one.
+    fn answers(&self, node: usize) -> bool {
+        matches!(self.node(node).process, Process::Up | Process::Busy)
+    }
+
+    fn was_started(&self, node: usize) -> bool {
+        self.world.hosts[HostId::new(node)].boots > 0
+    }
+
+    /// Whether a master rejects commands for its own slots.
+    fn refuses(&self, node: usize) -> bool {
+        let view = self.node(node);
+        view.role == Role::Master && view.state_ok == Some(false) && view.slots > 0
+    }
+
+    // ---- words ----------------------------------------------------------------------------------
+
+    fn say(&self, text: Localized, parts: &[&dyn Display]) -> String {
+        text.with(self.lang, parts)
+    }
+
+    fn span(&self, text: Localized, parts: &[&dyn Display], ink: Ink) -> Span {
+        Span::new(self.say(text, parts), ink)
+    }
+
+    /// Fills the same parts into each form, from the longest to the shortest.
+    fn phrase(&self, forms: &[Localized], parts: &[&dyn Display], ink: Ink) -> Phrase {
+        Phrase { forms: forms.iter().map(|form| self.say(*form, parts)).collect(), ink }
+    }
+}
+
+/// Formats a number of bytes: `512 B`, `3.2 kB`, `1.0 MB`.
+fn bytes(count: u64) -> String {
+    for (unit, size) in [("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1000)] {
+        if count >= size {
+            return format!("{}.{} {unit}", count / size, count % size * 10 / size);
+        }
+    }
+    format!("{count} B")
+}
+
+/// Formats microseconds as seconds with one decimal: `9.4 s`.
+pub(crate) fn clock(us: i64) -> String {
+    let seconds = super::text::seconds(us, 1);
+    format!("{} s", seconds.trim_start_matches('+'))
 }

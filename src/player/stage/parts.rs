@@ -243,6 +243,19 @@ impl Serialize for Ink {
     }
 }
 
+impl Texture {
+    /// Returns the character that stands for the texture in text.
+    pub fn sign(self) -> char {
+        match self {
+            Texture::Empty => '·',
+            Texture::Solid => '▆',
+            Texture::Failed => '×',
+            Texture::Hatched => '▒',
+            Texture::Lost => '▼',
+        }
+    }
+}
+
 impl Span {
     pub fn new(text: impl Into<String>, ink: Ink) -> Span {
         Span { text: text.into(), ink }

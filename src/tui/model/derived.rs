@@ -11,6 +11,9 @@ use crate::world::probe::lanes::Lanes;
 use crate::world::probe::view::{Observer, Role};
 use crate::world::timeline::Timeline;
 
+/// How far the count of lost writes may lag behind during playback.
+const RECOUNT: Dur = Dur::ms(200);
+
 /// Records which of the derived data is up to date.
 #[derive(Default)]
 pub(super) struct Derived {
@@ -47,7 +50,11 @@ impl Model {
     }
 
     pub(super) fn wants_accounts(&self) -> bool {
-        self.panel == Panel::Writes || matches!(self.goal, Goal::Find { what: Kind::Loss, .. })
+        // While the run plays, the stage does not need new counts for every frame.
+        let is_due = !self.playing || self.accounts.counted_to() + RECOUNT < self.now();
+        self.panel == Panel::Writes
+            || matches!(self.goal, Goal::Find { what: Kind::Loss, .. })
+            || self.has_picture() && is_due
     }
 
     /// Returns the branch that the current one is being compared with, if any.
@@ -110,18 +117,11 @@ impl Model {
             self.window.reach(self.now());
         }
         self.shot = self.timeline.world().view_in(self.observer, self.lang);
-        if self.observer == Observer::Truth {
-            self.group();
-        }
         let said = self.current_narration();
         if self.said != said {
             (self.said, self.narrated) = (said, Dur::ZERO);
         }
-        if self.picture.is_some() {
-            self.scene = self.find_scene();
-            self.failover = self.find_failover();
-            self.automatic = self.automatic_speed();
-        }
+        self.update_picture();
         self.seen = match self.observer {
             Observer::Truth => Vec::new(),
             Observer::Node(by) => {
@@ -134,6 +134,9 @@ impl Model {
 
     /// Loads the data that the current panel displays.
     fn load_details(&mut self) {
+        if self.has_picture() {
+            return;
+        }
         let areas = areas(self);
         let w = self.timeline.world();
         let cells =

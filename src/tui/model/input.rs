@@ -14,7 +14,7 @@ use crate::tui::keys::{self, Action};
 use crate::tui::layout::{Areas, areas};
 use crate::tui::view::{glossary_height, help_height};
 use crate::tui::words::{Localized, localized};
-use crate::tui::{console, panel::Panel, session::Request};
+use crate::tui::{console, panel::Panel, session::Request, stage};
 use crate::world::probe::view::Observer;
 
 const ONLY_IN_CLUSTER: Localized =
@@ -191,7 +191,8 @@ impl Model {
         if self.has_picture()
             && let Some((dx, dy)) = keys::direction(keys::Key::of(key))
         {
-            return self.select(self.neighbour(dx, dy).unwrap_or(self.node));
+            return self
+                .select(stage::neighbour(self, (dx as i32, dy as i32)).unwrap_or(self.node));
         }
         if action.needs_cluster() && !self.is_cluster() {
             return self.notify(ONLY_IN_CLUSTER, &[]);
@@ -288,7 +289,7 @@ impl Model {
             | Action::LessonUp
             | Action::LessonDown => {}
             Action::LessonWords => self.overlay = Overlay::Glossary(0),
-            Action::Picture => self.picture = self.picture.map(|shown| !shown),
+            Action::Picture => self.show_picture(!self.has_picture()),
             Action::Lessons => self.request = Some(Request::List),
             Action::Proceed => self.request = self.offer().map(|o| Request::Open(o.entry)),
             Action::Palette => {
@@ -323,8 +324,7 @@ impl Model {
             self.rebuild_list();
         } else {
             self.events.cursor = None;
-            self.observer = if self.picture.is_some() { Observer::Truth } else { self.observer };
-            self.picture = self.picture.map(|_| true);
+            self.show_picture(true);
         }
     }
 
@@ -338,15 +338,6 @@ impl Model {
             0 => Observer::Truth,
             i => Observer::Node(HostId::new(i as usize - 1)),
         };
-    }
-
-    /// Returns the node next to the selected one on the stage, or `None` at the edge.
-    fn neighbour(&self, dx: isize, dy: isize) -> Option<usize> {
-        let column = self.shards.iter().position(|shard| shard.nodes.contains(&self.node))?;
-        let row = self.shards[column].nodes.iter().position(|node| *node == self.node)?;
-        let nodes = &self.shards.get(column.checked_add_signed(dx)?)?.nodes;
-        let row = row.checked_add_signed(dy)?;
-        nodes.get(row).or(nodes.last()).copied()
     }
 
     pub fn select(&mut self, i: usize) {
@@ -386,6 +377,7 @@ impl Model {
         self.stale = true;
         match mouse.kind {
             MouseEventKind::Down(MouseButton::Left) => self.click(&a, at),
+            _ if self.has_picture() => {}
             MouseEventKind::Drag(MouseButton::Left) if a.chart.contains(at) => self.scrub(&a, at),
             MouseEventKind::ScrollUp if a.chart.contains(at) => self.window.zoom_in(),
             MouseEventKind::ScrollDown if a.chart.contains(at) => self.window.zoom_out(),
@@ -404,8 +396,9 @@ impl Model {
             self.overlay = Overlay::None;
             return;
         }
-        if let Some(node) = a.picture.as_ref().and_then(|p| p.node_at(self, at)) {
-            return self.select(node);
+        if self.has_picture() {
+            self.select(stage::node_at(self, at).unwrap_or(self.node));
+            return;
         }
         if let Some(panel) = a.tabs.iter().find(|(_, r)| r.contains(at)).map(|(p, _)| *p) {
             return self.show_panel(panel);

@@ -7,8 +7,8 @@ mod events;
 mod history;
 mod input;
 mod packets;
+mod picture;
 mod playback;
-pub(crate) mod scene;
 mod time;
 mod totals;
 mod wait;
@@ -41,8 +41,8 @@ use derived::Derived;
 use events::EventList;
 pub use events::Filter;
 use history::History;
+use picture::Picture;
 use playback::Playback;
-use scene::{Failover, Scene, Shard};
 use time::Goal;
 pub use time::is_landmark;
 pub use totals::Totals;
@@ -193,19 +193,8 @@ pub struct Model {
     derived: Derived,
     /// Whether the derived data must be updated before the next frame.
     stale: bool,
-    /// Whether the user wants the cluster picture rather than the tables. `None` if this player has
-    /// no picture mode.
-    pub(crate) picture: Option<bool>,
-    pub(crate) shards: Vec<Shard>,
-    /// The situation that the picture explains.
-    pub(crate) scene: Scene,
-    /// The last failover.
-    pub(crate) failover: Option<Failover>,
-    /// The last known master of each node.
-    masters: Vec<Option<usize>>,
-    /// The playback speed chosen automatically for the cluster picture. It applies unless the user
-    /// has selected a speed.
-    automatic: (u64, u64),
+    /// `None` if this player has only the details, and no stage.
+    picture: Option<Picture>,
     /// How long the current narration has been visible during playback.
     narrated: Dur,
     /// The lessons that the screen suggests.
@@ -281,22 +270,11 @@ impl Model {
             derived: Derived::default(),
             stale: true,
             picture: None,
-            shards: Vec::new(),
-            scene: Scene::default(),
-            failover: None,
-            masters: Vec::new(),
-            automatic: SPEEDS[REAL_TIME],
             narrated: Dur::ZERO,
             offers: Offers::default(),
             request: None,
             cue: Cue::default(),
         }
-    }
-
-    /// Starts the player with the cluster picture shown.
-    pub(crate) fn with_picture(mut self) -> Model {
-        self.picture = Some(true);
-        self
     }
 
     // ---- live runs ------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 
 use super::{Model, READING};
 use crate::base::{Dur, Id, SimTime};
+use crate::player::stage::first_vote;
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::tui::console;
 use crate::tui::words::{Localized, localized};
@@ -104,7 +105,7 @@ impl Model {
 
     /// Returns whether this is a scripted scenario, meant to be watched from start to finish.
     fn is_story(&self) -> bool {
-        self.picture.is_some() && self.lesson.is_none() && !self.is_sandbox()
+        self.has_stage() && self.lesson.is_none() && !self.is_sandbox()
     }
 
     /// Pauses a scenario that has played to its end, and suggests what to do next.
@@ -152,8 +153,9 @@ impl Model {
                 if self.timeline.approach(t, events) {
                     self.goal = Goal::Nothing;
                 }
-                if self.playing && self.has_automatic_speed() {
-                    self.stop_at_vote(before);
+                let is_automatic = self.playing && self.automatic_speed().is_some();
+                if is_automatic && !self.cue.blind && first_vote(&mut self.timeline, before) {
+                    self.goal = Goal::Nothing;
                 }
                 if self.goal == Goal::Nothing {
                     self.end_story();
@@ -189,7 +191,7 @@ impl Model {
             return self.notify(never, &[]);
         }
         self.wait_for_processes();
-        if self.picture.is_some() && self.lesson.is_none() {
+        if self.has_stage() && self.lesson.is_none() {
             self.play();
         }
     }

@@ -121,17 +121,11 @@ impl Model {
         }
     }
 
-    /// Returns whether the speed is chosen automatically, which is the case if the player has a
-    /// cluster picture and the user has not selected another speed.
-    pub(super) fn has_automatic_speed(&self) -> bool {
-        self.picture.is_some() && self.speed == REAL_TIME
-    }
-
     /// Returns the speed relative to real time, as (numerator, denominator). While the user is
     /// waiting for a command, it starts at real time or faster and ramps up, except in a lesson.
     pub(super) fn pace(&self) -> (u64, u64) {
         let Some(awaited) = &self.awaited else {
-            return if self.has_automatic_speed() { self.automatic } else { SPEEDS[self.speed] };
+            return self.automatic_speed().unwrap_or(SPEEDS[self.speed]);
         };
         if self.lesson.is_some() {
             return SPEEDS[REAL_TIME];

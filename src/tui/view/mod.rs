@@ -10,7 +10,6 @@ mod nodes;
 mod overlay;
 mod packets;
 pub(super) mod palette;
-mod picture;
 mod sentinels;
 mod slot;
 mod slots;
@@ -35,7 +34,7 @@ use super::lesson::wrap::{width, wrap as wrap_any};
 use super::model::{Ask, Model, Overlay};
 use super::theme::{Ink, Theme};
 use super::words::{self, Localized, localized};
-use super::{panel::Panel, text::seconds};
+use super::{panel::Panel, stage, text::seconds};
 use crate::files::acts;
 use crate::world::probe::view::{HealthLevel, Observer};
 
@@ -58,26 +57,26 @@ pub(super) fn sanitize(buffer: &mut Buffer) {
 
 fn screen(m: &Model, frame: &mut Frame<'_>) {
     let all = m.area().intersection(frame.area());
-    let rows = if m.reserved.1 > 0 { LEAST_ROWS } else { SMALLEST.1 };
+    let rows = match m.reserved.1 {
+        0 => SMALLEST.1,
+        _ if m.has_picture() => stage::LEAST_ROWS,
+        _ => LEAST_ROWS,
+    };
     if all.width < SMALLEST.0 || all.height < rows {
         return too_small(m, frame, all, words::SMALL_NEEDS, SMALLEST);
     }
     let a = areas(m);
-    header(m, frame, a.header);
-    if let Some(p) = &a.picture {
-        picture::draw(m, frame, &a, p);
-    } else if let Some(said) = m.narration() {
-        voice(m, frame, a.voice, said);
+    if m.has_picture() {
+        stage::draw(m, frame.buffer_mut());
+    } else {
+        details(m, frame, &a);
     }
-    if a.slots_title.height > 0 {
-        slots::draw(m, frame, &a);
+    let last_row = Rect { y: all.bottom() - 1, height: 1, ..all };
+    let has_prompt = matches!(m.overlay, Overlay::Asking(..));
+    // Below the stage, a lesson has its own row of keys.
+    if !m.has_picture() || m.reserved.1 == 0 || has_prompt || m.note.is_some() {
+        footer(m, frame, last_row);
     }
-    if a.nodes_title.height > 0 {
-        nodes::draw(m, frame, &a);
-        chart::draw(m, frame, &a);
-    }
-    lower(m, frame, &a);
-    footer(m, frame, a.footer);
     match &m.overlay {
         Overlay::Help(skip) => overlay::help(m, frame, all, *skip),
         Overlay::Why => overlay::why(m, frame, &a),
@@ -89,15 +88,26 @@ fn screen(m: &Model, frame: &mut Frame<'_>) {
     }
 }
 
+/// Draws the slots, the nodes, the chart and a panel.
+fn details(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
+    header(m, frame, a.header);
+    if let Some(said) = m.narration() {
+        voice(m, frame, a.voice, said);
+    }
+    if a.slots_title.height > 0 {
+        slots::draw(m, frame, a);
+    }
+    if a.nodes_title.height > 0 {
+        nodes::draw(m, frame, a);
+        chart::draw(m, frame, a);
+    }
+    lower(m, frame, a);
+}
+
 /// Draws the current panel, with the list of events beside it if the screen is wide enough.
 fn lower(m: &Model, frame: &mut Frame<'_>, a: &Areas) {
     let panel = a.panel();
-    if m.panel == Panel::Events && a.picture.is_some() {
-        if a.log_title.height > 0 {
-            title(m, frame, a.log_title, m.say(Panel::Events.title()), "", vec![events::count(m)]);
-        }
-        events::list(m, frame, a);
-    } else if m.panel == Panel::Events {
+    if m.panel == Panel::Events {
         tabs(m, frame, a, a.log_title, vec![events::count(m)]);
         events::list(m, frame, a);
     } else if let Some((title_row, _)) = a.panel_rows {
@@ -420,7 +430,7 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
         false => b.footer.map(|(rank, _)| rank),
     };
     let works = KEYMAP.iter().filter(|b| !m.only_looked_at || b.group.looks());
-    let works = works.filter(|b| b.action != Action::Picture || m.picture.is_some());
+    let works = works.filter(|b| b.action != Action::Picture || m.has_stage());
     let mut wanted: Vec<_> = works.filter_map(|b| Some((rank(b)?, b.footer?.1, b))).collect();
     wanted.sort_by_key(|(rank, ..)| *rank);
     let is_down = m.shot.nodes.get(m.node).is_some_and(|n| n.process.is_down());
@@ -430,7 +440,7 @@ fn footer_keys(m: &Model, room: usize) -> Vec<Span<'static>> {
         let name = match b.action {
             Action::PlayPause if m.playing => m.say(words::PAUSE).to_string(),
             Action::KillOrStart if is_down => m.say(localized("start", "启动")).to_string(),
-            Action::Picture if has_picture => m.say(localized("tables", "表格")).to_string(),
+            Action::Picture if has_picture => m.say(localized("details", "详情")).to_string(),
             Action::Proceed => match m.offer() {
                 Some(o) => localized("lesson {0}", "第 {0} 课")
                     .with(m.lang, &[&o.lesson.number.unwrap_or(0)]),

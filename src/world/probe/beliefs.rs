@@ -86,6 +86,15 @@ impl World {
         Beliefs { rows: rows.collect() }
     }
 
+    /// Returns what a cluster node thinks of another.
+    pub(crate) fn opinion(&self, holder: HostId, about: HostId) -> Opinion {
+        let row = || {
+            let bus = self.bus(holder)?;
+            Some(bus.row(bus.find(self.node_id(about)?)?))
+        };
+        row().map_or(Opinion::Unknown, opinion)
+    }
+
     /// Returns what each running node believes about a slot.
     pub fn slot_beliefs(&self, slot: u16) -> Vec<SlotBelief> {
         let host = |id| self.names.owner(id);

@@ -5,6 +5,11 @@ use crate::trace::HostId;
 use crate::world::World;
 
 impl World {
+    /// Whether the network between two hosts is cut in at least one direction.
+    pub(crate) fn is_cut_between(&self, a: HostId, b: HostId) -> bool {
+        self.net.is_cut(a, b) || self.net.is_cut(b, a)
+    }
+
     /// Explains why a replica is not in sync, if it was rejected or could not connect.
     pub fn trouble_of(&self, replica: HostId) -> Option<String> {
         let repl = &self.server(replica)?.repl;

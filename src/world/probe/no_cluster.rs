@@ -4,12 +4,12 @@
 use super::view::{
     ClusterView, Health, HealthLevel, NodeView, Observer, Opinion, Process, Role, fill_lags,
 };
-use crate::base::{Id, Lang, localized};
+use crate::base::{Id, Lang, address, localized};
 use crate::redis::sentinel::state::flag::{O_DOWN, S_DOWN};
 use crate::redis::sentinel::state::{Instance, InstanceId, Role as ReportedRole};
 use crate::redis::{Addr, repl::LinkState, sentinel::Sentinel, server::Server};
 use crate::trace::HostId;
-use crate::world::World;
+use crate::world::{World, plan::NodeSpec};
 
 impl World {
     /// Returns whether the deployment has cluster nodes.
@@ -30,6 +30,16 @@ impl World {
     pub fn last_host_at(&self, addr: Addr) -> Option<HostId> {
         let now = self.plan.nodes.iter().position(|n| n.addr() == addr).map(HostId::new);
         now.or_else(|| self.former.get(&addr).copied())
+    }
+
+    /// Returns the master that a node would follow if it started now.
+    pub(crate) fn configured_master(&self, host: HostId) -> Option<HostId> {
+        let master = self.saved_config(host).replicaof.as_ref()?;
+        let is_named = |node: &NodeSpec| {
+            node.names.contains(&master.host) || address::told(&master.host) == Some(node.ip)
+        };
+        let mut nodes = self.plan.nodes.iter();
+        nodes.position(|node| node.addr().port == master.port && is_named(node)).map(HostId::new)
     }
 
     pub(super) fn is_sentinel(&self, host: HostId) -> bool {

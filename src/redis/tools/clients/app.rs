@@ -149,12 +149,22 @@ pub(super) enum Why {
     Timeout,
 }
 
+/// A MOVED or ASK that the client has followed.
+#[derive(Clone, Copy, Debug)]
+pub struct Redirect {
+    pub at: NodeTime,
+    pub from: Node,
+    pub to: Node,
+    pub is_ask: bool,
+}
+
 #[derive(Clone, Debug)]
 pub struct App {
     pub(super) spec: Arc<AppSpec>,
     pub(super) discovery: Discovery,
     pub topology: Topology,
     pub history: History,
+    pub last_redirect: Option<Redirect>,
     pub(super) links: Links,
     /// Grows to the largest number of commands that were in flight at once.
     pub(super) lanes: Vec<Lane>,
@@ -187,6 +197,7 @@ impl App {
         let key_name = spec.key_name(cx.names.host_name(cx.host));
         App {
             history: History::default(),
+            last_redirect: None,
             links: Links::default(),
             lanes: Vec::new(),
             free: Vec::new(),
@@ -213,6 +224,16 @@ impl App {
     pub fn spec(&self) -> &AppSpec {
         &self.spec
     }
+    /// Returns the slot of each key that the client has tried to write.
+    pub fn slots(&self) -> impl Iterator<Item = u16> + '_ {
+        self.history.registers.iter().map(|(_, register)| register.slot)
+    }
+
+    /// Returns the node of each command that has been sent, but not answered.
+    pub fn unanswered(&self) -> impl Iterator<Item = Node> + '_ {
+        self.lanes.iter().filter(|lane| lane.stage == Stage::Sent).map(|lane| lane.node)
+    }
+
     /// Stops sending new commands.
     pub fn stop(&mut self) {
         self.running = false;
@@ -460,6 +481,7 @@ impl App {
         lane.asking = ask;
         let slot = lane.slot;
         let node = self.topology.node(addr);
+        self.last_redirect = Some(Redirect { at: cx.now, from, to: node, is_ask: ask });
         match rules.moved {
             OnMoved::Follow { refresh_after: Some(d) } => self.refresh_in_background(cx, d),
             OnMoved::Patch { refresh_every } if !ask => {

@@ -237,6 +237,11 @@ impl SentinelClient {
         }
     }
 
+    /// Returns the address that the client is writing to, or trying to.
+    pub fn master(&self) -> Option<Addr> {
+        self.addrs.get(self.current).copied().or(self.spec.addr)
+    }
+
     /// Returns the number of writes in flight.
     pub fn under_way(&self) -> u64 {
         self.inflight.len() as u64

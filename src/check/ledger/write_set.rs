@@ -1,0 +1,104 @@
+//! Which writes are lost or at risk, one by one, so that a picture can show them.
+
+use std::collections::BTreeMap;
+
+use super::book::{is_member, version_on};
+use super::{Book, clients};
+use crate::redis::tools::clients::ClientSpec;
+use crate::trace::HostId;
+use crate::world::World;
+
+/// A set of acknowledged writes. Each is identified by its client, its key and its number. A client
+/// that is not an application has the key 0, and numbers its writes from 1.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct WriteSet {
+    /// `(a, b)` excludes write `a` and includes write `b`.
+    ranges: BTreeMap<(HostId, u32), Vec<(u32, u32)>>,
+    len: u64,
+}
+
+impl WriteSet {
+    pub fn len(&self) -> u64 {
+        self.len
+    }
+
+    pub fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
+        let ranges = self.ranges.get(&(client, key));
+        ranges.is_some_and(|ranges| ranges.iter().any(|&(a, b)| a < number && number <= b))
+    }
+
+    /// Adds a range of a key's writes, of which `acked` were acknowledged.
+    pub(super) fn add(&mut self, client: HostId, key: u32, (a, b): (u32, u32), acked: u64) {
+        self.len += acked;
+        let ranges = self.ranges.entry((client, key)).or_default();
+        match ranges.last_mut() {
+            Some(last) if last.1 == a => last.1 = b,
+            _ => ranges.push((a, b)),
+        }
+    }
+
+    /// Adds the write at `index` of a client that is not an application.
+    pub(super) fn add_one(&mut self, client: HostId, index: usize) {
+        self.add(client, 0, (index as u32, index as u32 + 1), 1);
+    }
+}
+
+/// Returns the writes that [`ledger`](super::ledger) counts as lost.
+pub(crate) fn lost_writes(w: &World, book: &Book) -> WriteSet {
+    let mut book = book.clone();
+    book.close(w);
+    book.lost_writes(w)
+}
+
+/// Returns the writes that `master` has acknowledged, but none of `replicas` has. `owns` tells
+/// whether a slot is still the master's.
+pub(crate) fn unreplicated(
+    w: &World,
+    master: HostId,
+    replicas: &[HostId],
+    owns: impl Fn(u16) -> bool,
+) -> WriteSet {
+    let mut set = WriteSet::default();
+    let is_master = |address| w.last_host_at(address) == Some(master);
+    let values = |key: &[u8]| -> Vec<_> {
+        replicas.iter().filter_map(|&replica| w.server(replica)?.db.get(key)).collect()
+    };
+    for (host, client) in clients(w) {
+        if let Some(app) = client.app() {
+            let via = app.topology.nodes.iter().position(|address| is_master(*address));
+            for (key, register) in app.history.registers.iter() {
+                if Some(usize::from(register.via)) != via || !owns(register.slot) {
+                    continue;
+                }
+                let copies = replicas.iter().map(|&replica| version_on(w, replica, app, key));
+                let copied = copies.max().unwrap_or(0);
+                let missing = app.history.acked_between(key, copied, register.acked);
+                if missing > 0 {
+                    set.add(host, key, (copied, register.acked), missing);
+                }
+            }
+        } else if let ClientSpec::Writer { node, key, .. } = &client.spec
+            && is_master(*node)
+        {
+            let copies = values(key.as_bytes());
+            for index in client.acked() {
+                if !copies.iter().any(|copy| is_member(copy, index)) {
+                    set.add_one(host, index);
+                }
+            }
+        }
+    }
+    for host in w.hosts.ids() {
+        let Some(client) = w.sentinel_client(host) else { continue };
+        // Replication keeps the order of writes, so the missing ones are the last.
+        let is_missing = |(_, (number, _, by)): &(usize, &(u64, _, usize))| {
+            let key = format!("{}:{number}", client.spec.prefix);
+            is_master(client.addrs[*by]) && values(key.as_bytes()).is_empty()
+        };
+        let missing = client.acks.iter().enumerate().rev().take_while(is_missing).count();
+        for index in client.acks.len() - missing..client.acks.len() {
+            set.add_one(host, index);
+        }
+    }
+    set
+}

@@ -1,0 +1,468 @@
+//! What each node, sentinel and client is doing, in a few words.
+
+use super::{Actor, AtRisk, Cue, Phrase, Scene, bytes};
+use crate::base::{Dur, Id, Localized, SimTime, localized};
+use crate::player::{panels::Ink, text::about, words};
+use crate::redis::tools::clients::ClientSpec;
+use crate::trace::{Fact, HostId};
+use crate::world::plan::Action;
+use crate::world::probe::sentinels::{GroupView, SentinelView};
+use crate::world::probe::view::{Opinion, Process};
+
+/// How long a master says for whom it has voted.
+const VOTE_SHOWN: Dur = Dur::secs(1);
+/// An election that has shown no progress for this long is over.
+const ELECTION_SHOWN: Dur = Dur::secs(5);
+
+impl Scene<'_> {
+    /// Returns an actor that has a name and an address, but nothing else to say.
+    pub(super) fn bare_actor(&self, host: usize, sign: char, cue: &Cue) -> Actor {
+        let nodes = &self.world.plan.nodes;
+        let address = nodes.get(host).map_or(String::new(), |node| {
+            let address = node.addr();
+            let is_shared = nodes.iter().filter(|n| n.addr().port == address.port).count() > 1;
+            if is_shared {
+                crate::base::address::shown(address.ip)
+            } else {
+                format!(":{}", address.port)
+            }
+        });
+        let name = self.name(host);
+        Actor {
+            host,
+            name: name.into(),
+            sign,
+            role: String::new(),
+            address,
+            ink: Ink::Text,
+            lines: Vec::new(),
+            lit: cue.has_host(name),
+        }
+    }
+
+    /// Returns the actor of a node that does not reply.
+    fn silent_actor(&self, node: usize, cue: &Cue) -> Actor {
+        let process = self.node(node).process;
+        if !self.was_started(node) {
+            let line = self.phrase(&[localized("not started", "未启动")], &[], Ink::Faint);
+            return Actor {
+                ink: Ink::Faint, lines: vec![line], ..self.bare_actor(node, '·', cue)
+            };
+        }
+        let role =
+            if process.is_down() { localized("down", "宕机") } else { words::process(process) };
+        Actor {
+            role: self.say(role, &[]),
+            ink: if process == Process::Paused { Ink::Paused } else { Ink::Bad },
+            lines: self.reputation(node).into_iter().collect(),
+            ..self.bare_actor(node, '✗', cue)
+        }
+    }
+
+    pub(super) fn server_actor(&self, node: usize, at_risk: &AtRisk, cue: &Cue) -> Actor {
+        let mut actor = if !self.answers(node) {
+            self.silent_actor(node, cue)
+        } else if self.is_master(node) {
+            Actor {
+                role: self.say(localized("master", "主节点"), &[]),
+                ink: self.colour(node),
+                lines: self.master_lines(node),
+                ..self.bare_actor(node, '●', cue)
+            }
+        } else {
+            Actor {
+                role: self.say(localized("replica", "从节点"), &[]),
+                ink: Ink::Faint,
+                lines: self.replica_lines(node),
+                ..self.bare_actor(node, '○', cue)
+            }
+        };
+        if at_risk.on(node) > 0 {
+            let forms = [
+                localized("{0} writes at risk", "{0} 条写入可能丢失"),
+                localized("{0} at risk", "{0} 可能丢失"),
+            ];
+            let forms = if at_risk.on(node) == 1 { &forms[1..] } else { &forms };
+            let place = if self.answers(node) { 0 } else { actor.lines.len() };
+            actor.lines.insert(place, self.phrase(forms, &[&at_risk.on(node)], Ink::Warn));
+        }
+        if self.node(node).process == Process::Busy {
+            let forms =
+                [localized("busy: a slow command", "被慢命令占用"), localized("busy", "繁忙")];
+            actor.lines.insert(0, self.phrase(&forms, &[], Ink::Warn));
+        }
+        actor
+    }
+
+    /// Says what the others make of a node that is silent or cut off.
+    fn reputation(&self, node: usize) -> Option<Phrase> {
+        let view = self.node(node);
+        if let Some(successor) = self.successor(node) {
+            let forms =
+                [localized("replaced by {0}", "由 {0} 接替"), localized("now {0}", "{0} 接替")];
+            return Some(self.phrase(&forms, &[&self.name(successor)], Ink::Faint));
+        }
+        let (suspected, failed) = self.verdict_words();
+        let count = view.doubts;
+        Some(match view.opinion {
+            Opinion::Failed if count > 1 => {
+                let forms = [localized("{0}: {1} agree", "{0}：{1} 个一致认定")];
+                self.phrase(&forms, &[&failed, &count], Ink::Bad).or(failed)
+            }
+            Opinion::Failed => Phrase::new(failed, Ink::Bad),
+            Opinion::Suspected => {
+                let forms = [localized("{0}: {1} suspect it", "{0}：被 {1} 个怀疑")];
+                let one = [localized("{0}: {1} suspects it", "{0}：被 {1} 个怀疑")];
+                let forms = if count == 1 { one } else { forms };
+                self.phrase(&forms, &[&suspected, &count], Ink::Warn).or(suspected)
+            }
+            _ if view.process == Process::Starting => {
+                self.phrase(&[localized("loading", "加载中")], &[], Ink::Warn)
+            }
+            _ if self.answers(node) => return None,
+            _ if self.is_cluster() || self.world.plan.has_sentinels() => {
+                let forms = [
+                    localized("nobody has noticed", "还没人发现"),
+                    localized("unnoticed", "未发现"),
+                ];
+                self.phrase(&forms, &[], Ink::Warn)
+            }
+            _ => self.phrase(&[localized("no reply", "没有响应")], &[], Ink::Bad),
+        })
+    }
+
+    /// Returns Redis's words for one node's suspicion, and for an agreed failure.
+    pub(super) fn verdict_words(&self) -> (&'static str, &'static str) {
+        if self.is_cluster() { ("PFAIL", "FAIL") } else { ("SDOWN", "ODOWN") }
+    }
+
+    fn master_lines(&self, node: usize) -> Vec<Phrase> {
+        let mut lines = Vec::new();
+        if let Some(candidate) = self.voted_for(node) {
+            lines.push(self.vote_line(self.name(candidate)));
+        }
+        lines.extend(self.redirection_line(node));
+        if self.refuses(node) {
+            let forms = [localized("refuses writes", "拒绝写入"), localized("refuses", "拒绝")];
+            lines.push(self.phrase(&forms, &[], Ink::Bad));
+        }
+        if self.successor(node).is_some() {
+            lines.extend(self.reputation(node));
+        }
+        lines.extend(self.suspicion(node));
+        lines.extend(self.acquaintances(node));
+        let slots = self.node(node).slots;
+        let keys = self.keys_line(node);
+        if slots > 0 {
+            let slots = self.count_line(slots.into(), localized("1 slot", "1 个槽"), SLOTS);
+            let has_keys = self.world.dataset(HostId::new(node)).keys() > 0;
+            lines.extend(if has_keys { [keys, slots] } else { [slots, keys] });
+        } else if self.is_cluster() {
+            lines.push(self.phrase(&[localized("no slots", "没有槽")], &[], Ink::Faint));
+        } else {
+            lines.push(keys);
+        }
+        lines
+    }
+
+    pub(super) fn keys_line(&self, node: usize) -> Phrase {
+        self.key_count(self.world.dataset(HostId::new(node)).keys())
+    }
+
+    pub(super) fn key_count(&self, keys: u64) -> Phrase {
+        self.count_line(keys, localized("1 key", "1 个键"), localized("{0} keys", "{0} 个键"))
+    }
+
+    fn count_line(&self, count: u64, one: Localized, many: Localized) -> Phrase {
+        self.phrase(&[if count == 1 { one } else { many }], &[&count], Ink::Text)
+    }
+
+    fn vote_line(&self, candidate: &str) -> Phrase {
+        let forms = [localized("voted for {0}", "投给了 {0}"), localized("vote: {0}", "投 {0}")];
+        self.phrase(&forms, &[&candidate], Ink::Good)
+    }
+
+    /// Says how many others a cluster node knows, unless it is part of a shard and knows them all.
+    fn acquaintances(&self, node: usize) -> Option<Phrase> {
+        let bus = self.world.bus(HostId::new(node))?;
+        let known = bus.nodes.order().len() - 1;
+        let largest =
+            self.world.servers().filter_map(|(_, s)| Some(s.bus.as_ref()?.nodes.order().len()));
+        let knows_all = known > 0 && largest.max() == Some(known + 1);
+        if knows_all && self.shard_of(node).is_some() {
+            return None;
+        }
+        Some(match known {
+            0 => {
+                let forms =
+                    [localized("knows nobody", "不认识任何节点"), localized("alone", "孤立")];
+                self.phrase(&forms, &[], Ink::Warn)
+            }
+            1 => {
+                self.phrase(&[localized("knows 1 other", "认识 1 个节点"), KNOWS], &[&1], Ink::Text)
+            }
+            _ => {
+                let forms = [localized("knows {0} others", "认识 {0} 个节点"), KNOWS];
+                self.phrase(&forms, &[&known], Ink::Text)
+            }
+        })
+    }
+
+    /// Says which nodes this one suspects, or else has declared failed but not replaced.
+    fn suspicion(&self, node: usize) -> Option<Phrase> {
+        if self.view.nodes.iter().all(|other| other.doubts == 0) {
+            return None;
+        }
+        let holding = |opinion: Opinion| -> Vec<usize> {
+            let all = 0..self.node_count();
+            let open = all.filter(|&other| self.successor(other).is_none());
+            open.filter(|&other| self.opinion(node, other) == opinion).collect()
+        };
+        let suspects = holding(Opinion::Suspected);
+        if !suspects.is_empty() {
+            let forms = [
+                localized("suspects {0}", "怀疑 {0}"),
+                localized("suspects {1} nodes", "怀疑 {1} 个节点"),
+                localized("{0}: PFAIL", "{0}：PFAIL"),
+                localized("{1} PFAIL", "{1} 个 PFAIL"),
+            ];
+            let parts: [&dyn std::fmt::Display; 2] = [&self.names(&suspects), &suspects.len()];
+            return Some(self.phrase(&forms, &parts, Ink::Warn));
+        }
+        let failed = holding(Opinion::Failed);
+        let forms = [localized("{0}: FAIL", "{0}：FAIL"), localized("{1} FAIL", "{1} 个 FAIL")];
+        let phrase = self.phrase(&forms, &[&self.names(&failed), &failed.len()], Ink::Bad);
+        (!failed.is_empty()).then_some(phrase)
+    }
+
+    /// Returns what a cluster node thinks of another.
+    pub(super) fn opinion(&self, holder: usize, about: usize) -> Opinion {
+        self.world.opinion(HostId::new(holder), HostId::new(about))
+    }
+
+    fn replica_lines(&self, node: usize) -> Vec<Phrase> {
+        let mut lines: Vec<Phrase> = self.candidacy(node).into_iter().collect();
+        lines.extend(self.redirection_line(node));
+        let view = self.node(node);
+        let master = self.master_of(node);
+        let behind = view.lag.unwrap_or(0) as u64;
+        if self.lanes.at(node, self.now()).syncing {
+            let forms =
+                [localized("loading a full copy", "正在全量同步"), localized("syncing", "同步中")];
+            lines.push(self.phrase(&forms, &[], Ink::Accent));
+        } else if behind > 0 && master.is_some_and(|master| self.is_held_back(node, master)) {
+            let forms = [localized("{0} behind", "落后 {0}"), localized("behind", "落后")];
+            lines.push(self.phrase(&forms, &[&bytes(behind)], Ink::Warn));
+        }
+        lines.extend(self.suspicion(node));
+        let name = view.master.clone().unwrap_or_default();
+        let forms = if view.link == Some(true) {
+            [localized("copy of {0}", "{0} 的副本"), localized("of {0}", "复制 {0}")]
+        } else {
+            [localized("no link to {0}", "与 {0} 未连接"), localized("no link", "未连接")]
+        };
+        lines.push(self.phrase(&forms, &[&name], Ink::Faint));
+        lines.push(Phrase { ink: Ink::Faint, ..self.keys_line(node) });
+        lines
+    }
+
+    /// Describes a replica's election, if it has one scheduled or open.
+    fn candidacy(&self, node: usize) -> Option<Phrase> {
+        self.failover.as_ref()?;
+        let events = self.since(self.ago(ELECTION_SHOWN)).iter().rev();
+        for event in events.filter(|event| event.host.index() == node) {
+            let phrase = match event.fact {
+                Fact::VoteReceived { votes, needed, .. } => {
+                    let forms = [
+                        localized("has {0} of {1} votes", "已得 {0} 票，需 {1} 票"),
+                        localized("{0}/{1} votes", "{0}/{1} 票"),
+                    ];
+                    self.phrase(&forms, &[&votes, &needed], Ink::Accent)
+                }
+                Fact::ElectionStarted { .. } => {
+                    let forms =
+                        [localized("asks for votes", "请求投票"), localized("candidate", "候选")];
+                    self.phrase(&forms, &[], Ink::Accent)
+                }
+                Fact::ElectionScheduled { delay_ms, rank, .. } => {
+                    let due = SimTime(event.at.0.saturating_add_signed(delay_ms * 1000));
+                    let wait = about(Dur::ms(due.since(self.now().min(due)).as_ms()));
+                    let forms = [
+                        localized("rank {1}: asks in {0}", "排名 {1}：{0} 后拉票"),
+                        localized("asks in {0}", "{0} 后拉票"),
+                        localized("in {0}", "{0} 后"),
+                    ];
+                    self.phrase(&forms, &[&wait, &rank], Ink::Accent)
+                }
+                Fact::ElectionWon { .. } | Fact::Reconfigured { .. } | Fact::Killed => return None,
+                _ => continue,
+            };
+            return Some(phrase);
+        }
+        None
+    }
+
+    /// Returns the candidate that a master has just voted for.
+    fn voted_for(&self, node: usize) -> Option<usize> {
+        self.failover.as_ref()?;
+        let mut events = self.since(self.ago(VOTE_SHOWN)).iter().rev();
+        events.find_map(|event| match event.fact {
+            Fact::VoteGranted { to, .. } if event.host.index() == node => {
+                self.world.names.owner(to).map(HostId::index)
+            }
+            _ => None,
+        })
+    }
+
+    fn redirection_line(&self, node: usize) -> Option<Phrase> {
+        let bounce = self.bounces().into_iter().find(|bounce| bounce.from == node)?;
+        let forms = [localized("{0}: ask {1}", "{0}：去找 {1}")];
+        let phrase = self.phrase(&forms, &[&bounce.word, &self.name(bounce.to)], Ink::Warn);
+        Some(phrase.or(bounce.word))
+    }
+
+    // ---- sentinels ------------------------------------------------------------------------------
+
+    pub(super) fn sentinel_actors(&self, cue: &Cue) -> Vec<Actor> {
+        let views = self.world.sentinel_views();
+        views.iter().map(|view| self.sentinel_actor(view, cue)).collect()
+    }
+
+    fn sentinel_actor(&self, view: &SentinelView, cue: &Cue) -> Actor {
+        let node = view.host.index();
+        if !self.answers(node) {
+            let mut actor = self.silent_actor(node, cue);
+            actor.lines = vec![self.phrase(
+                &[localized("cannot vote", "无法投票"), NO_VOTE],
+                &[],
+                Ink::Faint,
+            )];
+            return actor;
+        }
+        let lines = match main_group(view) {
+            Some(group) => vec![self.sentinel_opinion(group), self.sentinel_vote(view, group)],
+            None => vec![self.phrase(&[localized("no master", "未监控")], &[], Ink::Faint)],
+        };
+        let role = self.say(localized("sentinel", "哨兵"), &[]);
+        Actor { role, ink: Ink::Paused, lines, ..self.bare_actor(node, '◇', cue) }
+    }
+
+    fn sentinel_opinion(&self, group: &GroupView) -> Phrase {
+        /// A PING is normally answered much sooner.
+        const NOTICEABLE: Dur = Dur::ms(200);
+        let master = &group.master;
+        let name = &master.name;
+        if master.o_down {
+            Phrase::new(format!("{name} ODOWN"), Ink::Bad).or("ODOWN")
+        } else if master.s_down {
+            Phrase::new(format!("{name} SDOWN"), Ink::Warn).or("SDOWN")
+        } else if master.silent > NOTICEABLE {
+            let forms = [
+                localized("{0} silent for {1}", "{0} 已 {1} 无响应"),
+                localized("{0} silent", "{0} 无响应"),
+            ];
+            self.phrase(&forms, &[name, &super::clock(master.silent.0 as i64)], Ink::Warn)
+        } else {
+            let forms = [
+                localized("master {0} is up", "主节点 {0} 正常"),
+                localized("{0} is up", "{0} 正常"),
+            ];
+            self.phrase(&forms, &[name], Ink::Text)
+        }
+    }
+
+    fn sentinel_vote(&self, view: &SentinelView, group: &GroupView) -> Phrase {
+        if is_leading(group) {
+            let forms =
+                [localized("leads the failover", "主持故障转移"), localized("leader", "领头")];
+            return self.phrase(&forms, &[], Ink::Accent);
+        }
+        match &group.leader {
+            Some(leader) if *leader == view.name => {
+                let forms =
+                    [localized("voted for itself", "投给了自己"), localized("vote: {0}", "投 {0}")];
+                self.phrase(&forms, &[leader], Ink::Good)
+            }
+            Some(leader) => self.vote_line(leader),
+            None if group.master.s_down => self.phrase(&[NO_VOTE], &[], Ink::Faint),
+            None => {
+                let forms = [
+                    localized("knows {0} other sentinels", "认识 {0} 个其他哨兵"),
+                    localized("knows {0} others", "认识 {0} 个哨兵"),
+                    KNOWS,
+                ];
+                let forms = if group.sentinels.len() == 1 { &forms[2..] } else { &forms };
+                self.phrase(forms, &[&group.sentinels.len()], Ink::Faint)
+            }
+        }
+    }
+
+    // ---- clients --------------------------------------------------------------------------------
+
+    /// Returns the scenario's clients, and the operator's redis-cli if it is used.
+    pub(super) fn client_actors(&self, cue: &Cue) -> Vec<Actor> {
+        let recent = self.writes_since(self.ago(Dur::secs(1)));
+        let mut actors = Vec::new();
+        for client in self.client_hosts() {
+            let own = recent.iter().filter(|write| write.client == client);
+            let (succeeded, failed): (Vec<_>, Vec<_>) = own.partition(|write| write.succeeded());
+            let lines = self.client_lines(client, succeeded.len(), failed.len());
+            actors.push(Actor { lines, ..self.bare_actor(client, '»', cue) });
+        }
+        let is_command =
+            |action: &Action| matches!(action, Action::Command { .. } | Action::RedisCli { .. });
+        if self.world.plan.steps.iter().any(|step| is_command(&step.action)) {
+            actors.push(Actor { ink: Ink::Accent, ..self.bare_actor(self.operator(), '»', cue) });
+        }
+        actors
+    }
+
+    /// Describes a client by its writes in the last second.
+    fn client_lines(&self, client: usize, succeeded: usize, failed: usize) -> Vec<Phrase> {
+        let spec = &self.world.plan.clients[client - self.node_count()].spec;
+        let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
+        if is_silent || self.world.formed_at.is_none() {
+            return Vec::new();
+        }
+        let rate = [localized("{0} writes/s", "每秒写入 {0}"), localized("{0}/s", "每秒 {0}")];
+        let is_beginning = self.now() < self.formed() + Dur::secs(1);
+        let line = match (succeeded, failed) {
+            (_, 0) if is_beginning => {
+                self.phrase(&[localized("writing", "写入中")], &[], Ink::Text)
+            }
+            (0, 0) => self.phrase(
+                &[localized("no write succeeds", "没有写入成功"), localized("stalled", "停滞")],
+                &[],
+                Ink::Warn,
+            ),
+            (0, _) => self.phrase(
+                &[localized("all writes fail", "写入全部失败"), localized("failing", "失败")],
+                &[],
+                Ink::Bad,
+            ),
+            (_, 0) => self.phrase(&rate, &[&succeeded], Ink::Text),
+            _ => {
+                let forms = [
+                    localized("{0}/s OK, {1}/s fail", "每秒成功 {0}，失败 {1}"),
+                    localized("some fail", "部分失败"),
+                ];
+                self.phrase(&forms, &[&succeeded, &failed], Ink::Warn)
+            }
+        };
+        vec![line]
+    }
+}
+
+const SLOTS: Localized = localized("{0} slots", "{0} 个槽");
+const KNOWS: Localized = localized("knows {0}", "认识 {0} 个");
+const NO_VOTE: Localized = localized("no vote", "未投票");
+
+/// Returns the master that a sentinel finds down or, if there is none, its first.
+pub(super) fn main_group(view: &SentinelView) -> Option<&GroupView> {
+    view.groups.iter().find(|group| group.master.s_down).or(view.groups.first())
+}
+
+/// Whether the sentinel has won its election, and is carrying out the failover.
+pub(super) fn is_leading(group: &GroupView) -> bool {
+    group.in_failover && !group.waits.iter().any(|wait| wait.name == "election")
+}

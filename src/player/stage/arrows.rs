@@ -1,0 +1,324 @@
+//! Links and messages between hosts.
+
+use super::{Arrow, ArrowKind, Cue, Scene, WHOLE, actors::main_group, pace::LONGEST_FLIGHT};
+use crate::base::{Dur, Id, SimTime, localized};
+use crate::player::panels::Ink;
+use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::{Event, Fact, HostId, NodeId};
+
+/// How long a command or a redirection stays on the stage.
+const COMMAND_SHOWN: Dur = Dur::secs(2);
+/// How long a PING must go unanswered before it is shown.
+const SILENCE: Dur = Dur::ms(200);
+/// How long a dot takes from one end of a link to the other.
+const FLOW: Dur = Dur::ms(600);
+
+/// A request that a node has sent on to another.
+pub(super) struct Bounce {
+    pub client: usize,
+    pub from: usize,
+    pub to: usize,
+    /// `MOVED` or `ASK`.
+    pub word: &'static str,
+    at: SimTime,
+    /// Whether the client has sent the request again.
+    is_retried: bool,
+}
+
+fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
+    Arrow { from, to, kind, label: String::new(), ink, broken: false, way: None, lit: false }
+}
+
+fn message(from: usize, to: usize, label: impl Into<String>, ink: Ink) -> Arrow {
+    Arrow { label: label.into(), ..arrow(from, to, ArrowKind::Message, ink) }
+}
+
+impl Scene<'_> {
+    pub(super) fn arrows(&self, cue: &Cue) -> Vec<Arrow> {
+        let mut arrows = self.replication();
+        arrows.extend(self.cuts());
+        arrows.extend(self.commands());
+        for (from, to, slot) in self.moving_slots() {
+            let label = self.say(localized("slot {0}", "槽 {0}"), &[&slot]);
+            arrows.push(message(from, to, label, Ink::Accent));
+        }
+        arrows.extend(self.bus_messages());
+        arrows.extend(self.sentinel_votes());
+        arrows.extend(self.unanswered_pings());
+        for traffic in self.traffic() {
+            if !arrows.iter().any(|other| (other.from, other.to) == (traffic.from, traffic.to)) {
+                arrows.push(traffic);
+            }
+        }
+        for arrow in &mut arrows {
+            let from = self.name(arrow.from);
+            let to = self.name(arrow.to);
+            arrow.lit = cue.pointers.iter().any(|pointer| match pointer {
+                Pointer::Arrow(a, b) => a == from && b == to || a == to && b == from,
+                Pointer::Wall => arrow.kind == ArrowKind::Cut,
+                _ => false,
+            });
+        }
+        arrows
+    }
+
+    /// Returns the position of a dot that keeps flowing along a link.
+    fn flow(&self) -> u32 {
+        (self.now().0 % FLOW.0 * u64::from(WHOLE) / FLOW.0) as u32
+    }
+
+    fn link(&self, from: usize, to: usize, kind: ArrowKind, works: bool, ink: Ink) -> Arrow {
+        if works && !self.is_cut(from, to) {
+            Arrow { way: Some(self.flow()), ..arrow(from, to, kind, ink) }
+        } else {
+            Arrow { broken: true, ..arrow(from, to, kind, Ink::Bad) }
+        }
+    }
+
+    fn traffic(&self) -> Vec<Arrow> {
+        let mut arrows = Vec::new();
+        for client in self.client_hosts() {
+            for node in self.targets(client) {
+                arrows.push(self.link(
+                    client,
+                    node,
+                    ArrowKind::Traffic,
+                    self.answers(node),
+                    Ink::Faint,
+                ));
+            }
+        }
+        arrows
+    }
+
+    fn replication(&self) -> Vec<Arrow> {
+        let mut arrows = Vec::new();
+        for replica in (0..self.node_count())
+            .filter(|&node| self.successor(node).is_none() || self.answers(node))
+        {
+            let Some(master) = self.master_of(replica) else { continue };
+            let works = self.answers(master) && self.answers(replica);
+            let mut link =
+                self.link(master, replica, ArrowKind::Replication, works, self.colour(master));
+            if self.world.plan.clients.is_empty() || self.node(replica).link != Some(true) {
+                link.way = None;
+            }
+            arrows.push(link);
+        }
+        arrows
+    }
+
+    /// Returns the cut links between nodes that are on the same side of any wall.
+    fn cuts(&self) -> Vec<Arrow> {
+        let mut arrows: Vec<Arrow> = Vec::new();
+        for (from, to) in self.world.net.cuts.keys().map(|(from, to)| (from.index(), to.index())) {
+            let is_same_side =
+                self.sides.iter().any(|side| side.contains(&from) && side.contains(&to));
+            let is_drawn = arrows.iter().any(|arrow| (arrow.to, arrow.from) == (from, to));
+            if from.max(to) < self.node_count() && is_same_side && !is_drawn {
+                let label = self.say(localized("cut", "断开"), &[]);
+                arrows.push(Arrow {
+                    label,
+                    broken: true,
+                    ..arrow(from, to, ArrowKind::Cut, Ink::Bad)
+                });
+            }
+        }
+        arrows
+    }
+
+    // ---- commands and redirections --------------------------------------------------------------
+
+    /// Returns the operator's recent commands, the latest first, as the node, the command, the
+    /// reply and the time.
+    fn recent_commands(&self) -> impl Iterator<Item = (usize, &str, &str, SimTime)> {
+        let events = self.since(self.ago(COMMAND_SHOWN)).iter().rev();
+        events.filter_map(|event| match &event.fact {
+            Fact::Command { text, reply } if event.host.index() < self.node_count() => {
+                Some((event.host.index(), &**text, &**reply, event.at))
+            }
+            _ => None,
+        })
+    }
+
+    /// Returns the latest redirection of the operator and of each client, if it is recent.
+    pub(super) fn bounces(&self) -> Vec<Bounce> {
+        let mut bounces: Vec<Bounce> = self.operators_bounce().into_iter().collect();
+        for client in self.client_hosts() {
+            bounces.extend(self.clients_bounce(client));
+        }
+        bounces
+    }
+
+    fn operators_bounce(&self) -> Option<Bounce> {
+        let mut commands =
+            self.recent_commands().filter(|(_, text, ..)| !text.eq_ignore_ascii_case("ASKING"));
+        let last = commands.next()?;
+        let before = commands.next().filter(|before| before.1 == last.1);
+        let bounce = |(from, _, reply, at): (usize, &str, &str, SimTime)| {
+            let mut words = reply.strip_prefix("(error) ")?.split(' ');
+            let first = words.next()?;
+            let word = ["MOVED", "ASK"].into_iter().find(|word| *word == first)?;
+            let address = words.next_back()?;
+            let to = self.world.plan.nodes.iter().position(|n| n.addr().to_string() == address)?;
+            Some(Bounce { client: self.operator(), from, to, word, at, is_retried: to == last.0 })
+        };
+        bounce(last).or_else(|| bounce(before?))
+    }
+
+    fn clients_bounce(&self, client: usize) -> Option<Bounce> {
+        let app = self.world.client(HostId::new(client))?.app()?;
+        let redirect = app.last_redirect?;
+        let passed =
+            self.world.hosts[HostId::new(client)].clock.read(self.now()).since(redirect.at);
+        if passed > COMMAND_SHOWN {
+            return None;
+        }
+        Some(Bounce {
+            client,
+            from: self.host_in_map(app, redirect.from)?,
+            to: self.host_in_map(app, redirect.to)?,
+            word: if redirect.is_ask { "ASK" } else { "MOVED" },
+            at: self.ago(passed),
+            is_retried: true,
+        })
+    }
+
+    /// Draws each bounce as two numbered arrows, along which a dot goes there, back and on.
+    fn commands(&self) -> Vec<Arrow> {
+        let bounces = self.bounces();
+        let mut arrows = Vec::new();
+        for bounce in &bounces {
+            let mut first = message(bounce.client, bounce.from, bounce.word, Ink::Warn);
+            let mut second = message(
+                bounce.client,
+                bounce.to,
+                self.say(localized("2 again", "2 重发"), &[]),
+                Ink::Good,
+            );
+            let way = (self.now().since(bounce.at).0 * u64::from(WHOLE) / FLOW.0) as u32;
+            match way / WHOLE {
+                0 => first.way = Some(way),
+                1 => first.way = Some(2 * WHOLE - way),
+                2 => second.way = Some(way - 2 * WHOLE),
+                _ => {}
+            }
+            if bounce.is_retried {
+                first.label = format!("1 {}", bounce.word);
+                arrows.push(second);
+            }
+            arrows.push(first);
+        }
+        if bounces.iter().all(|bounce| bounce.client != self.operator())
+            && let Some((node, ..)) = self.recent_commands().next()
+        {
+            arrows.push(message(self.operator(), node, "", Ink::Accent));
+        }
+        arrows
+    }
+
+    // ---- the cluster bus and Sentinel -----------------------------------------------------------
+
+    /// Returns the vote requests, votes and FAIL messages that are on their way.
+    fn bus_messages(&self) -> Vec<Arrow> {
+        let record = self.timeline.record();
+        let first = record.partition_point(|e| e.at < self.ago(self.on_screen.max(LONGEST_FLIGHT)));
+        let mut arrows = Vec::new();
+        for (index, sent) in record.iter().enumerate().skip(first) {
+            if sent.at > self.now() {
+                break;
+            }
+            let (label, ink) = match sent.fact {
+                Fact::ElectionStarted { .. } => {
+                    (self.say(localized("vote?", "投我？"), &[]), Ink::Accent)
+                }
+                Fact::VoteGranted { .. } => (self.say(localized("yes", "同意"), &[]), Ink::Good),
+                Fact::FailQuorum { .. } => ("FAIL".into(), Ink::Bad),
+                _ => continue,
+            };
+            // In slow motion, a vote is seen for as long as it really takes.
+            let is_slow = self.on_screen < Dur::ms(10) && self.vote_in_progress().is_some();
+            let least = if is_slow { Dur::us(1) } else { self.on_screen.max(Dur::us(1)) };
+            let later = record[index + 1..].iter().take_while(|e| e.at <= sent.at + LONGEST_FLIGHT);
+            for read in later.filter(|read| self.is_receipt(sent, read)) {
+                let takes = read.at.since(sent.at).max(least);
+                let passed = self.now().since(sent.at);
+                if passed < takes {
+                    let way = Some((passed.0 * u64::from(WHOLE) / takes.0) as u32);
+                    let arrow = message(sent.host.index(), read.host.index(), &label, ink);
+                    arrows.push(Arrow { way, ..arrow });
+                }
+            }
+        }
+        // A vote answers its request.
+        let votes: Vec<(usize, usize)> = (arrows.iter().filter(|arrow| arrow.ink == Ink::Good))
+            .map(|vote| (vote.to, vote.from))
+            .collect();
+        arrows.retain(|arrow| !votes.contains(&(arrow.from, arrow.to)));
+        arrows
+    }
+
+    /// Whether `read` records the arrival of the message that was sent at `sent`.
+    fn is_receipt(&self, sent: &Event, read: &Event) -> bool {
+        let is = |node: NodeId, host: HostId| self.world.names.owner(node) == Some(host);
+        match (&sent.fact, &read.fact) {
+            (
+                Fact::ElectionStarted { .. },
+                Fact::VoteGranted { to, .. } | Fact::VoteDenied { to, .. },
+            ) => is(*to, sent.host),
+            (Fact::VoteGranted { to, .. }, Fact::VoteReceived { from, .. }) => {
+                is(*to, read.host) && is(*from, sent.host)
+            }
+            (Fact::FailQuorum { node: failed, .. }, Fact::FailMessage { from, node }) => {
+                node == failed && is(*from, sent.host)
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns an arrow from each sentinel to the one it has voted for, while that one is at work.
+    fn sentinel_votes(&self) -> Vec<Arrow> {
+        let views = self.world.sentinel_views();
+        let mut arrows = Vec::new();
+        for voter in &views {
+            let Some(leader) = main_group(voter).and_then(|group| group.leader.as_ref()) else {
+                continue;
+            };
+            let Some(leader) = views.iter().find(|view| view.name == *leader) else { continue };
+            if leader.host != voter.host
+                && main_group(leader).is_some_and(|group| group.in_failover)
+            {
+                let label = self.say(localized("vote", "投票"), &[]);
+                arrows.push(message(voter.host.index(), leader.host.index(), label, Ink::Good));
+            }
+        }
+        arrows
+    }
+
+    /// Returns the PINGs of masters to another master that has been silent for a while.
+    fn unanswered_pings(&self) -> Vec<Arrow> {
+        let Some(failover) = self.failover.as_ref().filter(|f| f.winner.is_none()) else {
+            return Vec::new();
+        };
+        if !self.is_cluster() || self.is_cut_off(failover.victim) {
+            return Vec::new();
+        }
+        let mut arrows = Vec::new();
+        for wait in self.world.waits() {
+            let by = wait.by.index();
+            let patience = Dur::ms(self.world.plan.nodes[by].conf.cluster_node_timeout);
+            let is_overdue = wait.left > Dur::ZERO && wait.left + SILENCE < patience;
+            if is_overdue
+                && wait.of.index() == failover.victim
+                && self.is_master(by)
+                && self.answers(by)
+            {
+                arrows.push(Arrow {
+                    broken: true,
+                    ..message(by, failover.victim, "PING", Ink::Warn)
+                });
+            }
+        }
+        arrows
+    }
+}

@@ -1,0 +1,102 @@
+//! The timeline: the phases of a failover or, if there is none, the faults and repairs so far.
+
+use super::{Axis, Cue, PhaseSpan, Scene, Span, TimeMark, failover::Failover};
+use crate::base::{Dur, Localized, localized};
+use crate::player::{panels::Ink, steps, text::about};
+use crate::scenario::lesson::pointer::{Phase, Pointer};
+use crate::world::plan::Action;
+
+/// The axis grows in steps of this length, so that its marks do not move with every frame.
+const STRIDE: i64 = 10_000_000;
+
+fn name(phase: Phase) -> Localized {
+    match phase {
+        Phase::Silence => localized("silence", "无响应"),
+        Phase::Agreement => localized("agreement", "达成共识"),
+        Phase::Delay => localized("delay", "等待"),
+        Phase::Vote => localized("vote", "投票"),
+        Phase::FirstWrite => localized("first write", "首次写入"),
+    }
+}
+
+fn ink(phase: Phase) -> Ink {
+    match phase {
+        Phase::Silence => Ink::Bad,
+        Phase::Agreement => Ink::Warn,
+        Phase::Delay => Ink::Paused,
+        Phase::Vote => Ink::Accent,
+        Phase::FirstWrite => Ink::Good,
+    }
+}
+
+impl Scene<'_> {
+    pub(super) fn axis(&self, cue: &Cue) -> Axis {
+        match &self.failover {
+            Some(failover) => self.failover_axis(failover, cue),
+            None => Axis { marks: self.time_marks(), ..self.empty_axis(cue) },
+        }
+    }
+
+    pub(super) fn empty_axis(&self, cue: &Cue) -> Axis {
+        let now = self.relative(self.now()).max(0);
+        let to = (now / STRIDE + 1) * STRIDE;
+        Axis { from: 0, to, now, lit: cue.has(&Pointer::Timeline), ..Axis::default() }
+    }
+
+    fn failover_axis(&self, failover: &Failover, cue: &Cue) -> Axis {
+        let span = |phase: Phase, length: Dur, is_over: bool| PhaseSpan {
+            name: self.say(name(phase), &[]),
+            length: length.0,
+            took: about(length),
+            is_over,
+            ink: ink(phase),
+            lit: cue.has(&Pointer::Phase(phase)),
+        };
+        let mut phases = Vec::new();
+        for (phase, length) in failover.durations() {
+            phases.push(span(phase, length, true));
+        }
+        let mut end = failover.reached();
+        if let Some(phase) = failover.current {
+            phases.push(span(phase, self.now().since(end), false));
+            end = self.now();
+        }
+        let victim = self.name(failover.victim);
+        let title = match failover.winner {
+            Some(winner) => {
+                let winner = self.name(winner);
+                let took = about(end.since(failover.began));
+                let forms = [localized("{1} replaces {0}: {2}", "{1} 接替 {0}：{2}")];
+                let title = self.phrase(&forms, &[&victim, &winner, &took], Ink::Strong);
+                title.or(format!("{victim}→{winner} {took}")).or(took)
+            }
+            None => self
+                .phrase(&[localized("failover of {0}", "{0} 的故障转移")], &[&victim], Ink::Strong)
+                .or(victim),
+        };
+        Axis {
+            from: self.relative(failover.began),
+            to: self.relative(end),
+            title: Some(title),
+            phases,
+            ..self.empty_axis(cue)
+        }
+    }
+
+    /// Returns a mark for each fault or repair that the scenario or the user has caused so far.
+    fn time_marks(&self) -> Vec<TimeMark> {
+        let steps = self.world.plan.steps.iter();
+        let past = steps.filter(|step| self.formed() + step.at <= self.now());
+        past.filter_map(|step| time_mark(step.at, &step.action)).collect()
+    }
+}
+
+pub(super) fn time_mark(at: Dur, action: &Action) -> Option<TimeMark> {
+    let ink = match action {
+        Action::Say { .. } | Action::Command { .. } | Action::RedisCli { .. } => return None,
+        Action::Copy { .. } => return None,
+        Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
+        _ => Ink::Bad,
+    };
+    Some(TimeMark { at: at.0 as i64, label: Span::new(steps::short(action), ink) })
+}

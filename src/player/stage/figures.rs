@@ -1,0 +1,323 @@
+//! The small pictures of single ideas, which a lesson brings on stage by pointing at them.
+
+use super::{AtRisk, Cue, Figure, Gauge, Row, Scene, Segment, Span, Texture, WHOLE, bytes};
+use crate::base::{Id, Localized, localized};
+use crate::player::panels::Ink;
+use crate::redis::data::keyspace::Databases;
+use crate::scenario::lesson::pointer::Pointer;
+use crate::slot::{SLOTS, crc16, hash_tag};
+use crate::trace::HostId;
+use crate::world::probe::health::Overall;
+use crate::world::probe::view::{NodeView, Observer, Opinion, Role};
+
+/// The keys of a dataset are named if there are at most this many.
+const NAMED_KEYS: u64 = 4;
+/// The number of waiting commands that fill the bar of a queue, unless there are more.
+const LONG_QUEUE: u64 = 1000;
+
+const NO_REPLY: Localized = localized("does not reply", "没有响应");
+
+fn row(label: impl Into<String>, text: Vec<Span>) -> Row {
+    Row { label: label.into(), gauge: None, text }
+}
+
+/// Returns a segment of `part / whole` that is visible, however small it is.
+fn segment(part: u64, whole: u64, texture: Texture, ink: Ink) -> Segment {
+    let length = (part * u64::from(WHOLE)).div_ceil(whole.max(part).max(1)) as u32;
+    Segment { length, texture, ink }
+}
+
+fn bar(label: impl Into<String>, segments: Vec<Segment>, text: Span) -> Row {
+    Row { label: label.into(), gauge: Some(Gauge::Bar(segments)), text: vec![text] }
+}
+
+impl Scene<'_> {
+    /// Returns the figures, most important first: those of the cue, then those that the moment
+    /// suggests. A small screen may leave out any that are not lit.
+    pub(super) fn figures(&self, cue: &Cue, at_risk: &AtRisk) -> Vec<Figure> {
+        let mut figures = Vec::new();
+        for pointer in &cue.pointers {
+            figures.extend(self.rows_for(pointer).map(|rows| Figure { rows, lit: true }));
+        }
+        figures.extend(cue.figures.iter().cloned());
+        let writes = self.writes_figure(at_risk, cue.has(&Pointer::Writes));
+        let meters = self.meters(cue);
+        let checklist = if cue.pointers.is_empty() { self.checklist() } else { None };
+        if self.is_cluster() {
+            figures.extend(checklist.into_iter().chain(writes).chain(meters));
+        } else {
+            figures.extend(meters.into_iter().chain(checklist).chain(writes));
+        }
+        if cue.pointers.is_empty() {
+            let lags =
+                |&node: &usize| self.master_of(node).is_some_and(|master| at_risk.on(master) > 0);
+            let lagging = (0..self.node_count()).find(lags);
+            figures.extend(
+                lagging.and_then(|node| self.lag(node)).map(|rows| Figure { rows, lit: false }),
+            );
+        }
+        figures
+    }
+
+    fn rows_for(&self, pointer: &Pointer) -> Option<Vec<Row>> {
+        match pointer {
+            Pointer::Key(key) if self.is_cluster() => Some(self.hashing(key)),
+            Pointer::Keys => self.keys_per_master(),
+            Pointer::Lag(node) => self.lag(self.host_named(node)?),
+            Pointer::View(node) => Some(self.view_of(self.host_named(node)?)),
+            Pointer::Opinions(node) => self.opinions_of(self.host_named(node)?),
+            Pointer::Health(node) if self.is_cluster() => Some(self.health(self.host_named(node)?)),
+            Pointer::Memory(node) => Some(self.memory(self.host_named(node)?)),
+            Pointer::Queue(node) => Some(self.queue(self.host_named(node)?)),
+            Pointer::Disk(node) => Some(self.disk(self.host_named(node)?)),
+            _ => None,
+        }
+    }
+
+    /// Shows how a key leads to its slot.
+    fn hashing(&self, key: &str) -> Vec<Row> {
+        let tag = String::from_utf8_lossy(hash_tag(key.as_bytes()));
+        let parts = key.split_once(&format!("{{{tag}}}")).filter(|_| tag.len() < key.len());
+        let shown = match parts {
+            Some((before, after)) => vec![
+                Span::new(format!("{before}{{"), Ink::Faint),
+                Span::new(&*tag, Ink::Voice),
+                Span::new(format!("}}{after}"), Ink::Faint),
+                self.span(
+                    localized(
+                        "   has a tag, and only the tag is hashed",
+                        "   有哈希标签，只对标签计算",
+                    ),
+                    &[],
+                    Ink::Text,
+                ),
+            ],
+            None => vec![
+                Span::new(key, Ink::Voice),
+                self.span(
+                    localized(
+                        "   has no tag, so the whole key is hashed",
+                        "   没有哈希标签，对整个键计算",
+                    ),
+                    &[],
+                    Ink::Text,
+                ),
+            ],
+        };
+        let checksum = crc16(tag.as_bytes());
+        let slot = checksum % SLOTS;
+        let mut sum = vec![
+            Span::new("CRC16(", Ink::Text),
+            Span::new(&*tag, Ink::Voice),
+            Span::new(format!(") = {checksum}   {checksum} mod {SLOTS} = "), Ink::Text),
+            Span::new(slot.to_string(), Ink::Strong),
+        ];
+        if let Some(shard) = self.shard_for(slot) {
+            sum.push(Span::new(
+                format!(" → {}", self.name(self.shards[shard].master)),
+                Ink::Node(shard),
+            ));
+        }
+        vec![
+            row(self.say(localized("key", "键"), &[]), shown),
+            row(self.say(localized("slot", "槽"), &[]), sum),
+        ]
+    }
+
+    fn keys_per_master(&self) -> Option<Vec<Row>> {
+        let keys = |node: usize| self.world.dataset(HostId::new(node)).keys();
+        let masters = (0..self.node_count()).filter(|&node| self.is_master(node));
+        let masters: Vec<usize> = masters.collect();
+        let most = masters.iter().map(|&master| keys(master)).max()?;
+        let one = |&master: &usize| {
+            let filled = segment(keys(master), most, Texture::Solid, self.colour(master));
+            let count = Span::new(&self.keys_line(master).forms[0], Ink::Text);
+            bar(self.name(master), vec![filled], count)
+        };
+        Some(masters.iter().map(one).collect())
+    }
+
+    /// Shows the replication stream of a master, and how much of it a replica has.
+    fn lag(&self, replica: usize) -> Option<Vec<Row>> {
+        let master = self.master_of(replica)?;
+        let gap = self.node(replica).lag? as u64;
+        let written = self.node(master).offset.max(0) as u64;
+        let ink = self.colour(master);
+        let missing = segment(gap, written, Texture::Hatched, Ink::Warn);
+        let received = Segment { length: WHOLE - missing.length, texture: Texture::Solid, ink };
+        let behind = match gap {
+            0 => self.span(localized("has all of it", "已全部收到"), &[], Ink::Good),
+            _ => self.span(localized("is {0} behind", "落后 {0}"), &[&bytes(gap)], Ink::Warn),
+        };
+        let sent =
+            self.span(localized("has written {0}", "已写入 {0}"), &[&bytes(written)], Ink::Text);
+        Some(vec![
+            bar(self.name(master), vec![segment(1, 1, Texture::Solid, ink)], sent),
+            bar(self.name(replica), vec![received, missing], behind),
+        ])
+    }
+
+    /// Lists the nodes as one of them sees them.
+    fn view_of(&self, observer: usize) -> Vec<Row> {
+        let name = self.name(observer);
+        let view = self.world.view_in(Observer::Node(HostId::new(observer)), self.lang);
+        if !view.observer_runs {
+            return vec![row(name, vec![self.span(NO_REPLY, &[], Ink::Bad)])];
+        }
+        let labels = [
+            (Role::Master, localized("masters", "主节点")),
+            (Role::Replica, localized("replicas", "从节点")),
+            (Role::Sentinel, localized("sentinels", "哨兵")),
+            (Role::Unknown, localized("unknown", "不认识")),
+        ];
+        let mut rows = Vec::new();
+        for (role, label) in labels {
+            let role_of = |node: &NodeView| {
+                if node.opinion == Opinion::Unknown { Role::Unknown } else { node.role }
+            };
+            let nodes =
+                view.nodes.iter().filter(|node| role_of(node) == role && node.host.is_some());
+            let entries: Vec<Span> = nodes.map(|node| self.entry(node)).collect();
+            if !entries.is_empty() {
+                let heading = if rows.is_empty() {
+                    self.say(localized("{0} sees", "{0} 的视图"), &[&name])
+                } else {
+                    String::new()
+                };
+                let label = crate::player::text::padded(&self.say(label, &[]), 11);
+                rows.push(row(heading, [vec![Span::new(label, Ink::Faint)], entries].concat()));
+            }
+        }
+        rows
+    }
+
+    fn entry(&self, node: &NodeView) -> Span {
+        let mut text = node.name.clone();
+        if let Some(master) = &node.master {
+            text += &self.say(localized(" of {0}", "（复制 {0}）"), &[master]);
+        }
+        let (verdict, ink) = self.verdict(node.opinion);
+        if matches!(node.opinion, Opinion::Suspected | Opinion::Failed | Opinion::Stranger) {
+            text = format!("{text} {verdict}");
+        }
+        Span::new(text + "   ", if node.opinion == Opinion::Fine { Ink::Text } else { ink })
+    }
+
+    fn verdict(&self, opinion: Opinion) -> (String, Ink) {
+        let (suspected, failed) = self.verdict_words();
+        match opinion {
+            Opinion::Fine => (self.say(localized("fine", "正常"), &[]), Ink::Good),
+            Opinion::Suspected => (suspected.into(), Ink::Warn),
+            Opinion::Failed => (failed.into(), Ink::Bad),
+            Opinion::Stranger => (self.say(localized("handshake", "握手中"), &[]), Ink::Warn),
+            Opinion::Unknown => (self.say(localized("unknown", "不认识"), &[]), Ink::Faint),
+        }
+    }
+
+    /// Groups the other nodes, or the sentinels, by what they think of one node.
+    fn opinions_of(&self, node: usize) -> Option<Vec<Row>> {
+        let mut holders = std::collections::BTreeMap::<Opinion, Vec<usize>>::new();
+        for other in (0..self.node_count()).filter(|&other| other != node && self.answers(other)) {
+            if self.is_cluster() || self.is_sentinel(other) {
+                let view = self.world.view(Observer::Node(HostId::new(other)));
+                holders.entry(view.nodes[node].opinion).or_default().push(other);
+            }
+        }
+        let mut rows = Vec::new();
+        for (opinion, holders) in holders {
+            let (verdict, ink) = self.verdict(opinion);
+            let label = self.say(localized("{0} is {1}", "{0} {1}"), &[&self.name(node), &verdict]);
+            let text = localized("in the view of {0}", "{0} 这样认为");
+            rows.push(row(label, vec![self.span(text, &[&self.names(&holders)], ink)]));
+        }
+        (!rows.is_empty()).then_some(rows)
+    }
+
+    fn health(&self, node: usize) -> Vec<Row> {
+        let report = match self.world.health_in(HostId::new(node), self.lang) {
+            None => self.span(NO_REPLY, &[], Ink::Bad),
+            Some(health) => {
+                let ink = match health.overall {
+                    Overall::Healthy => Ink::Good,
+                    Overall::Degraded => Ink::Warn,
+                    Overall::Unhealthy => Ink::Bad,
+                };
+                Span::new(health.text(self.lang), ink)
+            }
+        };
+        let label = self.say(localized("a monitor asks {0}", "监控询问 {0}"), &[&self.name(node)]);
+        vec![row(label, vec![report])]
+    }
+
+    fn memory(&self, node: usize) -> Vec<Row> {
+        let label = self.say(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
+        let Some(server) = self.world.server(HostId::new(node)) else {
+            let gone = self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad);
+            return vec![bar(label, Vec::new(), gone)];
+        };
+        let used = server.used_memory();
+        let limit = server.conf.maxmemory;
+        if limit == 0 {
+            return vec![row(label, vec![Span::new(bytes(used), Ink::Text)])];
+        }
+        let (text, ink) = if used >= limit {
+            (localized("full: {1}", "已满：{1}"), Ink::Bad)
+        } else {
+            (localized("{0} of {1}", "已用 {0}，上限 {1}"), Ink::Accent)
+        };
+        let text = self.span(text, &[&bytes(used), &bytes(limit)], ink);
+        vec![bar(label, vec![segment(used, limit, Texture::Solid, ink)], text)]
+    }
+
+    fn queue(&self, node: usize) -> Vec<Row> {
+        let waiting = self.client_hosts().map(|client| self.waiting(client, node) as u64).sum();
+        let (text, ink) = match waiting {
+            0 => (localized("empty", "空"), Ink::Faint),
+            1 => (localized("1 command waits", "1 条命令在等待"), Ink::Text),
+            _ => (localized("{0} commands wait", "{0} 条命令在等待"), Ink::Warn),
+        };
+        let label = self.say(localized("queue of {0}", "{0} 的队列"), &[&self.name(node)]);
+        let filled = segment(waiting, LONG_QUEUE, Texture::Hatched, Ink::Warn);
+        vec![bar(label, vec![filled], self.span(text, &[&waiting], ink))]
+    }
+
+    /// Shows the keys in a node's memory and in its files, and which file it would load.
+    fn disk(&self, node: usize) -> Vec<Row> {
+        let host = HostId::new(node);
+        let disk = &self.world.hosts[host].disk;
+        let none = || self.span(localized("no file", "没有文件"), &[], Ink::Faint);
+        let memory = match self.world.server(host) {
+            Some(server) => self.contents(&server.db),
+            None => self.span(localized("gone with the process", "随进程消失"), &[], Ink::Bad),
+        };
+        let mut dump = vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.contents(&rdb.data))];
+        let mut log = vec![match disk.aof.as_ref().map(|aof| &aof.written) {
+            Some(crate::redis::Held::Data(data)) => self.contents(data),
+            Some(crate::redis::Held::Then(_)) => {
+                self.span(localized("every write so far", "到目前为止的每次写入"), &[], Ink::Text)
+            }
+            None => none(),
+        }];
+        let loaded = if self.world.saved_config(host).appendonly { &mut log } else { &mut dump };
+        loaded.push(self.span(
+            localized("   ← loaded at the next start", "   ← 下次启动时加载"),
+            &[],
+            Ink::Accent,
+        ));
+        let label = self.say(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
+        vec![row(label, vec![memory]), row("dump.rdb", dump), row("AOF", log)]
+    }
+
+    /// Counts the keys of a dataset, and names them if there are few.
+    fn contents(&self, data: &Databases) -> Span {
+        let count = data.total().0;
+        let mut text = self.key_count(count).forms.swap_remove(0);
+        if (1..=NAMED_KEYS).contains(&count) {
+            let keys = data.each().flat_map(|(_, keyspace)| keyspace.iter());
+            let mut names: Vec<_> = keys.map(|(key, _)| String::from_utf8_lossy(key)).collect();
+            names.sort();
+            text = self.say(localized("{0}: {1}", "{0}：{1}"), &[&text, &names.join("  ")]);
+        }
+        Span::new(text, if count == 0 { Ink::Warn } else { Ink::Text })
+    }
+}

@@ -1,0 +1,298 @@
+//! Explains the situation in words, where no lesson or scenario does.
+
+use super::{Figure, Row, Scene, Situation, Span, clock};
+use crate::base::{Dur, Id, Localized, localized};
+use crate::explain::obstacle::Obstacle;
+use crate::explain::{last_owners, lost_master};
+use crate::player::{panels::Ink, text::about};
+use crate::scenario::lesson::pointer::Phase;
+
+impl Scene<'_> {
+    /// Returns a sentence on what is going on, and one on what to watch for, if there is anything.
+    /// Neither names a key or a button.
+    pub fn guide(&self) -> Vec<Span> {
+        let mut sentences = vec![Span::new(self.explanation(), Ink::Text)];
+        sentences.extend(self.outlook().map(|text| Span::new(text, Ink::Voice)));
+        sentences
+    }
+
+    /// Whether the outage lasts until the operator does something.
+    pub fn is_stuck(&self) -> bool {
+        match self.situation {
+            Situation::ShardLost(_) | Situation::NoMajority { .. } => true,
+            Situation::Failed(master) => self.stale_replica(master).is_some(),
+            _ => false,
+        }
+    }
+
+    /// Picks the text for a cluster, or the one for Sentinel.
+    fn by_kind(&self, cluster: Localized, sentinel: Localized) -> Localized {
+        if self.is_cluster() { cluster } else { sentinel }
+    }
+
+    fn explanation(&self) -> String {
+        let about_one = |text: Localized, node: usize| self.say(text, &[&self.name(node)]);
+        let about_two = |text: Localized, victim: usize, other: usize| {
+            self.say(text, &[&self.name(victim), &self.name(other)])
+        };
+        match self.situation {
+            Situation::Forming => {
+                self.say(localized("The nodes are starting…", "节点正在启动……"), &[])
+            }
+            Situation::Healthy => self.introduction(),
+            Situation::CutOff(node) if self.refuses(node) => about_one(
+                localized(
+                    "{0} is cut off from most nodes. It has noticed, and refuses writes.",
+                    "{0} 与多数节点断开了。它已经发现，于是拒绝写入。",
+                ),
+                node,
+            ),
+            Situation::CutOff(node) => about_one(
+                localized(
+                    "{0} is cut off from most nodes. Writes that it accepts now may be lost.",
+                    "{0} 与多数节点断开了。它现在接收的写入可能丢失。",
+                ),
+                node,
+            ),
+            Situation::Silent(node) => about_one(
+                localized(
+                    "{0} is down, but no other node knows yet. Writes to it fail.",
+                    "{0} 宕机了，其他节点还不知道。发给它的写入会失败。",
+                ),
+                node,
+            ),
+            Situation::Suspected(node) => {
+                let cluster = localized(
+                    "{0} has been silent for too long, so others suspect it (PFAIL).",
+                    "{0} 太久没有响应，其他节点怀疑它已下线（PFAIL）。",
+                );
+                let sentinel = localized(
+                    "{0} has been silent for too long, so a sentinel finds it down (SDOWN).",
+                    "{0} 太久没有响应，有哨兵认为它主观下线（SDOWN）。",
+                );
+                about_one(self.by_kind(cluster, sentinel), node)
+            }
+            Situation::Failed(node) => self.failure(node),
+            Situation::Voting { victim, candidate } => {
+                let cluster = localized(
+                    "{1} asks the masters to vote for it in place of {0}.",
+                    "{1} 请求主节点投票，由它接替 {0}。",
+                );
+                let sentinel = localized(
+                    "{1} asks the other sentinels to let it lead the failover of {0}.",
+                    "{1} 请求其他哨兵投票，由它主持 {0} 的故障转移。",
+                );
+                about_two(self.by_kind(cluster, sentinel), victim, candidate)
+            }
+            Situation::Won { victim, winner } => about_two(
+                localized("{1} is now the master in place of {0}.", "{1} 接替 {0}，成为主节点。"),
+                victim,
+                winner,
+            ),
+            Situation::Recovered { victim, winner } => self.recovery(victim, winner),
+            Situation::Returned { victim, winner } => about_two(
+                localized(
+                    "{0} is back as a replica. {1} remains the master.",
+                    "{0} 回来了，成为从节点；{1} 仍是主节点。",
+                ),
+                victim,
+                winner,
+            ),
+            Situation::ReplicaDown(node) => about_one(
+                localized(
+                    "{0} is down. It is only a replica, so writes still succeed.",
+                    "{0} 宕机了。它是从节点，所以写入照常成功。",
+                ),
+                node,
+            ),
+            Situation::ShardLost(node) => about_one(
+                localized(
+                    "{0} is down, and nothing can replace it.",
+                    "{0} 宕机了，没有节点能自动接替它。",
+                ),
+                node,
+            ),
+            Situation::NoMajority { left, needed } => {
+                let cluster = localized(
+                    "No replica can take over: it needs the votes of {1} masters, and can get {0}.",
+                    "没有从节点能接管：当选需要 {1} 个主节点的票，现在最多能得到 {0} 票。",
+                );
+                let sentinel = localized(
+                    "No failover can begin: its leader needs the votes of {1} sentinels, and can \
+                     get {0}.",
+                    "故障转移无法开始：领头哨兵需要 {1} 票，现在最多能得到 {0} 票。",
+                );
+                self.say(self.by_kind(cluster, sentinel), &[&left, &needed])
+            }
+        }
+    }
+
+    fn introduction(&self) -> String {
+        let text = if self.is_cluster() {
+            localized(
+                "A simulated Redis Cluster: masters (●) share the slots, replicas (○) copy them.",
+                "模拟的 Redis Cluster：主节点（●）分担所有槽，从节点（○）复制主节点。",
+            )
+        } else if self.world.plan.has_sentinels() {
+            localized(
+                "Simulated Redis Sentinel: sentinels (◇) watch a master (●) and its replicas (○).",
+                "模拟的 Redis Sentinel：哨兵（◇）监控主节点（●）和它的从节点（○）。",
+            )
+        } else {
+            localized("Simulated Redis servers.", "模拟的 Redis 服务器。")
+        };
+        self.say(text, &[])
+    }
+
+    fn failure(&self, master: usize) -> String {
+        let name = self.name(master);
+        if let Some(replica) = self.stale_replica(master) {
+            let text = localized(
+                "{0} has failed. {1} does not take over, because its data is too old.",
+                "{0} 已下线。{1} 不会接管，因为它的数据太旧。",
+            );
+            return self.say(text, &[&name, &replica]);
+        }
+        let cluster = localized(
+            "A majority of the masters agrees that {0} has failed (FAIL).",
+            "多数主节点达成一致：{0} 已下线（FAIL）。",
+        );
+        let sentinel = localized(
+            "Enough sentinels agree that {0} is down (ODOWN).",
+            "足够多的哨兵达成一致：{0} 客观下线（ODOWN）。",
+        );
+        self.say(self.by_kind(cluster, sentinel), &[&name])
+    }
+
+    /// Returns a replica that cannot replace this master, because its data is too old.
+    fn stale_replica(&self, master: usize) -> Option<String> {
+        let mut owners = last_owners(self.world).0.into_iter();
+        let (host, node) = owners.find(|(host, _)| host.index() == master)?;
+        let obstacles = lost_master(self.world, host, Some(node))?.obstacles();
+        obstacles.into_iter().find_map(|obstacle| match obstacle {
+            Obstacle::DataTooOld { replica } => Some(replica),
+            _ => None,
+        })
+    }
+
+    fn recovery(&self, victim: usize, winner: usize) -> String {
+        let Some(failover) = &self.failover else { return String::new() };
+        let took = about(failover.reached().since(failover.began));
+        let text = if failover.end_of(Phase::FirstWrite).is_some() && !failover.is_manual {
+            localized(
+                "{1} took over from {0}. Writes succeeded again after {2}.",
+                "{1} 接替了 {0}。{2} 之后恢复写入。",
+            )
+        } else {
+            localized("{1} took over from {0} in {2}.", "{1} 接替了 {0}，用时 {2}。")
+        };
+        self.say(text, &[&self.name(victim), &self.name(winner), &took])
+    }
+
+    fn outlook(&self) -> Option<String> {
+        let text = match self.situation {
+            _ if self.is_stuck() => return None,
+            Situation::Silent(victim) if self.is_cluster() => {
+                let timeout = Dur::ms(self.world.plan.nodes[victim].conf.cluster_node_timeout);
+                let text = localized(
+                    "Watch: the others wait {0} for a reply to their PING (cluster-node-timeout).",
+                    "注意看：其他节点发出 PING，等满 {0} 才会怀疑它（cluster-node-timeout）。",
+                );
+                return Some(self.say(text, &[&about(timeout)]));
+            }
+            Situation::Silent(_) => localized(
+                "Watch: each sentinel waits for a reply to its PING (down-after-milliseconds).",
+                "注意看：每个哨兵都在等 PING 的响应（down-after-milliseconds）。",
+            ),
+            Situation::Suspected(_) => self.by_kind(
+                localized(
+                    "Watch: a majority of the masters must agree.",
+                    "注意看：多数主节点要达成一致。",
+                ),
+                localized(
+                    "Watch: as many sentinels as the quorum must agree.",
+                    "注意看：认为它下线的哨兵数要达到 quorum。",
+                ),
+            ),
+            Situation::Failed(_) if (0..self.node_count()).any(|node| self.refuses(node)) => {
+                localized(
+                    "Watch: all masters refuse writes, while a replica waits to ask for votes.",
+                    "注意看：所有主节点都拒绝写入，而从节点要等片刻才请求投票。",
+                )
+            }
+            Situation::Failed(_) if self.is_cluster() => localized(
+                "Watch: a replica waits a moment before it asks for votes.",
+                "注意看：从节点要等片刻才请求投票。",
+            ),
+            Situation::Voting { .. } if self.vote_in_progress().is_some() => localized(
+                "Time runs slowly now, because the votes take about a millisecond.",
+                "现在放慢了时间，因为投票只要大约一毫秒。",
+            ),
+            Situation::Won { .. } => localized(
+                "Watch: the clients have to find the new master.",
+                "注意看：客户端还得找到新的主节点。",
+            ),
+            _ => return None,
+        };
+        Some(self.say(text, &[]))
+    }
+
+    /// Returns the steps of an automatic failover, with a tick for those that are done.
+    pub(super) fn checklist(&self) -> Option<Figure> {
+        let failover = self.failover.as_ref().filter(|failover| !failover.is_manual)?;
+        let victim = self.name(failover.victim);
+        let step = |at: Option<_>, text: Localized| {
+            let (label, ink) = match at {
+                Some(at) => (format!("✓ {:>7}", clock(self.relative(at))), Ink::Text),
+                None => (format!("· {:>7}", ""), Ink::Faint),
+            };
+            Row { label, gauge: None, text: vec![self.span(text, &[&victim], ink)] }
+        };
+        let fault = localized("{0} stops answering", "{0} 不再响应");
+        let mut rows = vec![step(Some(failover.began), fault)];
+        for phase in Phase::ALL {
+            let end = failover.end_of(phase);
+            if end.is_some() || failover.current.is_some_and(|current| phase >= current) {
+                rows.push(step(end, self.end_of_phase(phase)));
+            }
+        }
+        Some(Figure { rows, lit: false })
+    }
+
+    fn end_of_phase(&self, phase: Phase) -> Localized {
+        match phase {
+            Phase::Silence => self.by_kind(
+                localized(
+                    "no reply, so others suspect {0} (PFAIL)",
+                    "没有响应，其他节点怀疑 {0}（PFAIL）",
+                ),
+                localized(
+                    "no reply, so a sentinel finds {0} down (SDOWN)",
+                    "没有响应，一个哨兵认为 {0} 主观下线（SDOWN）",
+                ),
+            ),
+            Phase::Agreement => self.by_kind(
+                localized("most masters agree (FAIL)", "多数主节点认定下线（FAIL）"),
+                localized(
+                    "a quorum of sentinels agrees (ODOWN)",
+                    "达到 quorum，判定客观下线（ODOWN）",
+                ),
+            ),
+            Phase::Delay => self.by_kind(
+                localized(
+                    "after a delay, a replica asks for votes",
+                    "等待片刻后，一个从节点请求投票",
+                ),
+                localized(
+                    "a sentinel asks for votes, to be the leader",
+                    "一个哨兵请求投票，竞选领头哨兵",
+                ),
+            ),
+            Phase::Vote => self.by_kind(
+                localized("the other masters elect it", "其他主节点选它当主节点"),
+                localized("the leader promotes a replica", "领头哨兵把一个从节点升为主节点"),
+            ),
+            Phase::FirstWrite => localized("writes succeed again", "恢复写入"),
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! The playback speed that suits the moment: slow for a vote, fast while nodes only wait.
+
+use super::{Scene, Situation};
+use crate::base::{Dur, SimTime};
+use crate::scenario::lesson::{pointer::Phase, shown::SPEEDS};
+use crate::trace::Fact;
+use crate::world::probe::lanes::MarkKind;
+use crate::world::timeline::Timeline;
+
+/// The wall-clock time for which a message stays visible. Most arrive within a millisecond.
+const VISIBLE: Dur = Dur::ms(800);
+/// A message or a vote that takes longer than this is not followed.
+pub(super) const LONGEST_FLIGHT: Dur = Dur::ms(200);
+/// The longest wall-clock time that a vote may take in slow motion.
+const SLOW_VOTE: Dur = Dur::secs(10);
+/// Speeds for votes, which are slower than any that the user can choose.
+const SLOWEST: [(u64, u64); 3] = [(1, 10_000), (2, 10_000), (5, 10_000)];
+
+/// Returns the simulated time for which a message stays visible at this speed.
+pub(crate) fn on_screen((times, per): (u64, u64)) -> Dur {
+    Dur(VISIBLE.0 * times / per).min(VISIBLE)
+}
+
+/// If a replica has asked for votes after `before`, goes back to that moment so that the vote can
+/// be watched, and returns true.
+pub(crate) fn first_vote(timeline: &mut Timeline, before: SimTime) -> bool {
+    let record = timeline.record();
+    let since = &record[record.partition_point(|event| event.at <= before)..];
+    let mut passed = since.iter().take_while(|event| event.at <= timeline.now());
+    let request = passed.find(|event| matches!(event.fact, Fact::ElectionStarted { .. }));
+    let Some(at) = request.map(|event| event.at) else { return false };
+    // Run ahead first, so that the stage knows when each message arrives.
+    timeline.seek(at + LONGEST_FLIGHT);
+    timeline.seek(at);
+    true
+}
+
+impl Scene<'_> {
+    /// Returns the speed for this moment as a fraction of real time, or `None` if any will do.
+    pub fn speed(&self) -> Option<(u64, u64)> {
+        if let Some(took) = self.vote_in_progress() {
+            let is_fast_enough = |&(times, per): &(u64, u64)| took.0 * per <= SLOW_VOTE.0 * times;
+            return SLOWEST.into_iter().chain(SPEEDS).find(is_fast_enough);
+        }
+        let agreed = self.failover.as_ref().and_then(|f| f.end_of(Phase::Agreement));
+        match self.situation {
+            Situation::Failed(_) if agreed > Some(self.ago(Dur::ms(1500))) => Some((2, 10)),
+            Situation::Silent(_) => Some((2, 1)),
+            Situation::Suspected(_)
+            | Situation::Failed(_)
+            | Situation::Voting { .. }
+            | Situation::Won { .. } => Some((1, 1)),
+            _ => None,
+        }
+    }
+
+    /// If the masters of a cluster are voting, returns how long the whole vote takes.
+    pub(super) fn vote_in_progress(&self) -> Option<Dur> {
+        let (candidate, asked) = self.latest_request()?;
+        if self.is_sentinel(candidate) {
+            return None;
+        }
+        let limit = asked + LONGEST_FLIGHT;
+        let mut marks = self.lanes.lanes[candidate].marks.iter();
+        let won = marks.find(|m| m.kind == MarkKind::Won && (asked..=limit).contains(&m.at));
+        let end = won.map_or(limit, |mark| mark.at) + Dur::us(300);
+        (self.now() < end).then(|| end.since(asked))
+    }
+}

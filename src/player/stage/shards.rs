@@ -1,0 +1,173 @@
+//! Groups the nodes into shards, and all hosts into the sides of a partition.
+
+use super::Scene;
+use crate::base::{Id, SimTime};
+use crate::player::panels::Ink;
+use crate::trace::HostId;
+use crate::world::probe::lanes::{FailoverPhases, Lanes};
+use crate::world::probe::view::Role;
+
+/// A master with its replicas, and with the masters that it has replaced.
+#[derive(Clone, Debug)]
+pub(super) struct Shard {
+    /// The current or last master.
+    pub master: usize,
+    /// All nodes in ascending order, so that a failover does not move them.
+    pub nodes: Vec<usize>,
+}
+
+/// Returns the node that has replaced this master by `now`, if any.
+pub(crate) fn successor(lanes: &Lanes, node: usize, now: SimTime) -> Option<usize> {
+    let host = HostId::new(node);
+    let is_done = |failover: &&FailoverPhases| failover.won.is_some_and(|won| won <= now);
+    let involves = |f: &&FailoverPhases| f.victim == host || f.winner == Some(host);
+    let last = lanes.failovers.iter().filter(is_done).filter(involves).max_by_key(|f| f.won)?;
+    if last.victim == host { last.winner.map(HostId::index) } else { None }
+}
+
+impl Scene<'_> {
+    /// Returns the node that has replaced this master, unless it has been given slots again.
+    pub(super) fn successor(&self, node: usize) -> Option<usize> {
+        let successor = successor(self.lanes, node, self.now())?;
+        let owns_slots = self.view.slots.iter().any(|run| run.owner == Some(node));
+        if owns_slots && self.answers(node) { None } else { Some(successor) }
+    }
+
+    /// Returns the master of a replica. If the replica is down, it is the master that the other
+    /// nodes remember, or the one in its configuration.
+    pub(super) fn master_of(&self, node: usize) -> Option<usize> {
+        if self.node(node).role != Role::Unknown {
+            let master = self.node(node).master.as_ref()?;
+            return self.host_named(master).filter(|&host| host < self.node_count());
+        }
+        let host = HostId::new(node);
+        if !self.is_cluster() {
+            return self.world.configured_master(host).map(HostId::index);
+        }
+        let id = self.world.node_id(host)?;
+        let mut buses = self.world.servers().filter_map(|(_, server)| server.bus.as_ref());
+        let master = buses.find_map(|bus| Some(bus.master_of(bus.row(bus.find(id)?))))?;
+        self.world.names.owner(master).map(HostId::index)
+    }
+
+    /// Follows replicas to their master, and replaced masters to their successor.
+    fn leader(&self, node: usize) -> usize {
+        let mut leader = node;
+        // Nodes may follow each other in a circle for a moment.
+        for _ in 0..self.node_count() {
+            let is_promoted = self.node(leader).role == Role::Unknown && self.has_won_last(leader);
+            let master = if is_promoted { None } else { self.master_of(leader) };
+            match master.or_else(|| self.successor(leader)) {
+                Some(next) => leader = next,
+                None => break,
+            }
+        }
+        leader
+    }
+
+    /// Whether the node was promoted, and has not been replaced since.
+    fn has_won_last(&self, node: usize) -> bool {
+        let has_won = |failover: &FailoverPhases| {
+            failover.winner == Some(HostId::new(node))
+                && failover.won.is_some_and(|won| won <= self.now())
+        };
+        self.lanes.failovers.iter().any(has_won) && self.successor(node).is_none()
+    }
+
+    /// Returns the shards. Cluster nodes without slots, replicas or a master belong to none.
+    pub(super) fn find_shards(&self) -> Vec<Shard> {
+        let mut shards: Vec<Shard> = Vec::new();
+        for node in (0..self.node_count()).filter(|&node| !self.is_sentinel(node)) {
+            let master = self.leader(node);
+            match shards.iter_mut().find(|shard| shard.master == master) {
+                Some(shard) => shard.nodes.push(node),
+                None => shards.push(Shard { master, nodes: vec![node] }),
+            }
+        }
+        if self.is_cluster() {
+            let owns_slots = |node| self.view.slots.iter().any(|run| run.owner == Some(node));
+            shards.retain(|shard| {
+                shard.nodes.len() > 1
+                    || owns_slots(shard.master)
+                    || self.node(shard.master).slots > 0
+            });
+        }
+        shards
+    }
+
+    pub(super) fn shard_of(&self, node: usize) -> Option<&Shard> {
+        self.shards.iter().find(|shard| shard.nodes.contains(&node))
+    }
+
+    /// Returns the shard that serves a slot. Without cluster mode, that is the first one.
+    pub(super) fn shard_for(&self, slot: u16) -> Option<usize> {
+        if !self.is_cluster() {
+            return (!self.shards.is_empty()).then_some(0);
+        }
+        let owner = self.view.slots[self.view.slots.partition_point(|run| run.last < slot)].owner?;
+        self.shards.iter().position(|shard| shard.nodes.contains(&owner))
+    }
+
+    /// Returns the colour of a node's shard.
+    pub(super) fn colour(&self, node: usize) -> Ink {
+        let shard = self.shards.iter().position(|shard| shard.nodes.contains(&node));
+        shard.map_or(Ink::Text, Ink::Node)
+    }
+
+    /// Returns a column for each shard. Nodes without a shard fill the places of missing replicas,
+    /// and then form columns of two.
+    pub(super) fn columns(&self) -> Vec<Vec<usize>> {
+        let mut columns: Vec<Vec<usize>> =
+            self.shards.iter().map(|shard| shard.nodes.clone()).collect();
+        let is_alone = |node: &usize| !self.is_sentinel(*node) && self.shard_of(*node).is_none();
+        let mut alone: Vec<usize> = (0..self.node_count()).filter(is_alone).collect();
+        let width = (columns.len() + alone.len()).div_ceil(2).max(columns.len());
+        for column in columns.iter_mut().filter(|column| column.len() == 1) {
+            // Prefer the node that stood below this one before it had slots.
+            let below = alone.iter().position(|&node| node == column[0] + width);
+            if let Some(index) = below.or(alone.len().checked_sub(1)) {
+                column.push(alone.remove(index));
+            }
+        }
+        let more = alone.len().div_ceil(2);
+        for first in 0..more {
+            columns.push(alone.iter().skip(first).step_by(more).copied().collect());
+        }
+        columns
+    }
+
+    /// Whether the network between two hosts is cut in at least one direction.
+    pub(super) fn is_cut(&self, a: usize, b: usize) -> bool {
+        self.world.is_cut_between(HostId::new(a), HostId::new(b))
+    }
+
+    /// Whether a node is behind a wall, apart from most other nodes.
+    pub(super) fn is_cut_off(&self, node: usize) -> bool {
+        !self.sides[0].contains(&node)
+    }
+
+    /// Returns the groups of nodes that can reach each other, the largest first. A client is on the
+    /// first side that it can reach.
+    pub(super) fn find_sides(&self) -> Vec<Vec<usize>> {
+        if self.world.net.cuts.is_empty() {
+            return vec![(0..=self.operator()).collect()];
+        }
+        let mut sides: Vec<Vec<usize>> = Vec::new();
+        for node in 0..self.node_count() {
+            let reaches = |side: &Vec<usize>| side.iter().any(|&other| !self.is_cut(node, other));
+            let (reached, others): (Vec<_>, Vec<_>) = sides.into_iter().partition(reaches);
+            sides = others;
+            sides.push(reached.into_iter().flatten().chain([node]).collect());
+        }
+        sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
+        for client in self.client_hosts() {
+            let is_reached = |&host: &usize| host < self.node_count() && !self.is_cut(client, host);
+            match sides.iter_mut().find(|side| side.iter().any(is_reached)) {
+                Some(side) => side.push(client),
+                None => sides.push(vec![client]),
+            }
+        }
+        sides[0].push(self.operator());
+        sides
+    }
+}

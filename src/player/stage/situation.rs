@@ -1,0 +1,124 @@
+//! The state of the deployment in one word, from which the guide and the playback speed follow.
+
+use super::{Scene, shards::Shard};
+use crate::scenario::lesson::pointer::Phase;
+use crate::world::probe::view::Process;
+
+/// The numbers are nodes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Situation {
+    #[default]
+    Forming,
+    Healthy,
+    /// A master is cut off from most other nodes, but none of them suspects it yet.
+    CutOff(usize),
+    /// A master is down, but no other node has noticed.
+    Silent(usize),
+    /// Some nodes suspect the master (PFAIL or SDOWN).
+    Suspected(usize),
+    /// Enough nodes agree that the master has failed (FAIL or ODOWN).
+    Failed(usize),
+    /// A replica or a sentinel is asking for votes.
+    Voting {
+        victim: usize,
+        candidate: usize,
+    },
+    /// A replica has been promoted, but no write has reached it yet.
+    Won {
+        victim: usize,
+        winner: usize,
+    },
+    Recovered {
+        victim: usize,
+        winner: usize,
+    },
+    /// The old master has rejoined as a replica.
+    Returned {
+        victim: usize,
+        winner: usize,
+    },
+    /// Only replicas are down. This one went down last.
+    ReplicaDown(usize),
+    /// This master is down, and nothing is left to replace it.
+    ShardLost(usize),
+    /// Too few masters or sentinels are running to elect anyone.
+    NoMajority {
+        left: usize,
+        needed: usize,
+    },
+}
+
+impl Scene<'_> {
+    pub(super) fn find_situation(&self) -> Situation {
+        let is_troubled = |shard: &&Shard| self.needs_replacing(shard.master);
+        if let Some(shard) = self.shards.iter().find(is_troubled) {
+            return self.trouble(shard);
+        }
+        let gone = (0..self.node_count()).filter(|&node| {
+            !self.answers(node) && self.successor(node).is_none() && self.shard_of(node).is_some()
+        });
+        let last_gone = gone.filter_map(|node| Some((self.fault(node)?, node))).max();
+        let reached = self.failover.as_ref().map(|failover| failover.reached());
+        if let Some((_, node)) = last_gone.filter(|(at, _)| Some(*at) > reached) {
+            return Situation::ReplicaDown(node);
+        }
+        let Some(failover) = &self.failover else { return Situation::Healthy };
+        let victim = failover.victim;
+        match failover.winner {
+            None => self.voting(victim),
+            Some(winner) if failover.current.is_some() => Situation::Won { victim, winner },
+            Some(winner)
+                if !failover.is_manual && self.answers(victim) && !self.is_master(victim) =>
+            {
+                Situation::Returned { victim, winner }
+            }
+            Some(winner) => Situation::Recovered { victim, winner },
+        }
+    }
+
+    fn trouble(&self, shard: &Shard) -> Situation {
+        let (left, voters) = self.voters();
+        if left * 2 <= voters && voters > 1 {
+            return Situation::NoMajority { left, needed: voters / 2 + 1 };
+        }
+        let Some(failover) = &self.failover else {
+            let master = shard.master;
+            let is_back = self.answers(master) || self.node(master).process == Process::Starting;
+            return match (self.is_cut_off(master), is_back) {
+                (true, true) => Situation::CutOff(master),
+                (false, true) => Situation::Healthy,
+                (_, false) => Situation::ShardLost(master),
+            };
+        };
+        let victim = failover.victim;
+        match failover.current {
+            Some(Phase::Silence) if self.answers(victim) => Situation::CutOff(victim),
+            Some(Phase::Silence) => Situation::Silent(victim),
+            Some(Phase::Agreement) => Situation::Suspected(victim),
+            Some(Phase::Delay) => Situation::Failed(victim),
+            _ => self.voting(victim),
+        }
+    }
+
+    fn voting(&self, victim: usize) -> Situation {
+        let candidate = self.latest_request().map_or(victim, |(candidate, _)| candidate);
+        Situation::Voting { victim, candidate }
+    }
+
+    /// Returns the nodes that have a vote: the sentinels, or the masters that own slots.
+    pub(super) fn electorate(&self) -> Vec<usize> {
+        let has_vote = |node: &usize| {
+            self.is_sentinel(*node) || self.view.slots.iter().any(|run| run.owner == Some(*node))
+        };
+        (0..self.node_count()).filter(has_vote).collect()
+    }
+
+    /// Returns how many voters can take part in an election, and how many there are.
+    fn voters(&self) -> (usize, usize) {
+        let electorate = self.electorate();
+        let present = |side: &Vec<usize>| {
+            electorate.iter().filter(|node| side.contains(node) && self.answers(**node)).count()
+        };
+        (self.sides.iter().map(present).max().unwrap_or(0), electorate.len())
+    }
+}

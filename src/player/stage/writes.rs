@@ -1,0 +1,264 @@
+//! The clients' writes: which succeeded or failed, which are at risk, and which are lost.
+
+use std::collections::BTreeMap;
+
+use super::{Cue, Figure, Gauge, Row, Scene, Segment, Span, Texture, WHOLE};
+use crate::base::{Dur, Id, NodeTime, SimTime, localized};
+use crate::check::ledger::{WriteSet, unreplicated};
+use crate::player::panels::Ink;
+use crate::redis::tools::clients::{App, ClientSpec, Outcome, topology};
+use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::{Fact, HostId};
+use crate::world::probe::view::Process;
+
+/// A strip has this many cells. Each covers [`SHORTEST_CELL`], or a multiple of it in a long run.
+const CELLS: u64 = 50;
+const SHORTEST_CELL: Dur = Dur::ms(500);
+const LONGEST_CELL: Dur = Dur::secs(2);
+/// The largest number of strips.
+const MAX_STRIPS: usize = 4;
+
+/// A write that has ended.
+pub(super) struct Write {
+    pub at: SimTime,
+    pub client: usize,
+    /// `None` if the client does not use slots.
+    slot: Option<u16>,
+    /// The key and the number of the write, as in [`WriteSet`]. `None` if it failed.
+    acked: Option<(u32, u32)>,
+}
+
+impl Write {
+    pub fn succeeded(&self) -> bool {
+        self.acked.is_some()
+    }
+}
+
+/// Acknowledged writes that would be lost if a replica took over now.
+#[derive(Default)]
+pub(super) struct AtRisk {
+    by_master: BTreeMap<usize, WriteSet>,
+}
+
+impl AtRisk {
+    pub fn on(&self, master: usize) -> u64 {
+        self.by_master.get(&master).map_or(0, WriteSet::len)
+    }
+
+    fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
+        self.by_master.values().any(|writes| writes.contains(client, key, number))
+    }
+}
+
+/// The writes of one client, or to one shard.
+#[derive(Clone)]
+struct Strip {
+    label: String,
+    ink: Ink,
+    cells: Vec<Texture>,
+    counts: BTreeMap<Texture, u64>,
+}
+
+impl Scene<'_> {
+    /// Returns the writes of all clients that have ended since `from`.
+    pub(super) fn writes_since(&self, from: SimTime) -> Vec<Write> {
+        let mut writes = Vec::new();
+        for event in self.since(from) {
+            let (slot, acked) = match event.fact {
+                Fact::WriteAcked { key, version, slot, .. } => (slot, Some((key, version))),
+                Fact::WriteFailed { slot, .. } => (slot, None),
+                _ => continue,
+            };
+            writes.push(Write {
+                at: event.at,
+                client: event.host.index(),
+                slot: Some(slot),
+                acked,
+            });
+        }
+        // Only applications record each write in the trace.
+        let simulated = |at: NodeTime| SimTime(at.0.saturating_sub(self.world.plan.epoch_us));
+        for client in self.client_hosts() {
+            if let Some(writer) = self.world.client(HostId::new(client)) {
+                for (index, write) in writer.writes.iter().enumerate().rev() {
+                    let Some((at, outcome)) = write.done else { continue };
+                    if simulated(at) < from {
+                        break;
+                    }
+                    let acked = (outcome == Outcome::Acked).then_some((0, index as u32 + 1));
+                    writes.push(Write { at: simulated(at), client, slot: Some(write.slot), acked });
+                }
+            }
+            if let Some(writer) = self.world.sentinel_client(HostId::new(client)) {
+                let acks = writer.acks.iter().enumerate().rev();
+                for (index, ack) in acks.take_while(|(_, ack)| simulated(ack.1) >= from) {
+                    let acked = Some((0, index as u32 + 1));
+                    writes.push(Write { at: simulated(ack.1), client, slot: None, acked });
+                }
+            }
+        }
+        writes
+    }
+
+    /// Returns the host of a node in an application's slot map.
+    pub(super) fn host_in_map(&self, app: &App, node: topology::Node) -> Option<usize> {
+        let address = app.topology.nodes.get(usize::from(node))?;
+        self.world.last_host_at(*address).map(HostId::index)
+    }
+
+    /// Returns the nodes that a client sends its writes to.
+    pub(super) fn targets(&self, client: usize) -> Vec<usize> {
+        /// Enough keys to meet every master of a deployment whose arrows can be drawn.
+        const SAMPLE: usize = 300;
+        let host = HostId::new(client);
+        let address = match &self.world.plan.clients[client - self.node_count()].spec {
+            ClientSpec::Writer { node, .. } | ClientSpec::Prober { node, .. } => Some(*node),
+            ClientSpec::Sentinel(_) => self.world.sentinel_client(host).and_then(|c| c.master()),
+            ClientSpec::App(_) | ClientSpec::Outside(_) => None,
+        };
+        let fixed = address.and_then(|address| self.world.last_host_at(address));
+        let mut targets: Vec<usize> = fixed.into_iter().map(HostId::index).collect();
+        if let Some(app) = self.world.client(host).and_then(|client| client.app()) {
+            let mut masters: Vec<topology::Node> = (app.slots().take(SAMPLE))
+                .filter_map(|slot| Some(app.topology.shard(slot)?.master))
+                .collect();
+            masters.sort_unstable();
+            masters.dedup();
+            targets.extend(masters.into_iter().filter_map(|node| self.host_in_map(app, node)));
+        }
+        targets.sort_unstable();
+        targets
+    }
+
+    /// Returns how many commands of a client wait for a reply from the node.
+    pub(super) fn waiting(&self, client: usize, node: usize) -> usize {
+        let Some(program) = self.world.client(HostId::new(client)) else { return 0 };
+        if let Some(app) = program.app() {
+            return app.unanswered().filter(|&to| self.host_in_map(app, to) == Some(node)).count();
+        }
+        if !self.targets(client).contains(&node) {
+            return 0;
+        }
+        program.writes.iter().rev().take_while(|write| write.done.is_none()).count()
+    }
+
+    /// Whether something keeps a replica from following its master closely.
+    pub(super) fn is_held_back(&self, replica: usize, master: usize) -> bool {
+        let link = (HostId::new(master), HostId::new(replica));
+        self.is_cut(master, replica)
+            || self.world.net.slow.contains_key(&link)
+            || self.node(replica).process != Process::Up
+            || !self.node(master).process.runs()
+    }
+
+    /// Finds the writes that no replica has. A healthy replica is always a few microseconds behind,
+    /// which only counts if the cue asks for its lag.
+    pub(super) fn writes_at_risk(&self, cue: &Cue) -> AtRisk {
+        let mut at_risk = AtRisk::default();
+        for (index, shard) in self.shards.iter().enumerate() {
+            let master = shard.master;
+            let is_copy = |node: &usize| {
+                *node != master && self.node(*node).process.runs() && !self.is_master(*node)
+            };
+            let mut replicas: Vec<usize> = shard.nodes.iter().copied().filter(is_copy).collect();
+            // A replica behind the wall cannot be elected.
+            if replicas.iter().any(|&replica| !self.is_cut_off(replica)) {
+                replicas.retain(|&replica| !self.is_cut_off(replica));
+            }
+            let lags = |&replica: &usize| {
+                self.is_held_back(replica, master)
+                    || cue.has(&Pointer::Lag(self.name(replica).into()))
+            };
+            if !replicas.is_empty() && replicas.iter().all(lags) {
+                let replicas: Vec<HostId> = replicas.into_iter().map(HostId::new).collect();
+                let owns = |slot| self.shard_for(slot) == Some(index);
+                let writes = unreplicated(self.world, HostId::new(master), &replicas, owns);
+                at_risk.by_master.insert(master, writes);
+            }
+        }
+        at_risk
+    }
+
+    /// Returns a strip of time for each client or, if there is only one, for each shard.
+    pub(super) fn writes_figure(&self, at_risk: &AtRisk, lit: bool) -> Option<Figure> {
+        let elapsed = self.now().since(self.formed()).0;
+        let needed = elapsed.div_ceil(CELLS * SHORTEST_CELL.0).next_power_of_two();
+        let cell = (SHORTEST_CELL.0 * needed).min(LONGEST_CELL.0);
+        let scrolled = elapsed.div_ceil(cell).saturating_sub(CELLS);
+        let from = self.formed() + Dur(scrolled * cell);
+        let by_shard =
+            self.client_hosts().len() == 1 && (2..=MAX_STRIPS).contains(&self.shards.len());
+        let mut strips = self.empty_strips(by_shard);
+        let lost = self.accounts.lost_at(self.now());
+        for write in self.writes_since(from) {
+            let row = if by_shard {
+                write.slot.and_then(|slot| self.shard_for(slot))
+            } else {
+                write.client.checked_sub(self.node_count())
+            };
+            let Some(strip) = row.and_then(|row| strips.get_mut(row)) else { continue };
+            let client = HostId::new(write.client);
+            let texture = match write.acked {
+                None => Texture::Failed,
+                Some((key, n)) if lost.is_some_and(|l| l.contains(client, key, n)) => Texture::Lost,
+                Some((key, n)) if at_risk.contains(client, key, n) => Texture::Hatched,
+                Some(_) => Texture::Solid,
+            };
+            let index = (write.at.since(from).0 / cell).min(CELLS - 1) as usize;
+            strip.cells[index] = strip.cells[index].max(texture);
+            *strip.counts.entry(texture).or_default() += 1;
+        }
+        if by_shard && strips.iter().any(|strip| !strip.counts.is_empty()) {
+            strips.retain(|strip| !strip.counts.is_empty());
+        }
+        let rows: Vec<Row> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
+        (!rows.is_empty()).then_some(Figure { rows, lit })
+    }
+
+    fn empty_strips(&self, by_shard: bool) -> Vec<Strip> {
+        let strip = |text, host: usize, ink| Strip {
+            label: self.say(text, &[&self.name(host)]),
+            ink,
+            cells: vec![Texture::Empty; CELLS as usize],
+            counts: BTreeMap::new(),
+        };
+        if by_shard {
+            let text = localized("writes to {0}", "写入 {0}");
+            let masters = self.shards.iter().map(|shard| shard.master);
+            return masters.map(|master| strip(text, master, self.colour(master))).collect();
+        }
+        let text = localized("writes of {0}", "{0} 的写入");
+        self.client_hosts().take(MAX_STRIPS).map(|client| strip(text, client, Ink::Good)).collect()
+    }
+
+    fn strip_row(&self, strip: Strip) -> Row {
+        let ink = |texture| match texture {
+            Texture::Solid => strip.ink,
+            Texture::Hatched => Ink::Warn,
+            Texture::Lost => Ink::Bad,
+            Texture::Failed | Texture::Empty => Ink::Faint,
+        };
+        let mut segments = Vec::new();
+        for run in strip.cells.chunk_by(|a, b| a == b) {
+            let length = run.len() as u32 * WHOLE / CELLS as u32;
+            segments.push(Segment { length, texture: run[0], ink: ink(run[0]) });
+        }
+        let names = [
+            (Texture::Lost, localized("{0} lost", "丢失 {0}")),
+            (Texture::Hatched, localized("{0} at risk", "{0} 可能丢失")),
+            (Texture::Failed, localized("{0} failed", "失败 {0}")),
+        ];
+        let mut text: Vec<Span> = Vec::new();
+        for (texture, name) in names {
+            if let Some(count) = strip.counts.get(&texture) {
+                let gap = if text.is_empty() { "" } else { "  " };
+                let count = self.say(name, &[count]);
+                text.push(Span::new(format!("{gap}{} {count}", texture.sign()), ink(texture)));
+            }
+        }
+        if text.is_empty() && !strip.counts.is_empty() {
+            text.push(self.span(localized("all OK", "全部成功"), &[], Ink::Faint));
+        }
+        Row { label: strip.label, gauge: Some(Gauge::Bar(segments)), text }
+    }
+}

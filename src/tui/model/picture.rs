@@ -1,0 +1,165 @@
+//! The model's side of the stage: whether it is shown, what it shows, and at what speed.
+
+use super::{Model, REAL_TIME, SPEEDS, is_landmark};
+use crate::base::{Dur, Id, SimTime};
+use crate::player::path;
+use crate::player::stage::{self, Exchange, Moment, ReplyLine, Scene, Situation, Stage};
+use crate::scenario::lesson::text::reading_time;
+use crate::trace::HostId;
+use crate::tui::{panel::Panel, theme::Ink};
+use crate::world::{plan::Action, probe::view::Observer};
+
+/// The speed while nothing happens.
+const BRISK: (u64, u64) = (5, 1);
+
+/// The state of a player that has a stage.
+pub(super) struct Picture {
+    /// Whether the user wants the stage rather than the details.
+    is_wanted: bool,
+    situation: Situation,
+    /// The playback speed that suits the situation.
+    speed: (u64, u64),
+}
+
+impl Model {
+    /// Starts the player with the stage shown.
+    pub(crate) fn with_picture(mut self) -> Model {
+        let speed = SPEEDS[REAL_TIME];
+        self.picture = Some(Picture { is_wanted: true, situation: Situation::Forming, speed });
+        self
+    }
+
+    /// Whether the player has a stage, even if it shows the details at the moment.
+    pub(crate) fn has_stage(&self) -> bool {
+        self.picture.is_some()
+    }
+
+    /// Whether the stage is on screen. Any choice that only the details can show hides it.
+    pub(crate) fn has_picture(&self) -> bool {
+        let Some(picture) = &self.picture else { return false };
+        let needs_details = self.observer != Observer::Truth
+            || !matches!(self.panel, Panel::Events | Panel::Console)
+            || self.expanded
+            || !self.filter.search.is_empty()
+            || self.filter.node.is_some();
+        self.nodes() <= stage::MAX_NODES && (self.cue.blind || picture.is_wanted && !needs_details)
+    }
+
+    /// Switches to the stage or to the details.
+    pub(crate) fn show_picture(&mut self, is_wanted: bool) {
+        let Some(picture) = &mut self.picture else { return };
+        picture.is_wanted = is_wanted;
+        if is_wanted {
+            self.observer = Observer::Truth;
+            self.expanded = false;
+            self.filter.search.clear();
+            self.filter.node = None;
+            self.rebuild_list();
+            self.show_panel(Panel::Events);
+        }
+    }
+
+    pub(crate) fn scene(&self) -> Scene<'_> {
+        Scene::new(Moment {
+            timeline: &self.timeline,
+            lanes: &self.lanes,
+            accounts: &self.accounts,
+            lang: self.lang,
+            on_screen: stage::on_screen(self.pace()),
+        })
+    }
+
+    /// Returns the stage, with the output of the console's own commands in its transcript.
+    pub(crate) fn stage(&self) -> Stage {
+        let mut stage = self.scene().stage(&self.cue);
+        let last_action = self.timeline.actions().last().map(|(at, _)| *at);
+        let printed =
+            self.printed.iter().filter(|(at, _)| *at == self.now() && Some(*at) >= last_action);
+        let line = |(_, text): &(SimTime, String)| ReplyLine {
+            text: text.clone(),
+            ink: Ink::Text,
+            lit: false,
+        };
+        let reply: Vec<ReplyLine> = printed.map(line).collect();
+        if self.panel == Panel::Console && !reply.is_empty() {
+            stage.transcript.push(Exchange { command: "help".into(), reply, lit: false });
+        }
+        stage
+    }
+
+    pub(crate) fn situation(&self) -> Situation {
+        self.picture.as_ref().map_or(Situation::Forming, |picture| picture.situation)
+    }
+
+    /// Returns the title in several lengths, the longest first.
+    pub(crate) fn titles(&self) -> Vec<String> {
+        match &self.lesson {
+            Some(lesson) => path::title(lesson, self.lang).forms,
+            None => vec![self.title().into()],
+        }
+    }
+
+    /// Returns the node that has replaced this master, if any.
+    pub(crate) fn successor(&self, node: usize) -> Option<usize> {
+        stage::successor(&self.lanes, node, self.now())
+    }
+
+    /// Whether the network between two nodes is cut anywhere, and the true state is shown.
+    pub(crate) fn is_split(&self) -> bool {
+        let mut cuts = self.timeline.world().net.cuts.keys();
+        self.observer == Observer::Truth && cuts.any(|(a, b)| a.max(b).index() < self.nodes())
+    }
+
+    /// Whether the network between a replica and its master is cut. Their connection may still look
+    /// open.
+    pub(crate) fn is_cut_from_master(&self, node: usize) -> bool {
+        let world = self.timeline.world();
+        let master = self.shot.nodes[node].master.as_ref().and_then(|name| world.host(name));
+        self.is_split() && master.is_some_and(|of| world.is_cut_between(HostId::new(node), of))
+    }
+
+    /// Works out the situation, and the speed that suits it.
+    pub(super) fn update_picture(&mut self) {
+        if self.picture.is_none() || self.nodes() > stage::MAX_NODES {
+            return;
+        }
+        let scene = self.scene();
+        let situation = scene.situation;
+        let ordinary = if self.is_quiet() { BRISK } else { SPEEDS[REAL_TIME] };
+        // The speed would give away what a blind stage hides.
+        let speed =
+            if self.cue.blind { SPEEDS[REAL_TIME] } else { scene.speed().unwrap_or(ordinary) };
+        if let Some(picture) = &mut self.picture {
+            picture.situation = situation;
+            picture.speed = speed;
+        }
+    }
+
+    /// Returns the speed that suits the situation, unless the user has chosen one.
+    pub(super) fn automatic_speed(&self) -> Option<(u64, u64)> {
+        let picture = self.picture.as_ref()?;
+        (self.speed == REAL_TIME).then_some(picture.speed)
+    }
+
+    /// Returns the time of the scenario's next step whose action satisfies `is`.
+    pub(super) fn next_step(&self, is: impl Fn(&Action) -> bool) -> Option<SimTime> {
+        let formed = self.timeline.formed_at()?;
+        let steps = self.timeline.world().plan.steps.iter().filter(|step| is(&step.action));
+        steps.map(|step| formed + step.at).find(|at| *at > self.now())
+    }
+
+    /// Whether nothing important has happened in the last three seconds, no step of the scenario is
+    /// due soon, and the narration has been read.
+    fn is_quiet(&self) -> bool {
+        let next = self.next_step(|_| true).unwrap_or(self.end());
+        !self.is_sandbox()
+            && next > self.now() + Dur::ms(1500)
+            && self.unread() == Dur::ZERO
+            && !self.recent(Dur::secs(3)).any(|event| is_landmark(&event.fact))
+    }
+
+    /// Returns the reading time that is left for the narration.
+    pub(super) fn unread(&self) -> Dur {
+        self.narration().map_or(Dur::ZERO, reading_time).saturating_sub(self.narrated)
+    }
+}

@@ -1,0 +1,117 @@
+//! Blocks and box-drawing characters as shapes, because fonts leave gaps between them.
+
+use super::{BACKGROUND, H, Look, W};
+
+/// For each weight of line, the characters with arms in every combination of directions: up is 1,
+/// right 2, down 4 and left 8. A blank means that there is no such character.
+const LIGHT: &str = "   └ │┌├ ┘─┴┐┤┬┼";
+const ROUNDED: &str = "   ╰  ╭  ╯  ╮   ";
+const HEAVY: &str = "   ┗ ┃┏┣ ┛━┻┓┫┳╋";
+const DOUBLE: &str = "   ╚ ║╔  ╝═ ╗   ";
+const DASHED: &str = "     ╎    ╌     ";
+const DOTTED: &str = "          ┄     ";
+
+/// The attributes of the stroke for each of them.
+const LINES: [(&str, &str); 6] = [
+    (LIGHT, ""),
+    (ROUNDED, ""),
+    (HEAVY, " stroke-width=\"3\""),
+    (DOUBLE, " stroke-width=\"2.4\""),
+    (DASHED, " stroke-dasharray=\"3 1.5\""),
+    (DOTTED, " stroke-dasharray=\"1.5 3\""),
+];
+
+pub(super) fn is_shape(symbol: &str) -> bool {
+    symbol.len() > 1 && (block(symbol).is_some() || line(symbol).is_some())
+}
+
+/// Returns the element for `count` equal characters side by side, unless they are text.
+pub(super) fn shape(symbol: &str, count: u32, (x, y): (u32, u32), look: &Look) -> Option<String> {
+    let cells = (0..count).map(|index| x + index * W);
+    if let Some((arms, stroke)) = line(symbol) {
+        let path: String = match arms {
+            HORIZONTAL => format!("M{x} {}h{}", y + H / 2, count * W),
+            _ => cells.map(|x| arms_path(arms, x, y)).collect(),
+        };
+        let Look { fg, .. } = look;
+        let opacity = look.opacity();
+        return Some(format!(
+            "<path d=\"{path}\" stroke=\"{fg}\" fill=\"none\"{stroke}{opacity}/>\n"
+        ));
+    }
+    let (dx, dy, wide, high) = block(symbol)?;
+    let rectangle = |x: u32, wide: u32| format!("M{} {}h{wide}v{high}h-{wide}z", x + dx, y + dy);
+    let path: String = match wide {
+        W => rectangle(x, count * W),
+        _ => cells.clone().map(|x| rectangle(x, wide)).collect(),
+    };
+    let opacity = match symbol {
+        "▓" => " opacity=\"0.85\"",
+        "▒" => " opacity=\"0.5\"",
+        "░" => " opacity=\"0.25\"",
+        _ => look.opacity(),
+    };
+    let mut element = format!("<path d=\"{path}\" fill=\"{}\"{opacity}/>", look.fg);
+    let hatching: String = cells.filter_map(|x| hatching(symbol, x + dx, y + dy)).collect();
+    if !hatching.is_empty() {
+        element += &format!(
+            "<path d=\"{hatching}\" stroke=\"{BACKGROUND}\" stroke-width=\"1.4\" fill=\"none\"/>"
+        );
+    }
+    Some(element + "\n")
+}
+
+const HORIZONTAL: usize = 2 | 8;
+
+/// Returns the arms and the stroke of a box-drawing character.
+fn line(symbol: &str) -> Option<(usize, &'static str)> {
+    let sign = symbol.chars().next().filter(|sign| *sign != ' ')?;
+    LINES.iter().find_map(|(signs, stroke)| Some((signs.chars().position(|c| c == sign)?, *stroke)))
+}
+
+fn arms_path(arms: usize, x: u32, y: u32) -> String {
+    let middle_x = format!("{}.5", x + W / 2);
+    let middle_y = y + H / 2;
+    let ends = [
+        format!("{middle_x} {y}"),
+        format!("{} {middle_y}", x + W),
+        format!("{middle_x} {}", y + H),
+        format!("{x} {middle_y}"),
+    ];
+    let ends: Vec<&String> =
+        (0..4).filter(|arm| arms & 1 << arm != 0).map(|arm| &ends[arm]).collect();
+    match ends[..] {
+        [from, to] => format!("M{from}Q{middle_x} {middle_y} {to}"),
+        _ => ends.iter().map(|end| format!("M{end}L{middle_x} {middle_y}")).collect(),
+    }
+}
+
+/// Returns the rectangle that a block covers within its cell, as (x, y, width, height).
+fn block(symbol: &str) -> Option<(u32, u32, u32, u32)> {
+    Some(match symbol {
+        "█" | "▓" | "▒" | "░" => (0, 0, W, H),
+        "▌" => (0, 0, W / 2, H),
+        "▁" => (0, H - 3, W, 3),
+        "▂" => (0, H - 5, W, 5),
+        "▃" => (0, H - 8, W, 8),
+        "▄" => (0, H - 10, W, 10),
+        "▅" => (0, H - 13, W, 13),
+        "▆" => (0, H - 15, W, 15),
+        "■" | "□" | "▤" | "▥" | "▦" | "▧" | "▨" | "▩" => (1, 5, W - 2, 11),
+        _ => return None,
+    })
+}
+
+/// Returns the hatching of a square such as `▤`.
+fn hatching(symbol: &str, x: u32, y: u32) -> Option<String> {
+    Some(match symbol {
+        "□" => format!("M{} {}h3v7h-3z", x + 2, y + 2),
+        "▤" => format!("M{x} {}h7m-7 4h7", y + 3),
+        "▥" => format!("M{} {y}v11m3 -11v11", x + 2),
+        "▦" => format!("M{x} {}h7M{} {y}v11", y + 5, x + 3),
+        "▧" => format!("M{x} {}l7 7", y + 2),
+        "▨" => format!("M{x} {}l7 -7", y + 9),
+        "▩" => format!("M{x} {}l7 7m-7 0l7 -7", y + 2),
+        _ => return None,
+    })
+}

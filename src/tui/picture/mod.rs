@@ -1,0 +1,164 @@
+//! Renders a screen as SVG, or several as an animation. The output is the same on every machine.
+
+mod animation;
+mod glyph;
+
+use ratatui::buffer::{Buffer, Cell};
+use ratatui::layout::Rect;
+use ratatui::style::{Color, Modifier};
+use ratatui::{Terminal, backend::TestBackend};
+
+pub(crate) use animation::Animation;
+
+use super::lesson::wrap::width;
+use super::{Model, view};
+
+// Size of a cell in pixels.
+const W: u32 = 9;
+const H: u32 = 20;
+const BACKGROUND: &str = "#16191d";
+const FOREGROUND: &str = "#d8dce2";
+
+/// Renders the model's screen as SVG.
+pub fn picture(model: &Model) -> String {
+    svg(&screen(model))
+}
+
+fn screen(model: &Model) -> Buffer {
+    let backend = TestBackend::new(model.size.0, model.size.1);
+    let mut terminal = Terminal::new(backend).expect("no terminal needed");
+    terminal.draw(|frame| view(model, frame)).expect("no terminal needed");
+    terminal.backend().buffer().clone()
+}
+
+/// Converts a buffer to SVG. Adjacent cells with the same style become one `<text>` element,
+/// stretched to their width. Blocks and lines are drawn as shapes, so that there are no gaps
+/// between them.
+pub fn svg(buffer: &Buffer) -> String {
+    let Elements { behind, in_front } = Elements::of(buffer);
+    document(buffer.area, &(behind.concat() + &in_front.concat()))
+}
+
+fn document(area: Rect, body: &str) -> String {
+    let w = u32::from(area.width) * W + 2 * W;
+    let h = u32::from(area.height) * H + H;
+    format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {w} {h}\" width=\"{w}\" \
+         height=\"{h}\" font-family=\"ui-monospace,'DejaVu Sans Mono',Menlo,Consolas,monospace\" \
+         font-size=\"15\" xml:space=\"preserve\" style=\"white-space:pre\">\n\
+         <rect width=\"{w}\" height=\"{h}\" rx=\"8\" fill=\"{BACKGROUND}\"/>\n{body}</svg>\n"
+    )
+}
+
+/// The SVG elements of a screen, one for each line of the file.
+#[derive(Default)]
+struct Elements {
+    behind: Vec<String>,
+    in_front: Vec<String>,
+}
+
+#[derive(Clone, PartialEq)]
+struct Look {
+    fg: String,
+    bg: Option<String>,
+    bold: bool,
+    dim: bool,
+    underlined: bool,
+}
+
+/// A cell, or two if it holds a wide character.
+struct Sign<'a> {
+    symbol: &'a str,
+    columns: u32,
+    look: Look,
+}
+
+impl Look {
+    fn of(cell: &Cell) -> Look {
+        let has = |modifier| cell.modifier.contains(modifier);
+        let mut fg = color(cell.fg).unwrap_or_else(|| FOREGROUND.into());
+        let mut bg = color(cell.bg);
+        if has(Modifier::REVERSED) {
+            fg = bg.replace(fg).unwrap_or_else(|| BACKGROUND.into());
+        }
+        let underlined = has(Modifier::UNDERLINED);
+        Look { fg, bg, bold: has(Modifier::BOLD), dim: has(Modifier::DIM), underlined }
+    }
+
+    fn opacity(&self) -> &'static str {
+        if self.dim { " opacity=\"0.5\"" } else { "" }
+    }
+}
+
+/// Returns a colour as a hex code, or `None` for the default colour. 24-bit colours are exact;
+/// others are approximated.
+fn color(c: Color) -> Option<String> {
+    match c {
+        Color::Rgb(r, g, b) => Some(format!("#{r:02x}{g:02x}{b:02x}")),
+        Color::Reset => None,
+        Color::Black => Some("#000000".into()),
+        Color::DarkGray => Some("#80868e".into()),
+        _ => Some(FOREGROUND.into()),
+    }
+}
+
+impl Elements {
+    fn of(buffer: &Buffer) -> Elements {
+        let mut elements = Elements::default();
+        for y in 0..buffer.area.height {
+            let mut signs = Vec::new();
+            let mut x = 0;
+            while x < buffer.area.width {
+                let cell = &buffer[(x, y)];
+                let columns = width(cell.symbol()).max(1) as u16;
+                signs.push(Sign {
+                    symbol: cell.symbol(),
+                    columns: columns.into(),
+                    look: Look::of(cell),
+                });
+                x += columns;
+            }
+            elements.add_row(&signs, u32::from(y) * H + H / 2);
+        }
+        elements
+    }
+
+    fn add_row(&mut self, signs: &[Sign<'_>], top: u32) {
+        let joins = |a: &Sign<'_>, b: &Sign<'_>| {
+            let are_text = !glyph::is_shape(a.symbol) && !glyph::is_shape(b.symbol);
+            a.look == b.look && (a.symbol == b.symbol || are_text && a.columns == b.columns)
+        };
+        let mut left = W;
+        for run in signs.chunk_by(joins) {
+            let look = &run[0].look;
+            let wide = run.len() as u32 * run[0].columns * W;
+            if let Some(bg) = &look.bg {
+                self.behind.push(format!(
+                    "<rect x=\"{left}\" y=\"{top}\" width=\"{wide}\" height=\"{H}\" fill=\"{bg}\"/>\n"
+                ));
+            }
+            let shape = glyph::shape(run[0].symbol, run.len() as u32, (left, top), look);
+            self.in_front.extend(shape.or_else(|| text(run, left, top)));
+            left += wide;
+        }
+    }
+}
+
+/// Returns the element for a run of text, unless it is blank.
+fn text(run: &[Sign<'_>], left: u32, top: u32) -> Option<String> {
+    let first = run.iter().position(|sign| sign.symbol != " ")?;
+    let last = run.iter().rposition(|sign| sign.symbol != " ")?;
+    let Sign { look, columns, .. } = &run[0];
+    let shown: String = run[first..=last].iter().map(|sign| sign.symbol).collect();
+    let escaped = shown.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let x = left + first as u32 * columns * W;
+    let length = (last + 1 - first) as u32 * columns * W;
+    let weight = if look.bold { " font-weight=\"bold\"" } else { "" };
+    let line = if look.underlined { " text-decoration=\"underline\"" } else { "" };
+    Some(format!(
+        "<text x=\"{x}\" y=\"{}\" textLength=\"{length}\" fill=\"{}\"{weight}{line}{}>{escaped}</text>\n",
+        top + 15,
+        look.fg,
+        look.opacity(),
+    ))
+}

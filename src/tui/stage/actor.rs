@@ -1,0 +1,114 @@
+//! Draws a node, a sentinel or a client: as a box or, in a single row, as a line of text.
+
+use ratatui::layout::Rect;
+
+use super::{Canvas, columns, fitting};
+use crate::base::localized;
+use crate::player::stage::Actor;
+use crate::tui::{model::Model, theme::Ink};
+
+/// The corners from the top left to the bottom right, then the horizontal and the vertical line.
+const PLAIN: [char; 6] = ['╭', '╮', '╰', '╯', '─', '│'];
+const LIT: [char; 6] = ['╔', '╗', '╚', '╝', '═', '║'];
+
+/// Returns the columns that a client needs in a cell.
+pub(super) fn client_width(client: &Actor, cell: Rect) -> u16 {
+    let name = columns(&client.name) + 2;
+    let line = |room: u16| client.lines.first().and_then(|line| fitting(line, room)).map(columns);
+    if cell.height > 1 {
+        return cell.width.min(name.max(20) + 4);
+    }
+    name + 2 + line(cell.width.saturating_sub(name + 4)).map_or(0, |wide| wide + 2)
+}
+
+pub(super) fn draw(m: &Model, actor: &Actor, canvas: &mut Canvas<'_>, area: Rect) {
+    // In a lesson, the keys that act on the selected node are not in use until the exercise.
+    let is_selected = actor.host == m.node && !m.only_looked_at && m.lesson.is_none();
+    if area.height == 1 {
+        return line(actor, is_selected, canvas, area);
+    }
+    let ink = if actor.lit { Ink::Voice } else { actor.ink };
+    let [top_left, top_right, bottom_left, bottom_right, across, down] =
+        if actor.lit { LIT } else { PLAIN };
+    let right = area.right() - 1;
+    let bottom = area.bottom() - 1;
+    for (y, left_corner, right_corner) in
+        [(area.y, top_left, top_right), (bottom, bottom_left, bottom_right)]
+    {
+        canvas.repeat(area.x, y, across, area.width, ink);
+        canvas.sign(area.x, y, left_corner, ink);
+        canvas.sign(right, y, right_corner, ink);
+    }
+    for y in area.y + 1..bottom {
+        canvas.sign(area.x, y, down, ink);
+        canvas.sign(right, y, down, ink);
+    }
+    title(actor, is_selected, canvas, Rect { x: area.x + 1, width: area.width - 2, ..area });
+
+    // The bottom border holds a line if there is no other room for it.
+    let needed = if actor.sign == '◇' { 2 } else { 1 };
+    let inside = area.height - 2;
+    let rows = if inside < needed { inside + 1 } else { inside };
+    let room = area.width - 3;
+    let lines = actor.lines.iter().filter_map(|line| Some((fitting(line, room)?, line.ink)));
+    for (y, (text, ink)) in (area.y + 1..=area.y + rows).zip(lines) {
+        let end = canvas.text(area.x + 1, y, &format!(" {text}"), ink);
+        if end < right {
+            canvas.sign(end, y, ' ', ink);
+        }
+    }
+    if is_selected && rows == inside {
+        let is_down = m.shot.nodes[m.node].process.is_down();
+        let key = if is_down {
+            localized(" K start ", " K 启动 ")
+        } else {
+            localized(" K kill ", " K 杀死 ")
+        };
+        let key = m.say(key);
+        canvas.text(
+            right.saturating_sub(columns(key) + 1).max(area.x + 1),
+            bottom,
+            key,
+            Ink::Accent,
+        );
+    }
+}
+
+/// Writes the sign and the name, and returns the column after them.
+fn name(actor: &Actor, is_selected: bool, canvas: &mut Canvas<'_>, x: u16, y: u16) -> u16 {
+    let x = canvas.text(x, y, &format!("{} ", actor.sign), actor.ink);
+    if is_selected {
+        return canvas.styled(x, y, &actor.name, canvas.theme.style(Ink::Accent).reversed());
+    }
+    canvas.label(x, y, &actor.name, Ink::Strong, actor.lit)
+}
+
+/// Writes the name, and as much of the role and the address as fits. The sign tells the role, too,
+/// unless the node does not reply.
+fn title(actor: &Actor, is_selected: bool, canvas: &mut Canvas<'_>, area: Rect) {
+    canvas.sign(area.x, area.y, ' ', Ink::Text);
+    let mut x = name(actor, is_selected, canvas, area.x + 1, area.y);
+    let room = area.right().saturating_sub(x);
+    let role = (&actor.role, if actor.sign == '✗' { actor.ink } else { Ink::Text });
+    let address = (&actor.address, Ink::Faint);
+    let second_best = if actor.sign == '✗' { role } else { address };
+    let choices = [vec![role, address], vec![second_best], Vec::new()];
+    let wide = |parts: &[(&String, Ink)]| parts.iter().map(|part| columns(part.0) + 1).sum::<u16>();
+    let parts = choices.into_iter().find(|parts| wide(parts) <= room).unwrap_or_default();
+    for (text, ink) in parts.into_iter().filter(|(text, _)| !text.is_empty()) {
+        x = canvas.text(x, area.y, &format!(" {text}"), ink);
+    }
+    if x < area.right() {
+        canvas.sign(x, area.y, ' ', Ink::Text);
+    }
+}
+
+fn line(actor: &Actor, is_selected: bool, canvas: &mut Canvas<'_>, area: Rect) {
+    let margin = u16::from(area.width > columns(&actor.name) + 3);
+    let x = name(actor, is_selected, canvas, area.x + margin, area.y);
+    let room = area.right().saturating_sub(x + 2);
+    let mut lines = actor.lines.iter();
+    if let Some((text, ink)) = lines.find_map(|line| Some((fitting(line, room)?, line.ink))) {
+        canvas.text(x + 2, area.y, text, ink);
+    }
+}

@@ -1,0 +1,280 @@
+//! Places the clients, nodes and sentinels, and draws them with their wall and arrows.
+
+use ratatui::layout::Rect;
+
+use super::route::Board;
+use super::{Canvas, actor, columns, wall};
+use crate::base::localized;
+use crate::player::stage::{Actor, ArrowKind, Stage};
+use crate::tui::{model::Model, theme::Ink};
+
+/// The columns between two boxes: one for a wall, and one on each side of it.
+const GUTTER: u16 = 3;
+const NARROWEST_BOX: u16 = 11;
+const WIDEST_BOX: u16 = 30;
+/// Replicas stand side by side if each gets at least this width.
+const COMFORTABLE_BOX: u16 = 18;
+/// Replicas that stand below each other leave this many columns for the link from their master.
+const INDENT: u16 = 3;
+
+/// The heights of the rows of the cast.
+#[derive(Clone, Copy)]
+struct Size {
+    client: u16,
+    top: u16,
+    below: u16,
+    /// The free rows between two rows of hosts.
+    lane: u16,
+}
+
+const fn size(client: u16, top: u16, below: u16, lane: u16) -> Size {
+    Size { client, top, below, lane }
+}
+
+/// From the smallest to the largest.
+const SIZES: [Size; 11] = [
+    size(1, 1, 1, 0),
+    size(1, 1, 1, 1),
+    size(1, 2, 1, 1),
+    size(1, 2, 2, 1),
+    size(1, 3, 2, 1),
+    size(1, 3, 3, 1),
+    size(1, 3, 3, 2),
+    size(1, 4, 3, 2),
+    size(1, 4, 4, 2),
+    size(3, 4, 4, 2),
+    size(3, 4, 4, 3),
+];
+/// The cast takes the rows for the sizes up to this one even from figures that could use them.
+const MODEST: usize = 3;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Place {
+    pub host: usize,
+    pub area: Rect,
+}
+
+pub(super) struct Cast {
+    pub area: Rect,
+    pub places: Vec<Place>,
+    /// Whether there is room for arrows between the hosts.
+    has_lanes: bool,
+    /// The number of hosts for which there is no room.
+    left_out: usize,
+}
+
+impl Cast {
+    /// Places the hosts at the top of `room`, in no more than `wanted` rows if that is enough.
+    pub fn place(stage: &Stage, room: Rect, wanted: u16) -> Cast {
+        for (index, size) in SIZES.iter().enumerate().rev() {
+            let most = if index <= MODEST { room.height } else { wanted.min(room.height) };
+            if let Some(cast) = Cast::boxes(stage, room, *size).filter(|c| c.area.height <= most) {
+                return cast;
+            }
+        }
+        Cast::crowd(stage, Rect { height: wanted.max(2).min(room.height), ..room })
+    }
+
+    pub fn area_of(&self, host: usize) -> Option<Rect> {
+        self.places.iter().find(|place| place.host == host).map(|place| place.area)
+    }
+
+    /// Returns `None` if the boxes would be too narrow.
+    fn boxes(stage: &Stage, room: Rect, size: Size) -> Option<Cast> {
+        let mut places = Vec::new();
+        let client_rows = if stage.clients.is_empty() { 0 } else { size.client + size.lane };
+        let top = Rect { y: room.y + client_rows, height: size.top, ..room };
+        match &stage.shards[..] {
+            // Above the sentinels, the first node stands between the others to save rows.
+            [nodes] if !stage.sentinels.is_empty() && nodes.len() <= 3 => {
+                let mut nodes: Vec<&Actor> = nodes.iter().collect();
+                if nodes.len() == 3 {
+                    nodes.swap(0, 1);
+                }
+                places.extend(in_a_row(&nodes, top, 2 * GUTTER)?);
+            }
+            shards => {
+                for (nodes, cell) in shards.iter().zip(cells(top, shards.len())) {
+                    places.extend(column(nodes, cell, size)?);
+                }
+            }
+        }
+        let heads: Vec<Place> = places.iter().copied().filter(|p| p.area.y == top.y).collect();
+        let mut bottom = places.iter().map(|place| place.area.bottom()).max().unwrap_or(top.y);
+        if !stage.sentinels.is_empty() {
+            let height = if size.top == 1 { 1 } else { size.top.max(3) };
+            let row = Rect { y: bottom + size.lane, height, ..room };
+            places.extend(in_a_row(&stage.sentinels.iter().collect::<Vec<_>>(), row, GUTTER)?);
+            bottom = row.bottom();
+        } else if bottom == top.bottom() && heads.len() > 1 {
+            bottom += size.lane;
+        }
+        let clients = clients(stage, &heads, Rect { height: size.client, ..room });
+        let left_out = stage.clients.len() - clients.len();
+        places.extend(clients);
+        let area = Rect { height: bottom - room.y, ..room };
+        Some(Cast { area, places, has_lanes: size.lane > 0, left_out })
+    }
+
+    /// Lists the names of the nodes. If they do not all fit, shards in trouble come first.
+    fn crowd(stage: &Stage, room: Rect) -> Cast {
+        let mut groups: Vec<&Vec<Actor>> = stage.shards.iter().chain([&stage.sentinels]).collect();
+        let wide = stage.actors().map(|actor| columns(&actor.name)).max().unwrap_or(0) + 3;
+        let per_row = usize::from((room.width / wide).max(1));
+        let count: usize = groups.iter().map(|group| group.len()).sum();
+        let mut capacity = per_row * usize::from(room.height);
+        if count > capacity {
+            let stands_out = |actor: &Actor| actor.lit || actor.sign == '✗';
+            groups.sort_by_key(|group| !group.iter().any(stands_out));
+            capacity = capacity.saturating_sub(per_row);
+        }
+        let mut places = Vec::new();
+        for (index, actor) in groups.into_iter().flatten().take(capacity).enumerate() {
+            let x = room.x + (index % per_row) as u16 * wide;
+            let area = Rect::new(x, room.y + (index / per_row) as u16, wide.min(room.width), 1);
+            places.push(Place { host: actor.host, area });
+        }
+        let left_out = count - places.len();
+        let rows = if left_out > 0 { room.height } else { count.div_ceil(per_row) as u16 };
+        Cast { area: Rect { height: rows, ..room }, places, has_lanes: false, left_out }
+    }
+
+    /// Returns the wall and the ways of the arrows.
+    pub fn board(&self, stage: &Stage) -> Board {
+        let mut board = Board::new(self.area, &self.places);
+        if !self.has_lanes {
+            return board;
+        }
+        if let Some(wall) = &stage.wall {
+            board.build_wall(wall::cells(wall, self));
+        }
+        let mut order: Vec<usize> = (0..stage.arrows.len()).collect();
+        order.sort_by_key(|&index| match stage.arrows[index].kind {
+            ArrowKind::Replication => 0,
+            ArrowKind::Traffic => 1,
+            ArrowKind::Cut | ArrowKind::Message => 2,
+        });
+        for index in order {
+            let arrow = &stage.arrows[index];
+            if let Some((from, to)) = self.area_of(arrow.from).zip(self.area_of(arrow.to)) {
+                board.route(&stage.arrows, index, from, to);
+            }
+        }
+        board
+    }
+
+    pub fn draw(&self, m: &Model, stage: &Stage, canvas: &mut Canvas<'_>) {
+        let board = self.board(stage);
+        if let Some(wall) = &stage.wall {
+            wall::draw(wall, &board, canvas);
+        }
+        board.draw(&stage.arrows, canvas);
+        for actor in stage.actors() {
+            if let Some(area) = self.area_of(actor.host) {
+                actor::draw(m, actor, canvas, area);
+            }
+        }
+        if self.left_out > 0 && self.area.height > 0 {
+            let text = localized("and {0} more", "另有 {0} 个").with(m.lang, &[&self.left_out]);
+            let y = if self.has_lanes { self.area.y } else { self.area.bottom() - 1 };
+            canvas.text(self.area.right().saturating_sub(columns(&text)), y, &text, Ink::Faint);
+        }
+    }
+}
+
+/// Divides a row into equal cells. Each ends with a gutter, except for the last.
+fn cells(row: Rect, count: usize) -> Vec<Rect> {
+    let count = count.max(1) as u16;
+    let stride = (row.width + GUTTER) / count;
+    let margin = (row.width + GUTTER - stride * count) / 2;
+    let width = stride.saturating_sub(GUTTER);
+    (0..count).map(|index| Rect { x: row.x + margin + index * stride, width, ..row }).collect()
+}
+
+fn centred(cell: Rect, width: u16) -> Rect {
+    let width = width.min(cell.width);
+    Rect { x: cell.x + (cell.width - width) / 2, width, ..cell }
+}
+
+/// Returns a box for an actor in the middle of a cell, unless the cell is too narrow.
+fn boxed(actor: &Actor, cell: Rect) -> Option<Place> {
+    let fits = cell.width >= NARROWEST_BOX.max(columns(&actor.name) + 6);
+    let width = WIDEST_BOX.max(columns(&actor.name) + 6);
+    fits.then(|| Place { host: actor.host, area: centred(cell, width) })
+}
+
+fn in_a_row(actors: &[&Actor], row: Rect, gutter: u16) -> Option<Vec<Place>> {
+    let narrowed = |cell: Rect| centred(cell, cell.width.saturating_sub(gutter - GUTTER));
+    let cells = cells(row, actors.len()).into_iter().map(narrowed);
+    actors.iter().zip(cells).map(|(actor, cell)| boxed(actor, cell)).collect()
+}
+
+/// Places the first node of a shard in `cell`, and the others below it.
+fn column(nodes: &[Actor], cell: Rect, size: Size) -> Option<Vec<Place>> {
+    let (first, others) = nodes.split_first()?;
+    let head = boxed(first, cell)?;
+    let mut places = vec![head];
+    let row = Rect { y: cell.bottom() + size.lane, height: size.below, ..cell };
+    let count = others.len() as u16;
+    if count <= 1 || (cell.width + GUTTER) / count >= COMFORTABLE_BOX + GUTTER {
+        let wide = count * (WIDEST_BOX + GUTTER);
+        places.extend(in_a_row(&others.iter().collect::<Vec<_>>(), centred(row, wide), GUTTER)?);
+        return Some(places);
+    }
+    for (index, node) in (0..).zip(others) {
+        let x = head.area.x + INDENT;
+        let y = row.y + index * size.below;
+        places.push(boxed(node, Rect { x, y, width: head.area.width - INDENT, ..row })?);
+    }
+    Some(places)
+}
+
+/// Places each client above the node that it writes to, and on its own side of any wall.
+fn clients(stage: &Stage, heads: &[Place], row: Rect) -> Vec<Place> {
+    let side = |host: usize| {
+        let wall = stage.wall.as_ref()?;
+        wall.sides.iter().position(|side| side.contains(&host))
+    };
+    // A single node has room for a client on either side.
+    let spots = cells(row, if heads.len() < 2 { 3 } else { heads.len() });
+    let head_at = |spot: usize| heads.get(if heads.len() < 2 { 0 } else { spot });
+    let mut guests: Vec<Vec<&Actor>> = vec![Vec::new(); spots.len()];
+    let homes = stage.clients.iter().map(|client| (home(stage, heads, client), client));
+    let mut homes: Vec<(Option<usize>, &Actor)> = homes.collect();
+    homes.sort_by_key(|(home, client)| (!client.lit, home.is_none()));
+    // The order of the first few must not depend on what the lesson points at.
+    homes.truncate(spots.len().max(4).min(usize::from(row.width / COMFORTABLE_BOX)));
+    homes.sort_by_key(|(home, client)| (home.is_none(), client.host));
+    for (home, client) in homes {
+        let home = if heads.len() < 2 { None } else { home }.unwrap_or(spots.len() / 2);
+        let cost = |spot: usize| {
+            let is_astray = head_at(spot).is_some_and(|head| side(head.host) != side(client.host));
+            (is_astray, guests[spot].len(), spot.abs_diff(home), spot < home)
+        };
+        if let Some(spot) = (0..spots.len()).min_by_key(|&spot| cost(spot)) {
+            guests[spot].push(client);
+        }
+    }
+    let mut places = Vec::new();
+    for (spot, guests) in spots.into_iter().zip(guests) {
+        for (client, cell) in guests.iter().zip(cells(spot, guests.len())) {
+            places.push(Place {
+                host: client.host,
+                area: centred(cell, actor::client_width(client, cell)),
+            });
+        }
+    }
+    places
+}
+
+/// Returns the index of the head above the only shard that a client writes to.
+fn home(stage: &Stage, heads: &[Place], client: &Actor) -> Option<usize> {
+    let is_traffic = |kind| kind == ArrowKind::Traffic;
+    let mut arrows = stage.arrows.iter().filter(|a| a.from == client.host && is_traffic(a.kind));
+    let target = arrows.next()?.to;
+    if arrows.next().is_some() || stage.shards.len() < 2 {
+        return None;
+    }
+    let shard = stage.shards.iter().find(|shard| shard.iter().any(|node| node.host == target))?;
+    heads.iter().position(|head| head.host == shard[0].host)
+}

@@ -1,0 +1,113 @@
+//! Turns figures into lines: labels, gauges and texts in three columns.
+
+use super::{Line, columns};
+use crate::player::stage::{Figure, Gauge, Row, Segment, Span, WHOLE};
+use crate::player::text::padded;
+use crate::tui::{lesson::wrap::wrap, theme::Ink};
+
+const SHORTEST_BAR: u16 = 12;
+const LONGEST_BAR: u16 = 50;
+/// The room that a bar leaves for its text, so that it keeps its length while numbers change.
+const TEXT_BESIDE_BAR: u16 = 30;
+/// A meter with more voters has no gaps between its dots, and beyond twice as many it is a bar.
+const SPACED_VOTERS: usize = 9;
+
+/// Returns the lines of the figures. With `is_airy`, an empty line separates the larger ones.
+pub(super) fn lines<'a>(
+    figures: impl Iterator<Item = &'a Figure>,
+    width: u16,
+    is_airy: bool,
+) -> Vec<Line> {
+    let figures: Vec<&Figure> = figures.collect();
+    // Figures of one row, such as two meters, are aligned with each other.
+    let groups = figures.chunk_by(|a, b| a.rows.len() == 1 && b.rows.len() == 1);
+    let mut lines = Vec::new();
+    for group in groups {
+        if is_airy && !lines.is_empty() {
+            lines.push(Line::default());
+        }
+        let rows = || group.iter().flat_map(|figure| &figure.rows);
+        let labels = rows().map(|row| columns(&row.label)).max().unwrap_or(0) + 2;
+        let text = |row: &Row| row.text.iter().map(|span| columns(&span.text)).sum::<u16>();
+        let texts = rows().map(text).max().unwrap_or(0).max(TEXT_BESIDE_BAR);
+        let bar = width.saturating_sub(labels + texts + 2).clamp(SHORTEST_BAR, LONGEST_BAR);
+        for figure in group {
+            for row in &figure.rows {
+                let spans = row_lines(row, labels, bar, width);
+                lines.extend(spans.into_iter().map(|spans| Line { spans, lit: figure.lit }));
+            }
+        }
+    }
+    lines
+}
+
+fn row_lines(row: &Row, labels: u16, bar: u16, width: u16) -> Vec<Vec<Span>> {
+    let mut line = vec![Span::new(padded(&row.label, usize::from(labels)), Ink::Strong)];
+    if let Some(gauge) = &row.gauge {
+        line.extend(gauge_spans(gauge, bar));
+        line.push(Span::new("  ", Ink::Text));
+    }
+    let indent: u16 = line.iter().map(|span| columns(&span.text)).sum();
+    let room = width.saturating_sub(indent).max(10);
+    let mut lines = Vec::new();
+    let mut used = 0;
+    for span in &row.text {
+        let wide = columns(span.text.trim_end());
+        let parts =
+            if wide > room { wrap(&span.text, usize::from(room)) } else { vec![span.text.clone()] };
+        for mut part in parts {
+            if used > 0 && used + columns(part.trim_end()) > room {
+                let margin = Span::new(" ".repeat(usize::from(indent)), Ink::Text);
+                lines.push(std::mem::replace(&mut line, vec![margin]));
+                part = part.trim_start().into();
+                used = 0;
+            }
+            used += columns(&part);
+            line.push(Span::new(part, span.ink));
+        }
+    }
+    lines.push(line);
+    lines
+}
+
+fn gauge_spans(gauge: &Gauge, bar: u16) -> Vec<Span> {
+    match *gauge {
+        Gauge::Bar(ref segments) => bar_spans(segments, bar),
+        Gauge::Meter { count, needed, voters, ink } => {
+            let voters = voters.max(needed);
+            let dots = voters.min(2 * SPACED_VOTERS + 2);
+            let gap = if dots <= SPACED_VOTERS { " " } else { "" };
+            let mut spans = Vec::new();
+            for dot in 0..dots {
+                let is_given = dot < count * dots / voters;
+                let (sign, ink) = if is_given { ('●', ink) } else { ('○', Ink::Faint) };
+                spans.push(Span::new(sign, ink));
+                let is_hurdle = dot + 1 == needed * dots / voters;
+                spans.push(Span::new(if is_hurdle { "│" } else { gap }, Ink::Text));
+            }
+            spans
+        }
+    }
+}
+
+/// Draws each cell as the gravest of the segments in it, so that a short one is not lost.
+fn bar_spans(segments: &[Segment], cells: u16) -> Vec<Span> {
+    let cells = u32::from(cells);
+    let mut shown: Vec<Option<Segment>> = vec![None; cells as usize];
+    let mut start = 0;
+    for segment in segments.iter().filter(|segment| segment.length > 0) {
+        let first = (start * cells / WHOLE).min(cells - 1);
+        start += segment.length;
+        let end = (start * cells).div_ceil(WHOLE).min(cells);
+        for cell in &mut shown[first as usize..end as usize] {
+            if cell.is_none_or(|other| other.texture < segment.texture) {
+                *cell = Some(*segment);
+            }
+        }
+    }
+    let span = |cell: Option<Segment>| match cell {
+        Some(segment) => Span::new(segment.texture.sign(), segment.ink),
+        None => Span::new('·', Ink::Faint),
+    };
+    shown.into_iter().map(span).collect()
+}

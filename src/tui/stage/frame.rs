@@ -1,0 +1,160 @@
+//! What surrounds the stage: the header above it, and the guide below it.
+
+use ratatui::layout::Rect;
+
+use super::{Canvas, columns};
+use crate::base::localized;
+use crate::explain::restart::{Condition, Files, RESTART_RULE};
+use crate::explain::{last_owners, lost_master};
+use crate::player::stage::{Situation, Span, Stage, clock};
+use crate::tui::lesson::wrap::wrap;
+use crate::tui::model::{Model, Overlay};
+use crate::tui::{theme::Ink, view::shorten};
+
+/// The rows of the guide. Lessons have their own texts instead.
+const GUIDE_ROWS: u16 = 3;
+
+pub(super) fn guide_rows(m: &Model) -> u16 {
+    if m.muted { 0 } else { GUIDE_ROWS }
+}
+
+/// Returns the rows for the keys or the prompt. A lesson shows the keys itself.
+pub(super) fn footer_rows(m: &Model) -> u16 {
+    let is_asking = matches!(m.overlay, Overlay::Asking(..));
+    u16::from(m.reserved.1 == 0 || is_asking)
+}
+
+pub(super) fn header(m: &Model, stage: &Stage, canvas: &mut Canvas<'_>, area: Rect) {
+    let mut right = Vec::new();
+    for span in &stage.status {
+        right.push(Span::new(format!("{}  ", span.text), span.ink));
+    }
+    let speed = m.speed_text();
+    if m.playing && speed != "1x" {
+        right.push(Span::new(format!("{speed} "), Ink::Accent));
+    }
+    right.push(Span::new(if m.playing { "▶ " } else { "‖ " }, Ink::Accent));
+    right.push(Span::new(clock(stage.timeline.now), Ink::Strong));
+    let wide: u16 = right.iter().map(|span| columns(&span.text)).sum();
+    canvas.spans(area.right().saturating_sub(wide), area.y, &right);
+
+    let room = area.width.saturating_sub(wide + 2);
+    let titles = m.titles();
+    let fits = titles.iter().find(|title| columns(title) <= room).or(titles.last());
+    let title = shorten(fits.map_or("", String::as_str), usize::from(room));
+    let end = canvas.text(area.x, area.y, &title, Ink::Strong);
+    if m.futures.len() > 1 && m.lesson.is_none() {
+        let branch = format!("  ⑂ {}", m.future_name(m.future));
+        if columns(&title) + columns(&branch) <= room {
+            canvas.text(end, area.y, &branch, Ink::Paused);
+        }
+    }
+}
+
+/// Draws the scenario's narration or, if there is none, explains the situation.
+pub(super) fn guide(m: &Model, canvas: &mut Canvas<'_>, area: Rect) {
+    if area.height == 0 {
+        return;
+    }
+    let mut lines: Vec<Span> = Vec::new();
+    for sentence in sentences(m) {
+        let wrapped = wrap(&sentence.text, usize::from(area.width).saturating_sub(2));
+        // Leave out a later sentence instead of cutting it off.
+        if lines.is_empty() || lines.len() + wrapped.len() <= usize::from(area.height) {
+            lines.extend(wrapped.into_iter().map(|line| Span::new(line, sentence.ink)));
+        }
+    }
+    // A long narration grows upwards.
+    let top = area.bottom().saturating_sub((lines.len() as u16).max(area.height));
+    for (y, line) in (top..).zip(&lines) {
+        canvas.repeat(area.x, y, ' ', area.width, Ink::Text);
+        canvas.sign(area.x, y, '┃', Ink::Voice);
+        canvas.text(area.x + 2, y, &line.text, line.ink);
+    }
+}
+
+fn sentences(m: &Model) -> Vec<Span> {
+    if let Some(said) = m.narration() {
+        return vec![Span::new(said, Ink::Voice)];
+    }
+    let scene = m.scene();
+    if scene.situation == Situation::Healthy && !m.is_sandbox() {
+        return Vec::new();
+    }
+    let mut sentences = scene.guide();
+    let next = if scene.is_stuck() { repair(m) } else { invitation(m, scene.situation) };
+    let advice = next.into_iter().chain(offer(m, scene.situation));
+    sentences.extend(advice.map(|text| Span::new(text, Ink::Voice)));
+    sentences
+}
+
+fn invitation(m: &Model, situation: Situation) -> Option<String> {
+    let text = match situation {
+        Situation::Healthy => localized("Press K to kill a master.", "按 K 杀死一个主节点。"),
+        Situation::ReplicaDown(_) => localized(
+            "Now select a master with the arrow keys, and press K.",
+            "再用方向键选一个主节点，按 K。",
+        ),
+        _ => return None,
+    };
+    Some(m.say(text).into())
+}
+
+/// Suggests the next step in an outage that does not end by itself. Shards whose data is at risk
+/// come first.
+fn repair(m: &Model) -> Option<String> {
+    let world = m.timeline().world();
+    let owners = last_owners(world).0.into_iter();
+    let lost = owners.filter_map(|(host, node)| lost_master(world, host, Some(node)));
+    let stuck: Vec<_> = lost.filter(|lost| lost.cure().is_some()).collect();
+    let at_risk = stuck.iter().find(|lost| lost.condition == Condition::Down(Files::Behind));
+    if let Some(lost) = at_risk {
+        let replica = lost.replicas.first()?;
+        let text = if replica.is_down {
+            localized(
+                "If {0} starts now, it is still the master, and {1} copies its old data. Bring \
+                 {1} back first.",
+                "现在启动 {0}，它仍是主节点，{1} 会照搬它的旧数据。先让 {1} 恢复运行。",
+            )
+        } else {
+            localized(
+                "If {0} starts now, it is still the master, and {1} copies its old data. Press : \
+                 and enter {1}> CLUSTER FAILOVER {2}",
+                "现在启动 {0}，它仍是主节点，{1} 会照搬它的旧数据。先按 : 再输入 {1}> CLUSTER \
+                 FAILOVER {2}",
+            )
+        };
+        return Some(text.with(m.lang, &[&lost.name, &replica.name, &lost.cure()?.option()?]));
+    }
+    let lost = stuck.first()?;
+    let text = match lost.condition {
+        Condition::Paused => localized("Press S on {1} to resume it.", "选中 {1}，按 S 让它继续。"),
+        Condition::Down(_) => {
+            localized("{0}. Press K on {1} to start it.", "{0}。选中 {1}，按 K 启动它。")
+        }
+        Condition::Emptied | Condition::CutOff => return None,
+    };
+    Some(text.with(m.lang, &[&RESTART_RULE.get(m.lang), &lost.name]))
+}
+
+/// Returns a sentence suggesting the lesson that Enter opens. Returns `None` if there is no such
+/// lesson, or while the cluster is forming or has a failure that needs the user's attention.
+fn offer(m: &Model, situation: Situation) -> Option<String> {
+    let offer = m.offer()?;
+    let text = match situation {
+        Situation::Recovered { .. } | Situation::Returned { .. } => localized(
+            "Press Enter to see why in lesson {0}, or l to begin with lesson 1.",
+            "按 Enter 到第 {0} 课看看为什么，或者按 l 从第 1 课学起。",
+        ),
+        Situation::Healthy | Situation::ReplicaDown(_) if m.offers.begun => localized(
+            "Or press Enter to continue with lesson {0}, “{1}”.",
+            "或者按 Enter 继续学习第 {0} 课《{1}》。",
+        ),
+        Situation::Healthy | Situation::ReplicaDown(_) => localized(
+            "Or press Enter to start lesson {0}, “{1}”.",
+            "或者按 Enter 从头学起，第 {0} 课《{1}》。",
+        ),
+        _ => return None,
+    };
+    Some(text.with(m.lang, &[&offer.lesson.number.unwrap_or(0), &offer.lesson.title.get(m.lang)]))
+}

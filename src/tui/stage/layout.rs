@@ -1,0 +1,105 @@
+//! Shares out the rows of the screen. The slot map and the timeline always get theirs. Then comes
+//! what the lesson points at, then the hosts, then whatever else fits.
+
+use ratatui::layout::Rect;
+
+use super::{Line, cast::Cast, figure, frame, map, transcript};
+use crate::player::stage::Stage;
+use crate::tui::{model::Model, panel::Panel};
+
+/// The greatest width of the stage.
+const WIDEST: u16 = 150;
+const TIMELINE_ROWS: u16 = 2;
+/// From this height on, empty rows separate the parts.
+const AIRY: u16 = 26;
+/// The hosts leave at most this many rows free for figures that nothing points at.
+const MOST_RESERVED: u16 = 16;
+/// The rows that the latest command gets before such figures.
+const LATEST_COMMAND: usize = 4;
+
+pub(super) struct Layout {
+    pub header: Rect,
+    pub maps: Rect,
+    pub cast: Cast,
+    pub timeline: Rect,
+    /// The figures and the transcript.
+    pub notes: Rect,
+    pub note_lines: Vec<Line>,
+    pub guide: Rect,
+}
+
+impl Layout {
+    pub fn new(m: &Model, stage: &Stage, screen: Rect) -> Layout {
+        let area = m.area().intersection(screen);
+        let width = area.width.saturating_sub(2).min(WIDEST);
+        let page = Rect { x: (area.width - width) / 2, width, ..area };
+        let air = u16::from(area.height >= AIRY);
+        let guide_rows = frame::guide_rows(m);
+        let bottom = area.bottom().saturating_sub(frame::footer_rows(m) + guide_rows);
+        let maps = Rect { y: 1 + air, height: map::rows(&stage.maps), ..page };
+        let top = maps.bottom() + if maps.height > 0 { air } else { 0 };
+        let spare = bottom.saturating_sub(top + TIMELINE_ROWS + 2 * air);
+
+        let is_console = m.panel == Panel::Console;
+        let is_tight = air == 0;
+        let lit_figures = figure::lines(stage.figures.iter().filter(|f| f.lit), width, !is_tight);
+        let lit_reply = transcript::least_rows(&stage.transcript, width, is_tight);
+        let gap = usize::from(!is_tight && !lit_figures.is_empty() && lit_reply > 0);
+        let needed = (lit_figures.len() + gap + lit_reply) as u16;
+        let mut wanted = needed.max((spare * 2 / 5).min(MOST_RESERVED));
+        let mut needed = needed;
+        if is_console {
+            let reply = transcript::latest_rows(&stage.transcript, width, is_tight) as u16;
+            wanted = wanted.max(reply);
+            needed = needed.max(reply.min(spare));
+        }
+        let room = Rect { y: top, height: spare.saturating_sub(needed), ..page };
+        let cast = Cast::place(stage, room, spare.saturating_sub(wanted));
+
+        let timeline_top = cast.area.bottom() + if cast.area.height > 0 { air } else { 0 };
+        let timeline = Rect { y: timeline_top, height: TIMELINE_ROWS, ..page };
+        let notes_top = timeline.bottom() + air;
+        let notes = Rect { y: notes_top, height: bottom.saturating_sub(notes_top), ..page };
+        Layout {
+            header: Rect { height: 1, ..page },
+            maps,
+            cast,
+            timeline,
+            notes,
+            note_lines: note_lines(m, stage, notes, is_tight),
+            guide: Rect { y: bottom, height: guide_rows, ..page },
+        }
+    }
+}
+
+/// Returns the figures that fit, and below them as much of the transcript as fits.
+fn note_lines(m: &Model, stage: &Stage, area: Rect, is_tight: bool) -> Vec<Line> {
+    let rows = usize::from(area.height);
+    let exchanges = &stage.transcript;
+    let latest = transcript::latest_rows(exchanges, area.width, is_tight);
+    let is_console = m.panel == Panel::Console;
+    let for_transcript = if is_console { latest } else { latest.min(LATEST_COMMAND) };
+    let for_transcript =
+        for_transcript.max(transcript::least_rows(exchanges, area.width, is_tight));
+    let gap = usize::from(!is_tight && for_transcript > 0);
+
+    let mut shown: Vec<bool> = stage.figures.iter().map(|figure| figure.lit).collect();
+    let draw = |shown: &[bool]| {
+        let figures = stage.figures.iter().zip(shown).filter(|(_, shown)| **shown);
+        figure::lines(figures.map(|(figure, _)| figure), area.width, !is_tight)
+    };
+    for index in 0..shown.len() {
+        if !shown[index] {
+            shown[index] = true;
+            shown[index] = draw(&shown).len() + gap + for_transcript <= rows;
+        }
+    }
+    let mut lines = draw(&shown);
+    if !lines.is_empty() && gap > 0 {
+        lines.push(Line::default());
+    }
+    let left = rows.saturating_sub(lines.len());
+    let view = transcript::View { width: area.width, rows: left, is_tight, lang: m.lang };
+    lines.extend(view.lines(exchanges, if is_console { usize::from(m.scroll) } else { 0 }));
+    lines
+}

@@ -1,0 +1,142 @@
+//! Draws the stage in the terminal. What it shows comes from [`crate::player::stage`].
+//!
+//! `layout` shares out the rows, `cast` places the hosts, and `route` finds a way for each arrow.
+
+mod actor;
+mod axis;
+mod cast;
+mod check;
+mod figure;
+mod frame;
+mod layout;
+mod map;
+mod route;
+mod transcript;
+mod wall;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
+
+pub(crate) use check::missing;
+
+use self::layout::Layout;
+use super::lesson::wrap::width;
+use super::model::Model;
+use super::theme::{Ink, Theme};
+use crate::player::stage::{Phrase, Span};
+
+/// The rows of the header, the slot map and the timeline.
+pub(super) const LEAST_ROWS: u16 = 5;
+
+/// Draws the stage with its header, and with the guide if there is no lesson.
+pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
+    let stage = m.stage();
+    let layout = Layout::new(m, &stage, buffer.area);
+    let mut canvas = Canvas { buffer, theme: m.theme };
+    frame::header(m, &stage, &mut canvas, layout.header);
+    map::draw(&stage.maps, &mut canvas, layout.maps);
+    layout.cast.draw(m, &stage, &mut canvas);
+    axis::draw(&stage.timeline, m.lang, &mut canvas, layout.timeline);
+    canvas.lines(layout.notes, &layout.note_lines);
+    frame::guide(m, &mut canvas, layout.guide);
+}
+
+/// Returns the node that is drawn at a position.
+pub(super) fn node_at(m: &Model, at: Position) -> Option<usize> {
+    let stage = m.stage();
+    let cast = Layout::new(m, &stage, m.area()).cast;
+    let host = cast.places.iter().find(|place| place.area.contains(at))?.host;
+    (host < m.nodes()).then_some(host)
+}
+
+/// Returns the nearest node in a direction from the selected one, such as `(1, 0)` for the right.
+pub(super) fn neighbour(m: &Model, (dx, dy): (i32, i32)) -> Option<usize> {
+    let stage = m.stage();
+    let cast = Layout::new(m, &stage, m.area()).cast;
+    let centre = |area: Rect| (i32::from(area.x + area.width / 2), i32::from(area.y));
+    let Some(selected) = cast.area_of(m.node) else {
+        return cast.places.iter().map(|place| place.host).find(|&host| host < m.nodes());
+    };
+    let (x, y) = centre(selected);
+    let distance = |area: Rect| {
+        let (to_x, to_y) = centre(area);
+        let along = (to_x - x) * dx + (to_y - y) * dy;
+        let across = ((to_x - x) * dy + (to_y - y) * dx).abs();
+        (along > 0).then_some(if dx == 0 { (along, across) } else { (across, along) })
+    };
+    let nodes = cast.places.iter().filter(|place| place.host < m.nodes());
+    let nearest = nodes.filter_map(|place| Some((distance(place.area)?, place.host))).min();
+    nearest.map(|(_, host)| host)
+}
+
+/// A line of text, with a mark in the margin if the lesson points at it.
+#[derive(Clone, Debug, Default)]
+struct Line {
+    spans: Vec<Span>,
+    lit: bool,
+}
+
+/// A buffer that ignores whatever falls outside it.
+struct Canvas<'a> {
+    buffer: &'a mut Buffer,
+    theme: Theme,
+}
+
+impl Canvas<'_> {
+    /// Writes text, and returns the column after it.
+    fn styled(&mut self, x: u16, y: u16, text: &str, style: Style) -> u16 {
+        if !self.buffer.area.contains(Position { x, y }) {
+            return x;
+        }
+        self.buffer.set_stringn(x, y, text, usize::MAX, Style::reset().patch(style)).0
+    }
+
+    fn text(&mut self, x: u16, y: u16, text: &str, ink: Ink) -> u16 {
+        self.styled(x, y, text, self.theme.style(ink))
+    }
+
+    fn sign(&mut self, x: u16, y: u16, sign: char, ink: Ink) {
+        self.text(x, y, sign.encode_utf8(&mut [0; 4]), ink);
+    }
+
+    /// Writes text that stands out if it is `lit`, even without colours.
+    fn label(&mut self, x: u16, y: u16, text: &str, ink: Ink, lit: bool) -> u16 {
+        let highlight = self.theme.style(Ink::Voice).bold().reversed();
+        self.styled(x, y, text, if lit { highlight } else { self.theme.style(ink) })
+    }
+
+    fn repeat(&mut self, x: u16, y: u16, sign: char, count: u16, ink: Ink) {
+        self.text(x, y, &sign.to_string().repeat(usize::from(count)), ink);
+    }
+
+    fn spans(&mut self, mut x: u16, y: u16, spans: &[Span]) -> u16 {
+        for span in spans {
+            x = self.text(x, y, &span.text, span.ink);
+        }
+        x
+    }
+
+    /// Marks a row that the lesson points at, in the margin to the left of `area`.
+    fn point(&mut self, area: Rect, y: u16) {
+        self.sign(area.x.saturating_sub(1), y, '▌', Ink::Voice);
+    }
+
+    fn lines(&mut self, area: Rect, lines: &[Line]) {
+        for (y, line) in (area.y..area.bottom()).zip(lines) {
+            self.spans(area.x, y, &line.spans);
+            if line.lit {
+                self.point(area, y);
+            }
+        }
+    }
+}
+
+fn columns(text: &str) -> u16 {
+    width(text).min(usize::from(u16::MAX)) as u16
+}
+
+/// Returns the longest form of a phrase that fits into `room` columns.
+fn fitting(phrase: &Phrase, room: u16) -> Option<&str> {
+    phrase.forms.iter().map(String::as_str).find(|form| columns(form) <= room)
+}

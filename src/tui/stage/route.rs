@@ -1,0 +1,338 @@
+//! Finds a way for each arrow around the boxes, and draws the arrows.
+//!
+//! A way is the cheapest path over the free cells. Turns cost extra, and so do cells that other
+//! arrows use. Arrows of one kind from one host share their cells, which makes a fork.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+use ratatui::layout::{Position, Rect};
+
+use super::{Canvas, cast::Place, columns};
+use crate::player::stage::{Arrow, ArrowKind, WHOLE};
+use crate::tui::theme::Ink;
+
+/// The costs of a way.
+const ACROSS: u32 = 2;
+const DOWN: u32 = 4;
+const TURN: u32 = 12;
+const CROSSING: u32 = 6;
+const OVERLAP: u32 = 14;
+const FOREIGN_END: u32 = 120;
+const ALONG_WALL: u32 = 40;
+/// For each column between the end of a link and the middle of its box.
+const OFF_CENTRE: u32 = 3;
+
+/// See [`junction`].
+const LIGHT: &str = "─│─╰││╭├─╯─┴╮┤┬┼";
+const DASHED: &str = "╌╎╌╰╎╎╭├╌╯╌┴╮┤┬┼";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Heading {
+    Up,
+    Right,
+    Down,
+    Left,
+}
+
+impl Heading {
+    pub const ALL: [Heading; 4] = [Heading::Up, Heading::Right, Heading::Down, Heading::Left];
+
+    pub fn bit(self) -> u8 {
+        1 << self as u8
+    }
+
+    fn opposite(self) -> Heading {
+        Heading::ALL[(self as usize + 2) % 4]
+    }
+
+    fn is_vertical(self) -> bool {
+        matches!(self, Heading::Up | Heading::Down)
+    }
+
+    fn head(self) -> char {
+        ['▲', '▶', '▼', '◀'][self as usize]
+    }
+}
+
+/// Returns the sign for a cell with lines in the directions of `arms`. `signs` has one for each
+/// combination of [`Heading::bit`].
+pub(super) fn junction(arms: u8, signs: &str) -> char {
+    signs.chars().nth(usize::from(arms)).unwrap_or(' ')
+}
+
+#[derive(Clone, Default)]
+struct Cell {
+    is_box: bool,
+    is_wall: bool,
+    /// The arrows that pass, each with the directions of its line.
+    arrows: Vec<(usize, u8)>,
+    /// Whether an arrow begins or ends here.
+    is_end: bool,
+}
+
+/// The cells of an arrow, from its source to its target.
+struct Way {
+    arrow: usize,
+    cells: Vec<Position>,
+    head: Heading,
+}
+
+/// The area of the cast, with everything that is on it.
+pub(super) struct Board {
+    area: Rect,
+    cells: Vec<Cell>,
+    ways: Vec<Way>,
+}
+
+/// Whether two arrows may share their cells: the links of one host, or the same message from or to
+/// one host.
+fn are_kin(a: &Arrow, b: &Arrow) -> bool {
+    let is_message = a.kind == ArrowKind::Message;
+    a.kind == b.kind && a.label == b.label && (a.from == b.from || is_message && a.to == b.to)
+}
+
+impl Board {
+    pub fn new(area: Rect, places: &[Place]) -> Board {
+        let cells = vec![Cell::default(); area.area() as usize];
+        let mut board = Board { area, cells, ways: Vec::new() };
+        for at in places.iter().flat_map(|place| place.area.intersection(area).positions()) {
+            board.cell_mut(at).is_box = true;
+        }
+        board
+    }
+
+    fn index(&self, at: Position) -> usize {
+        usize::from(at.y - self.area.y) * usize::from(self.area.width)
+            + usize::from(at.x - self.area.x)
+    }
+
+    fn cell(&self, at: Position) -> &Cell {
+        &self.cells[self.index(at)]
+    }
+
+    fn cell_mut(&mut self, at: Position) -> &mut Cell {
+        let index = self.index(at);
+        &mut self.cells[index]
+    }
+
+    /// Returns the next cell in a direction, unless it is off the board.
+    pub fn step(&self, at: Position, heading: Heading) -> Option<Position> {
+        let next = match heading {
+            Heading::Up => Position { y: at.y.checked_sub(1)?, ..at },
+            Heading::Right => Position { x: at.x + 1, ..at },
+            Heading::Down => Position { y: at.y + 1, ..at },
+            Heading::Left => Position { x: at.x.checked_sub(1)?, ..at },
+        };
+        self.area.contains(next).then_some(next)
+    }
+
+    pub fn build_wall(&mut self, cells: Vec<Position>) {
+        for at in cells {
+            let cell = self.cell_mut(at);
+            cell.is_wall = !cell.is_box;
+        }
+    }
+
+    pub fn is_wall(&self, at: Position) -> bool {
+        self.cell(at).is_wall
+    }
+
+    pub fn wall(&self) -> impl Iterator<Item = Position> {
+        self.area.positions().filter(|at| self.is_wall(*at))
+    }
+
+    pub fn has_way(&self, arrow: usize) -> bool {
+        self.ways.iter().any(|way| way.arrow == arrow)
+    }
+
+    // ---- finding a way --------------------------------------------------------------------------
+
+    /// Returns the free cells beside a box, each with the direction away from it and a cost.
+    fn ports(&self, arrows: &[Arrow], arrow: &Arrow, host: Rect) -> Vec<(Position, Heading, u32)> {
+        let corner = u16::from(host.height > 1);
+        let middle = host.x + host.width / 2;
+        let mut edges = Vec::new();
+        for x in host.x + corner..host.right() - corner {
+            let cost = u32::from(x.abs_diff(middle)) * OFF_CENTRE;
+            edges.push((Position { x, y: host.y }, Heading::Up, cost));
+            edges.push((Position { x, y: host.bottom() - 1 }, Heading::Down, cost));
+        }
+        // Between two boxes side by side, there is no room for a label.
+        if arrow.label.is_empty() || host.height == 1 {
+            let y = host.y + (host.height - 1) / 2;
+            let cost = u32::from(host.width / 2) * OFF_CENTRE;
+            edges.push((Position { x: host.x, y }, Heading::Left, cost));
+            edges.push((Position { x: host.right() - 1, y }, Heading::Right, cost));
+        }
+        let mut ports = Vec::new();
+        for (edge, heading, cost) in edges {
+            let Some(at) = self.step(edge, heading).filter(|at| !self.cell(*at).is_box) else {
+                continue;
+            };
+            let is_foreign =
+                self.cell(at).arrows.iter().any(|(other, _)| !are_kin(arrow, &arrows[*other]));
+            ports.push((at, heading, cost + if is_foreign { FOREIGN_END } else { 0 }));
+        }
+        ports
+    }
+
+    fn cost(&self, arrows: &[Arrow], arrow: &Arrow, at: Position, heading: Heading) -> u32 {
+        let cell = self.cell(at);
+        let mut cost = if heading.is_vertical() { DOWN } else { ACROSS };
+        for &(other, arms) in &cell.arrows {
+            if are_kin(arrow, &arrows[other]) {
+                return cost / 2;
+            }
+            let is_parallel = arms & (heading.bit() | heading.opposite().bit()) != 0;
+            cost += if is_parallel || cell.is_end { OVERLAP } else { CROSSING };
+        }
+        cost + if cell.is_wall { ALONG_WALL } else { 0 }
+    }
+
+    /// Finds a way for the arrow at `index`, if there is one.
+    pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
+        let arrow = &arrows[index];
+        let goals = self.ports(arrows, arrow, to);
+        let state = |at: Position, heading: Heading| self.index(at) * 4 + heading as usize;
+        // A lower bound on the rest of the way, which keeps the search near the straight line.
+        let rest = |at: Position| {
+            let across = to.x.saturating_sub(at.x + 1) + at.x.saturating_sub(to.right());
+            let down = to.y.saturating_sub(at.y + 1) + at.y.saturating_sub(to.bottom());
+            (u32::from(across) * ACROSS + u32::from(down) * DOWN) / 2
+        };
+        let mut came_from: Vec<Option<Option<(Position, Heading)>>> =
+            vec![None; self.cells.len() * 4];
+        let mut open = BinaryHeap::new();
+        for (at, heading, cost) in self.ports(arrows, arrow, from) {
+            let cost = cost + self.cost(arrows, arrow, at, heading);
+            open.push(Reverse((cost + rest(at), cost, (at.y, at.x), heading, None)));
+        }
+        let mut best: Option<(u32, Position, Heading, Heading)> = None;
+        while let Some(Reverse((estimate, cost, (y, x), heading, before))) = open.pop() {
+            let at = Position { x, y };
+            if best.is_some_and(|(least, ..)| least <= estimate) {
+                break;
+            }
+            if came_from[state(at, heading)].is_some() {
+                continue;
+            }
+            let before = before.map(|((y, x), heading)| (Position { x, y }, heading));
+            came_from[state(at, heading)] = Some(before);
+            let turn = |next: Heading| if next == heading { 0 } else { TURN };
+            for &(_, away, extra) in goals.iter().filter(|goal| goal.0 == at) {
+                let total = cost + extra + turn(away.opposite());
+                if best.is_none_or(|(least, ..)| total < least) {
+                    best = Some((total, at, heading, away.opposite()));
+                }
+            }
+            for next in Heading::ALL.into_iter().filter(|next| *next != heading.opposite()) {
+                let Some(to) = self.step(at, next) else { continue };
+                if !self.cell(to).is_box && came_from[state(to, next)].is_none() {
+                    let cost = cost + turn(next) + self.cost(arrows, arrow, to, next);
+                    open.push(Reverse((
+                        cost + rest(to),
+                        cost,
+                        (to.y, to.x),
+                        next,
+                        Some(((y, x), heading)),
+                    )));
+                }
+            }
+        }
+        let Some((_, at, heading, head)) = best else { return };
+        let earlier =
+            |&(at, heading): &(Position, Heading)| came_from[state(at, heading)].flatten();
+        let steps: Vec<(Position, Heading)> =
+            std::iter::successors(Some((at, heading)), earlier).collect();
+        self.lay(index, &steps, head);
+    }
+
+    /// Records a way. `steps` lead from its end back to its beginning.
+    fn lay(&mut self, arrow: usize, steps: &[(Position, Heading)], head: Heading) {
+        let mut leaving = head;
+        for (index, &(at, entering)) in steps.iter().enumerate() {
+            let cell = self.cell_mut(at);
+            cell.arrows.push((arrow, leaving.bit() | entering.opposite().bit()));
+            cell.is_end |= index == 0 || index + 1 == steps.len();
+            leaving = entering;
+        }
+        let cells = steps.iter().rev().map(|(at, _)| *at).collect();
+        self.ways.push(Way { arrow, cells, head });
+    }
+
+    // ---- drawing --------------------------------------------------------------------------------
+
+    pub fn draw(&self, arrows: &[Arrow], canvas: &mut Canvas<'_>) {
+        let ink = |arrow: &Arrow| if arrow.lit { Ink::Voice } else { arrow.ink };
+        let mut ways: Vec<&Way> = self.ways.iter().collect();
+        ways.sort_by_key(|way| {
+            let arrow = &arrows[way.arrow];
+            (arrow.lit, arrow.kind, !arrow.broken)
+        });
+        for way in &ways {
+            let arrow = &arrows[way.arrow];
+            for &at in way.cells.iter().filter(|at| !self.is_wall(**at)) {
+                let passing = self.cell(at).arrows.iter();
+                let kin = passing.filter(|(other, _)| are_kin(arrow, &arrows[*other]));
+                let arms = kin.fold(0, |all, (_, arms)| all | arms);
+                let signs = if arrow.broken { DASHED } else { LIGHT };
+                canvas.sign(at.x, at.y, junction(arms, signs), ink(arrow));
+            }
+        }
+        for way in &ways {
+            let arrow = &arrows[way.arrow];
+            let Some((end, before)) = way.cells.split_last() else { continue };
+            if let Some(done) = arrow.way.filter(|_| !before.is_empty()) {
+                let at = before[(done.min(WHOLE - 1) as usize * before.len()) / WHOLE as usize];
+                let sign = if arrow.kind == ArrowKind::Message { '●' } else { '•' };
+                canvas.sign(at.x, at.y, sign, ink(arrow));
+            }
+            canvas.sign(end.x, end.y, way.head.head(), ink(arrow));
+            if arrow.broken {
+                let at = way.cells.iter().find(|at| self.is_wall(**at)).unwrap_or(end);
+                canvas.sign(at.x, at.y, '╳', ink(arrow));
+            }
+        }
+        let mut labels: Vec<(Rect, &Arrow)> = Vec::new();
+        for way in ways.iter().rev() {
+            let arrow = &arrows[way.arrow];
+            if arrow.label.is_empty() || labels.iter().any(|(_, other)| are_kin(arrow, other)) {
+                continue;
+            }
+            let is_free = |area: &Rect| labels.iter().all(|(other, _)| !other.intersects(*area));
+            if let Some(area) = self.label_places(way, columns(&arrow.label) + 2).find(is_free) {
+                canvas.label(area.x, area.y, &format!(" {} ", arrow.label), arrow.ink, arrow.lit);
+                labels.push((area, arrow));
+            }
+        }
+    }
+
+    /// Returns places for a label: on the way if it has a long enough straight, or else beside it.
+    fn label_places(&self, way: &Way, width: u16) -> impl Iterator<Item = Rect> {
+        let mut places = Vec::new();
+        let mut straights: Vec<&[Position]> = way.cells.chunk_by(|a, b| a.y == b.y).collect();
+        straights.sort_by_key(|straight| Reverse(straight.len()));
+        for straight in straights.into_iter().filter(|s| s.len() >= usize::from(width) + 2) {
+            let left = straight.iter().map(|at| at.x).min().unwrap_or(0) + 1;
+            let last = left + straight.len() as u16 - 2 - width;
+            let mut starts: Vec<u16> = (left..=last).collect();
+            starts.sort_by_key(|x| x.abs_diff((left + last) / 2));
+            places.extend(starts.into_iter().map(|x| Rect::new(x, straight[0].y, width, 1)));
+        }
+        let on_the_way = places.len();
+        for at in way.cells.iter().rev() {
+            places.push(Rect::new(at.x + 1, at.y, width, 1));
+            places.push(Rect::new(at.x.saturating_sub(width), at.y, width, 1));
+        }
+        let is_clear = move |(index, area): &(usize, Rect)| {
+            let is_usable = |at: Position| {
+                let cell = self.cell(at);
+                let is_free = *index < on_the_way || cell.arrows.is_empty();
+                is_free && !cell.is_box && !cell.is_wall && !cell.is_end
+            };
+            self.area.intersection(*area) == *area && area.positions().all(is_usable)
+        };
+        places.into_iter().enumerate().filter(is_clear).map(|(_, area)| area)
+    }
+}

@@ -1,0 +1,71 @@
+//! The wall of a partition: a line around the hosts on each of the smaller sides.
+
+use ratatui::layout::{Position, Rect};
+
+use super::Canvas;
+use super::cast::{Cast, Place};
+use super::route::{Board, Heading, junction};
+use crate::player::stage::Wall;
+use crate::tui::theme::Ink;
+
+/// Returns the cells of the wall.
+pub(super) fn cells(wall: &Wall, cast: &Cast) -> Vec<Position> {
+    let mut cells = Vec::new();
+    for side in &wall.sides {
+        let (inside, outside): (Vec<&Place>, Vec<&Place>) =
+            cast.places.iter().partition(|place| side.contains(&place.host));
+        let is_clear = |area: Rect| !outside.iter().any(|place| place.area.intersects(area));
+        let mut areas: Vec<Rect> = inside.iter().map(|place| place.area).collect();
+        // Hosts share an enclosure unless another one stands between them.
+        for (index, first) in inside.iter().enumerate() {
+            let joined = inside[..index].iter().map(|second| first.area.union(second.area));
+            areas.extend(joined.filter(|area| is_clear(*area)));
+        }
+        let areas: Vec<Rect> =
+            areas.into_iter().map(|a| enclosure(a, cast.area, is_clear)).collect();
+        let is_inside = |at: Position| areas.iter().any(|area| area.contains(at));
+        for at in cast.area.positions().filter(|at| is_inside(*at)) {
+            let around = grown(Rect::new(at.x, at.y, 1, 1), 1, 1).intersection(cast.area);
+            if !around.positions().all(is_inside) {
+                cells.push(at);
+            }
+        }
+    }
+    cells
+}
+
+fn grown(area: Rect, columns: u16, rows: u16) -> Rect {
+    let x = area.x.saturating_sub(columns);
+    let y = area.y.saturating_sub(rows);
+    Rect::new(x, y, area.right() + columns - x, area.bottom() + rows - y)
+}
+
+/// Adds a margin to an area, and extends it to each edge of the stage that it can reach freely.
+fn enclosure(mut area: Rect, stage: Rect, is_clear: impl Fn(Rect) -> bool) -> Rect {
+    let edges: [fn(Rect, Rect) -> Rect; 4] = [
+        |area, stage| Rect { x: stage.x, width: 1, ..area },
+        |area, stage| Rect { x: stage.right() - 1, width: 1, ..area },
+        |area, stage| Rect { y: stage.y, height: 1, ..area },
+        |area, stage| Rect { y: stage.bottom() - 1, height: 1, ..area },
+    ];
+    for edge in edges {
+        let extended = area.union(edge(area, stage));
+        if is_clear(extended) {
+            area = extended;
+        }
+    }
+    grown(area, 2, 1)
+}
+
+pub(super) fn draw(wall: &Wall, board: &Board, canvas: &mut Canvas<'_>) {
+    let ink = if wall.lit { Ink::Voice } else { Ink::Bad };
+    for at in board.wall() {
+        let continues =
+            |heading: &Heading| board.step(at, *heading).is_some_and(|to| board.is_wall(to));
+        let arms = Heading::ALL.into_iter().filter(continues).map(Heading::bit).sum();
+        canvas.sign(at.x, at.y, junction(arms, HEAVY), ink);
+    }
+}
+
+/// See [`junction`].
+const HEAVY: &str = "━┃━┗┃┃┏┣━┛━┻┓┫┳╋";
