@@ -2,10 +2,8 @@
 
 use crate::base::{Lang, Localized, localized};
 use crate::scenario::lesson::exam::{Change, Found, Truth};
-use crate::scenario::lesson::{Answer, Measure, Prediction, TimeUnit};
+use crate::scenario::lesson::{Answer, Measure, Prediction};
 
-const SECONDS: Localized = localized("{0} s", "{0} 秒");
-const MILLISECONDS: Localized = localized("{0} ms", "{0} 毫秒");
 pub const PAIR: Localized = localized("{0}: {1}", "{0}：{1}");
 pub const SEMICOLON: Localized = localized("; ", "；");
 
@@ -22,13 +20,7 @@ const COUNTS: [Localized; 7] = [
 
 /// Formats a measured number with its unit.
 pub fn with_unit(measure: &Measure, n: &dyn std::fmt::Display, lang: Lang) -> String {
-    match measure {
-        Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => {
-            SECONDS.with(lang, &[n])
-        }
-        Measure::Between { unit: TimeUnit::Milliseconds, .. } => MILLISECONDS.with(lang, &[n]),
-        _ => n.to_string(),
-    }
+    measure.with_unit(n, lang)
 }
 
 /// Formats an answer to a question. Returns `None` if it is not one of the choices.
@@ -64,7 +56,7 @@ pub fn name(measure: &Measure, lang: Lang) -> String {
             localized("the time from {0} to {1}", "从 {0} 到 {1} 的时间").with(lang, &[from, to])
         }
         Measure::Gap(client) => {
-            localized("the longest time without an answer for {0}", "{0} 连续得不到应答的最长时间")
+            localized("the longest time without an answer for {0}", "{0} 连续得不到响应的最长时间")
                 .with(lang, &[client])
         }
         Measure::Writes { client, count } => {
@@ -137,18 +129,17 @@ const COMMENTS: &[Localized] = &[
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenario::lesson::staging::Staging;
 
     #[test]
     fn comments_of_commands_are_translated() {
         let word = |w: &str| w.len() >= 3 && w.chars().all(|c| c.is_ascii_lowercase());
         for (name, s) in crate::scenario::library::lessons() {
-            let commands = s.lesson.as_ref().map_or(&[][..], |l| &l.commands);
-            for comment in
-                commands.iter().filter_map(|c| c.split_once("# ")).map(|(_, comment)| comment)
-            {
+            let commands = Staging::of(&s, None).expect("a lesson").commands;
+            for (_, comment) in commands.iter().filter_map(|c| c.zh.split_once("# ")) {
                 let is_english = comment.split(' ').filter(|w| word(w)).count() > 1;
                 let known = COMMENTS.iter().any(|c| c.en == comment);
-                assert!(known || !is_english, "{name}: not in COMMENTS: {comment}");
+                assert!(known || !is_english, "{name}: no translation: {comment}");
             }
         }
         assert_eq!(

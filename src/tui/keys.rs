@@ -323,9 +323,9 @@ pub const KEYMAP: &[Binding] = keymap! {
         LessonOn ['L'] localized("skip to the exercise, or restart it", "跳到练习，或重新开始练习");
         LessonCheck ['V'] localized("check your solution of the exercise", "检查你的练习是否完成");
         LessonHint ['H'] localized("show the next hint for the exercise", "显示练习的下一条提示");
-        LessonShow ['W'] localized("do the next step of the solution for you", "替你做答案的下一步");
-        LessonUp [(SHIFT Up) '{'] localized("scroll back to earlier texts of the lesson", "往回看课程前面的内容");
-        LessonDown [(SHIFT Down) '}'] localized("scroll forward again", "再往后看");
+        LessonShow ['W'] localized("show the solution of the exercise", "显示练习的答案");
+        LessonUp [(SHIFT Up) '{'] localized("go back to the previous stop of the lesson", "回到课程的上一步");
+        LessonDown [(SHIFT Down) '}'] localized("go on to the next stop", "进入下一步");
     }
     Program {
         Proceed [Enter] localized("go on in a lesson, or open the suggested one", "课程中：继续；否则打开推荐的课程"), footer 16 localized("lesson", "课程");

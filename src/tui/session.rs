@@ -46,6 +46,10 @@ pub(crate) enum Request {
     Open(usize),
     /// Open the list of lessons and scenarios.
     List,
+    /// Open the built-in lesson with this number.
+    Lesson(u32),
+    /// Leave the last lesson for the list.
+    Finished,
     /// Exit the program.
     Quit,
 }
@@ -171,6 +175,14 @@ impl Session {
         self.screens.last_mut().expect("never empty").screen_mut()
     }
 
+    /// Returns the current screen if it is a lesson.
+    pub(super) fn lesson(&mut self) -> Option<&mut LessonPlayer> {
+        match self.screens.last_mut() {
+            Some(AnyScreen::Lesson(player)) => Some(player),
+            _ => None,
+        }
+    }
+
     /// Draws the current screen and, if it is open, the command palette.
     pub fn draw(&self, frame: &mut Frame<'_>) {
         self.top().view(frame);
@@ -208,6 +220,13 @@ impl Session {
         match self.top_mut().take_request() {
             Some(Request::Open(entry)) => self.open(entry),
             Some(Request::List) => self.list(),
+            Some(Request::Lesson(number)) => {
+                match self.catalog.entries().iter().position(|e| e.number == Some(number)) {
+                    Some(entry) => self.open(entry),
+                    None => self.leave(),
+                }
+            }
+            Some(Request::Finished) => self.finish(),
             Some(Request::Quit) => self.quit = true,
             None if self.top().has_quit() => self.leave(),
             None => {}
@@ -231,16 +250,28 @@ impl Session {
                     list.go(1);
                 }
             }
+            // The first screen is a lesson that the learner has finished.
+            Some(AnyScreen::Lesson(player)) if player.has_quit() => self.quit = true,
             _ => {}
         }
         self.resize();
     }
 
+    /// Closes a lesson that has no successor, and shows the list.
+    fn finish(&mut self) {
+        if self.screens.len() > 1 || self.catalog.entries().is_empty() {
+            return self.leave();
+        }
+        self.close_lesson();
+        self.list();
+    }
+
     /// Saves the learner's progress if the current screen is a lesson.
     fn close_lesson(&mut self) {
-        if let Some(AnyScreen::Lesson(player)) = self.screens.last_mut() {
+        if let Some(player) = self.lesson() {
             player.keep();
-            self.unkept = player.unkept.clone().or(self.unkept.take());
+            let unkept = player.unkept.clone();
+            self.unkept = unkept.or(self.unkept.take());
         }
     }
 

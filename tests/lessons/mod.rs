@@ -1,15 +1,29 @@
-//! Lessons: each question has an answer in the run. `tui::walk` also solves each exercise.
+//! The files of lessons. `checks` plays them.
+
+mod checks;
 
 use std::sync::OnceLock;
 
 use rayon::prelude::*;
 use slotscope::base::Dur;
-use slotscope::scenario::lesson::Lang;
 use slotscope::scenario::lesson::exam::Truth;
 use slotscope::scenario::lesson::shown::SPEEDS;
+use slotscope::scenario::lesson::{Answer, Lang};
 use slotscope::scenario::{self, Lesson, Scenario, library};
 
 use crate::support::program::{output, program};
+
+pub const SMALL: &str = include_str!("small.toml");
+
+/// Returns [`SMALL`] with the first occurrence of each text replaced.
+pub fn changed(changes: &[(&str, &str)]) -> String {
+    let mut text = SMALL.to_string();
+    for (old, new) in changes {
+        assert!(text.contains(old), "no {old:?} in small.toml");
+        text = text.replacen(old, new, 1);
+    }
+    text
+}
 
 /// A lesson and the answers that its run gives.
 pub struct Taught {
@@ -78,7 +92,9 @@ fn lesson_texts_are_narrated_in_the_run() {
         let says = &of(&s).says;
         assert!(says.first().is_some_and(|say| say.at == Dur::ZERO), "{name} begins in silence");
         for (i, say) in says.iter().enumerate() {
-            assert_eq!(of(&s).saying(say.at), Some(i), "{name}");
+            // Several texts may share a moment.
+            let last = of(&s).saying(say.at).expect("a text");
+            assert!(last >= i && says[last].at == say.at, "{name}");
             assert_eq!(of(&s).translate(&say.text.en, Lang::Zh), say.text.zh, "{name}");
         }
     }
@@ -86,7 +102,7 @@ fn lesson_texts_are_narrated_in_the_run() {
 
 #[test]
 fn rejects_a_text_without_a_translation() {
-    let text = library_text("01-one-node").replace("zh = \"为什么单机不够\"", "");
+    let text = changed(&[(", zh = \"小\"", "")]);
     let mistakes =
         scenario::parse("lesson.toml", &text, std::path::Path::new("")).expect_err("a mistake");
     let mistakes = mistakes.to_string();
@@ -98,10 +114,10 @@ fn rejects_a_text_without_a_translation() {
 #[test]
 fn validates_what_a_text_shows() {
     let parse = |more: &str| {
-        let text = format!("{}\n{more}\n", library_text("01-one-node"));
+        let text = format!("{SMALL}\n{more}\n");
         scenario::parse("lesson.toml", &text, std::path::Path::new(""))
     };
-    let say = "[[lesson.say]]\nat = \"31s\"\ntext = { en = \"so\", zh = \"是\" }\n";
+    let say = "[[lesson.say]]\nat = \"6s\"\ntext = { en = \"so\", zh = \"是\" }\n";
     let note = "[[lesson.note]]\nsection = \"5.6.1\"\ntext = { en = \"so\", zh = \"是\" }\n";
     let s = parse(&format!("{say}panel = \"writes\"\nnode = \"n1\"\nspeed = \"1/100\"\n{note}"));
     let s = s.unwrap_or_else(|e| panic!("{e}"));
@@ -130,9 +146,52 @@ fn validates_what_a_text_shows() {
     }
 }
 
-fn library_text(name: &str) -> String {
-    let file = format!("{}/scenarios/lessons/{name}.toml", env!("CARGO_MANIFEST_DIR"));
-    std::fs::read_to_string(file).expect("the file of the lesson")
+#[test]
+fn explains_errors_in_pointers_dials_bugs_and_goals() {
+    for (old, new, wanted) in [
+        ("points = \"slots\"", "points = [\"n1\", \"wal\"]", "did you mean `wall`?"),
+        ("points = \"slots\"", "points = \"view n9\"", "there is no node `n9`"),
+        ("first = \"cart\",", "", "there is no first key"),
+        ("setting = \"cluster-node-timeout", "setting = \"cluster-node-timeuot", "did you mean"),
+        ("start = 1000", "start = 1000\nalso = [\"quorum\"]", "is not KEY=VALUE"),
+        ("start = 1000", "start = 3", "there is no value `3`"),
+        ("values = [1000, 60000]", "values = [1000]", "give it 2 to 7"),
+        ("wrong = 'print", "wrong = 'say", "the code has these lines 0 times"),
+        ("\"n1> PING\"", "\"ping n1\"", "a script cannot do `ping n1`"),
+        ("\"n1> PING\"", "\"n9> PING\"", "there is no node `n9`"),
+        ("\"sleep 0.2\"", "\"sleep 0.9\"", "the script is checked before it ends"),
+        ("\"sleep 0.2\"", "\"sleep long\"", "a script cannot sleep `long`"),
+        ("goal = { en = \"One", "gaol = { en = \"One", "did you mean `goal`?"),
+        ("goal = { en = \"One", "# ", "there is no goal"),
+        ("sent = {", "is = 2\nsent = {", "`is` has no number"),
+        ("sent = {", "prints = \"x\"\nsent = {", "an exercise has no script"),
+        ("pause = \"1s\"", "pause = \"1500ms\"", "earlier than the pause"),
+    ] {
+        let text = changed(&[(old, new)]);
+        let errors = scenario::parse("small", &text, std::path::Path::new("")).expect_err(new);
+        assert!(errors.to_string().contains(wanted), "no `{wanted}` in {errors}");
+    }
+}
+
+#[test]
+fn no_position_of_the_right_answer_dominates() {
+    let mut words = vec!["lessons", "--lang", "en"];
+    words.extend(taught().iter().map(|t| t.name.as_str()));
+    let (printed, _) = slotscope(&words);
+    let mut counts = [0; 9];
+    for Taught { scenario, truths, .. } in taught() {
+        for (p, truth) in of(scenario).predictions.iter().zip(truths) {
+            let (Answer::Choice(choices), Some(Truth::Choice(i))) = (&p.answer, truth) else {
+                continue;
+            };
+            let (_, after) = printed.split_once(&p.question.en).expect("the question");
+            let right = format!(") {}", choices[*i].text.en);
+            counts[after.lines().skip(1).position(|l| l.ends_with(&right)).expect("its answer")] +=
+                1;
+        }
+    }
+    let all: usize = counts.iter().sum();
+    assert!(all >= 20 && counts.iter().all(|count| count * 100 <= all * 60), "{counts:?}");
 }
 
 fn slotscope(words: &[&str]) -> (String, Option<i32>) {
@@ -146,16 +205,11 @@ fn slotscope(words: &[&str]) -> (String, Option<i32>) {
 fn lists_prints_and_checks_lessons() {
     let (list, code) = slotscope(&["lessons", "--lang", "en"]);
     assert_eq!(code, Some(0));
-    assert!(
-        list.contains("  1  01-one-node") && list.contains("Why one node is not enough"),
-        "{list}"
-    );
+    assert!(list.contains("  1  01-one-node") && list.contains("Hash slots (§5.3.1)"), "{list}");
     let (list, _) = slotscope(&["lessons"]);
-    assert!(list.contains("为什么单机不够"), "LANG decides: {list}");
-    let (told, code) = slotscope(&["lessons", "02-architecture"]);
-    assert!(code == Some(0) && told.contains("集群没有“头”"), "{told}");
-    let (checked, code) = slotscope(&["lessons", "01-one-node", "--check", "--lang", "en"]);
-    assert!(code == Some(0) && !checked.contains("FAIL"), "{checked}");
+    assert!(list.contains("哈希槽"), "LANG decides: {list}");
+    let (told, code) = slotscope(&["lessons", "06-hash-slots"]);
+    assert!(code == Some(0) && told.contains("哈希槽（§5.3.1）"), "{told}");
     assert_eq!(slotscope(&["lessons", "chapter-cluster"]).1, Some(2), "no lesson");
     assert_eq!(slotscope(&["run", "06-hash-slots"]).1, Some(0), "a lesson runs as any scenario");
 }

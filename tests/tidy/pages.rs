@@ -234,7 +234,7 @@ fn the_pages_of_lessons_are_up_to_date() {
                 lesson,
                 truths,
                 lang,
-                "../../images/lessons",
+                &format!("../../images/lessons/{}", lang.name()),
                 &solution,
             );
             page(&format!("book/src/lessons/{}/{name}.md", lang.name()), &(made_by(&file) + &made));
@@ -275,20 +275,12 @@ fn the_summary_has_the_lessons() {
 #[test]
 fn the_pictures_of_lessons_are_up_to_date() {
     for Taught { name, scenario, .. } in taught() {
-        let Some(picture) = &scenario.lesson.as_ref().expect("a lesson").picture else { continue };
-        let (at, keys) = (picture.at.to_string(), &picture.keys);
-        let svg = printed(&[
-            "play",
-            name,
-            "--picture",
-            "-",
-            "--size",
-            "110x30",
-            "--at",
-            &at,
-            "--keys",
-            keys,
-        ]);
-        page(&format!("book/src/images/lessons/{name}.svg"), &svg);
+        if scenario.lesson.as_ref().expect("a lesson").picture.is_none() {
+            continue;
+        }
+        for lang in Lang::ALL {
+            let svg = printed(&["lessons", name, "--svg", "-", "--lang", lang.name()]);
+            page(&format!("book/src/images/lessons/{}/{name}.svg", lang.name()), &svg);
+        }
     }
 }

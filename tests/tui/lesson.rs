@@ -1,635 +1,333 @@
-//! Lessons, played with the keys that the screen names.
+//! The path through a lesson, with the keys that the screen names. `lessons::checks` walks the
+//! built-in lessons.
 
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use ratatui::buffer::Buffer;
+use ratatui::crossterm::event::KeyCode::{Backspace, Down, Enter, Esc, Left, Right, Tab};
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
-use ratatui::layout::Rect;
 use slotscope::base::Dur;
+use slotscope::scenario::lesson::Lang;
 use slotscope::scenario::lesson::exam::{Change, Truth};
-use slotscope::scenario::lesson::shown::{self, Shown};
-use slotscope::scenario::lesson::{Answer, Lang, Measure, Prediction};
-use slotscope::scenario::library;
-use slotscope::trace::HostId;
 use slotscope::tui::Msg;
 use slotscope::tui::lesson::progress::Mark;
 use slotscope::tui::lesson::{LessonPlayer, Stage};
-use slotscope::tui::panel::Panel;
-use slotscope::tui::theme::{Depth, Palette, Theme};
-use slotscope::world::plan::Action;
-use slotscope::world::probe::view::Observer;
+use slotscope::tui::library::Library;
+use slotscope::tui::session::AnyScreen;
+use slotscope::tui::theme::{Depth, Theme};
 
-use super::walk::squeezed;
-use super::{picture, rows};
-use crate::lessons::taught;
+use super::rows;
+use crate::lessons::{SMALL, changed};
 
-fn class(name: &str, lang: Lang, size: (u16, u16)) -> LessonPlayer {
-    let s = slotscope::scenario::load(std::path::Path::new(name)).expect("a lesson");
-    let mut c =
-        LessonPlayer::new(&s, s.seed, 23, lang, Theme::new(Depth::True), size).expect("a lesson");
-    settle(&mut c);
-    c
+struct Learner {
+    player: LessonPlayer,
 }
 
-pub(super) fn settle(c: &mut LessonPlayer) {
-    while c.model.is_working() {
-        c.update(Msg::Work(10_000));
-    }
-    c.update(Msg::Present);
-}
-
-/// Presses a key, after answers have been visible long enough.
-pub(super) fn press(c: &mut LessonPlayer, code: KeyCode) {
-    wait_to_see(c);
-    c.update(Msg::Term(Event::Key(KeyEvent::from(code))));
-    settle(c);
-}
-
-/// Answers and summaries cannot be closed until they have been visible for a moment.
-fn wait_to_see(c: &mut LessonPlayer) {
-    if matches!(c.stage, Stage::Known(_) | Stage::Summary) {
-        c.update(Msg::Tick(Dur::secs(1)));
-        settle(c);
-    }
-}
-
-/// Plays until the lesson pauses.
-fn play(c: &mut LessonPlayer) {
-    for _ in 0..10_000 {
-        if c.stage != Stage::Watch {
-            return settle(c);
-        }
-        c.update(Msg::Tick(Dur::ms(500)));
-        while c.model.is_working() {
-            c.update(Msg::Work(10_000));
-        }
-    }
-    panic!("the run does not stop: {:?} at {}", c.stage, c.now());
-}
-
-fn drawn(c: &LessonPlayer) -> Buffer {
-    let mut terminal =
-        Terminal::new(TestBackend::new(c.size.0, c.size.1)).expect("a terminal in memory");
-    terminal.draw(|frame| c.draw(frame)).expect("a terminal in memory");
-    terminal.backend().buffer().clone()
-}
-
-pub(super) fn screen(c: &LessonPlayer) -> Vec<String> {
-    rows(&drawn(c))
-}
-
-/// Returns the part of the screen that belongs to the lesson: its box or its panel.
-pub(super) fn part(c: &LessonPlayer) -> Buffer {
-    let b = drawn(c);
-    let find = |symbol: &str| b.area.positions().find(|p| b[*p].symbol() == symbol);
-    let of = match (find("┌"), find("┐"), find("└")) {
-        (Some(from), Some(right), Some(below)) => {
-            Rect::new(from.x, from.y, right.x + 1 - from.x, below.y + 1 - from.y)
-        }
-        _ => match c.model.reserved {
-            (0, below) => Rect::new(0, c.size.1 - below, c.size.0, below),
-            (columns, _) => Rect::new(c.size.0 - columns, 0, columns, c.size.1),
-        },
-    };
-    let mut out = Buffer::empty(Rect::new(0, 0, of.width, of.height));
-    for p in out.area.positions() {
-        out[p] = b[(of.x + p.x, of.y + p.y)].clone();
-    }
-    out
-}
-
-fn panel_text(c: &LessonPlayer) -> String {
-    rows(&part(c)).join("\n")
-}
-
-fn shows(c: &LessonPlayer, text: &str) {
-    let screen = screen(c).join("\n");
-    // Wide characters are followed by an empty cell.
-    let squeezed = screen.replace(' ', "");
-    assert!(squeezed.contains(&text.replace(' ', "")), "no `{text}` in:\n{screen}");
-}
-
-/// Answers the current question correctly.
-fn answer(c: &mut LessonPlayer) {
-    let Stage::Ask(i) = c.stage else { panic!("{:?}", c.stage) };
-    let lesson = taught()
-        .iter()
-        .find(|t| t.scenario.lesson.as_ref().is_some_and(|l| l.order == c.lesson.order));
-    let truth = lesson.expect("the lesson").truths[i].expect("an answer");
-    match (&c.lesson.predictions[i].answer, truth) {
-        (Answer::Choice(_), Truth::Choice(n)) => {
-            let digit = char::from_digit(n as u32 + 1, 10).expect("a digit");
-            press(c, KeyCode::Char(digit));
-        }
-        (_, Truth::Number(n)) => {
-            for digit in n.to_string().chars() {
-                press(c, KeyCode::Char(digit));
-            }
-            press(c, KeyCode::Enter);
-        }
-        other => panic!("{other:?}"),
-    }
-}
-
-/// Goes through all stages of a lesson.
-#[test]
-fn plays_a_lesson_from_goal_to_summary_at_three_sizes() {
-    for (lang, size) in
-        [(Lang::En, (80, 24)), (Lang::Zh, (80, 24)), (Lang::Zh, (120, 36)), (Lang::En, (200, 60))]
-    {
-        let mut c = class("02-architecture", lang, size);
-        let l = c.lesson.clone();
-        let mut pictures = Vec::new();
-        let mut seen = |c: &LessonPlayer| {
-            let mut lines: Vec<String> = panel_text(c).lines().map(str::to_string).collect();
-            lines.dedup_by(|a, b| a.is_empty() && b.is_empty());
-            pictures.push(format!("{:?} at {}\n{}", c.stage, c.now(), lines.join("\n")));
+impl Learner {
+    fn of(text: &str) -> Learner {
+        let dir = tempfile::tempdir().expect("a folder");
+        let file = dir.path().join("small.toml");
+        std::fs::write(&file, text).expect("written");
+        let s = slotscope::scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
+        let library = Library::new(Lang::En, Theme::new(Depth::True), None);
+        let AnyScreen::Lesson(mut player) = library.screen(&s, &file, s.seed) else {
+            panic!("no lesson")
         };
-        shows(&c, l.title.get(lang));
-        seen(&c);
-        press(&mut c, KeyCode::Enter);
-        seen(&c);
-        play(&mut c);
-        assert_eq!((c.stage, c.now()), (Stage::Ask(0), l.predictions[0].at));
-        seen(&c);
-        // The run is paused, and digits select an answer.
-        answer(&mut c);
-        play(&mut c);
-        assert_eq!((c.stage, c.now()), (Stage::Known(0), l.predictions[0].until));
-        shows(&c, if lang == Lang::En { "Correct." } else { "答对了。" });
-        seen(&c);
-        press(&mut c, KeyCode::Enter);
-        play(&mut c);
-        assert_eq!(c.stage, Stage::Ask(1));
-        press(&mut c, KeyCode::Esc);
-        play(&mut c);
-        shows(&c, if lang == Lang::En { "Skipped." } else { "跳过了。" });
-        press(&mut c, KeyCode::Char(' '));
-        play(&mut c);
-        assert_eq!(c.stage, Stage::Free);
-        assert_eq!(c.score(), 1);
-        seen(&c);
-        press(&mut c, KeyCode::Char('G'));
-        seen(&c);
-        press(&mut c, KeyCode::Enter);
-        press(&mut c, KeyCode::Char('L'));
-        assert_eq!(c.stage, Stage::Exercise);
-        press(&mut c, KeyCode::Char('V'));
-        assert!(!c.passed && c.verdicts.iter().any(|v| !v.ok));
-        assert_eq!(c.stage, Stage::Advice);
-        press(&mut c, KeyCode::Char('H'));
-        seen(&c);
-        press(&mut c, KeyCode::Enter);
-        assert_eq!(c.stage, Stage::Exercise);
-        seen(&c);
-        // Follows the hint: selects n2 and kills it.
-        press(&mut c, KeyCode::Char('2'));
-        press(&mut c, KeyCode::Char('K'));
-        press(&mut c, KeyCode::Char('V'));
-        assert_eq!((c.stage, c.passed), (Stage::Proof, true), "{:?}", c.verdicts);
-        seen(&c);
-        press(&mut c, KeyCode::Enter);
-        assert_eq!(c.stage, Stage::Summary);
-        let first = panel_text(&c).lines().nth(1).expect("a first line").replace(' ', "");
-        assert!(
-            first.contains(if lang == Lang::En { "Exercisesolved." } else { "练习完成了。" }),
-            "{first}"
-        );
-        seen(&c);
-        insta::assert_snapshot!(
-            format!("lesson_{}_{}x{}", lang.name(), size.0, size.1),
-            pictures.join("\n")
-        );
+        player.keeper = None;
+        let mut learner = Learner { player: *player };
+        learner.send(Msg::Present);
+        learner
     }
-}
 
-/// Returns a lesson whose texts select panels, nodes and speeds.
-fn showing(name: &str, shown: &[Shown]) -> LessonPlayer {
-    let mut s = slotscope::scenario::load(std::path::Path::new(name)).expect("a lesson");
-    let lesson = Arc::make_mut(s.lesson.as_mut().expect("a lesson"));
-    for (i, say) in lesson.says.iter_mut().enumerate() {
-        say.shown = shown.get(i).copied().unwrap_or_default();
+    fn built_in(number: &str) -> Learner {
+        let s = slotscope::scenario::load(Path::new(number)).expect("a lesson");
+        let player = LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::True), (80, 24));
+        let mut learner = Learner { player: player.expect("a lesson") };
+        learner.send(Msg::Present);
+        learner
     }
-    let mut c = LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::True), (80, 24))
-        .expect("a lesson");
-    settle(&mut c);
-    press(&mut c, KeyCode::Enter);
-    c
+
+    fn send(&mut self, msg: Msg) -> &mut Learner {
+        self.player.update(msg);
+        while self.player.model.is_working() {
+            self.player.update(Msg::Work(100_000));
+        }
+        self.player.update(Msg::Present);
+        self
+    }
+
+    fn press(&mut self, code: KeyCode) -> &mut Learner {
+        self.send(Msg::Term(Event::Key(KeyEvent::from(code))))
+    }
+
+    fn type_in(&mut self, text: &str) -> &mut Learner {
+        for c in text.chars() {
+            self.press(if c == '\n' { Enter } else { KeyCode::Char(c) });
+        }
+        self
+    }
+
+    /// Lets the run play to its next stop. Returns the wall-clock time in tenths of a second.
+    fn watch(&mut self) -> usize {
+        for tenths in 0..1000 {
+            if !self.player.model.playing {
+                return tenths;
+            }
+            self.send(Msg::Tick(Dur::ms(100)));
+        }
+        panic!("the run does not stop:\n{}", self.screen());
+    }
+
+    /// Watches, and takes a moment to read.
+    fn read(&mut self) -> &mut Learner {
+        self.watch();
+        self.send(Msg::Tick(Dur::secs(1)))
+    }
+
+    /// Presses Enter until the screen contains `text`.
+    #[track_caller]
+    fn go_to(&mut self, text: &str) -> &mut Learner {
+        for _ in 0..100 {
+            if self.screen().contains(text) {
+                return self;
+            }
+            self.press(Enter);
+        }
+        panic!("Enter never leads to {text:?}:\n{}", self.screen());
+    }
+
+    fn screen(&self) -> String {
+        let (w, h) = self.player.size;
+        let mut terminal = Terminal::new(TestBackend::new(w, h)).expect("in memory");
+        terminal.draw(|frame| self.player.draw(frame)).expect("in memory");
+        rows(terminal.backend().buffer()).join("\n")
+    }
+
+    fn panel(&self) -> String {
+        let top = self.player.size.1 - self.player.model.reserved.1;
+        self.screen().lines().skip(top.into()).collect::<Vec<_>>().join("\n")
+    }
+
+    /// Returns the digit of the choice that contains `text`.
+    fn digit_of(&self, text: &str) -> String {
+        let panel = self.panel();
+        let row = panel.lines().rfind(|row| row.contains(text)).expect("a choice");
+        row.chars().find(char::is_ascii_digit).expect("its digit").into()
+    }
+
+    #[track_caller]
+    fn sees(&mut self, text: &str) -> &mut Learner {
+        assert!(self.screen().contains(text), "no {text:?}:\n{}", self.screen());
+        self
+    }
+
+    #[track_caller]
+    fn sees_no(&mut self, text: &str) -> &mut Learner {
+        assert!(!self.screen().contains(text), "{text:?}:\n{}", self.screen());
+        self
+    }
 }
 
 #[test]
-fn texts_select_a_panel_and_the_learner_can_change_it() {
-    let votes = Shown { panel: Some(Panel::Votes), node: Some(3), speed: shown::speed("1/100") };
-    let beliefs = Shown { panel: Some(Panel::Beliefs), ..Shown::default() };
-    let mut c = showing("18-automatic-failover", &[votes, beliefs, Shown::default()]);
-    let before = (Panel::Events, Observer::Truth, shown::speed("1").expect("real time"));
-    let now = |c: &LessonPlayer| (c.model.panel, c.model.observer, c.model.speed);
-    assert_eq!(now(&c), (Panel::Votes, Observer::Node(HostId(3)), votes.speed.expect("a speed")));
-    press(&mut c, KeyCode::Enter);
-    assert_eq!(now(&c), (Panel::Beliefs, before.1, before.2), "the rest is as it was");
-    // The learner's choice stays until a text changes it again.
-    press(&mut c, KeyCode::Char(']'));
-    press(&mut c, KeyCode::Char('+'));
-    let chosen = now(&c);
-    assert_ne!(chosen.0, Panel::Beliefs);
-    while c.lesson.saying(c.now()) < Some(2) {
-        match c.stage {
-            Stage::Ask(_) => press(&mut c, KeyCode::Esc),
-            _ => press(&mut c, KeyCode::Enter),
+fn enter_alone_leads_through_every_kind_of_stop() {
+    let mut l = Learner::of(SMALL);
+    let mut panels = Vec::new();
+    while !l.player.has_quit() {
+        assert!(panels.len() < 40, "{}", panels.join("\n"));
+        let panel = l.panel();
+        let rows: Vec<&str> = panel.lines().filter(|row| !row.is_empty()).collect();
+        panels.push(format!("{:?} at {}\n{}", l.player.stage, l.player.now(), rows.join("\n")));
+        if l.press(Enter).player.model.playing {
+            l.press(Enter);
         }
     }
-    assert_eq!(now(&c), chosen);
+    assert!(!l.player.passed);
+    insta::assert_snapshot!(panels.join("\n\n"));
 }
 
-/// The run pauses until a text has been read. Enter continues immediately, and earlier texts can be
-/// scrolled back to.
 #[test]
-fn the_run_pauses_until_a_text_is_read() {
-    let mut c = class("01-one-node", Lang::En, (80, 24));
-    press(&mut c, KeyCode::Enter);
-    let (first, second) = (c.lesson.says[0].clone(), c.lesson.says[1].clone());
-    let tick = |c: &mut LessonPlayer, ms: u64| {
-        for _ in 0..ms / 100 {
-            c.update(Msg::Tick(Dur::ms(100)));
-            settle(c);
-        }
-    };
-    tick(&mut c, second.at.0 / 1000 + 500);
-    assert!(c.now() < second.at && !c.model.playing, "it waits: {}", c.now());
-    shows(&c, "Paused for reading");
-    press(&mut c, KeyCode::Enter);
-    assert_eq!((c.now(), c.stage), (second.at, Stage::Watch));
-    let whole = |c: &LessonPlayer, text: &str| squeezed(&panel_text(c)).contains(&squeezed(text));
-    assert!(whole(&c, &second.text.en));
-    for _ in 0..9 {
-        press(&mut c, KeyCode::Char('{'));
-    }
-    let begin: String = first.text.en.chars().take(60).collect();
-    assert!(whole(&c, &begin), "{}", panel_text(&c));
-    for _ in 0..9 {
-        press(&mut c, KeyCode::Char('}'));
-    }
-    assert!(whole(&c, &second.text.en));
+fn the_run_plays_to_the_next_stop_and_waits_there() {
+    let mut l = Learner::of(SMALL);
+    l.press(Enter).sees("First, code.").sees("Small (§1.2)").press(Enter).sees("skip ahead");
+    assert_eq!(l.watch(), 10, "one second at the speed of real time");
+    // An Enter that was meant to skip the way does not dismiss the new text.
+    l.press(Enter).sees("Second.").read().read();
+    assert_eq!(l.player.now(), Dur::secs(1));
+    l.press(Left).sees("First, code.");
+    assert!(l.player.now() < Dur::ms(500));
 }
 
-/// The question states the tolerance, near misses are called close, and the measured value is
-/// shown.
+#[test]
+fn a_long_way_takes_a_few_seconds() {
+    let mut l = Learner::of(&changed(&[
+        ("end = \"6s\"", "end = \"60s\""),
+        ("at = \"1s\"\ndo.kill = \"n1\"", "at = \"60s\"\ndo.kill = \"n1\""),
+        ("until = \"5s\"", "until = \"40s\""),
+        ("at = \"5s\"\nuntil = \"5s\"", "at = \"40s\"\nuntil = \"40s\""),
+    ]));
+    l.go_to("Who takes over?").press(Enter);
+    assert!((30..=45).contains(&l.watch()));
+    l.sees("This run does not answer the question.");
+}
+
+#[test]
+fn an_answer_is_marked_when_it_happens() {
+    let mut l = Learner::of(SMALL);
+    let wrong = l.go_to("Who takes over?").digit_of("n5 does");
+    l.type_in("K").type_in(&wrong).sees("You said “n5 does”.").sees_no("The answer is");
+    assert!(l.player.model.timeline().actions().is_empty(), "a question cannot be tampered with");
+    l.read().sees("✗ You said “n5 does”. The answer is “n4 does”.").sees_no("Second.");
+    assert_eq!((l.player.stage, l.player.now()), (Stage::Known(0), Dur::secs(5)));
+    let reply = l.player.replies[0];
+    assert_eq!((reply.given, reply.truth), (Some(Truth::Choice(1)), Some(Truth::Choice(0))));
+    // Going back does not offer the question again.
+    l.press(Left).sees("Second.").press(Enter).press(Enter).sees("The answer is");
+    assert_eq!(l.player.score(), 0);
+}
+
 #[test]
 fn judges_numbers_as_right_close_or_wrong() {
-    let t = taught().iter().find(|t| t.name == "18-automatic-failover").expect("the lesson");
-    let l = t.scenario.lesson.as_ref().expect("a lesson");
-    let timed = |p: &Prediction| matches!(p.answer, Answer::Number { near: 1, .. });
-    let i = l.predictions.iter().position(timed).expect("a question for seconds");
-    let Some(Truth::Number(truth)) = t.truths[i] else { panic!("{:?}", t.truths) };
-    for (off, verdict) in [(1, "Correct."), (2, "Close."), (9, "No.")] {
-        let mut c = class(&t.name, Lang::En, (80, 24));
-        press(&mut c, KeyCode::Enter);
-        while c.stage != Stage::Ask(i) {
-            let code = if matches!(c.stage, Stage::Ask(_)) { KeyCode::Esc } else { KeyCode::Enter };
-            press(&mut c, code);
-        }
-        shows(&c, "anything within 1 s counts");
-        for digit in (truth + off).to_string().chars() {
-            press(&mut c, KeyCode::Char(digit));
-        }
-        press(&mut c, KeyCode::Enter);
-        while c.stage != Stage::Known(i) {
-            press(&mut c, KeyCode::Enter);
-        }
-        shows(&c, verdict);
-        shows(&c, &format!("You predicted: {} s. What actually happened: {truth} s.", truth + off));
-        shows(&c, "Measured at");
-        assert_eq!(c.replies[i].right, off == 1);
+    for (typed, verdict) in [
+        ("5461", "✓ Correct: 5461."),
+        ("5400", "✓ You said 5400, which is close enough. The answer is 5461."),
+        ("5200", "✗ You said 5200, which is close. The answer is 5461."),
+        ("7", "✗ You said 7. The answer is 5461."),
+        ("", " The answer is 5461."),
+    ] {
+        let mut l = Learner::of(SMALL);
+        l.go_to("How many slots?").sees("within 100").type_in(typed).press(Enter).sees(verdict);
     }
 }
 
-/// An exercise starts when the servers accept commands, and Enter has no effect there.
 #[test]
-fn servers_are_ready_when_an_exercise_starts() {
-    for (name, command) in
-        [("03-config", "CLUSTER ADDSLOTSRANGE 0 16383"), ("04-create", "CLUSTER MYID")]
-    {
-        let mut c = class(name, Lang::En, (80, 24));
-        press(&mut c, KeyCode::Enter);
-        press(&mut c, KeyCode::Char('L'));
-        press(&mut c, KeyCode::Enter);
-        press(&mut c, KeyCode::Enter);
-        assert_eq!((c.stage, c.model.observer), (Stage::Exercise, Observer::Truth));
-        format!(":n1> {command}").chars().for_each(|x| press(&mut c, KeyCode::Char(x)));
-        press(&mut c, KeyCode::Enter);
-        let lines = c.model.transcript();
-        assert!(lines.iter().any(|(.., text)| text.contains(command)), "{name}: {lines:?}");
-        assert!(!lines.iter().any(|(.., text)| text.contains("refused")), "{name}: {lines:?}");
-    }
+fn enter_returns_from_an_experiment_to_the_lesson() {
+    let mut l = Learner::of(SMALL);
+    l.go_to("Second.").type_in(":kill n4\n").press(Esc).type_in(" ");
+    assert!(l.player.model.playing && !l.player.model.timeline().actions().is_empty());
+    l.press(Enter).sees("Who takes over?");
+    assert!(l.player.model.timeline().actions().is_empty());
+    assert_eq!(l.player.now(), Dur::secs(1));
 }
 
-/// The solved exercise is replayed with the difference that it made.
 #[test]
-fn replays_a_solved_exercise_with_its_effect() {
-    let mut c = class("20-lost-writes", Lang::En, (80, 24));
-    for key in "\nLWW".chars() {
-        press(&mut c, if key == '\n' { KeyCode::Enter } else { KeyCode::Char(key) });
+fn shows_the_slot_of_a_key_as_it_is_typed() {
+    let mut l = Learner::built_in("6");
+    l.go_to("Type any key");
+    l.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL))));
+    l.type_in("q{bar}").sees("5061").type_in(" more").sees("5061");
+    for _ in 0.." more}".len() {
+        l.press(Backspace);
     }
-    assert_eq!((c.stage, c.passed), (Stage::Proof, true), "{:?}", c.verdicts);
-    let lost = c.changes.iter().find_map(|change| match change {
-        Change::Number { what: Measure::Writes { count: 2, .. }, before, after } => {
-            Some((*before, *after))
-        }
-        _ => None,
-    });
-    let (before, after) = lost.expect("lost writes");
-    assert!(before > after, "{before} {after}");
-    shows(&c, &format!("lost writes of inside: {before} → {after}"));
-    // It plays to the end of the exercise and ignores keys that would change the run.
-    press(&mut c, KeyCode::Char('K'));
-    assert_eq!(c.model.timeline().actions().len(), 2);
-    for _ in 0..200 {
-        c.update(Msg::Tick(Dur::ms(100)));
-        settle(&mut c);
-    }
-    assert_eq!((c.stage, c.now()), (Stage::Proof, c.lesson.exercise.end));
-    press(&mut c, KeyCode::Enter);
-    shows(&c, &format!("{before} → {after}"));
+    l.sees("> q{bar▏").sees_no("5061");
 }
 
-/// The test in `walk` types the solutions of all lessons.
 #[test]
-fn a_key_carries_out_the_next_step_of_the_solution() {
-    library::lessons().into_iter().step_by(5).for_each(|(name, s)| {
-        let mut c = LessonPlayer::new(&s, s.seed, 23, Lang::En, Theme::new(Depth::Mono), (80, 24))
-            .expect("a lesson");
-        settle(&mut c);
-        press(&mut c, KeyCode::Enter);
-        press(&mut c, KeyCode::Char('L'));
-        for _ in 0..c.lesson.exercise.solution.len() {
-            assert_eq!(c.stage, Stage::Exercise, "{name}");
-            press(&mut c, KeyCode::Char('W'));
-        }
-        assert!(c.passed, "{name}: {:?}", c.verdicts);
-    });
+fn the_dial_shows_before_and_after() {
+    let mut l = Learner::of(SMALL);
+    l.go_to("Turn the dial").sees("outage · 1000").sees_no("outage · 60000").sees("● n4");
+    l.press(Right).sees("outage · 1000").sees("outage · 60000").sees("no failover").sees("○ n4");
+    l.press(Right).sees("● 60000").press(Left).sees("● 1000").sees("● n4");
+    l.press(Enter).sees("Spot the bug (§1.4)");
 }
 
-/// Progress is saved after each right answer and solved exercise, not only at the end.
+#[test]
+fn a_script_and_its_fixes_run_on_the_cluster() {
+    let mut l = Learner::of(SMALL);
+    l.go_to("It promotes n4.").sees("except ConnectionError:").press(Enter).read();
+    l.sees("n4> CLUSTER FAILOVER").sees("It prints: n4 says OK").sees("✗ n4 is a master");
+    let wrong = l.press(Enter).digit_of("cluster_size");
+    l.type_in(&wrong).read().sees("n4> CLUSTER INFO").sees("This only asks.");
+    l.press(Enter).sees(&format!("✗ {wrong}")).press(Enter).read().sees("✓ n4 is a master");
+    l.press(Enter).sees("▶     redis(\"n4\", \"CLUSTER FAILOVER TAKEOVER\")").sees("does not wait");
+}
+
+#[test]
+fn the_learner_chooses_the_keys_of_an_exercise() {
+    let mut l = Learner::of(SMALL);
+    l.type_in("L");
+    assert_eq!((l.player.stage, l.player.now()), (Stage::Exercise, Dur::secs(1)));
+    l.type_in("mset b x f y\n").sees("CROSSSLOT").press(Enter).read();
+    l.sees("✗ One MSET stores two keys").sees("They are in two slots.");
+    assert_eq!(l.player.stage, Stage::Advice);
+    l.press(Enter).sees("enter get a hint").press(Enter).sees("Hint 1 of 1: Use a tag.");
+    l.send(Msg::Term(Event::Key(KeyEvent::new(KeyCode::Char('r'), KeyModifiers::CONTROL))));
+    l.sees_no("CROSSSLOT").type_in("MSET b x\n\n").read().sees("✗").sees_no("in two slots");
+    l.press(Enter).type_in("redis-cli -c -p 7000 mset {q}a 1 {q}b 2\n\n").read().sees("✓ One MSET");
+    assert!(l.player.passed && l.player.stage == Stage::Proof);
+    l.press(Enter).sees("The exercise is solved.");
+}
+
+#[test]
+fn a_solved_exercise_shows_its_effect() {
+    let mut l = Learner::built_in("20");
+    l.type_in("LCONFIG SET min-replicas-to-write 1\nCONFIG SET min-replicas-max-lag 1\n\n\n");
+    l.sees("✓ shop loses at most 250 writes: ").sees("without your changes");
+    let Change::Number { before, after, .. } = l.player.changes[0] else { panic!("a number") };
+    assert!(before > 500 && after <= 250, "{before} {after}");
+}
+
+#[test]
+fn a_blind_exercise_shows_only_what_was_asked() {
+    let mut l = Learner::of(SMALL);
+    l.type_in("L").sees("✗ n6");
+    let mut l = Learner::of(&changed(&[("blind = false", "blind = true")]));
+    l.type_in("L").sees_no("✗ n6").type_in("when n1 n6\n").sees("you have to ask the nodes");
+    let before = l.press(Esc).press(Down).screen();
+    assert_eq!(l.press(Tab).type_in("vi]wK!|").screen(), before);
+    l.sees_no("tab details").type_in(":help\n").sees_no("✗ n6");
+}
+
 #[test]
 fn saves_progress_immediately_or_shows_the_error() {
-    let kept: Arc<Mutex<Vec<(String, Mark)>>> = Arc::default();
-    let notes = kept.clone();
-    let mut c = class("02-architecture", Lang::En, (80, 24));
-    c.keeper = Some(Box::new(move |lesson, mark| {
-        notes.lock().expect("one thread").push((lesson.to_string(), mark));
+    let mut l = Learner::of(SMALL);
+    let kept = Arc::new(Mutex::new(Vec::new()));
+    let log = kept.clone();
+    l.player.keeper = Some(Box::new(move |_, mark| {
+        log.lock().expect("a lock").push(mark);
         if mark.passed { Err("the disk is full".into()) } else { Ok(()) }
     }));
-    let last = || kept.lock().expect("one thread").last().cloned();
-    let name = "02-architecture".to_string();
-    press(&mut c, KeyCode::Enter);
-    assert_eq!(
-        last(),
-        Some((name.clone(), Mark { right: 0, questions: 2, passed: false })),
-        "it is begun"
-    );
-    play(&mut c);
-    answer(&mut c);
-    play(&mut c);
-    assert_eq!(last(), Some((name.clone(), Mark { right: 1, questions: 2, passed: false })));
-    assert!(!screen(&c).join("\n").contains("not saved"));
-    for key in "L2KV".chars() {
-        press(&mut c, KeyCode::Char(key));
-    }
-    assert_eq!(c.stage, Stage::Proof);
-    assert_eq!(last(), Some((name, Mark { right: 1, questions: 2, passed: true })));
-    shows(&c, "Your progress was not saved: the disk is full");
-    c.lang = Lang::Zh;
-    shows(&c, "没有保存成功：the disk is full");
+    l.go_to("How many slots?").type_in("5461\n");
+    let right = l.player.score();
+    let last = || kept.lock().expect("a lock").last().copied();
+    assert!(right > 0 && last() == Some(Mark { right, questions: 2, passed: false }));
+    l.type_in("LMSET {b}1 x {b}2 y\n\n").read().sees("not saved: the disk is full");
+    assert_eq!(last(), Some(Mark { right, questions: 2, passed: true }));
 }
 
-/// If Enter is pressed again just as the answer appears, the answer stays open.
-#[test]
-fn a_repeated_enter_does_not_close_the_answer() {
-    let enter = || Msg::Term(Event::Key(KeyEvent::from(KeyCode::Enter)));
-    let mut c = class("01-one-node", Lang::En, (80, 24));
-    press(&mut c, KeyCode::Enter);
-    play(&mut c);
-    press(&mut c, KeyCode::Char('1'));
-    play(&mut c);
-    for _ in 0..3 {
-        c.update(enter());
-        c.update(Msg::Tick(Dur::ms(100)));
-        settle(&mut c);
-    }
-    assert_eq!(c.stage, Stage::Known(0));
-    c.update(Msg::Tick(Dur::ms(500)));
-    c.update(enter());
-    assert_eq!(c.stage, Stage::Watch, "it was seen");
-}
-
-/// Time stops while a text field is open.
-#[test]
-fn a_question_waits_for_an_open_text_field() {
-    let mut c = class("01-one-node", Lang::En, (80, 24));
-    press(&mut c, KeyCode::Enter);
-    let at = c.lesson.predictions[0].at;
-    let wait = |c: &mut LessonPlayer| {
-        for _ in 0..80 {
-            c.update(Msg::Tick(Dur::ms(500)));
-            settle(c);
-        }
-    };
-    // The causes of an event may stay open while the run continues.
-    press(&mut c, KeyCode::Char('w'));
-    wait(&mut c);
-    assert_eq!((c.stage, c.now()), (Stage::Watch, at));
-    shows(&c, "Press Esc to close this");
-    press(&mut c, KeyCode::Esc);
-    assert_eq!((c.stage, c.now()), (Stage::Ask(0), at));
-
-    let mut c = class("01-one-node", Lang::En, (80, 24));
-    press(&mut c, KeyCode::Enter);
-    press(&mut c, KeyCode::Char(':'));
-    let now = c.now();
-    wait(&mut c);
-    assert_eq!(c.now(), now);
-    for typed in "PING 1L".chars() {
-        press(&mut c, KeyCode::Char(typed));
-    }
-    assert_eq!((c.stage, c.now()), (Stage::Watch, now));
-    shows(&c, "> PING 1L");
-    press(&mut c, KeyCode::Enter);
-    assert_eq!(c.model.timeline().actions().len(), 1, "the line was done");
-    press(&mut c, KeyCode::Esc);
-    play(&mut c);
-    assert_eq!((c.stage, c.now(), c.replies[0].given), (Stage::Ask(0), at, None));
-    answer(&mut c);
-    play(&mut c);
-    assert_eq!(
-        (c.stage, c.model.timeline().actions().len()),
-        (Stage::Known(0), 1),
-        "the deed stays"
-    );
-}
-
-/// A click in a box continues, and a click on a choice answers.
 #[test]
 fn clicks_answer_and_continue() {
-    let mut c = class("01-one-node", Lang::En, (80, 24));
-    let click = |c: &mut LessonPlayer, x: u16, y: u16| {
-        wait_to_see(c);
+    let click = |row: usize| {
         let kind = MouseEventKind::Down(MouseButton::Left);
-        c.update(Msg::Term(Event::Mouse(MouseEvent {
-            kind,
-            column: x,
-            row: y,
-            modifiers: KeyModifiers::NONE,
-        })));
-        settle(c);
+        let modifiers = KeyModifiers::NONE;
+        Msg::Term(Event::Mouse(MouseEvent { kind, column: 8, row: row as u16, modifiers }))
     };
-    click(&mut c, 2, 1);
-    assert_eq!(c.stage, Stage::Goal, "beside the box");
-    let place = |c: &LessonPlayer, text: &str| {
-        let rows = screen(c);
-        let y = rows.iter().position(|row| row.contains(text)).expect(text);
-        (10, y as u16)
-    };
-    let (x, y) = place(&c, "enter start  G glossary");
-    click(&mut c, x, y);
-    assert_eq!(c.stage, Stage::Watch);
-    play(&mut c);
-    let at = c.now();
-    let (x, y) = place(&c, "At 6 s somebody");
-    click(&mut c, x, y);
-    assert_eq!(
-        (c.stage, c.now()),
-        (Stage::Ask(0), at),
-        "the question is no answer, and time stands still"
-    );
-    let (x, y) = place(&c, "No answer yet");
-    click(&mut c, x, y);
-    play(&mut c);
-    assert_eq!((c.stage, c.replies[0].right), (Stage::Known(0), true));
-    let (x, y) = place(&c, "enter continue");
-    click(&mut c, x, y);
-    assert_eq!(c.stage, Stage::Watch);
-    press(&mut c, KeyCode::Tab);
-    let chart = slotscope::tui::layout::areas(&c.model).chart;
-    click(&mut c, chart.x + 1, chart.y);
-    assert!(c.now() < at, "the axis goes to a time");
-}
-
-/// An answer is confirmed immediately. Pressing Enter again has no other effect.
-#[test]
-fn confirms_an_answer() {
-    let mut c = class("01-one-node", Lang::En, (80, 24));
-    press(&mut c, KeyCode::Enter);
-    shows(&c, "space pause");
-    play(&mut c);
-    let now = c.now();
-    press(&mut c, KeyCode::Char('1'));
-    press(&mut c, KeyCode::Enter);
-    assert_eq!((c.stage, c.now()), (Stage::Watch, now));
-    shows(&c, &format!("Saved. You will see the answer at {}.", c.lesson.predictions[0].until));
-    press(&mut c, KeyCode::Enter);
-    assert_eq!(c.stage, Stage::Known(0), "now it goes on");
+    let mut l = Learner::of(SMALL);
+    l.send(click(20)).sees("First, code.").go_to("Who takes over?");
+    let row = l.screen().lines().position(|row| row.contains("n4 does")).expect("a choice");
+    l.send(click(23)).sees("n5 does").send(click(row)).read().sees("✓ Correct: “n4 does”.");
 }
 
 #[test]
-fn a_lesson_asks_for_a_larger_terminal() {
-    for (size, fits) in [((60, 18), false), ((79, 40), false), ((80, 23), false), ((80, 24), true)]
-    {
-        let mut c = class("01-one-node", Lang::En, size);
-        press(&mut c, KeyCode::Enter);
-        let screen = screen(&c).join("\n");
-        assert_eq!(screen.contains("Lessons need 80 x 24"), !fits, "{screen}");
-        assert_eq!(screen.contains("L exercise"), fits, "{screen}");
-    }
+fn enter_pages_through_a_long_summary() {
+    let long = format!("Start. {}End.", "Many words. ".repeat(150));
+    let mut l = Learner::of(&changed(&[("The summary.", &long)]));
+    l.type_in("L").go_to("Start.").sees("enter more").sees_no("End.");
+    l.press(Enter).sees("End.").press(Left).sees("Start.");
+    l.press(Enter).press(Enter).sees("§1.3 A note.");
 }
 
 #[test]
-fn boxes_taller_than_the_screen_scroll() {
-    let mut c = class("02-architecture", Lang::En, (80, 24));
-    c.stage = Stage::Summary;
-    let last = "the last command";
-    let more = (0..20).map(|i| format!("command {i}")).chain([last.into()]);
-    std::sync::Arc::make_mut(&mut c.lesson).commands.extend(more);
-    let shown = |c: &LessonPlayer| panel_text(c).contains(last);
-    assert!(!shown(&c), "the box is taller than the screen");
-    for _ in 0..40 {
-        press(&mut c, KeyCode::Down);
-    }
-    assert!(shown(&c) && panel_text(&c).contains("enter leave"), "{}", panel_text(&c));
-    let bottom = c.scroll;
-    press(&mut c, KeyCode::Up);
-    assert_eq!(c.scroll + 1, bottom, "it stops at the last line");
-}
-
-#[test]
-fn every_stage_draws_at_every_size() {
-    let mut c = class("08-hash-tags", Lang::Zh, (80, 24));
-    for (w, h) in [(20, 5), (60, 18), (60, 20), (79, 25), (169, 30), (170, 40), (260, 100)] {
-        c.update(Msg::Term(Event::Resize(w, h)));
-        for stage in [
-            Stage::Goal,
-            Stage::Watch,
-            Stage::Ask(2),
-            Stage::Known(0),
-            Stage::Exercise,
-            Stage::Advice,
-            Stage::Summary,
-        ] {
-            c.stage = stage;
-            let screen = screen(&c).join("\n");
-            assert!(!screen.trim().is_empty() || h < 18, "{stage:?} at {w} x {h}");
-            if w >= 60 {
-                let fits = w >= 80 && h >= 24;
-                assert_eq!(screen.contains("80 x 24"), !fits, "{stage:?} at {w} x {h}:\n{screen}");
-            }
+fn every_stop_draws_at_every_size() {
+    let mut l = Learner::of(SMALL);
+    while !l.player.has_quit() {
+        for (w, h) in [(1, 1), (79, 24), (400, 23), (260, 100), (80, 24)] {
+            l.send(Msg::Term(Event::Resize(w, h)));
+            assert_eq!(l.screen().contains("Lessons need 80 x 24"), w > 1 && (w < 80 || h < 24));
         }
-    }
-}
-
-/// An exercise can be restarted. Keys pressed during a seek take effect at its target.
-#[test]
-fn restarts_an_exercise_and_acts_at_the_target_of_a_seek() {
-    let mut c = class("23-exam", Lang::En, (80, 24));
-    press(&mut c, KeyCode::Enter);
-    press(&mut c, KeyCode::Char('L'));
-    press(&mut c, KeyCode::Char('K'));
-    assert_eq!(c.model.timeline().actions().len(), 1);
-    press(&mut c, KeyCode::Char('L'));
-    assert_eq!((c.stage, c.model.timeline().actions().len()), (Stage::Exercise, 0));
-    for key in "g22\n2K".chars() {
-        let code = if key == '\n' { KeyCode::Enter } else { KeyCode::Char(key) };
-        c.update(Msg::Term(Event::Key(KeyEvent::from(code))));
-    }
-    settle(&mut c);
-    assert_eq!(c.now().0 / 1000, 22_000);
-    let done = c.model.timeline().actions();
-    let started = |action: &Action| matches!(action, Action::Start { node, .. } if node == "n2");
-    assert!(done.len() == 1 && started(&done[0].1), "{done:?}");
-}
-
-/// A question, an answer and the summary in each colour mode.
-#[test]
-fn a_lesson_in_every_colour_mode() {
-    let modes = [
-        ("no_colour", Theme::new(Depth::Mono)),
-        ("16_colours", Theme::new(Depth::Sixteen)),
-        ("brightness", Theme::new(Depth::True).with(Palette::Brightness)),
-    ];
-    for (name, theme) in modes {
-        let mut c = class("02-architecture", Lang::En, (80, 24));
-        c.model.theme = theme;
-        press(&mut c, KeyCode::Enter);
-        play(&mut c);
-        let mut pictures = vec![picture(&part(&c))];
-        answer(&mut c);
-        play(&mut c);
-        pictures.push(picture(&part(&c)));
-        press(&mut c, KeyCode::Char('L'));
-        press(&mut c, KeyCode::Char('V'));
-        pictures.push(picture(&part(&c)));
-        insta::assert_snapshot!(format!("lesson_{name}"), pictures.join("\n"));
+        l.press(Enter);
     }
 }

@@ -15,7 +15,6 @@ mod session;
 mod story;
 mod terminal;
 mod vocabulary;
-mod walk;
 
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;

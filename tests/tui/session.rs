@@ -138,7 +138,7 @@ fn explains_the_first_kill_step_by_step() {
         .sees("l to begin with lesson 1")
         .sees("✓")
         .press(KeyCode::Enter)
-        .sees("Lesson 18/");
+        .sees("Lesson 18 ");
     // Leaving the lesson leads to the list, and then back to the cluster.
     v.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
     v.type_in("K").until("n1 is back as a replica");
@@ -160,23 +160,24 @@ fn explains_each_kind_of_kill() {
 #[test]
 fn enter_continues_with_the_next_lesson() {
     let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
-    v.sees("continue with lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees("Lesson 3/");
-    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees("Lesson 3/");
+    v.sees("continue with lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees("Lesson 3 ");
+    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees("Lesson 3 ");
     assert!(v.home.path().join("lessons").exists());
 }
 
 #[test]
 fn a_solved_lesson_leads_to_the_next() {
     let mut v = Visitor::new(Lang::En, (80, 24));
-    v.press(KeyCode::Enter).sees("Lesson 1/").press(KeyCode::Enter).type_in("L");
-    for _ in 0..20 {
-        v.type_in("W");
+    v.type_in("l6").sees("Hash slots (§5.3.1)").press(KeyCode::Enter).sees("Lesson 6 of 23");
+    v.type_in("Ln2> SET {user:1001}:cart pen");
+    for _ in 0..10 {
+        if !v.screen().contains("enter next lesson") {
+            v.press(KeyCode::Enter);
+        }
     }
-    // First the solution is replayed.
-    v.type_in("V").press(KeyCode::Enter).sees("Exercise solved.");
-    v.wait(1.0).press(KeyCode::Enter).sees("1/23").press(KeyCode::Enter).sees("Lesson 2/");
+    v.press(KeyCode::Enter).sees("Lesson 7 ").type_in("q").sees("1/23");
     let kept = std::fs::read_to_string(v.home.path().join("lessons")).expect("kept");
-    assert!(kept.contains("01-one-node passed"), "{kept}");
+    assert!(kept.contains("06-hash-slots passed"), "{kept}");
 }
 
 #[test]
@@ -331,7 +332,7 @@ fn lists_lessons_and_groups() {
     let screen = v.screen();
     assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 7, "{screen}");
     v.sees_no("ok-fail-ok").press(KeyCode::Enter).press(KeyCode::Down).sees("ok-fail-ok");
-    v.type_in("20").sees("▶   20  ").press(KeyCode::Enter).sees("Lesson 20/");
+    v.type_in("20").sees("▶   20  ").press(KeyCode::Enter).sees("Lesson 20 ");
     v.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
     v.press(KeyCode::Esc).sees("Press K to kill a master.");
     v.type_in("lq");
@@ -382,13 +383,13 @@ fn the_palette_runs_actions_panels_and_scenarios() {
         .type_in("chapter-cluster")
         .press(KeyCode::Enter)
         .sees("A master dies and its replica takes over");
-    v.palette().type_in("lost writes").press(KeyCode::Enter).sees("Lesson 20/");
+    v.palette().type_in("lost writes").press(KeyCode::Enter).sees("Lesson 20 ");
     // Opening the palette changes nothing.
     v.palette()
         .sees("lesson")
         .press(KeyCode::Esc)
         .sees_no("Commands: type a few letters")
-        .sees("Lesson 20/");
+        .sees("Lesson 20 ");
     v.palette().palette().sees_no("Commands: type a few letters");
 }
 
@@ -403,7 +404,7 @@ fn esc_returns_to_the_previous_screen() {
         .press(KeyCode::Esc)
         .sees("lessons completed")
         .press(KeyCode::Esc);
-    v.sees("Lesson 1/").sees_no("About this lesson");
+    v.sees("Lesson 1 ").sees_no("About this lesson");
 }
 
 #[test]

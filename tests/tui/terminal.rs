@@ -170,24 +170,17 @@ fn a_solved_exercise_survives_a_kill() {
     let out = dir.path().join("typescript");
     let program = PROGRAM;
     let state = dir.path().display();
-    let program = format!("env XDG_STATE_HOME={state} {program} --lang en play 01-one-node");
+    let program = format!("env XDG_STATE_HOME={state} {program} --lang en play 06-hash-slots");
     let mut script = on_terminal(&program, &out);
     assert!(wait_for(|| text(&out).contains("About this lesson")), "{}", text(&out));
-    press(&mut script, "\rL");
+    press(&mut script, "Ln2> SET {user:1001}:cart pen\r\r");
     let progress =
         || std::fs::read_to_string(dir.path().join("slotscope/lessons")).unwrap_or_default();
-    let solved = wait_for(|| {
-        // One step of the solution, and a check whether it was the last.
-        for key in ["W", "V"] {
-            press(&mut script, key);
-            std::thread::sleep(Duration::from_millis(100));
-        }
-        progress().contains("01-one-node passed")
-    });
+    let solved = wait_for(|| progress().contains("06-hash-slots passed"));
     let pid = child_of(script.id()).expect("the program runs");
     assert!(Command::new("kill").args(["-KILL", &pid]).status().expect("kill runs").success());
     assert!(ends(&mut script) && solved, "{}", text(&out));
-    assert!(progress().starts_with("01-one-node passed 0 "), "{}", progress());
+    assert!(progress().starts_with("06-hash-slots passed 0 "), "{}", progress());
 }
 
 /// Set for the process that must panic.

@@ -81,7 +81,7 @@ impl Path {
                 card.blocks.push(listing(bug, &bug.variants[0], Ink::Bad));
                 card.text(words::PICK.get(lang), Ink::Strong);
                 let choice = |version: usize| Choice {
-                    pieces: vec![Piece { text: snippet(&bug.variants[version]), is_code: true }],
+                    pieces: vec![Piece { text: bug.variants[version].snippet(), is_code: true }],
                     has_failed: self.hunt.failed.contains(&version),
                 };
                 let choices = bug.order(self.seed).into_iter().map(choice).collect();
@@ -126,12 +126,4 @@ fn listing(bug: &Bug, variant: &Variant, ink: Ink) -> Block {
         ink: if marked.contains(&i) { ink } else { Ink::Text },
     };
     Block::Code { lines: bug.code(variant).enumerate().map(line).collect() }
-}
-
-/// Returns the lines of a fix without their common indentation.
-fn snippet(variant: &Variant) -> String {
-    let first = &variant.lines[0];
-    let indent = &first[..first.len() - first.trim_start().len()];
-    let lines = variant.lines.iter().map(|line| line.strip_prefix(indent).unwrap_or(line));
-    lines.collect::<Vec<_>>().join("\n")
 }

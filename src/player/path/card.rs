@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::player::panels::Ink;
 use crate::player::stage::Cue;
+use crate::scenario::lesson::text::code_parts;
 
 /// What the learner does on the path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -110,24 +111,16 @@ pub(crate) struct Choice {
     pub has_failed: bool,
 }
 
-/// Splits a paragraph at its backquotes. A backquote without a partner stays in the text.
-pub(crate) fn pieces(mut text: &str) -> Vec<Piece> {
-    let mut all = Vec::new();
-    while let Some((before, rest)) = text.split_once('`')
-        && let Some((code, after)) = rest.split_once('`')
-    {
-        all.push(Piece { text: before.into(), is_code: false });
-        all.push(Piece { text: code.into(), is_code: true });
-        text = after;
-    }
-    all.push(Piece { text: text.into(), is_code: false });
-    all.retain(|piece| !piece.text.is_empty());
-    all
+pub(super) fn pieces(text: &str) -> Vec<Piece> {
+    code_parts(text)
+        .into_iter()
+        .map(|(text, is_code)| Piece { text: text.into(), is_code })
+        .collect()
 }
 
 impl Card {
     /// Adds a block for each paragraph.
-    pub(super) fn text(&mut self, text: &str, ink: Ink) {
+    pub fn text(&mut self, text: &str, ink: Ink) {
         for paragraph in text.split("\n\n") {
             self.blocks.push(Block::Text { pieces: pieces(paragraph), ink });
         }

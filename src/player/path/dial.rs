@@ -6,7 +6,6 @@ use std::sync::Arc;
 use super::card::{Block, Card, Input};
 use super::{Clock, Path, Run, words};
 use crate::base::Lang;
-use crate::player::answers::with_unit;
 use crate::player::panels::Ink;
 use crate::player::stage::{Figure, Gauge, Row, Segment, Span, Texture, WHOLE};
 use crate::scenario::lesson::staging::{Dial, Turned};
@@ -92,15 +91,14 @@ fn comparison(dial: &Dial, runs: &[(usize, &Turned)], lang: Lang) -> Figure {
             let ink = if *notch == dial.start { Ink::Text } else { Ink::Accent };
             let value = dial.notches[*notch].label.get(lang);
             let label = format!("{} · {value}", reading.label.get(lang));
+            let text = reading.text(run.numbers[i], lang);
             let Some(n) = run.numbers[i] else {
-                let none = reading.none.as_ref().map_or(words::NONE.get(lang), |t| t.get(lang));
-                rows.push(Row { label, gauge: None, text: vec![Span::new(none, Ink::Warn)] });
+                rows.push(Row { label, gauge: None, text: vec![Span::new(text, Ink::Warn)] });
                 continue;
             };
             let length = (u128::from(n) * u128::from(WHOLE)).div_ceil(largest.max(1).into()) as u32;
             let gauge = Some(Gauge::Bar(vec![Segment { length, texture: Texture::Solid, ink }]));
-            let text = vec![Span::new(with_unit(&reading.measure, &n, lang), ink)];
-            rows.push(Row { label, gauge, text });
+            rows.push(Row { label, gauge, text: vec![Span::new(text, ink)] });
         }
     }
     Figure { rows, lit: true }

@@ -87,6 +87,15 @@ impl Path {
         self.work.hints
     }
 
+    pub fn shows_solution(&self) -> bool {
+        self.work.shows_solution
+    }
+
+    /// Returns the index of the mistake that the card explains.
+    pub fn mistake(&self) -> Option<usize> {
+        self.work.outcome.as_ref()?.mistake
+    }
+
     /// Returns the result of the check that the card shows. Empty while the learner works.
     pub fn results(&self) -> &[Met] {
         self.work.outcome.as_ref().map_or(&[], |outcome| &outcome.results)

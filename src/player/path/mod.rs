@@ -23,7 +23,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use self::bug::Hunt;
-pub(crate) use self::card::{Block, Card, Input, Piece};
+pub(crate) use self::card::{Block, Card, Choice, Input, Piece};
 use self::dial::Turns;
 use self::exercise::Work;
 pub(crate) use self::exercise::{Attempt, solution_lines};
@@ -34,6 +34,7 @@ use super::stage::Phrase;
 use crate::base::{Dur, Lang, localized};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::scenario::lesson::staging::Staging;
+use crate::scenario::lesson::with_section;
 use crate::scenario::{Lesson, Scenario, Source, library};
 use crate::world::plan::Plan;
 
@@ -133,14 +134,6 @@ pub(crate) fn title(lesson: &Lesson, lang: Lang) -> Phrase {
         Phrase::new(short, Ink::Strong)
     };
     phrase.or(format!("{} · {name}", lesson.order))
-}
-
-/// Appends a section of the textbook, if there is one.
-pub(crate) fn with_section(text: &str, section: &str, lang: Lang) -> String {
-    if section.is_empty() {
-        return text.into();
-    }
-    localized("{0} (§{1})", "{0}（§{1}）").with(lang, &[&text, &section])
 }
 
 fn stops(lesson: &Lesson, staging: &Staging) -> Vec<(Stop, Option<Dur>)> {
@@ -260,7 +253,7 @@ impl Path {
     pub fn press(&mut self, input: Input, attempt: Attempt<'_>) {
         self.is_finished = false;
         match (input, self.stop()) {
-            (Input::Exercise, _) => self.go_to(self.position(Stop::Exercise)),
+            (Input::Exercise, _) => self.visit(Stop::Exercise),
             (Input::Back, _) => self.back(),
             (Input::Enter, _) if self.clock.is_playing() => self.arrive(),
             _ if self.clock.is_playing() => {}
@@ -305,8 +298,11 @@ impl Path {
         }
     }
 
-    fn position(&self, stop: Stop) -> usize {
-        self.stops.iter().position(|(s, _)| *s == stop).unwrap_or(self.index)
+    /// Jumps to a stop, if the lesson has it.
+    pub fn visit(&mut self, stop: Stop) {
+        if let Some(index) = self.stops.iter().position(|(s, _)| *s == stop) {
+            self.go_to(index);
+        }
     }
 
     /// Returns whether the learner has seen the answer to the question at this stop.
@@ -389,7 +385,10 @@ impl Path {
             }
             Stop::Commands => {
                 card.heading = words::COMMANDS.get(lang).into();
-                card.code(self.lesson.commands.iter().map(|c| command(c, lang)), Ink::Text);
+                card.code(
+                    self.staging.commands.iter().map(|c| command(c.get(lang), lang)),
+                    Ink::Text,
+                );
             }
         }
         if card.buttons.is_empty() {

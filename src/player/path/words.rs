@@ -1,6 +1,7 @@
 //! The words of the cards that all lessons share.
 
 use crate::base::Localized;
+pub(super) use crate::scenario::lesson::page::{BUG, DIAL};
 
 macro_rules! words {
     ($($name:ident: $en:literal, $zh:literal;)*) => {
@@ -14,8 +15,6 @@ words! {
     PREDICT: "Predict", "先猜一猜";
     RESULT: "Result", "揭晓";
     KEYS: "Type any key", "输入任意一个键";
-    DIAL: "Turn the dial", "调一调";
-    BUG: "Spot the bug", "找出 bug";
     EXERCISE: "Exercise", "练习";
     SOLUTION: "A solution to type", "参考答案，请照着输入";
     NOT_YET: "Not solved yet", "还没完成";
@@ -54,7 +53,6 @@ words! {
     THE_ANSWER: "The answer is {0}.", "正确答案是{0}。";
     BOTH: "{0} {1}", "{0}{1}";
     UNDECIDED: "This run does not answer the question.", "这次运行无法回答这个问题。";
-    NONE: "did not happen", "没有发生";
     RUNNING: "The script is running.", "脚本正在运行。";
     PRINTS: "It prints: ", "脚本输出：";
     PICK: "What should replace the marked code?", "标出的代码应该换成哪一个？";

@@ -5,17 +5,19 @@
 //! same expectations as a scenario (`exam`). Start with [`Lesson`], then `exam`. `staging` has
 //! what the texts point at, and the stops between the run and the exercise.
 
+pub(crate) mod check;
 pub mod exam;
 pub mod glossary;
 pub(crate) mod goal;
 pub mod page;
 pub mod panel;
 pub(crate) mod pointer;
+pub(crate) mod scripts;
 pub mod shown;
 pub(crate) mod staging;
 pub mod text;
 
-use crate::base::Dur;
+use crate::base::{Dur, localized};
 use crate::check::{Expect, Pattern};
 use crate::world::plan::Step;
 
@@ -44,6 +46,29 @@ pub struct Lesson {
     pub notes: Vec<Note>,
     /// How other versions of Redis and Valkey differ.
     pub versions: Option<Text>,
+}
+
+/// Appends a section of the textbook to a title, if there is one.
+pub(crate) fn with_section(title: &str, section: &str, lang: Lang) -> String {
+    if section.is_empty() {
+        return title.into();
+    }
+    localized("{0} (§{1})", "{0}（§{1}）").with(lang, &[&title, &section])
+}
+
+impl Measure {
+    /// Formats a number with the unit of this measure.
+    pub(crate) fn with_unit(&self, n: &dyn std::fmt::Display, lang: Lang) -> String {
+        match self {
+            Measure::Between { unit: TimeUnit::Seconds, .. } | Measure::Gap(_) => {
+                localized("{0} s", "{0} 秒").with(lang, &[n])
+            }
+            Measure::Between { unit: TimeUnit::Milliseconds, .. } => {
+                localized("{0} ms", "{0} 毫秒").with(lang, &[n])
+            }
+            _ => n.to_string(),
+        }
+    }
 }
 
 /// An explanation that appears at a given time.

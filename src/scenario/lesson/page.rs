@@ -2,8 +2,14 @@
 
 use std::fmt::Write as _;
 
-use super::{Answer, Lang, Lesson, Prediction, exam::Truth, glossary::Term};
+use std::path::Path;
+
+use super::goal::are_met;
+use super::staging::{Bug, Dial, Staging};
+use super::text::code_parts;
+use super::{Answer, Lang, Lesson, Prediction, exam::Truth, glossary::Term, with_section};
 use crate::base::{Dur, Localized, localized};
+use crate::scenario::{self, Scenario, library};
 
 const GOAL: Localized = localized("**Goal.** {0}", "**目标**：{0}");
 const PLAY: Localized = localized(
@@ -19,12 +25,16 @@ const PREDICT: Localized = localized("**Predict.** {0}", "**先猜一猜**：{0}
 const ANSWER: Localized = localized("Answer", "答案");
 const EXERCISE: Localized = localized("Exercise", "练习");
 const HOW: Localized = localized(
-    "In the player, `L` begins it and `V` checks what you did.",
-    "在播放器里按 `L` 开始，按 `V` 检查你的做法。",
+    "In the player, `L` jumps to it. Type commands, and press Enter on an empty line to check.",
+    "在播放器里按 `L` 可以直接跳到练习。输入命令，再在空行上按 Enter 检查。",
 );
 const HINTS: Localized = localized("Hints", "提示");
-const SOLUTION: Localized =
-    localized("A solution, as lines for the console (`:`)", "一种解法：在控制台（`:`）里输入");
+const SOLUTION: Localized = localized("A solution", "参考答案");
+pub(crate) const DIAL: Localized = localized("Turn the dial", "调一调");
+pub(crate) const BUG: Localized = localized("Spot the bug", "找出 bug");
+const PRINTS: Localized = localized("It prints:", "脚本输出：");
+const PICK: Localized = localized("What should replace this code?", "下面这段代码应该换成哪一个？");
+const FIX: Localized = localized("Fix {0}", "改法 {0}");
 const RUN: Localized = localized("The lesson, to play", "播放这一课");
 const ALONE: Localized = localized("In a window of its own", "在新窗口中打开");
 const SUMMARY: Localized = localized("Summary", "小结");
@@ -36,7 +46,7 @@ pub(crate) const NOTES: Localized = localized(
 
 /// Renders a lesson's page as Markdown. `truths` holds the answers from [`Lesson::truths`],
 /// `images` is the path to the screenshot directory, and `solution` is the text of the exercise's
-/// solution.
+/// solution. The page of a built-in lesson also has its dial and its bugs.
 pub fn markdown(
     name: &str,
     l: &Lesson,
@@ -45,7 +55,10 @@ pub fn markdown(
     images: &str,
     solution: &str,
 ) -> String {
-    let mut out = format!("# {}. {}\n\n", l.order, l.title.get(lang));
+    let built_in = built_in(name, l);
+    let seed = built_in.as_ref().map_or(1, |(s, _)| s.seed);
+    let title = with_section(l.title.get(lang), &l.chapter, lang);
+    let mut out = format!("# {}. {title}\n\n", l.order);
     let _ = writeln!(out, "{}\n", GOAL.with(lang, &[&escape(l.goal.get(lang))]));
     let _ = writeln!(out, "{}\n", PLAY.with(lang, &[&l.order]));
     let (new, old) = l.terms();
@@ -56,7 +69,17 @@ pub fn markdown(
         folded(&mut out, OLD_WORDS.get(lang), &defined(&old, lang));
     }
     let _ = writeln!(out, "## {}\n", TOLD.get(lang));
-    out.push_str(&story(name, l, truths, lang, images));
+    out.push_str(&story(&format!("{images}/{name}.svg"), l, truths, seed, lang));
+    let mut commands = l.commands.clone();
+    if let Some((s, staging)) = &built_in {
+        if let Some(dial) = &staging.dial {
+            out.push_str(&dial_section(s, staging, dial, lang));
+        }
+        for bug in &staging.bugs {
+            out.push_str(&bug_section(s, bug, lang));
+        }
+        commands = staging.commands.iter().map(|command| command.get(lang).into()).collect();
+    }
     let root = images.split("images").next().unwrap_or_default();
     let address = format!("{root}web/index.html#run=lessons/{name}&lesson=1&lang={}", lang.name());
     let (title, alone) = (RUN.get(lang), ALONE.get(lang));
@@ -80,13 +103,69 @@ pub fn markdown(
     if let Some(versions) = &l.versions {
         let _ = writeln!(out, "{}\n", escape(versions.get(lang)));
     }
-    let _ = writeln!(out, "## {}\n\n```sh\n{}\n```", COMMANDS.get(lang), l.commands.join("\n"));
+    let _ = writeln!(out, "## {}\n\n```sh\n{}\n```", COMMANDS.get(lang), commands.join("\n"));
     if !l.notes.is_empty() {
         let _ = writeln!(out, "\n## {}\n", NOTES.get(lang));
     }
     for note in &l.notes {
-        let _ = writeln!(out, "- {}", escape(note.text.get(lang)));
+        let _ = writeln!(out, "- §{} {}", note.section, escape(note.text.get(lang)));
     }
+    out
+}
+
+/// Returns the built-in scenario of this name, if it has this lesson.
+fn built_in(name: &str, l: &Lesson) -> Option<(Scenario, Staging)> {
+    let s = scenario::load(Path::new(&library::find(name)?)).ok()?;
+    let staging = Staging::of(&s, None)?;
+    (s.lesson.as_ref()?.says == l.says).then_some((s, staging))
+}
+
+/// Formats a dial as a table with the measures of each value.
+fn dial_section(s: &Scenario, staging: &Staging, dial: &Dial, lang: Lang) -> String {
+    let mut out = format!("## {}\n\n{}\n\n", DIAL.get(lang), escape(dial.text.get(lang)));
+    let mut row = |cells: Vec<String>| _ = writeln!(out, "| {} |", cells.join(" | "));
+    let labels = [&dial.label].into_iter().chain(dial.readings.iter().map(|r| &r.label));
+    row(labels.map(|label| escape(label.get(lang))).collect());
+    row(vec!["---".into(); 1 + dial.readings.len()]);
+    for (i, notch) in dial.notches.iter().enumerate() {
+        let Ok(turned) = staging.turned(i, &s.plan, s.seed) else { continue };
+        let mut cells = vec![escape(notch.label.get(lang))];
+        for (reading, number) in dial.readings.iter().zip(turned.numbers) {
+            cells.push(escape(&reading.text(number, lang)));
+        }
+        row(cells);
+    }
+    out + "\n"
+}
+
+/// Formats a script with what it does, its fixes, and a collapsed answer.
+fn bug_section(s: &Scenario, bug: &Bug, lang: Lang) -> String {
+    let block = |kind: &str, text: String| format!("```{kind}\n{text}\n```\n\n");
+    let title = with_section(BUG.get(lang), &bug.section, lang);
+    let mut out = format!("## {title}\n\n{}\n\n", escape(bug.text.get(lang)));
+    let script = &bug.variants[0];
+    out += &block("python", bug.code(script).cloned().collect::<Vec<_>>().join("\n"));
+    if !script.prints.is_empty() {
+        out += &format!("{}\n\n{}", PRINTS.get(lang), block("text", script.prints.join("\n")));
+    }
+    for met in bug.run(0, &s.plan, s.seed) {
+        let _ =
+            writeln!(out, "- {} {}", if met.ok { '✓' } else { '✗' }, escape(met.text.get(lang)));
+    }
+    out += &format!("\n{}\n\n{}", PICK.get(lang), block("python", script.snippet()));
+    let mut answers = String::new();
+    for (position, version) in bug.order(s.seed).into_iter().enumerate() {
+        let fix = &bug.variants[version];
+        let name = FIX.with(lang, &[&(position + 1)]);
+        out += &format!("**{name}**\n\n{}", block("python", fix.snippet()));
+        let passes = are_met(&bug.run(version, &s.plan, s.seed));
+        let (sign, why) =
+            if passes { ('✓', Some(&bug.because)) } else { ('✗', fix.why.as_ref()) };
+        let why = why.map_or(String::new(), |why| escape(why.get(lang)));
+        answers += format!("- {sign} **{name}** {why}").trim_end();
+        answers.push('\n');
+    }
+    folded(&mut out, ANSWER.get(lang), &answers);
     out
 }
 
@@ -99,14 +178,17 @@ fn defined(terms: &[&Term], lang: Lang) -> String {
 }
 
 /// Formats the explanations, the screenshot and the questions in chronological order.
-fn story(name: &str, l: &Lesson, truths: &[Option<Truth>], lang: Lang, images: &str) -> String {
+fn story(image: &str, l: &Lesson, truths: &[Option<Truth>], seed: u64, lang: Lang) -> String {
     let says = l.says.iter().map(|s| (s.at, 0, told(s.at, &escape(s.text.get(lang)), lang)));
     let picture = l.picture.iter().map(|p| {
         let caption = escape(p.caption.get(lang));
-        (p.at, 1, format!("![{caption}]({images}/{name}.svg)\n\n*{caption}*\n\n"))
+        (p.at, 1, format!("![{caption}]({image})\n\n*{caption}*\n\n"))
     });
-    let asked =
-        l.predictions.iter().zip(truths).map(|(p, truth)| (p.at, 2, question(p, *truth, lang)));
+    let asked = l
+        .predictions
+        .iter()
+        .zip(truths)
+        .map(|(p, truth)| (p.at, 2, question(p, *truth, seed, lang)));
     let mut parts: Vec<(Dur, u8, String)> = says.chain(picture).chain(asked).collect();
     parts.sort_by_key(|(at, kind, _)| (*at, *kind));
     parts.into_iter().map(|(_, _, text)| text).collect()
@@ -120,10 +202,12 @@ fn told(at: Dur, text: &str, lang: Lang) -> String {
 }
 
 /// Formats a question with a collapsed answer.
-fn question(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
+fn question(p: &Prediction, truth: Option<Truth>, seed: u64, lang: Lang) -> String {
     let mut out = PREDICT.with(lang, &[&escape(p.question.get(lang))]) + "\n\n";
     if let Answer::Choice(choices) = &p.answer {
-        choices.iter().for_each(|c| out += &format!("- {}\n", escape(c.text.get(lang))));
+        for i in p.order(seed) {
+            out += &format!("- {}\n", escape(choices[i].text.get(lang)));
+        }
         out.push('\n');
     }
     let (answer, because) = (escape(&answer(p, truth, lang)), escape(p.because.get(lang)));
@@ -149,8 +233,20 @@ pub fn answer(p: &Prediction, truth: Option<Truth>, lang: Lang) -> String {
     }
 }
 
-/// Escapes Markdown special characters.
+/// Escapes Markdown special characters, except in code.
 fn escape(text: &str) -> String {
-    let is_special = |c: char| matches!(c, '*' | '<' | '>' | '[' | ']' | '|' | '_' | '\\');
-    text.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()
+    let mut out = String::new();
+    for (part, is_code) in code_parts(text) {
+        if is_code {
+            out += &format!("`{part}`");
+            continue;
+        }
+        for c in part.chars() {
+            if matches!(c, '*' | '<' | '>' | '[' | ']' | '|' | '_' | '\\') {
+                out.push('\\');
+            }
+            out.push(c);
+        }
+    }
+    out
 }

@@ -9,7 +9,7 @@ use super::goal::{Goal, Met, check_all};
 use super::panel::Panel;
 use super::pointer::Pointer;
 use super::{Exercise, Lesson, Measure, Shown, Text};
-use crate::base::Dur;
+use crate::base::{Dur, Lang, localized};
 use crate::scenario::vary::{Setting, vary};
 use crate::scenario::{self, Scenario, Source, library};
 use crate::world::plan::{Plan, Step};
@@ -26,6 +26,8 @@ pub(crate) struct Staging {
     pub dial: Option<Dial>,
     pub bugs: Vec<Bug>,
     pub exercise: Task,
+    /// [`Lesson::commands`] with their translations.
+    pub commands: Vec<Text>,
     /// The number of texts that have `points` in the file.
     pub pointing_says: usize,
     /// The lesson's file, which the dial varies.
@@ -165,8 +167,15 @@ impl Staging {
             says: lesson.says.iter().map(|say| implied(say.shown, &nodes)).collect(),
             questions: vec![QuestionPointers::default(); lesson.predictions.len()],
             exercise: Task { goals, ..Task::default() },
+            commands: lesson.commands.iter().map(|command| Text::same(command)).collect(),
             ..Staging::default()
         }
+    }
+
+    /// Returns the lesson's plan with the settings of a notch.
+    pub(super) fn varied(&self, notch: &Notch) -> Result<Arc<Plan>, String> {
+        let source = self.source.as_ref().ok_or("the dial needs the file of the lesson")?;
+        Ok(vary(&source.shown, &source.text, &source.dir, &notch.settings)?.plan)
     }
 
     /// Runs the lesson, whose plan is `own`, with a notch of its dial.
@@ -174,13 +183,9 @@ impl Staging {
     /// # Errors
     /// Says why the settings of the notch are invalid.
     pub fn turned(&self, notch: usize, own: &Arc<Plan>, seed: u64) -> Result<Turned, String> {
-        let (dial, source) =
-            self.dial.as_ref().zip(self.source.as_ref()).ok_or("there is no dial")?;
-        let mut plan = own.clone();
-        if notch != dial.start {
-            plan =
-                vary(&source.shown, &source.text, &source.dir, &dial.notches[notch].settings)?.plan;
-        }
+        let dial = self.dial.as_ref().ok_or("there is no dial")?;
+        let plan =
+            if notch == dial.start { own.clone() } else { self.varied(&dial.notches[notch])? };
         let (w, book) = replay(&plan, seed, &[], dial.until);
         let numbers = dial.readings.iter().map(|r| r.measure.value(&w, &book)).collect();
         Ok(Turned { plan, numbers })
@@ -229,7 +234,26 @@ impl Bug {
     }
 }
 
+impl Reading {
+    /// Formats the result of a run.
+    pub fn text(&self, number: Option<u64>, lang: Lang) -> String {
+        match (number, &self.none) {
+            (Some(n), _) => self.measure.with_unit(&n, lang),
+            (None, Some(none)) => none.get(lang).into(),
+            (None, None) => localized("did not happen", "没有发生").get(lang).into(),
+        }
+    }
+}
+
 impl Variant {
+    /// Returns the lines in which this version differs, without their common indentation.
+    pub fn snippet(&self) -> String {
+        let first = &self.lines[0];
+        let indent = &first[..first.len() - first.trim_start().len()];
+        let lines = self.lines.iter().map(|line| line.strip_prefix(indent).unwrap_or(line));
+        lines.collect::<Vec<_>>().join("\n")
+    }
+
     /// Returns the plan in which this script runs on the lesson's deployment.
     pub fn plan(&self, lesson: &Plan) -> Arc<Plan> {
         Arc::new(Plan { steps: self.steps.clone(), ..lesson.clone() })

@@ -11,6 +11,11 @@ pub struct Text {
 }
 
 impl Text {
+    /// Returns a text that needs no translation.
+    pub(crate) fn same(text: &str) -> Text {
+        Text { en: text.into(), zh: text.into() }
+    }
+
     pub fn get(&self, lang: Lang) -> &str {
         match lang {
             Lang::En => &self.en,
@@ -40,6 +45,21 @@ pub(crate) fn unfold(text: &str) -> String {
         out.push_str(line);
     }
     out
+}
+
+/// Splits a text at its backquotes, and says for each part whether it is code. A backquote without
+/// a partner stays in the text.
+pub(crate) fn code_parts(mut text: &str) -> Vec<(&str, bool)> {
+    let mut parts = Vec::new();
+    while let Some((before, rest)) = text.split_once('`')
+        && let Some((code, after)) = rest.split_once('`')
+    {
+        parts.extend([(before, false), (code, true)]);
+        text = after;
+    }
+    parts.push((text, false));
+    parts.retain(|(part, _)| !part.is_empty());
+    parts
 }
 
 /// Estimates how long it takes to read `text`, at 200 words or 400 Chinese characters per minute.

@@ -29,6 +29,8 @@ impl Lower {
         self.staging.keys = t.keys.as_ref().map(|keys| self.keys(keys));
         self.staging.dial = t.dial.as_ref().and_then(|dial| self.dial(dial));
         self.staging.bugs = t.bug.iter().filter_map(|bug| self.bug(bug, &initial)).collect();
+        self.staging.commands =
+            t.commands.iter().map(|c| self.texts(c.get_ref(), "command")).collect();
         Some(Lesson {
             order,
             chapter: t.chapter.clone().unwrap_or_default(),
@@ -39,7 +41,7 @@ impl Lower {
             predictions: t.predict.iter().filter_map(|p| self.prediction(p)).collect(),
             exercise: self.exercise(&t.exercise, &place, initial)?,
             picture: t.picture.as_ref().map(|p| self.picture(p)),
-            commands: t.commands.clone(),
+            commands: self.staging.commands.iter().map(|command| command.en.clone()).collect(),
             versions: self.optional_text(&t.versions, "versions"),
             notes: t.note.iter().map(|n| self.note(n)).collect(),
         })

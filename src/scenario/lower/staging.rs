@@ -92,13 +92,15 @@ impl Lower {
     }
 
     /// Converts a text that is the same in all languages, or one text per language.
-    fn label(&mut self, label: &Option<Spanned<schema::Told>>, default: &str) -> Text {
-        let same = |text: &str| Text { en: text.into(), zh: text.into() };
-        match label.as_ref().map(Spanned::get_ref) {
-            None => same(default),
-            Some(schema::Told::One(text)) => same(text),
-            Some(schema::Told::Each(each)) => self.text(Some(each), &each.span(), "label"),
+    pub(super) fn texts(&mut self, told: &schema::Told, what: &str) -> Text {
+        match told {
+            schema::Told::One(text) => Text::same(text),
+            schema::Told::Each(each) => self.text(Some(each), &each.span(), what),
         }
+    }
+
+    fn label(&mut self, label: &Option<Spanned<schema::Told>>, default: &str) -> Text {
+        label.as_ref().map_or(Text::same(default), |label| self.texts(label.get_ref(), "label"))
     }
 
     fn setting(&mut self, text: &Spanned<String>) -> Option<Setting> {

@@ -1,56 +1,53 @@
-//! A lesson: the player, and a panel with explanations, questions and an exercise.
+//! A lesson in the terminal: the stage, and a panel below it with the card of the current stop.
 //!
-//! [`LessonPlayer`] wraps a [`Model`] and decides which messages reach it. The answers to questions
-//! are measured in the learner's own run, including the learner's actions. Start with [`Stage`],
-//! then [`LessonPlayer::update`]. `narration` controls the captions during the run, `exercise`
-//! controls the exercise, `lines` formats the text of the panel, and `draw` draws it.
+//! [`LessonPlayer`] walks a `player::path::Path`, and keeps its [`Model`] at the path's clock.
+//! `input` decides whether a key is meant for the path or for the model, `panel` lays out the card,
+//! and `walk` plays a whole lesson to check its screens.
 
-mod draw;
-mod exercise;
-mod lines;
-mod narration;
+mod input;
+mod panel;
 pub mod progress;
-mod words;
+pub(crate) mod walk;
 pub mod wrap;
 
 #[doc(hidden)]
 pub use crate::deprecated::tui::lesson::*;
-pub use draw::banner;
+pub use crate::player::path::Reply;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-use ratatui::crossterm::event::{
-    Event as TermEvent, KeyCode, KeyEvent, KeyEventKind, MouseButton, MouseEvent, MouseEventKind,
-};
-use ratatui::{Frame, layout::Position};
+use ratatui::Frame;
+use ratatui::crossterm::event::{Event as TermEvent, KeyEvent, KeyEventKind};
 
-use self::{narration::Narration, progress::Mark};
-use super::keys::{self, Action, Group, KEYMAP};
-use super::model::{Model, Msg, Overlay, update};
+use self::{panel::Layout, progress::Mark};
+use super::model::{Ask, Model, Msg, Overlay, REAL_TIME, update};
 use super::session::{Request, Screen};
-use super::{layout, steps, text::moment, theme::Theme};
-use crate::base::Dur;
+use super::theme::{Ink, Theme};
+use super::view::{sanitize, too_small, view};
+use crate::base::{Dur, Lang, SimTime, localized};
 use crate::check::Verdict;
-use crate::scenario::lesson::exam::{Change, Found, Truth};
-use crate::scenario::lesson::{Answer, Lang};
-use crate::scenario::{Lesson, Scenario};
-use crate::world::plan::{self, Plan};
+use crate::player::path::{Attempt, Card, Clock, Input, Path, Run, Stop};
+use crate::scenario::lesson::exam::Change;
+use crate::scenario::lesson::goal::are_met;
+use crate::scenario::{Lesson, Scenario, Source};
+use crate::world::plan::Plan;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// Introduces the lesson's topic.
     Goal,
-    /// Plays the run with captions.
+    /// Shows a text, or plays the run up to the next stop.
     Watch,
     /// Waits for the learner's answer to a question.
     Ask(usize),
     /// Shows the correct answer.
     Known(usize),
-    /// The run is over, and the learner can experiment with it.
+    /// Lets the learner type keys, turn the dial or fix a script.
     Free,
     /// Lets the learner solve the exercise in a separate run.
     Exercise,
-    /// Shows the task, the hints so far, and why the last check failed.
+    /// Shows why the last check failed.
     Advice,
     /// The exercise is solved, and the run continues to show the effect.
     Proof,
@@ -58,24 +55,17 @@ pub enum Stage {
     Summary,
 }
 
-/// The learner's answer to a question, along with the correct answer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Reply {
-    pub asked: bool,
-    /// The learner's answer, or `None` if the question is still open or was skipped.
-    pub given: Option<Truth>,
-    pub truth: Option<Truth>,
-    pub right: bool,
-}
-
-/// How long new text must be visible before it can be dismissed. An earlier key press was probably
-/// meant for the previous text.
-const LOCK_TIME: Dur = Dur::ms(700);
+/// Minimum size of the terminal for a lesson.
+const SMALLEST: (u16, u16) = (80, 24);
+/// How long Enter is ignored after the run has reached a stop, because it was probably meant to
+/// skip the way there.
+const LOCK_TIME: Dur = Dur::ms(400);
 
 /// A callback that saves progress for the named lesson. Errors are user-facing messages.
 pub type Keeper = Box<dyn Fn(&str, Mark) -> Result<(), String> + Send + Sync>;
 
-/// The state of a lesson.
+/// The state of a lesson. `stage`, `replies`, `typed`, `hints`, `verdicts`, `passed` and `changes`
+/// report the learner's progress. Changing them does not move the lesson.
 pub struct LessonPlayer {
     pub model: Model,
     pub lang: Lang,
@@ -84,15 +74,14 @@ pub struct LessonPlayer {
     pub of: usize,
     pub stage: Stage,
     pub replies: Vec<Reply>,
-    /// The digits of a numeric answer typed so far.
+    /// The number or the key typed so far.
     pub typed: String,
-    /// Number of visible hints.
+    /// Number of hints given.
     pub hints: usize,
-    /// The per-goal results of the last exercise check.
+    /// The per-goal results of the exercise check that is shown.
     pub verdicts: Vec<Verdict>,
     pub size: (u16, u16),
-    /// Scroll position in lines, counted from the bottom during narration and from the top
-    /// otherwise.
+    /// The visible page of a text that is too long for the panel.
     pub scroll: u16,
     /// Whether the exercise is solved.
     pub passed: bool,
@@ -102,28 +91,44 @@ pub struct LessonPlayer {
     pub keeper: Option<Keeper>,
     /// The error message, if progress could not be saved.
     pub unkept: Option<String>,
-    /// The evidence for the correct answer to the latest question.
-    proof: Vec<Found>,
-    narration: Narration,
     name: String,
-    exercise: Arc<Plan>,
-    seed: u64,
-    end: Dur,
-    /// Number of solution steps that the lesson has applied for the learner.
-    shown: usize,
-    /// An action to apply once the current seek completes.
-    pending: Option<plan::Action>,
-    /// Key presses queued until the current seek completes.
-    queued_keys: Vec<KeyEvent>,
-    /// Time left until the current text can be dismissed. See [`LOCK_TIME`].
+    path: Path,
+    card: Card,
+    layout: Layout,
+    /// The run that the model has.
+    run: Run,
+    /// When that run's nodes first accept commands. `None` while it forms.
+    ready: Option<SimTime>,
+    motion: Motion,
+    /// Key presses that wait for the model to reach the exercise's moment.
+    queued_keys: VecDeque<KeyEvent>,
+    /// Time left until Enter counts. See [`LOCK_TIME`].
     locked_for: Dur,
-    /// Whether the last key press answered a question.
-    answered: bool,
+    /// The progress that was saved last.
+    kept: Option<Mark>,
     quit: bool,
+}
+
+/// How far the model has followed the path's clock.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Motion {
+    Due,
+    Seeking,
+    Playing,
+    Done,
+}
+
+fn lesson_model(plan: Arc<Plan>, end: Dur, seed: u64, theme: Theme, size: (u16, u16)) -> Model {
+    let mut model = Model::new(plan, seed, Some(end), theme, size).with_picture();
+    model.muted = true;
+    model
 }
 
 impl LessonPlayer {
     /// Starts a lesson. Returns `None` if the scenario isn't a lesson.
+    ///
+    /// A [`Scenario`] has no pointers, dial or bugs. A built-in lesson gets them here, and any
+    /// other lesson from [`super::library::Library::screen`].
     pub fn new(
         s: &Scenario,
         seed: u64,
@@ -132,42 +137,52 @@ impl LessonPlayer {
         theme: Theme,
         size: (u16, u16),
     ) -> Option<LessonPlayer> {
+        let mut player = LessonPlayer::from_source(s, None, seed, lang, theme)?;
+        player.of = of;
+        player.update(Msg::Term(TermEvent::Resize(size.0, size.1)));
+        Some(player)
+    }
+
+    pub(super) fn from_source(
+        s: &Scenario,
+        source: Option<&Source>,
+        seed: u64,
+        lang: Lang,
+        theme: Theme,
+    ) -> Option<LessonPlayer> {
         let lesson = s.lesson.clone()?;
-        let mut model =
-            Model::new(s.plan.clone(), seed, Some(s.script.end), theme, size).with_picture();
-        model.muted = true;
+        let mut model = lesson_model(s.plan.clone(), s.script.end, seed, theme, SMALLEST);
         model.lang = lang;
         model.lesson = Some(lesson.clone());
         let mut player = LessonPlayer {
             model,
             lang,
-            exercise: lesson.exercise.plan(&s.plan),
-            replies: vec![Reply::default(); lesson.predictions.len()],
-            narration: Narration::new(lesson.says.len()),
             lesson,
-            of,
+            of: crate::scenario::library::count(),
             stage: Stage::Goal,
+            replies: Vec::new(),
             typed: String::new(),
             hints: 0,
             verdicts: Vec::new(),
-            size,
+            size: SMALLEST,
             scroll: 0,
             passed: false,
             changes: Vec::new(),
             keeper: None,
             unkept: None,
-            proof: Vec::new(),
             name: s.name.clone(),
-            seed,
-            end: s.script.end,
-            shown: 0,
-            pending: None,
-            queued_keys: Vec::new(),
+            path: Path::new(s, source, seed)?,
+            card: Card::default(),
+            layout: Layout::default(),
+            run: Run::Lesson,
+            ready: None,
+            motion: Motion::Due,
+            queued_keys: VecDeque::new(),
             locked_for: Dur::ZERO,
-            answered: false,
+            kept: None,
             quit: false,
         };
-        player.resize(size);
+        player.refresh();
         Some(player)
     }
 
@@ -176,20 +191,20 @@ impl LessonPlayer {
         self.replies.iter().filter(|r| r.right).count()
     }
 
+    fn mark(&self) -> Mark {
+        Mark { right: self.score(), questions: self.replies.len(), passed: self.passed }
+    }
+
     /// Saves the learner's progress in this lesson.
     pub fn keep(&mut self) {
-        let mark = Mark { right: self.score(), questions: self.replies.len(), passed: self.passed };
+        let mark = self.mark();
+        self.kept = Some(mark);
         self.unkept = self.keeper.as_ref().and_then(|keeper| keeper(&self.name, mark).err());
     }
 
     /// Returns the time since the deployment was formed.
     pub fn now(&self) -> Dur {
         Dur(self.model.relative(self.model.now()).max(0) as u64)
-    }
-
-    /// Returns the number of times that the learner has changed the run.
-    fn done(&self) -> usize {
-        self.model.timeline().actions().iter().filter(|(_, action)| steps::changes(action)).count()
     }
 
     /// Whether the learner has left the lesson.
@@ -199,277 +214,210 @@ impl LessonPlayer {
 
     /// Draws the whole screen.
     pub fn draw(&self, frame: &mut Frame<'_>) {
-        draw::screen(self, frame);
-    }
-
-    fn resize(&mut self, size: (u16, u16)) {
-        self.size = size;
-        self.model.size = size;
-        self.update_panel_size();
-    }
-
-    /// Resizes the panel to fit its text. The player gets the rest of the screen.
-    fn update_panel_size(&mut self) {
-        self.model.only_looked_at = matches!(self.stage, Stage::Ask(_) | Stage::Known(_));
-        self.model.reserved = draw::reserved(self);
-        update(&mut self.model, Msg::Term(TermEvent::Resize(self.size.0, self.size.1)));
+        if self.size.0 < SMALLEST.0 || self.size.1 < SMALLEST.1 {
+            let needs = localized(
+                "Lessons need {0} x {1}. Please enlarge it.",
+                "课程需要 {0} x {1}，请放大窗口。",
+            );
+            return too_small(&self.model, frame, frame.area(), needs, SMALLEST);
+        }
+        view(&self.model, frame);
+        panel::draw(self, frame);
+        sanitize(frame.buffer_mut());
     }
 
     /// Handles a message, and updates the panel.
     pub fn update(&mut self, msg: Msg) {
-        let before = self.stage;
-        let done = self.done();
-        let quiet = matches!(msg, Msg::Tick(_) | Msg::Work(_) | Msg::Present);
+        let is_input = matches!(msg, Msg::Term(_) | Msg::Line(_));
         match msg {
-            Msg::Term(TermEvent::Resize(w, h)) => return self.resize((w, h)),
-            Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => self.key(key),
-            Msg::Term(TermEvent::Mouse(mouse)) => self.mouse(mouse),
-            msg => {
-                if let Msg::Tick(passed) = msg {
-                    self.locked_for = Dur(self.locked_for.0.saturating_sub(passed.0));
-                    self.count_reading_time(passed);
-                }
-                update(&mut self.model, msg);
-                self.continue_pending();
+            Msg::Term(TermEvent::Resize(w, h)) => self.size = (w, h),
+            Msg::Term(TermEvent::Key(key)) if key.kind != KeyEventKind::Release => {
+                self.queued_keys.push_back(key);
             }
+            Msg::Term(TermEvent::Mouse(mouse)) => self.mouse(mouse),
+            Msg::Tick(passed) => {
+                self.locked_for = Dur(self.locked_for.0.saturating_sub(passed.0));
+                update(&mut self.model, msg);
+            }
+            msg => update(&mut self.model, msg),
         }
-        if self.stage != before {
-            self.scroll = 0;
-            let is_news = matches!(self.stage, Stage::Known(_) | Stage::Summary);
-            self.locked_for = if is_news { LOCK_TIME } else { Dur::ZERO };
+        self.follow_clock();
+        while !self.must_wait()
+            && let Some(key) = self.queued_keys.pop_front()
+        {
+            self.key(key);
+            self.follow_clock();
+            self.refresh();
         }
-        // The learner has changed the run, so the result of the last check is stale.
-        if self.stage == Stage::Exercise && self.done() > done {
-            self.verdicts.clear();
-        }
-        if self.stage != before || !quiet {
-            self.update_panel_size();
+        if is_input {
+            self.refresh();
         }
         self.quit |= self.model.quit;
     }
 
-    /// Returns whether a dialog is open. If so, it receives all key and mouse events.
-    fn has_dialog(&self) -> bool {
-        self.model.overlay == Overlay::None && matches!(self.stage, Stage::Goal | Stage::Summary)
+    /// Returns whether keys have to wait, because what they do depends on the model's time.
+    fn must_wait(&self) -> bool {
+        self.card.has_console && self.model.is_waiting() && !self.model.playing
     }
 
-    fn key(&mut self, key: KeyEvent) {
-        // Picking a choice takes effect immediately, so swallow the Enter that the learner may
-        // press to confirm it.
-        if std::mem::take(&mut self.answered)
-            && self.stage == Stage::Watch
-            && key.code == KeyCode::Enter
-        {
+    fn attempt(&self) -> Attempt<'_> {
+        Attempt { actions: self.model.timeline().actions(), now: self.now() }
+    }
+
+    /// Passes an input to the path.
+    fn press(&mut self, input: Input) {
+        let before = self.path.clock();
+        let stays = matches!(input, Input::Highlight(_) | Input::Type(_));
+        let now = self.now();
+        self.path.press(input, Attempt { actions: self.model.timeline().actions(), now });
+        if self.path.is_finished() {
+            let next = Request::Lesson(self.lesson.order + 1);
+            self.model.request = Some(if self.path.has_next() { next } else { Request::Finished });
+            self.quit = true;
             return;
         }
-        self.model.note = None;
-        if self.model.overlay != Overlay::None {
-            return update(&mut self.model, Msg::Term(TermEvent::Key(key)));
+        if !stays {
+            self.scroll = 0;
+            self.model.show_picture(true);
+            // Outside the exercise, the learner may have left the stop's moment or changed the run.
+            if self.path.clock() != before || self.path.stop() != Stop::Exercise {
+                self.restart_motion();
+            }
         }
-        match key.code {
-            KeyCode::Up if self.has_dialog() => self.scroll_by(-1),
-            KeyCode::Down if self.has_dialog() => self.scroll_by(1),
-            KeyCode::PageUp if self.has_dialog() => self.scroll_by(-8),
-            KeyCode::PageDown if self.has_dialog() => self.scroll_by(8),
-            _ => self.key_in_stage(key, keys::action(key)),
+        self.refresh();
+        if self.card.has_console && self.model.overlay == Overlay::None {
+            self.model.overlay = Overlay::Asking(Ask::Console, String::new());
+            self.model.playing = false;
+        } else if !self.card.has_console && self.typed_line().is_some() {
+            self.model.overlay = Overlay::None;
         }
     }
 
-    fn mouse(&mut self, mouse: MouseEvent) {
-        let at = Position { x: mouse.column, y: mouse.row };
-        let click = mouse.kind == MouseEventKind::Down(MouseButton::Left);
-        if !self.has_dialog() && !draw::panel_area(self).contains(at) {
-            // Ignore clicks that would seek while a question or its answer is visible.
-            let areas = layout::areas(&self.model);
-            let goes = areas.chart.contains(at) || areas.is_log(&self.model, at);
-            if !goes || !matches!(self.stage, Stage::Ask(_) | Stage::Known(_)) {
-                update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
-                self.continue_pending();
-            }
+    /// Returns the console's line, if the console is open.
+    fn typed_line(&self) -> Option<&str> {
+        match &self.model.overlay {
+            Overlay::Asking(Ask::Console, line) => Some(line),
+            _ => None,
+        }
+    }
+
+    /// Sends the model to the path's clock, in a new run if necessary.
+    fn restart_motion(&mut self) {
+        self.motion = Motion::Due;
+        let run = self.path.clock().run;
+        let is_changed = !self.model.timeline().actions().is_empty();
+        if run == self.run && (!is_changed || matches!(run, Run::Exercise(_))) {
             return;
         }
-        match (mouse.kind, self.stage) {
-            (MouseEventKind::ScrollUp, _) => self.scroll_by(-1),
-            (MouseEventKind::ScrollDown, _) => self.scroll_by(1),
-            (_, Stage::Ask(_)) if click => {
-                let digit =
-                    draw::choice_at(self, at).and_then(|i| char::from_digit(i as u32 + 1, 10));
-                digit.into_iter().for_each(|digit| self.key(KeyEvent::from(KeyCode::Char(digit))));
-            }
-            (_, stage) if click => {
-                let waits = self.narration.waits
-                    || matches!(stage, Stage::Known(_) | Stage::Advice | Stage::Proof);
-                let resumes = if self.has_dialog() { draw::is_in_dialog(self, at) } else { waits };
-                if resumes {
-                    self.key(KeyEvent::from(KeyCode::Enter));
-                }
-            }
-            _ => {}
+        let (plan, end) = self.path.plan();
+        let mut model = lesson_model(plan, end, self.model.seed, self.model.theme, self.size);
+        model.lang = self.lang;
+        model.lesson = Some(self.lesson.clone());
+        if run == Run::Lesson {
+            model.source = self.path.staging().source.clone();
         }
+        self.model = model;
+        self.run = run;
+        self.ready = None;
     }
 
-    /// Scrolls down by `lines`. In narration, the scroll position counts from the end, where the
-    /// latest caption is.
-    fn scroll_by(&mut self, lines: i32) {
-        let back = !self.has_dialog() && lines::is_narration(self.stage);
-        let lines = if back { -lines } else { lines };
-        let most = i32::from(draw::hidden_lines(self));
-        self.scroll = (i32::from(self.scroll) + lines).clamp(0, most) as u16;
-    }
-
-    fn key_in_stage(&mut self, key: KeyEvent, action: Option<Action>) {
-        let enter = key.code == KeyCode::Enter;
-        let next = enter || key.code == KeyCode::Char(' ');
-        let closes = match self.stage {
-            Stage::Known(_) | Stage::Summary => next,
-            Stage::Watch => enter || next && self.narration.waits,
-            _ => false,
-        };
-        if closes && self.locked_for > Dur::ZERO {
-            return;
-        }
-        let examines = matches!(action, Some(Action::LessonCheck | Action::LessonShow));
-        if examines && matches!(self.stage, Stage::Exercise | Stage::Advice) && self.is_seeking() {
-            return self.queued_keys.push(key);
-        }
-        match (self.stage, action) {
-            (_, Some(Action::Quit)) => self.quit = true,
-            (Stage::Ask(i), _) if self.answer(i, key.code) => {}
-            (_, Some(Action::LessonWords | Action::Lessons)) => {
-                update(&mut self.model, Msg::Term(TermEvent::Key(key)))
-            }
-            (_, Some(Action::LessonUp)) => self.scroll_by(-1),
-            (_, Some(Action::LessonDown)) => self.scroll_by(1),
-            (Stage::Summary | Stage::Proof, Some(Action::LessonOn)) => {}
-            (_, Some(Action::LessonOn)) => self.begin_exercise(),
-            (Stage::Goal, _) if next => {
-                self.keep();
-                self.watch();
-            }
-            (Stage::Known(_), _) if next => self.watch(),
-            (Stage::Watch, _) if enter || next && self.narration.waits => self.skip_ahead(),
-            (Stage::Proof, _) if enter => self.stage = Stage::Summary,
-            (Stage::Summary, _) if next => self.quit = true,
-            (Stage::Goal | Stage::Summary, _) => {}
-            (Stage::Exercise | Stage::Advice, Some(Action::LessonCheck)) => self.check(),
-            (Stage::Exercise | Stage::Advice, Some(Action::LessonHint)) => {
-                self.hints = (self.hints + 1).min(self.lesson.exercise.hints.len());
-                self.verdicts.clear();
-                self.scroll = 0;
-                self.stage = Stage::Advice;
-            }
-            (Stage::Exercise | Stage::Advice, Some(Action::LessonShow)) => {
-                self.stage = Stage::Exercise;
-                self.show_step();
-            }
-            (Stage::Advice, _) if next || key.code == KeyCode::Esc => self.stage = Stage::Exercise,
-            // Ignore Enter here, because the learner probably meant it for the previous text.
-            _ if enter => {}
-            (stage, action) if self.accepts(action) => {
-                // Any other key dismisses the advice and returns to the exercise.
-                if stage == Stage::Advice {
-                    self.stage = Stage::Exercise;
-                }
-                update(&mut self.model, Msg::Term(TermEvent::Key(key)));
-            }
-            _ => {}
-        }
-    }
-
-    /// Returns whether the player currently accepts an action. While a question or its answer is
-    /// visible, only the view can change. Once the exercise is solved, the run can't be modified.
-    fn accepts(&self, action: Option<Action>) -> bool {
-        let group = KEYMAP.iter().find(|b| Some(b.action) == action).map(|b| b.group);
-        let looks = group.is_some_and(Group::looks);
-        match self.stage {
-            Stage::Ask(_) | Stage::Known(_) => looks,
-            Stage::Proof => looks || matches!(group, Some(Group::Time | Group::Jump)),
-            _ => true,
-        }
-    }
-
-    fn watch(&mut self) {
-        self.stage = Stage::Watch;
-        self.narration.by_key = true;
-        self.model.play();
-    }
-
-    /// Returns whether a seek is in progress, or an action is waiting to be applied after one.
-    fn is_seeking(&self) -> bool {
-        self.model.is_waiting() || self.pending.is_some()
-    }
-
-    /// Handles a key press while a question is open. Returns false if the key was not consumed.
-    fn answer(&mut self, i: usize, code: KeyCode) -> bool {
-        let given = match (&self.lesson.predictions[i].answer, code) {
-            (_, KeyCode::Esc) => None,
-            (Answer::Choice(choices), KeyCode::Char(c)) => match c.to_digit(10) {
-                Some(n) if n >= 1 && n as usize <= choices.len() => {
-                    Some(Truth::Choice(n as usize - 1))
-                }
-                digit => return digit.is_some(),
-            },
-            (Answer::Number { .. }, KeyCode::Char(c)) if c.is_ascii_digit() => {
-                self.typed.push(c);
-                self.typed.truncate(9);
-                return true;
-            }
-            (Answer::Number { .. }, KeyCode::Backspace) => {
-                self.typed.pop();
-                return true;
-            }
-            (Answer::Number { .. }, KeyCode::Enter) => match self.typed.parse() {
-                Ok(n) => Some(Truth::Number(n)),
-                Err(_) => return true,
-            },
-            (_, code) => return code == KeyCode::Enter,
-        };
-        self.typed.clear();
-        self.replies[i].given = given;
-        self.watch();
-        if given.is_some() {
-            self.answered = true;
-            let until = moment(self.lesson.predictions[i].until);
-            self.model.note = Some(words::NOTED.with(self.lang, &[&until]));
-        }
-        true
-    }
-
-    /// Once the seek completes, applies the pending action, updates the text and handles any queued
-    /// keys.
-    fn continue_pending(&mut self) {
-        if self.model.is_waiting() {
-            return;
-        }
-        if let Some(action) = self.pending.take() {
-            self.model.action(action);
-            if self.shown == self.lesson.exercise.solution.len() {
-                self.check();
-            }
-        }
-        if self.stage == Stage::Watch && self.model.timeline().formed_at().is_some() {
-            self.update_text();
-        }
-        while !self.queued_keys.is_empty() && !self.is_seeking() {
-            let key = self.queued_keys.remove(0);
-            self.key(key);
-        }
-    }
-
-    fn reveal(&mut self, i: usize) {
-        let p = &self.lesson.predictions[i];
+    /// Converts a time of the path's clock.
+    fn time(&self, since_formed: Dur) -> SimTime {
         let formed = self.model.timeline().formed_at().unwrap_or_default();
-        let (w, book) = self.model.counted_run(formed + p.until);
-        let truth = p.truth(w, book);
-        self.proof = truth.map_or(Vec::new(), |truth| p.proof(w, book, truth, self.lang));
-        let r = &mut self.replies[i];
-        // The question may have no answer if the learner changed the run. Mark it as answered
-        // anyway.
-        r.truth = truth.or(Some(Truth::Choice(usize::MAX)));
-        r.right = truth.zip(r.given).is_some_and(|(truth, given)| p.is_right(given, truth));
-        self.keep();
-        self.stage = Stage::Known(i);
+        (formed + since_formed).max(self.ready.unwrap_or_default())
     }
+
+    fn follow_clock(&mut self) {
+        if self.model.is_forming() {
+            return;
+        }
+        self.ready.get_or_insert(self.model.now());
+        let clock: Clock = self.path.clock();
+        match self.motion {
+            Motion::Due => {
+                self.model.hold = None;
+                self.model.cruise = None;
+                self.model.speed = REAL_TIME;
+                self.model.seek(self.time(clock.from));
+                self.motion = Motion::Seeking;
+            }
+            _ if self.model.is_waiting() => {}
+            Motion::Seeking if clock.is_playing() => {
+                self.model.hold = Some(self.time(clock.to));
+                self.model.cruise = Some(clock.least_speed());
+                self.model.speed = self.path.authored_speed().unwrap_or(REAL_TIME);
+                self.model.play();
+                self.motion = Motion::Playing;
+            }
+            Motion::Playing if self.model.now() >= self.time(clock.to) => {
+                self.path.arrive();
+                self.locked_for = LOCK_TIME;
+                self.restart_motion();
+                self.refresh();
+                self.follow_clock();
+            }
+            Motion::Seeking => self.motion = Motion::Done,
+            Motion::Playing | Motion::Done => {}
+        }
+    }
+
+    /// Derives the card, the stage's cue and the public fields from the path.
+    fn refresh(&mut self) {
+        self.stage = stage_of(&self.path);
+        self.replies = self.path.replies().to_vec();
+        self.typed = self.path.typed().into();
+        self.hints = self.path.hints();
+        self.verdicts = self.path.results().iter().map(|met| met.verdict(self.lang)).collect();
+        self.changes = self.path.changes(self.lang);
+        self.passed = self.path.has_passed();
+        if self.stage != Stage::Goal && self.kept != Some(self.mark()) {
+            self.keep();
+        }
+        self.card = self.path.card(self.attempt(), self.lang);
+        if let Some(why) = &self.unkept
+            && matches!(self.stage, Stage::Known(_) | Stage::Proof | Stage::Summary)
+        {
+            let unkept = localized("Your progress was not saved: {0}", "进度没有保存成功：{0}");
+            self.card.text(&unkept.with(self.lang, &[why]), Ink::Bad);
+        }
+        self.model.cue = self.card.cue.clone();
+        self.layout = Layout::of(self);
+        self.model.only_looked_at = self.is_only_looked_at();
+        self.model.reserved = (0, self.layout.height);
+        update(&mut self.model, Msg::Term(TermEvent::Resize(self.size.0, self.size.1)));
+    }
+
+    /// Returns whether the learner may change the view, but not the time or the run.
+    fn is_only_looked_at(&self) -> bool {
+        !matches!(self.stage, Stage::Watch | Stage::Exercise)
+    }
+}
+
+fn stage_of(path: &Path) -> Stage {
+    match path.stop() {
+        Stop::Exercise if path.results().is_empty() => Stage::Exercise,
+        Stop::Exercise if are_met(path.results()) => Stage::Proof,
+        Stop::Exercise => Stage::Advice,
+        Stop::Dial | Stop::Bug(_) => Stage::Free,
+        _ if path.clock().is_playing() => Stage::Watch,
+        Stop::Goal => Stage::Goal,
+        Stop::Say(_) => Stage::Watch,
+        Stop::Ask(i) => Stage::Ask(i),
+        Stop::Answer(i) => Stage::Known(i),
+        Stop::Keys => Stage::Free,
+        Stop::Summary | Stop::Notes | Stop::Commands => Stage::Summary,
+    }
+}
+
+/// Returns the heading of the list of lessons, with a progress bar.
+pub fn banner(done: usize, of: usize, lang: Lang) -> String {
+    let filled = (done * 16).checked_div(of).unwrap_or(0);
+    let bar: String = (0..16).map(|i| if i < filled { '█' } else { '░' }).collect();
+    let text = localized(
+        " {0} {1}/{2} lessons completed   pick a lesson or scenario",
+        " {0} {1}/{2} 课已完成   请选择课程或场景",
+    );
+    text.with(lang, &[&bar, &done, &of])
 }
 
 impl Screen for LessonPlayer {
@@ -480,7 +428,7 @@ impl Screen for LessonPlayer {
         self.draw(frame);
     }
     fn is_moving(&self) -> bool {
-        self.model.playing || self.is_reading() || self.locked_for > Dur::ZERO
+        self.model.playing || self.locked_for > Dur::ZERO
     }
     fn is_working(&self) -> bool {
         self.model.is_working()
@@ -489,9 +437,8 @@ impl Screen for LessonPlayer {
         LessonPlayer::has_quit(self)
     }
     fn player(&mut self) -> Option<&mut Model> {
-        let open =
-            matches!(self.stage, Stage::Watch | Stage::Free | Stage::Exercise | Stage::Advice);
-        open.then_some(&mut self.model)
+        let is_open = !self.is_only_looked_at() && !self.card.cue.blind;
+        is_open.then_some(&mut self.model)
     }
     fn look(&self) -> (Theme, Lang) {
         (self.model.theme, self.lang)

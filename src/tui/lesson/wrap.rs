@@ -82,6 +82,14 @@ fn pieces(text: &str) -> Vec<&str> {
         }
         before = Some(c);
     }
+    // A single character is not left alone on the last line.
+    let is_single = text[start..].chars().filter(|c| c.is_alphanumeric()).count() == 1;
+    if is_single
+        && text[start..].starts_with(is_wide)
+        && let Some(before) = out.pop()
+    {
+        start -= before.len();
+    }
     out.push(&text[start..]);
     out
 }
@@ -95,6 +103,7 @@ mod tests {
         assert_eq!(wrap("one two  three", 7), ["one two", "three"]);
         assert_eq!(wrap("主节点死了，没有人知道。", 10), ["主节点死", "了，没有人", "知道。"]);
         assert_eq!(wrap("给 n1 发 PING", 8), ["给 n1 发", "PING"]);
+        assert_eq!(wrap("写入被拒绝。", 8), ["写入被", "拒绝。"]);
         assert_eq!(wrap("a\n\nb", 8), ["a", "", "b"]);
         assert_eq!(wrap("an unbreakable word", 8), ["an", "unbreaka", "ble word"]);
         for line in

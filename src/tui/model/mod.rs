@@ -49,7 +49,7 @@ pub use totals::Totals;
 use wait::Awaited;
 use window::{Window, estimated_end};
 
-const REAL_TIME: usize = 9;
+pub(super) const REAL_TIME: usize = 9;
 /// Minimum simulated time for which narration stays visible. Also the wall-clock playback time
 /// after which a note disappears.
 const READING: Dur = Dur::secs(5);
@@ -203,6 +203,8 @@ pub struct Model {
     pub(crate) request: Option<Request>,
     /// What a lesson asks of the stage.
     pub(crate) cue: Cue,
+    /// The multiple of real time at which a lesson plays to its next stop, apart from slow motion.
+    pub(crate) cruise: Option<u64>,
 }
 
 impl Model {
@@ -274,6 +276,7 @@ impl Model {
             offers: Offers::default(),
             request: None,
             cue: Cue::default(),
+            cruise: None,
         }
     }
 

@@ -127,8 +127,13 @@ impl Model {
         let situation = scene.situation;
         let ordinary = if self.is_quiet() { BRISK } else { SPEEDS[REAL_TIME] };
         // The speed would give away what a blind stage hides.
-        let speed =
+        let mut speed =
             if self.cue.blind { SPEEDS[REAL_TIME] } else { scene.speed().unwrap_or(ordinary) };
+        if let Some(cruise) = self.cruise
+            && speed.0 >= speed.1
+        {
+            speed = (cruise, 1);
+        }
         if let Some(picture) = &mut self.picture {
             picture.situation = situation;
             picture.speed = speed;

@@ -1,0 +1,86 @@
+//! The scripts of a lesson with the replies that they get in the simulator, so that Python can run
+//! them and confirm that they do what the lesson lists.
+
+use serde_json::{Value as Json, json};
+
+use super::exam::replay;
+use super::staging::Staging;
+use crate::base::SimTime;
+use crate::check::running;
+use crate::resp::Value;
+use crate::scenario::Scenario;
+use crate::slot::SlotSet;
+use crate::trace::Fact;
+use crate::world::World;
+
+/// Returns an object for each version of each script: its `name`, its `code`, the lines of `does`,
+/// the `replies` to them, and the `owners` of the slots. A reply has a `value` or an `error`, or is
+/// null if there is none.
+pub(crate) fn with_replies(s: &Scenario, staging: &Staging) -> Vec<Json> {
+    let mut all = Vec::new();
+    for (i, bug) in staging.bugs.iter().enumerate() {
+        let owners = owners(&replay(&bug.variants[0].plan(&s.plan), s.seed, &[], bug.at).0);
+        for (version, variant) in bug.variants.iter().enumerate() {
+            let (w, _) = replay(&variant.plan(&s.plan), s.seed, &[], bug.end);
+            let formed = w.formed_at.unwrap_or_default();
+            let mut name = format!("{}, bug {}", s.name, i + 1);
+            if version > 0 {
+                name += &format!(", fix {version}");
+            }
+            let does: Vec<&String> = variant.does.iter().map(|(_, line)| line).collect();
+            let replies: Vec<Json> =
+                variant.does.iter().map(|(at, line)| reply(&w, formed + *at, line)).collect();
+            let code = bug.code(variant).cloned().collect::<Vec<_>>().join("\n");
+            all.push(json!({"name": name, "code": code, "does": does, "replies": replies, "owners": owners}));
+        }
+    }
+    all
+}
+
+/// Returns the first slot, the last slot and the name of each range that a running master claims.
+fn owners(w: &World) -> Vec<Json> {
+    let mut all = Vec::new();
+    for (host, _) in running(w).filter(|(_, bus)| bus.me().is_master()) {
+        for range in w.claimed(host).map(SlotSet::ranges).unwrap_or_default() {
+            all.push(json!([range.start(), range.end(), w.names.host_name(host)]));
+        }
+    }
+    all
+}
+
+fn reply(w: &World, at: SimTime, line: &str) -> Json {
+    let mut since = w.trace.events.iter().filter(|e| e.at >= at);
+    if line.starts_with("redis-cli ") {
+        let output = since.take_while(|e| !matches!(e.fact, Fact::ToolEnded { .. }));
+        let printed = output.filter_map(|e| match &e.fact {
+            Fact::Printed { text, .. } => Some(text.to_string()),
+            _ => None,
+        });
+        return json!({"value": printed.collect::<Vec<_>>().join("\n")});
+    }
+    let Some(host) = line.split_once("> ").and_then(|(node, _)| w.host(node)) else {
+        return Json::Null;
+    };
+    if !since.any(|e| e.at == at && e.host == host && matches!(e.fact, Fact::Command { .. })) {
+        return Json::Null;
+    }
+    match w.replies.iter().find(|reply| reply.0 >= at && reply.1 == host) {
+        None => Json::Null,
+        Some((.., Value::Error(error))) => json!({"error": error}),
+        Some((.., value)) => json!({"value": to_json(value)}),
+    }
+}
+
+/// Converts a reply as a client library does over RESP2.
+fn to_json(value: &Value) -> Json {
+    match value {
+        Value::Nil | Value::NilArray => Json::Null,
+        Value::Int(n) => json!(n),
+        Value::Bool(yes) => json!(u8::from(*yes)),
+        Value::Status(text) => json!(text),
+        Value::Error(text) | Value::Double(text) => json!(text),
+        Value::Bulk(text) | Value::Verbatim { text, .. } => json!(String::from_utf8_lossy(text)),
+        Value::Array(all) | Value::Set(all) | Value::Push(all) => all.iter().map(to_json).collect(),
+        Value::Map(pairs) => pairs.iter().flat_map(|(k, v)| [to_json(k), to_json(v)]).collect(),
+    }
+}

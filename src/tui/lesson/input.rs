@@ -1,0 +1,170 @@
+//! Decides whether a key or a click is meant for the path or for the model.
+
+use ratatui::crossterm::event::{
+    Event as TermEvent, KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+};
+
+use super::{LOCK_TIME, LessonPlayer, Stage};
+use crate::base::{Dur, localized};
+use crate::player::path::{Block, Input, Stop};
+use crate::tui::console::{self, Request};
+use crate::tui::keys::{self, Action, Group, KEYMAP};
+use crate::tui::model::{Msg, Overlay, update};
+
+impl LessonPlayer {
+    pub(super) fn key(&mut self, key: KeyEvent) {
+        let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
+        if is_ctrl && key.code == KeyCode::Char('r') && self.path.stop() == Stop::Exercise {
+            return self.press(Input::Exercise);
+        }
+        if let Some(line) = self.typed_line().filter(|_| key.code == KeyCode::Enter) {
+            if line.trim().is_empty() && self.card.has_console {
+                return self.enter();
+            }
+            if self.card.cue.blind && self.reveals_state(line) {
+                let text = localized("Here you have to ask the nodes.", "这里只能向节点查询。");
+                self.model.note = Some(text.get(self.lang).into());
+                return;
+            }
+        }
+        if self.model.overlay != Overlay::None {
+            return self.pass_on(key);
+        }
+        self.model.note = None;
+        if let Some(input) = self.card_input(key) {
+            let is_choice = matches!(input, Input::Choose(_));
+            self.press(input);
+            if is_choice {
+                // The learner may confirm the digit with Enter.
+                self.locked_for = LOCK_TIME;
+            }
+            return;
+        }
+        match (key.code, keys::action(key)) {
+            (KeyCode::Enter, _) => self.enter(),
+            (KeyCode::Char(' '), _) if self.is_at_stop() => self.enter(),
+            (KeyCode::Esc, _)
+                if matches!(self.stage, Stage::Ask(_)) && self.model.has_picture() =>
+            {
+                self.press(Input::Skip);
+            }
+            (KeyCode::Left, _) if self.path.stop() != Stop::Exercise => self.back(),
+            (_, Some(Action::LessonUp)) => self.back(),
+            (KeyCode::Right, _) if self.path.stop() != Stop::Exercise => self.enter(),
+            (_, Some(Action::LessonDown)) => self.enter(),
+            (_, Some(Action::LessonOn)) => self.press(Input::Exercise),
+            (_, Some(Action::LessonCheck)) => self.press(Input::Check),
+            (_, Some(Action::LessonHint)) => self.press(Input::Hint),
+            (_, Some(Action::LessonShow)) => self.press(Input::Solution),
+            (_, Some(action)) if self.allows(action) => self.pass_on(key),
+            _ => {}
+        }
+    }
+
+    fn pass_on(&mut self, key: KeyEvent) {
+        update(&mut self.model, Msg::Term(TermEvent::Key(key)));
+    }
+
+    fn enter(&mut self) {
+        if self.locked_for > Dur::ZERO {
+            return;
+        }
+        if usize::from(self.scroll) + 1 < self.layout.pages.len() {
+            self.scroll += 1;
+        } else {
+            self.press(Input::Enter);
+        }
+    }
+
+    fn back(&mut self) {
+        if self.scroll > 0 {
+            self.scroll -= 1;
+        } else {
+            self.press(Input::Back);
+        }
+    }
+
+    /// Returns whether the run waits where the path has stopped it, unchanged.
+    fn is_at_stop(&self) -> bool {
+        let clock = self.path.clock();
+        let is_unchanged =
+            self.model.timeline().actions().is_empty() && self.model.now() <= self.time(clock.to);
+        let is_rewound = !self.model.is_waiting() && self.model.now() < self.time(clock.to);
+        !clock.is_playing()
+            && !self.card.has_console
+            && (self.is_only_looked_at() || is_unchanged && !is_rewound)
+    }
+
+    /// Returns the input for a key that works the card's choices, field or dial.
+    fn card_input(&self, key: KeyEvent) -> Option<Input> {
+        self.card.blocks.iter().find_map(|block| match block {
+            Block::Choices { choices, highlighted } => match key.code {
+                KeyCode::Up => Some(Input::Highlight(highlighted.saturating_sub(1))),
+                KeyCode::Down => Some(Input::Highlight((highlighted + 1).min(choices.len() - 1))),
+                KeyCode::Char(c) => Some(Input::Choose(c.to_digit(10)?.checked_sub(1)? as usize)),
+                _ => None,
+            },
+            Block::Dial { chosen, .. } => match key.code {
+                KeyCode::Left => Some(Input::Turn(chosen.saturating_sub(1))),
+                KeyCode::Right => Some(Input::Turn(chosen + 1)),
+                _ => None,
+            },
+            Block::Field { text, is_number, .. } => edited(text, *is_number, key).map(Input::Type),
+            _ => None,
+        })
+    }
+
+    /// Returns whether a console line would show something that no node has been asked.
+    fn reveals_state(&self, line: &str) -> bool {
+        let plan = &self.model.timeline().world().plan;
+        let request = console::read(line, plan, self.model.node, self.lang);
+        matches!(request, Ok(Request::When { .. } | Request::Slot(_)))
+    }
+
+    fn allows(&self, action: Action) -> bool {
+        match action {
+            Action::Quit | Action::Help | Action::LessonWords | Action::Lessons => true,
+            Action::PlayPause => !self.is_only_looked_at() || self.path.clock().is_playing(),
+            Action::Console | Action::GoTo | Action::Faster | Action::Slower => {
+                !self.is_only_looked_at()
+            }
+            _ if self.card.cue.blind => false,
+            _ if self.is_only_looked_at() => {
+                KEYMAP.iter().any(|b| b.action == action && Group::looks(b.group))
+            }
+            _ => true,
+        }
+    }
+
+    pub(super) fn mouse(&mut self, mouse: MouseEvent) {
+        let top = self.size.1.saturating_sub(self.layout.height);
+        let Some(row) = mouse.row.checked_sub(top) else {
+            if !self.is_only_looked_at() && !self.card.cue.blind {
+                update(&mut self.model, Msg::Term(TermEvent::Mouse(mouse)));
+            }
+            return;
+        };
+        if mouse.kind != MouseEventKind::Down(MouseButton::Left) {
+            return;
+        }
+        let is_input = |block: &Block| matches!(block, Block::Choices { .. } | Block::Field { .. });
+        match self.layout.choice_at(self.scroll, row) {
+            Some(choice) => self.press(Input::Choose(choice)),
+            None if self.card.has_console || self.card.blocks.iter().any(is_input) => {}
+            None => self.enter(),
+        }
+    }
+}
+
+/// Returns the text of a field after a key, or `None` if the key is not for the field.
+fn edited(text: &str, is_number: bool, key: KeyEvent) -> Option<String> {
+    let is_ctrl = key.modifiers.contains(KeyModifiers::CONTROL);
+    let mut text = text.to_string();
+    match key.code {
+        KeyCode::Backspace => _ = text.pop(),
+        KeyCode::Char('u') if is_ctrl => text.clear(),
+        KeyCode::Char(c) if !is_ctrl && (!is_number || c.is_ascii_digit()) => text.push(c),
+        _ => return None,
+    }
+    Some(text)
+}

@@ -1,0 +1,301 @@
+//! Lays out a card and draws it: a rule with its heading, its text, and the screen's row of keys.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use super::wrap::{fold, width, wrap};
+use super::{LessonPlayer, Stage};
+use crate::base::localized;
+use crate::player::path::{Block, Choice, Input, Piece, Stop};
+use crate::tui::layout::LEAST_ROWS;
+use crate::tui::theme::Ink;
+use crate::tui::view::clear;
+
+/// The rule and the row of keys.
+const FRAME_ROWS: usize = 2;
+/// The rows that the stage needs for its header, the slot map and the timeline.
+const STAGE_ROWS: u16 = 7;
+/// The usual number of rows for text.
+const TEXT_ROWS: usize = 5;
+/// From this height on, the screen has room for empty rows between paragraphs.
+const TALL: u16 = 30;
+/// Longer lines are hard to read.
+const WIDEST: usize = 110;
+const MAX_KEYS: usize = 5;
+
+#[derive(Clone, Default)]
+pub(super) struct Row {
+    spans: Vec<(String, Ink)>,
+    /// The position of the choice that the row belongs to.
+    choice: Option<usize>,
+}
+
+#[derive(Default)]
+pub(super) struct Layout {
+    pub height: u16,
+    /// More than one if the card does not fit.
+    pub pages: Vec<Vec<Row>>,
+    /// Whether a line of a script was too long for the screen.
+    pub has_folded_code: bool,
+}
+
+impl Layout {
+    pub fn of(player: &LessonPlayer) -> Layout {
+        let (columns, height) = player.size;
+        let room = usize::from(columns).saturating_sub(2).clamp(20, WIDEST);
+        let stage = if player.model.has_picture() { STAGE_ROWS } else { LEAST_ROWS };
+        let most = usize::from(height.saturating_sub(stage)).saturating_sub(FRAME_ROWS).max(1);
+        // The panel keeps its height from one text to the next.
+        let texts =
+            player.lesson.says.iter().map(|say| wrap(say.text.get(player.lang), room).len());
+        let usual = if height >= TALL { TEXT_ROWS + 1 } else { TEXT_ROWS };
+        let steady = texts.max().unwrap_or(0).max(usual).min(most);
+
+        let blocks = &player.card.blocks;
+        let all: Vec<Vec<Row>> = blocks.iter().map(|block| rows(block, room)).collect();
+        let mut needed = Vec::new();
+        for (block, rows) in blocks.iter().zip(&all) {
+            if !matches!(block, Block::Aside { .. }) {
+                needed.push(rows.clone());
+            }
+        }
+        let length = |blocks: &[Vec<Row>]| blocks.iter().map(Vec::len).sum::<usize>();
+        let blocks = if length(&all) <= steady { all } else { needed };
+        let with_gaps = length(&blocks) + blocks.len().saturating_sub(1);
+        let may_grow = height >= TALL && length(&blocks) > steady;
+        let has_gaps =
+            player.stage == Stage::Summary || with_gaps <= steady || may_grow && with_gaps <= most;
+        let pages = paged(blocks, has_gaps, most);
+        let longest = pages.iter().map(Vec::len).max().unwrap_or(0);
+        let is_too_wide = |block: &Block| match block {
+            Block::Code { lines } => lines.iter().any(|line| width(&line.text) + 2 > room),
+            _ => false,
+        };
+        Layout {
+            height: (longest.max(steady) + FRAME_ROWS) as u16,
+            pages,
+            has_folded_code: matches!(player.path.stop(), Stop::Bug(_))
+                && player.card.cue.pointers.is_empty()
+                && player.card.blocks.iter().any(is_too_wide),
+        }
+    }
+
+    fn page(&self, number: u16) -> &[Row] {
+        self.pages.get(usize::from(number)).or(self.pages.last()).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the choice in a row of the panel, in which the rule is row 0.
+    pub fn choice_at(&self, page: u16, row: u16) -> Option<usize> {
+        self.page(page).get(usize::from(row.checked_sub(1)?))?.choice
+    }
+}
+
+/// Distributes blocks over pages of at most `most` rows. Splits only a block that is longer.
+fn paged(blocks: Vec<Vec<Row>>, has_gaps: bool, most: usize) -> Vec<Vec<Row>> {
+    let mut pages: Vec<Vec<Row>> = Vec::new();
+    for part in blocks.iter().flat_map(|block| block.chunks(most)) {
+        match pages.last_mut() {
+            Some(page) if page.len() + usize::from(has_gaps) + part.len() <= most => {
+                if has_gaps {
+                    page.push(Row::default());
+                }
+                page.extend_from_slice(part);
+            }
+            _ => pages.push(part.to_vec()),
+        }
+    }
+    pages
+}
+
+fn rows(block: &Block, room: usize) -> Vec<Row> {
+    let row = |spans| Row { spans, choice: None };
+    match block {
+        Block::Text { pieces, ink } => paragraph(("", *ink), pieces, *ink, room),
+        Block::Aside { pieces } => paragraph(("", Ink::Faint), pieces, Ink::Faint, room),
+        Block::Verdict { ok: true, pieces } => {
+            paragraph(("✓ ", Ink::Good), pieces, Ink::Good, room)
+        }
+        Block::Verdict { ok: false, pieces } => paragraph(("✗ ", Ink::Bad), pieces, Ink::Bad, room),
+        Block::Code { lines } => {
+            let mut all = Vec::new();
+            for line in lines {
+                let margin =
+                    if line.ink == Ink::Text { ("│ ", Ink::Faint) } else { ("▶ ", line.ink) };
+                for part in fold(&line.text, room - 2) {
+                    all.push(row(vec![(margin.0.into(), margin.1), (part, line.ink)]));
+                }
+            }
+            all
+        }
+        Block::Choices { choices, highlighted } => {
+            let all = choices.iter().enumerate();
+            all.flat_map(|(i, choice)| choice_rows(choice, i, i == *highlighted, room)).collect()
+        }
+        Block::Field { text, after, .. } => vec![row(vec![
+            ("> ".into(), Ink::Accent),
+            (format!("{text}▏ "), Ink::Strong),
+            (after.clone(), Ink::Faint),
+        ])],
+        Block::Dial { label, values, chosen } => {
+            let mut spans = vec![(format!("{label} "), Ink::Strong)];
+            for (i, value) in values.iter().enumerate() {
+                spans.push((if i == 0 { " " } else { " ─ " }.into(), Ink::Faint));
+                let (sign, ink) =
+                    if i == *chosen { ('●', Ink::Accent) } else { ('○', Ink::Text) };
+                spans.push((format!("{sign} {value}"), ink));
+            }
+            let mut all = vec![Row::default()];
+            for span in spans {
+                let last = all.len() - 1;
+                if all[last].spans.iter().chain([&span]).map(|s| width(&s.0)).sum::<usize>() > room
+                {
+                    all.push(row(vec![span]));
+                } else {
+                    all[last].spans.push(span);
+                }
+            }
+            all
+        }
+    }
+}
+
+fn choice_rows(choice: &Choice, position: usize, is_highlighted: bool, room: usize) -> Vec<Row> {
+    let (sign, ink) = match (is_highlighted, choice.has_failed) {
+        (true, _) => ('▶', Ink::Strong),
+        (false, true) => ('✗', Ink::Faint),
+        (false, false) => (' ', Ink::Text),
+    };
+    let label = format!("{sign} {}  ", position + 1);
+    let label_ink = if choice.has_failed { Ink::Bad } else { Ink::Accent };
+    let mut rows = match &choice.pieces[..] {
+        [Piece { text, is_code: true }] => {
+            let lines = text.lines().flat_map(|line| fold(line, room - width(&label)));
+            hanging((&label, label_ink), lines.map(|line| vec![(line, ink)]))
+        }
+        pieces => paragraph((&label, label_ink), pieces, ink, room),
+    };
+    for row in &mut rows {
+        row.choice = Some(position);
+    }
+    rows
+}
+
+/// Wraps a paragraph after a label, and highlights its code.
+fn paragraph(label: (&str, Ink), pieces: &[Piece], ink: Ink, room: usize) -> Vec<Row> {
+    let text: String = pieces.iter().map(|piece| piece.text.as_str()).collect();
+    let code = if ink == Ink::Faint { ink } else { Ink::Accent };
+    // Wrapping changes only the blanks, so the other characters keep their order.
+    let mut inks = pieces.iter().flat_map(|piece| {
+        let visible = piece.text.chars().filter(|c| !c.is_whitespace());
+        visible.map(move |_| if piece.is_code { code } else { ink })
+    });
+    let lines = wrap(&text, room - width(label.0)).into_iter().map(|line| {
+        let mut spans: Vec<(String, Ink)> = Vec::new();
+        for c in line.chars() {
+            let own = if c.is_whitespace() { None } else { inks.next() };
+            match spans.last_mut() {
+                Some((text, last)) if own.is_none_or(|own| own == *last) => text.push(c),
+                _ => spans.push((c.into(), own.unwrap_or(ink))),
+            }
+        }
+        spans
+    });
+    hanging(label, lines)
+}
+
+/// Puts a label before the first line, and indents the others by its width.
+fn hanging(label: (&str, Ink), lines: impl Iterator<Item = Vec<(String, Ink)>>) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for mut spans in lines {
+        let start = if rows.is_empty() { label.0.into() } else { " ".repeat(width(label.0)) };
+        spans.insert(0, (start, label.1));
+        rows.push(Row { spans, choice: None });
+    }
+    rows
+}
+
+/// Returns the keys that matter now, each with what it does. Enter is always the first.
+fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
+    let say = |en, zh| localized(en, zh).get(player.lang).to_string();
+    let card = &player.card;
+    let mut keys = Vec::new();
+    for button in &card.buttons {
+        let key = match button.input {
+            Input::Back => "←",
+            Input::Exercise => "ctrl-r",
+            _ => "enter",
+        };
+        keys.push((key, button.label.clone()));
+    }
+    if usize::from(player.scroll) + 1 < player.layout.pages.len() {
+        keys[0].1 = say("more", "下一页");
+    }
+    if let Some(line) = player.typed_line() {
+        if !line.trim().is_empty() || !card.has_console {
+            keys = vec![("enter", say("send", "发送"))];
+        }
+        keys.push(("tab", say("complete", "补全")));
+        keys.push(("esc", say("close the console", "关闭控制台")));
+        return keys;
+    }
+    for block in &card.blocks {
+        match block {
+            Block::Choices { .. } => keys.insert(1, ("↑ ↓", say("choose", "选择"))),
+            Block::Dial { .. } => keys[1] = ("← →", say("turn", "调节")),
+            Block::Field { is_number: false, .. } => {
+                keys.push(("ctrl-u", say("clear the key", "清空")));
+                return keys;
+            }
+            _ => {}
+        }
+    }
+    if card.has_console {
+        keys.insert(1, (":", say("type a command", "输入命令")));
+    }
+    if player.model.playing {
+        keys.insert(1, ("space", say("pause", "暂停")));
+    } else if card.has_console || player.path.clock().is_playing() {
+        keys.insert(1, ("space", say("play", "播放")));
+    }
+    if !card.cue.blind {
+        keys.push(("tab", say("details", "详情")));
+    }
+    keys.push(("?", say("help", "帮助")));
+    keys.truncate(MAX_KEYS - 1);
+    keys.push(("q", say("leave", "离开")));
+    keys
+}
+
+pub(super) fn draw(player: &LessonPlayer, frame: &mut Frame<'_>) {
+    let (columns, height) = player.size;
+    let rows = player.layout.height.min(height);
+    let area = Rect::new(0, height - rows, columns, rows).intersection(frame.area());
+    if usize::from(area.height) <= FRAME_ROWS || area.width < 2 {
+        return;
+    }
+    clear(frame, area);
+    let mut put = |x: u16, y: u16, spans: &[(String, Ink)]| {
+        let spans = spans.iter().map(|(text, ink)| player.model.theme.span(text.clone(), *ink));
+        frame.buffer_mut().set_line(x, y, &spans.collect::<Line<'_>>(), area.width - x);
+    };
+
+    let card = &player.card;
+    let heading =
+        if card.heading.is_empty() { String::new() } else { format!(" {} ", card.heading) };
+    let progress = format!(" {}/{} ─", card.progress.0, card.progress.1);
+    let rest = usize::from(area.width).saturating_sub(1 + width(&heading) + width(&progress));
+    let rule = "─".repeat(rest) + &progress;
+    put(0, area.y, &[("─".into(), Ink::Faint), (heading, Ink::Accent), (rule, Ink::Faint)]);
+
+    for (y, row) in (area.y + 1..area.bottom() - 1).zip(player.layout.page(player.scroll)) {
+        put(1, y, &row.spans);
+    }
+
+    let mut spans = Vec::new();
+    for (key, what) in keys(player) {
+        spans.push((key.to_string(), Ink::Accent));
+        spans.push((format!(" {what}   "), Ink::Text));
+    }
+    put(1, area.bottom() - 1, &spans);
+}

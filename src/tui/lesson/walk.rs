@@ -1,0 +1,320 @@
+//! Plays a lesson as a learner would, and checks every screen on the way.
+
+use std::path::Path as FilePath;
+
+use ratatui::buffer::Buffer;
+use ratatui::crossterm::event::{Event, KeyCode, KeyEvent};
+use ratatui::{Frame, Terminal, backend::TestBackend};
+
+use super::wrap::width;
+use super::{LessonPlayer, Stage};
+use crate::base::{Dur, Lang};
+use crate::player::path::{Block, Input, Stop, solution_lines};
+use crate::scenario::Scenario;
+use crate::scenario::lesson::goal::are_met;
+use crate::tui::library::Library;
+use crate::tui::session::{AnyScreen, Session};
+use crate::tui::theme::Theme;
+use crate::tui::{Model, Msg, cast::settle, press, stage, update, view};
+use crate::world::plan::Step;
+
+/// No lesson needs this many presses of Enter.
+const MAX_PRESSES: usize = 1000;
+
+/// A screen of the walk.
+pub(crate) struct Shot {
+    /// What the screen shows, such as "text 3 at 5s".
+    pub name: String,
+    /// The screen in the first language and size.
+    pub buffer: Buffer,
+    /// What is missing or cut off, in any language or size.
+    pub flaws: Vec<String>,
+}
+
+pub(crate) struct Walk {
+    pub shots: Vec<Shot>,
+    /// Why a learner cannot get through.
+    pub obstacles: Vec<String>,
+}
+
+/// What to play, and how.
+#[derive(Clone, Copy)]
+pub(crate) struct Tour<'a> {
+    pub scenario: &'a Scenario,
+    pub file: &'a FilePath,
+    pub theme: Theme,
+    /// The lesson is played in the first language and size. Each screen is checked in all of them.
+    pub langs: &'a [Lang],
+    pub sizes: &'a [(u16, u16)],
+}
+
+struct Walker<'a> {
+    tour: Tour<'a>,
+    session: Session,
+    walk: Walk,
+}
+
+impl Tour<'_> {
+    /// Walks the lesson with Enter alone, except that it types the solution of the exercise. Then
+    /// visits the other values of the dial, the fixes that fail, the mistakes and the key moment.
+    pub fn walk(self) -> Walk {
+        let walk = Walk { shots: Vec::new(), obstacles: Vec::new() };
+        let mut walker = Walker { tour: self, session: self.session(), walk };
+        walker.main_path();
+        walker.session = self.session();
+        walker.detours();
+        walker.walk.shots.extend(self.key_moment());
+        walker.walk
+    }
+
+    /// Returns each language with each size. The first of both come last.
+    fn views(self) -> Vec<(Lang, (u16, u16))> {
+        let sizes = |&lang| self.sizes.iter().map(move |&size| (lang, size));
+        self.langs.iter().flat_map(sizes).rev().collect()
+    }
+
+    fn library(self) -> Library {
+        Library::new(self.langs[0], self.theme, None)
+    }
+
+    /// Returns a session that saves no progress.
+    fn session(self) -> Session {
+        let mut screen = self.library().screen(self.scenario, self.file, self.scenario.seed);
+        if let AnyScreen::Lesson(player) = &mut screen {
+            player.keeper = None;
+        }
+        let mut session = Session::new(screen, Box::new(self.library()));
+        session.update(Msg::Term(Event::Resize(self.sizes[0].0, self.sizes[0].1)));
+        session
+    }
+
+    /// Returns the stage at the moment of the lesson's picture, without a card.
+    pub fn key_moment(self) -> Option<Shot> {
+        let mut session = self.session();
+        let player = session.lesson()?;
+        let picture = player.lesson.picture.clone()?;
+        let staging = player.path.staging();
+        let mut pointers = staging.picture.clone();
+        if pointers.is_empty()
+            && let Some(i) = player.lesson.saying(picture.at)
+        {
+            pointers.clone_from(&staging.says[i]);
+        }
+        settle(&mut player.model);
+        player.follow_clock();
+        let at = player.time(picture.at);
+        let model = &mut player.model;
+        model.cue.pointers = pointers;
+        // A reserved row keeps the player from drawing its own keys.
+        model.reserved = (0, 1);
+        model.seek(at);
+        settle(model);
+        for key in picture.keys.chars() {
+            press(model, key);
+            settle(model);
+        }
+        let mut flaws = Vec::new();
+        let mut buffer = Buffer::default();
+        for (lang, size) in self.views() {
+            model.lang = lang;
+            update(model, Msg::Term(Event::Resize(size.0, size.1)));
+            settle(model);
+            buffer = render(size, |frame| view(model, frame));
+            flaws.extend(missing(model, &buffer).map(|flaw| located(&flaw, lang, size)));
+        }
+        let mut area = buffer.area;
+        area.height = lines(&buffer).iter().rposition(|line| !line.is_empty())? as u16 + 1;
+        buffer.resize(area);
+        Some(Shot { name: "the key moment".into(), buffer, flaws })
+    }
+}
+
+fn missing(model: &Model, screen: &Buffer) -> impl Iterator<Item = String> {
+    stage::missing(model, screen).into_iter().map(|what| format!("missing or cut off: {what}"))
+}
+
+fn located(flaw: &str, lang: Lang, (w, h): (u16, u16)) -> String {
+    format!("{w}x{h} {}: {flaw}", lang.name())
+}
+
+fn render(size: (u16, u16), draw: impl FnOnce(&mut Frame<'_>)) -> Buffer {
+    let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).expect("no terminal needed");
+    terminal.draw(draw).expect("no terminal needed");
+    terminal.backend().buffer().clone()
+}
+
+/// Returns the text of a screen.
+pub(crate) fn lines(buffer: &Buffer) -> Vec<String> {
+    let mut lines = Vec::new();
+    for y in 0..buffer.area.height {
+        let mut line = String::new();
+        let mut x = 0;
+        while x < buffer.area.width {
+            let symbol = buffer[(x, y)].symbol();
+            line += symbol;
+            x += width(symbol).max(1) as u16;
+        }
+        lines.push(line.trim_end().to_string());
+    }
+    lines
+}
+
+impl Walker<'_> {
+    fn player(&mut self) -> &mut LessonPlayer {
+        self.session.lesson().expect("the walk ends when the lesson closes")
+    }
+
+    fn settle(&mut self) {
+        while self.session.is_working() {
+            self.session.update(Msg::Work(100_000));
+        }
+        self.session.update(Msg::Present);
+    }
+
+    fn key(&mut self, code: KeyCode) {
+        self.session.update(Msg::Term(Event::Key(KeyEvent::from(code))));
+    }
+
+    /// Presses Enter, and again if that starts the run.
+    fn enter(&mut self) {
+        self.key(KeyCode::Enter);
+        if self.session.lesson().is_some_and(|player| player.path.clock().is_playing()) {
+            self.key(KeyCode::Enter);
+        }
+    }
+
+    fn main_path(&mut self) {
+        let order = self.player().lesson.order;
+        let has_next = self.player().path.has_next();
+        for _ in 0..MAX_PRESSES {
+            match self.session.lesson().map(|player| player.lesson.order) {
+                Some(current) if current == order => {}
+                next if next == has_next.then_some(order + 1) => return,
+                _ => return self.walk.obstacles.push("Enter leads to the wrong screen".into()),
+            }
+            self.look("");
+            if self.player().path.shows_solution() && self.player().card.has_console {
+                let solution = self.player().lesson.exercise.solution.clone();
+                self.try_steps(&solution, "the solution");
+                if !self.player().passed {
+                    let why = "the solution fails when it is typed into the console";
+                    return self.walk.obstacles.push(why.into());
+                }
+            }
+            self.enter();
+        }
+        self.walk.obstacles.push("Enter does not lead to the end".into());
+    }
+
+    /// Types steps into the console, and checks the exercise.
+    fn try_steps(&mut self, steps: &[Step], what: &str) {
+        for line in solution_lines(steps, self.player().path.staging().exercise.pause) {
+            self.settle();
+            for c in line.chars() {
+                self.key(KeyCode::Char(c));
+            }
+            self.key(KeyCode::Enter);
+            self.settle();
+            while self.session.is_moving() {
+                self.session.update(Msg::Tick(Dur::ms(500)));
+                self.settle();
+            }
+        }
+        self.look(&format!(", after typing {what}"));
+        while self.player().card.has_console {
+            self.enter();
+        }
+        self.look(&format!(", the result of {what}"));
+    }
+
+    fn skip_to(&mut self, stop: Stop) {
+        let player = self.player();
+        player.path.visit(stop);
+        player.restart_motion();
+        player.refresh();
+    }
+
+    fn choose(&mut self, input: Input) {
+        let player = self.player();
+        player.press(input);
+        if player.path.clock().is_playing() {
+            player.press(Input::Enter);
+        }
+        player.follow_clock();
+    }
+
+    fn detours(&mut self) {
+        let staging = self.player().path.staging().clone();
+        let s = self.tour.scenario;
+        if let Some(dial) = &staging.dial {
+            self.skip_to(Stop::Dial);
+            for notch in (0..dial.notches.len()).filter(|notch| *notch != dial.start) {
+                self.choose(Input::Turn(notch));
+                self.look(&format!(", value {}", notch + 1));
+            }
+        }
+        for (i, bug) in staging.bugs.iter().enumerate() {
+            self.skip_to(Stop::Bug(i));
+            self.choose(Input::Enter);
+            for (position, version) in bug.order(s.seed).into_iter().enumerate() {
+                let has_choices = |block: &Block| matches!(block, Block::Choices { .. });
+                if !self.player().card.blocks.iter().any(has_choices) {
+                    self.choose(Input::Enter);
+                }
+                if !are_met(&bug.run(version, &s.plan, s.seed)) {
+                    self.choose(Input::Choose(position));
+                    self.look(&format!(", fix {version} of the file"));
+                }
+            }
+        }
+        for (i, mistake) in staging.exercise.mistakes.iter().enumerate() {
+            let what = format!("mistake {}", i + 1);
+            self.choose(Input::Exercise);
+            self.try_steps(&mistake.steps, &what);
+            if self.player().stage != Stage::Advice {
+                self.walk
+                    .obstacles
+                    .push(format!("{what} passes when it is typed into the console"));
+            } else if self.player().path.mistake().is_none() {
+                self.walk.obstacles.push(format!("{what} is not recognised when it is typed"));
+            }
+        }
+    }
+
+    /// Checks the screen in all languages and sizes, and records it.
+    fn look(&mut self, detail: &str) {
+        let mut flaws = Vec::new();
+        let mut buffer = Buffer::default();
+        for (lang, (w, h)) in self.tour.views() {
+            self.player().lang = lang;
+            self.player().model.lang = lang;
+            self.session.update(Msg::Term(Event::Resize(w, h)));
+            self.settle();
+            buffer = render((w, h), |frame| self.session.draw(frame));
+            let player = self.player();
+            let mut found: Vec<String> = missing(&player.model, &buffer).collect();
+            if player.layout.pages.len() > 1 && player.stage != Stage::Summary {
+                found.push("the card is too long for the panel".into());
+            }
+            if player.layout.has_folded_code {
+                found.push("a line of the script is too long".into());
+            }
+            flaws.extend(found.iter().map(|flaw| located(flaw, lang, (w, h))));
+        }
+        let player = self.player();
+        let name = match player.path.stop() {
+            Stop::Goal => "the goal".into(),
+            Stop::Say(i) => format!("text {} at {}", i + 1, player.lesson.says[i].at),
+            Stop::Ask(i) => format!("question {}", i + 1),
+            Stop::Answer(i) => format!("answer {}", i + 1),
+            Stop::Keys => "the keys".into(),
+            Stop::Dial => "the dial".into(),
+            Stop::Bug(i) => format!("bug {}", i + 1),
+            Stop::Exercise => "the exercise".into(),
+            Stop::Summary => "the summary".into(),
+            Stop::Notes => "the notes".into(),
+            Stop::Commands => "the commands".into(),
+        };
+        self.walk.shots.push(Shot { name: name + detail, buffer, flaws });
+    }
+}
