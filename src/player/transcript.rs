@@ -10,7 +10,7 @@ use crate::params::{ignored_in_command, without_effect};
 use crate::redis::{Addr, tools::cli::no_connection};
 use crate::resp::Value;
 use crate::trace::{Event, Fact, FactId, HostId};
-use crate::world::{World, plan::Action, timeline::Timeline};
+use crate::world::{World, files, plan::Action, timeline::Timeline};
 
 const NO_ANSWER: Localized = localized("(no answer yet)", "（还没有响应）");
 const STILL_RUNS: Localized = localized("(still running)", "（还在运行）");
@@ -203,12 +203,12 @@ impl<'a> Reader<'a> {
             let to = self.name_of(hop.to);
             exchange.notes.push(REDIRECTED.with(self.lang, &[&from, &hop.error, &to]));
         }
-        let ends_with = |start| tool.output().last().is_some_and(|line| line.starts_with(start));
+        let is_error = tool.output().last().is_some_and(|line| line.starts_with("(error) "));
         exchange.outcome = match tool.exit_code() {
             None if tool.is_listening() => Outcome::Done,
             None => Outcome::Pending,
-            Some(0) if !ends_with("(error) ") => Outcome::Done,
-            Some(_) if ends_with("Could not connect") => Outcome::Refused,
+            Some(0) if !is_error => Outcome::Done,
+            Some(_) if tool.was_refused() => Outcome::Refused,
             Some(_) => Outcome::Failed,
         };
         if exchange.outcome == Outcome::Pending {
@@ -223,8 +223,7 @@ impl<'a> Reader<'a> {
     fn copy(&mut self, from: &str, to: &str, exchange: &mut Exchange) {
         let copied = self.claim(exchange.at, |e| matches!(e.fact, Fact::FileCopied { .. }));
         if copied.is_some_and(|(_, e)| matches!(e.fact, Fact::FileCopied { found: false, .. })) {
-            let program = if to.is_empty() { "rm" } else { "cp" };
-            exchange.reply.push(format!("{program}: {from}: No such file or directory").into());
+            exchange.reply.push(files::not_found(from, to).into());
             exchange.outcome = Outcome::Failed;
         }
     }
@@ -233,5 +232,61 @@ impl<'a> Reader<'a> {
     fn name_of(&self, addr: Addr) -> String {
         let host = self.world.host_at(addr);
         host.map_or_else(|| addr.to_string(), |host| self.world.names.host_name(host).to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::base::Dur;
+    use crate::trace::Level;
+
+    const SCENARIO: &str = "title = 'Steps'\nend = '9s'\n[replication]\nreplicas = 1\n\
+        [[step]]\nat = '1s'\ndo.command = { node = 'n1', run = 'SET a \"b c\"' }\n\
+        [[step]]\nat = '1s'\ndo.command = { node = 'n1', run = 'INCR a' }\n\
+        [[step]]\nat = '2s'\ndo.command = { node = 'n1', run = 'BLPOP list 2' }\n\
+        [[step]]\nat = '2s'\ndo.redis-cli.run = '-p 7000 GET a'\n\
+        [[step]]\nat = '5s'\ndo.kill = 'n2'\n\
+        [[step]]\nat = '6s'\ndo.command = { node = 'n2', run = 'PING' }\n\
+        [[step]]\nat = '6s'\ndo.remove = ['/backup/none']\n";
+
+    fn summary(timeline: &Timeline) -> Vec<String> {
+        let line = |e: Exchange| {
+            let who = if e.by_user { "user" } else { "step" };
+            let reply = e.reply.first().map_or("", |line| line);
+            format!("{who} {:?} {}: {reply}", e.outcome, e.command)
+        };
+        exchanges(timeline, Lang::En).into_iter().map(line).collect()
+    }
+
+    #[test]
+    fn lists_the_commands_up_to_now_with_their_results() {
+        let scenario = crate::scenario::parse("steps", SCENARIO, Path::new("")).expect("valid");
+        let mut timeline = Timeline::spaced(scenario.plan, 1, Level::Headline, 20);
+        assert!(timeline.run_until_formed());
+        let formed = timeline.now();
+        timeline.seek(formed + Dur::secs(7));
+        timeline.act(Action::Kill { node: "n1".into() });
+        let all = summary(&timeline);
+        assert_eq!(
+            all,
+            [
+                "step Done n1> SET a \"b c\": OK",
+                "step Failed n1> INCR a: (error) ERR value is not an integer or out of range",
+                "step Done n1> BLPOP list 2: (nil)",
+                "step Done redis-cli -p 7000 GET a: \"b c\"",
+                "step Refused n2> PING: Could not connect to Redis at 127.0.0.1:7001: Connection \
+                 refused",
+                "step Failed rm /backup/none: rm: /backup/none: No such file or directory",
+                "user Done kill n1: ",
+            ]
+        );
+        timeline.seek(formed + Dur::secs(3));
+        let earlier = summary(&timeline);
+        assert_eq!((earlier.len(), earlier[2].as_str()), (4, "step Pending n1> BLPOP list 2: "));
+        timeline.seek(formed + Dur::secs(8));
+        assert_eq!(summary(&timeline), all);
     }
 }

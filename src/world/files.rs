@@ -9,6 +9,12 @@ use crate::trace::HostId;
 /// The folder with a node's append-only files. It can be removed, but not copied.
 pub(crate) const AOF_DIR: &str = "appendonlydir";
 
+/// Returns what `cp`, or `rm` if `to` is empty, prints if its file is missing.
+pub(crate) fn not_found(from: &str, to: &str) -> String {
+    let program = if to.is_empty() { "rm" } else { "cp" };
+    format!("{program}: {from}: No such file or directory")
+}
+
 impl World {
     /// Returns `None` if there is no such file, or if a glob pattern matches more than one.
     pub(crate) fn file(&self, name: &str) -> Option<File> {

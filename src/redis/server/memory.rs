@@ -20,7 +20,7 @@ impl Server {
 
     /// Returns whether the server is over its limit and may not evict keys.
     ///
-    /// redis: performEvictions, isSafeToPerformEvictions, getMaxmemoryState @7.0.15
+    /// redis: processCommand @7.0.15
     /// deviates: keys are never evicted, so policies other than noeviction set no limit. Memory is
     /// counted as in INFO, without overhead. Replicas always ignore the limit.
     pub fn is_out_of_memory(&self) -> bool {

@@ -80,7 +80,7 @@ fn two_columns(keys: usize, signs: usize) -> usize {
     (keys + signs).div_ceil(2).max(signs)
 }
 
-/// Draws the help: its first page at position 0, then all keys by group and a legend of the symbols.
+/// Draws the help: its first page at position 0, then all keys and a legend of the symbols.
 pub fn help(m: &Model, frame: &mut Frame<'_>, all: Rect, position: u16) {
     let Some(skip) = position.checked_sub(1) else { return first_page(m, frame, all) };
     let two = all.width >= WIDE;

@@ -527,15 +527,30 @@ fn health(
     let (slots_pfail, slots_fail) = (count(SlotState::Suspected), count(SlotState::Failed));
     let slots_assigned = SLOTS - count(SlotState::Unassigned);
     let counts = [
-        (slots_fail, localized("the owner of {0} slots is down", "{0} 个槽的负责节点已下线")),
-        (SLOTS - slots_assigned, localized("{0} slots have no owner", "{0} 个槽没有负责节点")),
+        (
+            slots_fail,
+            localized("the owner of 1 slot is down", "1 个槽的负责节点已下线"),
+            localized("the owner of {0} slots is down", "{0} 个槽的负责节点已下线"),
+        ),
+        (
+            SLOTS - slots_assigned,
+            localized("1 slot has no owner", "1 个槽没有负责节点"),
+            localized("{0} slots have no owner", "{0} 个槽没有负责节点"),
+        ),
         (
             slots_pfail,
+            localized("the owner of 1 slot is suspected", "1 个槽的负责节点疑似下线"),
             localized("the owner of {0} slots is suspected", "{0} 个槽的负责节点疑似下线"),
         ),
     ];
     let mut issues = Vec::from_iter((!state_ok).then_some(not_ok));
-    issues.extend(counts.iter().filter(|(n, _)| *n > 0).map(|(n, text)| text.with(lang, &[n])));
+    for (count, one, many) in counts {
+        match count {
+            0 => {}
+            1 => issues.push(one.get(lang).into()),
+            _ => issues.push(many.with(lang, &[&count])),
+        }
+    }
     let level = if !state_ok || slots_fail > 0 {
         HealthLevel::Unhealthy
     } else if slots_assigned < SLOTS {

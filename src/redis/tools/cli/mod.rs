@@ -136,6 +136,11 @@ impl Admin {
     pub fn is_listening(&self) -> bool {
         self.tool.listens
     }
+    /// Returns whether redis-cli has given up because it could not connect.
+    pub fn was_refused(&self) -> bool {
+        let last = self.output().last();
+        self.exit == Some(1) && last.is_some_and(|line| line.starts_with("Could not connect"))
+    }
     /// Returns the redirections that `-c` has followed so far.
     pub fn redirects(&self) -> &[Redirect] {
         &self.tool.redirects
