@@ -211,9 +211,9 @@ fn printed(words: &[&str]) -> String {
 
 #[test]
 fn the_pictures_of_the_readme_are_up_to_date() {
+    let kill = "export sandbox --animation - --at 4s --keys K --until 15s --size 100x30 --frames 5";
+    page("book/src/images/failover.svg", &printed(&kill.split(' ').collect::<Vec<_>>()));
     let file = "scenarios/cluster/chapter-cluster.toml";
-    let svg = printed(&["play", file, "--picture", "-", "--at", "28s", "--size", "120x36"]);
-    page("book/src/images/failover.svg", &svg);
     let size = ["--size", "110x32", "--speed", "2", "--frames", "4"];
     let cast = printed(
         &[&["shot", file, "--cast", "-", "--at", "4s", "--until", "26s"], &size[..]].concat(),

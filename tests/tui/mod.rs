@@ -12,6 +12,7 @@ mod outputs;
 mod sandbox;
 mod screen;
 mod session;
+mod stage;
 mod story;
 mod terminal;
 mod vocabulary;

@@ -315,10 +315,16 @@ impl Scene<'_> {
     }
 
     fn redirection_line(&self, node: usize) -> Option<Phrase> {
-        let bounce = self.bounces().into_iter().find(|bounce| bounce.from == node)?;
-        let forms = [localized("{0}: ask {1}", "{0}：去找 {1}")];
-        let phrase = self.phrase(&forms, &[&bounce.word, &self.name(bounce.to)], Ink::Warn);
-        Some(phrase.or(bounce.word))
+        let bounces = self.bounces();
+        if let Some(bounce) = bounces.iter().find(|bounce| bounce.from == node) {
+            let forms = [localized("{0}: go to {1}", "{0}：去找 {1}")];
+            let phrase = self.phrase(&forms, &[&bounce.word, &self.name(bounce.to)], Ink::Warn);
+            return Some(phrase.or(bounce.word));
+        }
+        let forms =
+            [localized("gets the second try", "收到重发的请求"), localized("2nd try", "重发")];
+        let is_asked_again = bounces.iter().any(|bounce| bounce.to == node && bounce.is_retried);
+        is_asked_again.then(|| self.phrase(&forms, &[], Ink::Good))
     }
 
     // ---- sentinels ------------------------------------------------------------------------------

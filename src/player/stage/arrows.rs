@@ -22,7 +22,7 @@ pub(super) struct Bounce {
     pub word: &'static str,
     at: SimTime,
     /// Whether the client has sent the request again.
-    is_retried: bool,
+    pub is_retried: bool,
 }
 
 fn arrow(from: usize, to: usize, kind: ArrowKind, ink: Ink) -> Arrow {
@@ -190,12 +190,7 @@ impl Scene<'_> {
         let mut arrows = Vec::new();
         for bounce in &bounces {
             let mut first = message(bounce.client, bounce.from, bounce.word, Ink::Warn);
-            let mut second = message(
-                bounce.client,
-                bounce.to,
-                self.say(localized("2 again", "2 重发"), &[]),
-                Ink::Good,
-            );
+            let mut second = message(bounce.client, bounce.to, "2", Ink::Good);
             let way = (self.now().since(bounce.at).0 * u64::from(WHOLE) / FLOW.0) as u32;
             match way / WHOLE {
                 0 => first.way = Some(way),
@@ -270,7 +265,8 @@ impl Scene<'_> {
                 is(*to, read.host) && is(*from, sent.host)
             }
             (Fact::FailQuorum { node: failed, .. }, Fact::FailMessage { from, node }) => {
-                node == failed && is(*from, sent.host)
+                // Every node is told, but arrows to all of them would hide the picture.
+                node == failed && is(*from, sent.host) && self.is_master(read.host.index())
             }
             _ => false,
         }

@@ -43,7 +43,10 @@ impl Scene<'_> {
         let writes = self.writes_figure(at_risk, cue.has(&Pointer::Writes));
         let meters = self.meters(cue);
         let checklist = if cue.pointers.is_empty() { self.checklist() } else { None };
-        if self.is_cluster() {
+        let has_lost = self.accounts.at(self.now()).is_some_and(|ledger| ledger.lost > 0);
+        if has_lost || at_risk.total() > 0 {
+            figures.extend(writes.into_iter().chain(meters).chain(checklist));
+        } else if self.is_cluster() {
             figures.extend(checklist.into_iter().chain(writes).chain(meters));
         } else {
             figures.extend(meters.into_iter().chain(checklist).chain(writes));

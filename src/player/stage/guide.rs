@@ -130,12 +130,12 @@ impl Scene<'_> {
     fn introduction(&self) -> String {
         let text = if self.is_cluster() {
             localized(
-                "A simulated Redis Cluster: masters (●) share the slots, replicas (○) copy them.",
+                "A simulated Redis Cluster. Masters ● share the slots, replicas ○ copy them.",
                 "模拟的 Redis Cluster：主节点（●）分担所有槽，从节点（○）复制主节点。",
             )
         } else if self.world.plan.has_sentinels() {
             localized(
-                "Simulated Redis Sentinel: sentinels (◇) watch a master (●) and its replicas (○).",
+                "Simulated Redis Sentinel. Sentinels ◇ watch a master ● and its replicas ○.",
                 "模拟的 Redis Sentinel：哨兵（◇）监控主节点（●）和它的从节点（○）。",
             )
         } else {

@@ -85,7 +85,10 @@ impl Scene<'_> {
             let label = self.phrase(&[localized("{0} refuses", "{0} 拒绝")], &[&name], Ink::Bad);
             (Fill::Unserved, label.or(format!("✗ {name}")))
         } else if let Some(rival) = self.rival(owner, run.first) {
-            let forms = [localized("{0} and {1}!", "{0} 和 {1}！")];
+            let forms = [
+                localized("{0}, but {1} claims them too", "{0}，但 {1} 也在认领"),
+                localized("{0} or {1}?", "{0} 还是 {1}？"),
+            ];
             let label = self.phrase(&forms, &[&name, &self.name(rival)], self.colour(owner));
             (Fill::Served, label.or(name))
         } else {

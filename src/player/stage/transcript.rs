@@ -12,8 +12,7 @@ const MAX_LINES: usize = 300;
 impl Scene<'_> {
     pub(super) fn transcript(&self, cue: &Cue) -> Vec<Exchange> {
         let mut all = exchanges(self.timeline, self.lang);
-        // The picture shows the user's faults, and a blind stage hides what the scenario does.
-        all.retain(|exchange| if cue.blind { exchange.by_user } else { !is_fault(exchange) });
+        all.retain(|exchange| exchange.by_user || !cue.blind);
         let first = all.len().saturating_sub(MAX_EXCHANGES);
         let mut shown: Vec<Exchange> = all[first..].iter().map(exchange).collect();
         if let Some(latest) = shown.last_mut() {
@@ -25,10 +24,6 @@ impl Scene<'_> {
         }
         shown
     }
-}
-
-fn is_fault(exchange: &transcript::Exchange) -> bool {
-    exchange.host.is_none() && exchange.reply.is_empty() && !exchange.command.starts_with("copy")
 }
 
 fn exchange(exchange: &transcript::Exchange) -> Exchange {

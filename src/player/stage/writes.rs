@@ -45,6 +45,10 @@ impl AtRisk {
         self.by_master.get(&master).map_or(0, WriteSet::len)
     }
 
+    pub fn total(&self) -> u64 {
+        self.by_master.values().map(WriteSet::len).sum()
+    }
+
     fn contains(&self, client: HostId, key: u32, number: u32) -> bool {
         self.by_master.values().any(|writes| writes.contains(client, key, number))
     }
@@ -257,7 +261,7 @@ impl Scene<'_> {
             }
         }
         if text.is_empty() && !strip.counts.is_empty() {
-            text.push(self.span(localized("all OK", "全部成功"), &[], Ink::Faint));
+            text.push(self.span(localized("no errors", "没有错误"), &[], Ink::Faint));
         }
         Row { label: strip.label, gauge: Some(Gauge::Bar(segments)), text }
     }

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use super::route::Board;
 use super::{Canvas, actor, columns, wall};
 use crate::base::localized;
-use crate::player::stage::{Actor, ArrowKind, Stage};
+use crate::player::stage::{Actor, Arrow, ArrowKind, Stage};
 use crate::tui::{model::Model, theme::Ink};
 
 /// The columns between two boxes: one for a wall, and one on each side of it.
@@ -82,6 +82,8 @@ impl Cast {
     /// Returns `None` if the boxes would be too narrow.
     fn boxes(stage: &Stage, room: Rect, size: Size) -> Option<Cast> {
         let mut places = Vec::new();
+        let has_boxes = stage.clients.iter().any(|client| !client.lines.is_empty());
+        let size = Size { client: if has_boxes { size.client } else { 1 }, ..size };
         let client_rows = if stage.clients.is_empty() { 0 } else { size.client + size.lane };
         let top = Rect { y: room.y + client_rows, height: size.top, ..room };
         match &stage.shards[..] {
@@ -149,6 +151,16 @@ impl Cast {
             board.build_wall(wall::cells(wall, self));
         }
         let mut order: Vec<usize> = (0..stage.arrows.len()).collect();
+        // A command or a redirection needs the lane below the clients.
+        let is_request = |arrow: &Arrow| {
+            arrow.kind == ArrowKind::Message && stage.clients.iter().any(|c| c.host == arrow.from)
+        };
+        let traffic = stage.arrows.iter().filter(|arrow| arrow.kind == ArrowKind::Traffic);
+        if traffic.count() > 1 && stage.arrows.iter().any(is_request) {
+            order.retain(|&index| {
+                stage.arrows[index].lit || stage.arrows[index].kind != ArrowKind::Traffic
+            });
+        }
         order.sort_by_key(|&index| match stage.arrows[index].kind {
             ArrowKind::Replication => 0,
             ArrowKind::Traffic => 1,
@@ -258,6 +270,9 @@ fn clients(stage: &Stage, heads: &[Place], row: Rect) -> Vec<Place> {
     let mut places = Vec::new();
     for (spot, guests) in spots.into_iter().zip(guests) {
         for (client, cell) in guests.iter().zip(cells(spot, guests.len())) {
+            // A client with nothing to say needs no box.
+            let height = if client.lines.is_empty() { 1 } else { cell.height };
+            let cell = Rect { y: cell.y + (cell.height - height) / 2, height, ..cell };
             places.push(Place {
                 host: client.host,
                 area: centred(cell, actor::client_width(client, cell)),

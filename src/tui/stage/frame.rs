@@ -75,7 +75,7 @@ pub(super) fn guide(m: &Model, canvas: &mut Canvas<'_>, area: Rect) {
 
 fn sentences(m: &Model) -> Vec<Span> {
     if let Some(said) = m.narration() {
-        return vec![Span::new(said, Ink::Voice)];
+        return vec![Span::new(said.replace('`', ""), Ink::Voice)];
     }
     let scene = m.scene();
     if scene.situation == Situation::Healthy && !m.is_sandbox() {

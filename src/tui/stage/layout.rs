@@ -78,7 +78,10 @@ fn note_lines(m: &Model, stage: &Stage, area: Rect, is_tight: bool) -> Vec<Line>
     let exchanges = &stage.transcript;
     let latest = transcript::latest_rows(exchanges, area.width, is_tight);
     let is_console = m.panel == Panel::Console;
-    let for_transcript = if is_console { latest } else { latest.min(LATEST_COMMAND) };
+    // A fault has no reply, and the picture shows it anyway.
+    let has_reply = exchanges.last().is_some_and(|exchange| !exchange.reply.is_empty());
+    let ordinary = if has_reply { latest.min(LATEST_COMMAND) } else { 0 };
+    let for_transcript = if is_console { latest } else { ordinary };
     let for_transcript =
         for_transcript.max(transcript::least_rows(exchanges, area.width, is_tight));
     let gap = usize::from(!is_tight && for_transcript > 0);

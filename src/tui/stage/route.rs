@@ -13,15 +13,16 @@ use crate::player::stage::{Arrow, ArrowKind, WHOLE};
 use crate::tui::theme::Ink;
 
 /// The costs of a way.
-const ACROSS: u32 = 2;
-const DOWN: u32 = 4;
-const TURN: u32 = 12;
-const CROSSING: u32 = 6;
-const OVERLAP: u32 = 14;
-const FOREIGN_END: u32 = 120;
-const ALONG_WALL: u32 = 40;
+const ACROSS: u32 = 4;
+const DOWN: u32 = 8;
+const TURN: u32 = 30;
+const CROSSING: u32 = 10;
+const OVERLAP: u32 = 28;
+const FOREIGN_END: u32 = 240;
+/// For a cell of the wall, or with the head of another arrow.
+const OBSTACLE: u32 = 80;
 /// For each column between the end of a link and the middle of its box.
-const OFF_CENTRE: u32 = 3;
+const OFF_CENTRE: u32 = 6;
 
 /// See [`junction`].
 const LIGHT: &str = "─│─╰││╭├─╯─┴╮┤┬┼";
@@ -67,8 +68,7 @@ struct Cell {
     is_wall: bool,
     /// The arrows that pass, each with the directions of its line.
     arrows: Vec<(usize, u8)>,
-    /// Whether an arrow begins or ends here.
-    is_end: bool,
+    has_head: bool,
 }
 
 /// The cells of an arrow, from its source to its target.
@@ -85,11 +85,13 @@ pub(super) struct Board {
     ways: Vec<Way>,
 }
 
-/// Whether two arrows may share their cells: the links of one host, or the same message from or to
-/// one host.
+/// Whether two arrows may share their cells: they say the same, and have one end in common.
 fn are_kin(a: &Arrow, b: &Arrow) -> bool {
-    let is_message = a.kind == ArrowKind::Message;
-    a.kind == b.kind && a.label == b.label && (a.from == b.from || is_message && a.to == b.to)
+    a.kind == b.kind && a.label == b.label && (a.from == b.from || a.to == b.to)
+}
+
+fn ink(arrow: &Arrow) -> Ink {
+    if arrow.lit { Ink::Voice } else { arrow.ink }
 }
 
 impl Board {
@@ -149,9 +151,18 @@ impl Board {
     // ---- finding a way --------------------------------------------------------------------------
 
     /// Returns the free cells beside a box, each with the direction away from it and a cost.
-    fn ports(&self, arrows: &[Arrow], arrow: &Arrow, host: Rect) -> Vec<(Position, Heading, u32)> {
+    fn ports(
+        &self,
+        arrows: &[Arrow],
+        arrow: &Arrow,
+        host: Rect,
+        partner: Rect,
+    ) -> Vec<(Position, Heading, u32)> {
         let corner = u16::from(host.height > 1);
         let middle = host.x + host.width / 2;
+        // Links use the middle of a box, so a message keeps to the side that faces its partner.
+        let aside = if arrow.kind > ArrowKind::Replication { host.width / 4 * corner } else { 0 };
+        let middle = if partner.right() <= host.x { middle - aside } else { middle + aside };
         let mut edges = Vec::new();
         for x in host.x + corner..host.right() - corner {
             let cost = u32::from(x.abs_diff(middle)) * OFF_CENTRE;
@@ -161,7 +172,7 @@ impl Board {
         // Between two boxes side by side, there is no room for a label.
         if arrow.label.is_empty() || host.height == 1 {
             let y = host.y + (host.height - 1) / 2;
-            let cost = u32::from(host.width / 2) * OFF_CENTRE;
+            let cost = u32::from(host.width / 2 * corner) * OFF_CENTRE;
             edges.push((Position { x: host.x, y }, Heading::Left, cost));
             edges.push((Position { x: host.right() - 1, y }, Heading::Right, cost));
         }
@@ -182,29 +193,29 @@ impl Board {
         let mut cost = if heading.is_vertical() { DOWN } else { ACROSS };
         for &(other, arms) in &cell.arrows {
             if are_kin(arrow, &arrows[other]) {
-                return cost / 2;
+                return cost * 3 / 4;
             }
             let is_parallel = arms & (heading.bit() | heading.opposite().bit()) != 0;
-            cost += if is_parallel || cell.is_end { OVERLAP } else { CROSSING };
+            cost += if is_parallel { OVERLAP } else { CROSSING };
         }
-        cost + if cell.is_wall { ALONG_WALL } else { 0 }
+        cost + if cell.is_wall || cell.has_head { OBSTACLE } else { 0 }
     }
 
     /// Finds a way for the arrow at `index`, if there is one.
     pub fn route(&mut self, arrows: &[Arrow], index: usize, from: Rect, to: Rect) {
         let arrow = &arrows[index];
-        let goals = self.ports(arrows, arrow, to);
+        let goals = self.ports(arrows, arrow, to, from);
         let state = |at: Position, heading: Heading| self.index(at) * 4 + heading as usize;
         // A lower bound on the rest of the way, which keeps the search near the straight line.
         let rest = |at: Position| {
             let across = to.x.saturating_sub(at.x + 1) + at.x.saturating_sub(to.right());
             let down = to.y.saturating_sub(at.y + 1) + at.y.saturating_sub(to.bottom());
-            (u32::from(across) * ACROSS + u32::from(down) * DOWN) / 2
+            (u32::from(across) * ACROSS + u32::from(down) * DOWN) * 3 / 4
         };
         let mut came_from: Vec<Option<Option<(Position, Heading)>>> =
             vec![None; self.cells.len() * 4];
         let mut open = BinaryHeap::new();
-        for (at, heading, cost) in self.ports(arrows, arrow, from) {
+        for (at, heading, cost) in self.ports(arrows, arrow, from, to) {
             let cost = cost + self.cost(arrows, arrow, at, heading);
             open.push(Reverse((cost + rest(at), cost, (at.y, at.x), heading, None)));
         }
@@ -245,16 +256,17 @@ impl Board {
             |&(at, heading): &(Position, Heading)| came_from[state(at, heading)].flatten();
         let steps: Vec<(Position, Heading)> =
             std::iter::successors(Some((at, heading)), earlier).collect();
-        self.lay(index, &steps, head);
+        // A broken arrow ends at the wall.
+        let wall = steps.iter().rposition(|(at, _)| arrow.broken && self.is_wall(*at));
+        self.lay(index, &steps[wall.unwrap_or(0)..], head);
     }
 
     /// Records a way. `steps` lead from its end back to its beginning.
     fn lay(&mut self, arrow: usize, steps: &[(Position, Heading)], head: Heading) {
+        self.cell_mut(steps[0].0).has_head = true;
         let mut leaving = head;
-        for (index, &(at, entering)) in steps.iter().enumerate() {
-            let cell = self.cell_mut(at);
-            cell.arrows.push((arrow, leaving.bit() | entering.opposite().bit()));
-            cell.is_end |= index == 0 || index + 1 == steps.len();
+        for &(at, entering) in steps {
+            self.cell_mut(at).arrows.push((arrow, leaving.bit() | entering.opposite().bit()));
             leaving = entering;
         }
         let cells = steps.iter().rev().map(|(at, _)| *at).collect();
@@ -264,34 +276,21 @@ impl Board {
     // ---- drawing --------------------------------------------------------------------------------
 
     pub fn draw(&self, arrows: &[Arrow], canvas: &mut Canvas<'_>) {
-        let ink = |arrow: &Arrow| if arrow.lit { Ink::Voice } else { arrow.ink };
         let mut ways: Vec<&Way> = self.ways.iter().collect();
         ways.sort_by_key(|way| {
             let arrow = &arrows[way.arrow];
-            (arrow.lit, arrow.kind, !arrow.broken)
+            (arrow.lit, arrow.kind, &arrow.label, arrow.from, !arrow.broken)
         });
-        for way in &ways {
-            let arrow = &arrows[way.arrow];
-            for &at in way.cells.iter().filter(|at| !self.is_wall(**at)) {
-                let passing = self.cell(at).arrows.iter();
-                let kin = passing.filter(|(other, _)| are_kin(arrow, &arrows[*other]));
-                let arms = kin.fold(0, |all, (_, arms)| all | arms);
-                let signs = if arrow.broken { DASHED } else { LIGHT };
-                canvas.sign(at.x, at.y, junction(arms, signs), ink(arrow));
+        // Each arrow covers those before it, except for the heads of its kin.
+        for kin in ways.chunk_by(|a, b| are_kin(&arrows[a.arrow], &arrows[b.arrow])) {
+            for way in kin {
+                self.draw_line(arrows, way, canvas);
             }
-        }
-        for way in &ways {
-            let arrow = &arrows[way.arrow];
-            let Some((end, before)) = way.cells.split_last() else { continue };
-            if let Some(done) = arrow.way.filter(|_| !before.is_empty()) {
-                let at = before[(done.min(WHOLE - 1) as usize * before.len()) / WHOLE as usize];
-                let sign = if arrow.kind == ArrowKind::Message { '●' } else { '•' };
-                canvas.sign(at.x, at.y, sign, ink(arrow));
-            }
-            canvas.sign(end.x, end.y, way.head.head(), ink(arrow));
-            if arrow.broken {
-                let at = way.cells.iter().find(|at| self.is_wall(**at)).unwrap_or(end);
-                canvas.sign(at.x, at.y, '╳', ink(arrow));
+            for way in kin {
+                let arrow = &arrows[way.arrow];
+                let Some(end) = way.cells.last() else { continue };
+                let head = if arrow.broken { '╳' } else { way.head.head() };
+                canvas.sign(end.x, end.y, head, ink(arrow));
             }
         }
         let mut labels: Vec<(Rect, &Arrow)> = Vec::new();
@@ -301,15 +300,37 @@ impl Board {
                 continue;
             }
             let is_free = |area: &Rect| labels.iter().all(|(other, _)| !other.intersects(*area));
-            if let Some(area) = self.label_places(way, columns(&arrow.label) + 2).find(is_free) {
+            if let Some(area) =
+                self.label_places(arrows, way, columns(&arrow.label) + 2).find(is_free)
+            {
                 canvas.label(area.x, area.y, &format!(" {} ", arrow.label), arrow.ink, arrow.lit);
                 labels.push((area, arrow));
             }
         }
     }
 
+    /// Draws the line of an arrow, and the dot that travels along it.
+    fn draw_line(&self, arrows: &[Arrow], way: &Way, canvas: &mut Canvas<'_>) {
+        let arrow = &arrows[way.arrow];
+        let dot = arrow.way.map(|done| done as usize * way.cells.len() / WHOLE as usize);
+        for (index, &at) in way.cells.iter().enumerate() {
+            let passing = self.cell(at).arrows.iter();
+            let kin = passing.filter(|(other, _)| are_kin(arrow, &arrows[*other]));
+            let arms = kin.fold(0, |all, (_, arms)| all | arms);
+            let line = junction(arms, if arrow.broken { DASHED } else { LIGHT });
+            let sign = match line {
+                _ if dot == Some(index) && arrow.kind == ArrowKind::Message => '●',
+                '─' if dot == Some(index) => '•',
+                line => line,
+            };
+            if !self.is_wall(at) {
+                canvas.sign(at.x, at.y, sign, ink(arrow));
+            }
+        }
+    }
+
     /// Returns places for a label: on the way if it has a long enough straight, or else beside it.
-    fn label_places(&self, way: &Way, width: u16) -> impl Iterator<Item = Rect> {
+    fn label_places(&self, arrows: &[Arrow], way: &Way, width: u16) -> impl Iterator<Item = Rect> {
         let mut places = Vec::new();
         let mut straights: Vec<&[Position]> = way.cells.chunk_by(|a, b| a.y == b.y).collect();
         straights.sort_by_key(|straight| Reverse(straight.len()));
@@ -329,7 +350,11 @@ impl Board {
             let is_usable = |at: Position| {
                 let cell = self.cell(at);
                 let is_free = *index < on_the_way || cell.arrows.is_empty();
-                is_free && !cell.is_box && !cell.is_wall && !cell.is_end
+                let is_end = self.ways.iter().any(|other| {
+                    let is_over_it = arrows[other.arrow].kind >= arrows[way.arrow].kind;
+                    is_over_it && [other.cells.first(), other.cells.last()].contains(&Some(&at))
+                });
+                is_free && !cell.is_box && !cell.is_wall && !is_end
             };
             self.area.intersection(*area) == *area && area.positions().all(is_usable)
         };

@@ -1,0 +1,285 @@
+//! The stage: what the picture shows of a run, without any lesson.
+
+use std::path::Path;
+
+use ratatui::crossterm::event::{Event, KeyCode};
+use rayon::prelude::*;
+use slotscope::base::Dur;
+use slotscope::scenario::lesson::Lang;
+use slotscope::scenario::{self, Scenario, library};
+use slotscope::tui::home::Home;
+use slotscope::tui::theme::{Depth, Theme};
+use slotscope::tui::{Model, Msg, update};
+
+use super::futures::{go, key, line};
+use super::{draw, rows, settle, type_keys};
+
+const SMALL: (u16, u16) = (80, 24);
+const LARGE: (u16, u16) = (120, 36);
+
+fn stage(s: &Scenario) -> Model {
+    let theme = Theme::new(Depth::True);
+    let model = Model::new(s.plan.clone(), s.seed, Some(s.script.end), theme, SMALL);
+    let mut m = Home::new(model, &[]).model;
+    settle(&mut m);
+    m
+}
+
+fn built_in(name: &str) -> Model {
+    stage(&scenario::load(Path::new(name)).unwrap_or_else(|e| panic!("{e}")))
+}
+
+/// Returns the stage of a cluster of three masters, with more tables appended to its scenario.
+fn cluster(replicas: u32, more: &str) -> Model {
+    let text = format!(
+        "title = \"Test\"\nend = \"60s\"\n[cluster]\nmasters = 3\nreplicas-per-master = {replicas}\n\
+         form = \"nodes.conf\"\nconfig = {{ cluster-node-timeout = 2000 }}\n{more}"
+    );
+    stage(&scenario::parse("test", &text, Path::new("")).unwrap_or_else(|e| panic!("{e}")))
+}
+
+fn resize(m: &mut Model, (width, height): (u16, u16)) {
+    update(m, Msg::Term(Event::Resize(width, height)));
+    settle(m);
+}
+
+fn screen(m: &Model) -> String {
+    rows(&draw(m)).join("\n")
+}
+
+/// Returns the column and the row at which a text first appears below the header.
+#[track_caller]
+fn place(m: &Model, text: &str) -> (usize, usize) {
+    for (y, row) in rows(&draw(m)).iter().enumerate().skip(1) {
+        if let Some((before, _)) = row.split_once(text) {
+            return (before.chars().count(), y);
+        }
+    }
+    panic!("no `{text}` in\n{}", screen(m))
+}
+
+/// Returns the number that stands before a text.
+#[track_caller]
+fn number_before(m: &Model, text: &str) -> u64 {
+    let row = rows(&draw(m)).swap_remove(place(m, text).1);
+    let before = row.split(text).next().unwrap_or_default();
+    before.split_whitespace().last().and_then(|n| n.parse().ok()).expect("a number")
+}
+
+#[test]
+fn every_incident_and_sandbox_has_its_slot_map_and_its_timeline() {
+    let is_shown = |name: &str| name.contains("incidents/") || name.contains("sandbox");
+    let mut scenarios = library::scenarios();
+    scenarios.retain(|(name, s)| is_shown(name) && s.plan.nodes.len() <= 20);
+    assert!(scenarios.len() > 10, "{}", scenarios.len());
+    scenarios.par_iter().for_each(|(name, s)| {
+        let mut m = stage(s);
+        let is_cluster = m.timeline().world().is_cluster();
+        for ms in [0, 7_000, 14_000] {
+            go(&mut m, ms);
+            for (size, lang) in [(SMALL, Lang::En), (SMALL, Lang::Zh), (LARGE, Lang::En)] {
+                m.lang = lang;
+                resize(&mut m, size);
+                let rows = rows(&draw(&m));
+                let at = format!("{name} at {ms} ms:\n{}", rows.join("\n"));
+                let is_map = |row: &String| row.matches(['█', '▓', '░', '·']).count() > 30;
+                assert_eq!(rows[..5].iter().any(is_map), is_cluster, "{at}");
+                assert!(
+                    rows.iter().any(|row| row.contains("0 s ├") || row.contains(" ┣━")),
+                    "{at}"
+                );
+                let picture = rows[1..rows.len() - 5].concat();
+                for word in ["slot", "槽", "PFAIL", "epoch"] {
+                    assert!(is_cluster || !picture.contains(word), "`{word}` in {at}");
+                }
+            }
+        }
+    });
+}
+
+#[test]
+fn the_phases_of_a_failover_add_up_to_its_outage() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    go(&mut m, 3_000);
+    type_keys(&mut m, "K");
+    go(&mut m, 6_000);
+    place(&m, "n1 down");
+    assert!(!screen(&m).contains("agreement ━"), "the future is hidden:\n{}", screen(&m));
+    go(&mut m, 15_000);
+    let y = place(&m, " silence ").1;
+    let names = ["agreement", "delay", "vote", "first write"];
+    assert!(names.iter().all(|name| rows(&draw(&m))[y].contains(name)), "{}", screen(&m));
+
+    // The total, then the five phases.
+    let above = rows(&draw(&m)).swap_remove(y - 1);
+    let words: Vec<&str> = above.split_whitespace().skip(1).collect();
+    let times: Vec<Dur> = words.chunks(2).map(|t| Dur::parse(&t.concat()).expect(&above)).collect();
+    let sum: u64 = times[1..].iter().map(|time| time.0).sum();
+    assert!(times.len() == 6 && sum.abs_diff(times[0].0) < 30_000, "{above}");
+}
+
+#[test]
+fn going_back_in_time_shows_the_same_picture() {
+    let mut m = built_in("@/incidents/frozen-master.toml");
+    let moments = [4_000, 6_000, 7_700, 8_500, 12_500, 16_000];
+    let mut seen = Vec::new();
+    for ms in moments {
+        go(&mut m, ms);
+        seen.push(screen(&m));
+    }
+    for (ms, first) in moments.into_iter().zip(seen) {
+        go(&mut m, ms);
+        assert_eq!(screen(&m), first, "at {ms} ms");
+    }
+}
+
+const PARTITION: &str = r#"
+[[client]]
+kind = "app"
+name = "shop"
+node = "n1"
+rate = 100
+[[client]]
+kind = "app"
+name = "blog"
+rate = 100
+[[step]]
+at = "2s"
+do.cut = { from = ["n1", "shop"] }
+"#;
+
+#[test]
+fn a_wall_separates_the_sides_and_writes_at_risk_become_lost() {
+    let mut m = cluster(1, PARTITION);
+    go(&mut m, 3_000);
+    let (wall_x, wall_y) = place(&m, "┛");
+    for inside in ["» shop", "n1 master"] {
+        let (x, y) = place(&m, inside);
+        assert!(x < wall_x && y < wall_y, "{inside}:\n{}", screen(&m));
+    }
+    assert!(place(&m, "» blog").0 > wall_x && place(&m, "n4 replica").1 > wall_y);
+    assert!(screen(&m).contains("partitioned"));
+    assert!((95..=105).contains(&number_before(&m, " writes at risk")), "{}", screen(&m));
+
+    let mut at_risk = 0;
+    for ms in (3_000..10_000).step_by(100) {
+        go(&mut m, ms);
+        if screen(&m).contains(" writes at risk") {
+            at_risk = number_before(&m, " writes at risk");
+        }
+    }
+    assert!(!screen(&m).contains("at risk"), "{}", screen(&m));
+    assert_eq!(number_before(&m, " lost"), at_risk);
+    assert!(rows(&draw(&m))[0].contains(&format!("lost {at_risk}")), "{}", screen(&m));
+}
+
+#[test]
+fn only_writes_that_failed_are_crossed_out() {
+    let client = "[[client]]\nkind = \"app\"\nname = \"shop\"\nnode = \"n1\"\nrate = 50\n";
+    let mut m = cluster(1, client);
+    resize(&mut m, LARGE);
+    go(&mut m, 2_000);
+    assert!(!screen(&m).contains('×'), "{}", screen(&m));
+    line(&mut m, "kill n1");
+    go(&mut m, 4_000);
+    let crossed: Vec<String> =
+        rows(&draw(&m)).into_iter().filter(|row| row.contains('×')).collect();
+    assert!(crossed.len() == 1 && crossed[0].contains("writes to n1"), "{}", screen(&m));
+}
+
+#[test]
+fn each_replica_has_its_own_arrow_from_the_master() {
+    let mut m = cluster(2, "");
+    go(&mut m, 1_000);
+    let (x, y) = place(&m, "╭ ○ n7");
+    let sign = |x: usize, y: usize| rows(&draw(&m))[y].chars().nth(x).unwrap_or(' ');
+    // The line passes n4 on its left, and begins below n1.
+    let mut top = y;
+    while "│▶".contains(sign(x - 1, top)) {
+        top -= 1;
+    }
+    assert!(top < place(&m, "n4 replica").1 && "─╰".contains(sign(x - 1, top)), "{}", screen(&m));
+}
+
+#[test]
+fn a_request_bounces_on_moved() {
+    let mut m = cluster(1, "");
+    go(&mut m, 1_000);
+    line(&mut m, "redis-cli -c -p 7000 set foo 1");
+    assert_eq!(place(&m, "MOVED: go to n3").1, place(&m, "n1 master").1 + 1);
+    assert!(place(&m, "gets the second try").0 > place(&m, "n2 master").0 + 20);
+    place(&m, " 1 MOVED ");
+}
+
+#[test]
+fn sentinels_show_their_opinions_and_two_meters() {
+    let mut m = built_in("@/sentinel/sandbox.toml");
+    go(&mut m, 1_000);
+    line(&mut m, "kill s1 s2");
+    line(&mut m, "s3> SENTINEL SET mymaster quorum 1");
+    line(&mut m, "kill n1");
+    go(&mut m, 9_000);
+    for text in ["n1 ODOWN", "voted for itself", "1 of 1 needed ✓", "votes for s3: 1 of 2 needed"]
+    {
+        place(&m, text);
+    }
+    place(&m, "No failover can begin");
+}
+
+#[test]
+fn says_why_no_replica_takes_over() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    go(&mut m, 1_000);
+    line(&mut m, "kill n1 n2");
+    go(&mut m, 12_000);
+    place(&m, "it needs the votes of 2 masters, and can get 1");
+}
+
+#[test]
+fn the_arrow_keys_follow_the_boxes() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    go(&mut m, 1_000);
+    let before = m.now();
+    for (code, node) in [
+        (KeyCode::Right, "n2"),
+        (KeyCode::Down, "n5"),
+        (KeyCode::Down, "n5"),
+        (KeyCode::Left, "n4"),
+        (KeyCode::Up, "n1"),
+    ] {
+        key(&mut m, code);
+        assert_eq!(m.node_name(m.node), node, "{code:?}");
+    }
+    assert_eq!(m.now(), before);
+}
+
+#[test]
+fn any_size_keeps_the_map_and_the_timeline() {
+    let many = "title = \"Test\"\n[cluster]\nmasters = 20\nreplicas-per-master = 1\n\
+                form = \"nodes.conf\"\n";
+    let many = stage(&scenario::parse("many", many, Path::new("")).expect("a scenario"));
+    for (mut m, ms) in [(cluster(3, PARTITION), 3_000), (many, 0)] {
+        go(&mut m, ms);
+        for width in [60, 61, 79, 80, 101, 200, 400] {
+            for height in [18, 19, 24, 27, 60] {
+                resize(&mut m, (width, height));
+                place(&m, "16383");
+                assert!(screen(&m).contains("0 s ├") || screen(&m).contains(" silence "));
+            }
+        }
+    }
+}
+
+#[test]
+fn the_first_minute() {
+    let mut m = built_in("@/cluster/sandbox.toml");
+    let mut screens = Vec::new();
+    go(&mut m, 3_000);
+    screens.push(screen(&m));
+    type_keys(&mut m, "K");
+    for ms in [6_000, 11_500, 14_000] {
+        go(&mut m, ms);
+        screens.push(screen(&m));
+    }
+    insta::assert_snapshot!(screens.join("\n\n"));
+}
