@@ -7,7 +7,7 @@ use slotscope::base::Dur;
 use slotscope::scenario::{self, Scenario};
 use slotscope::trace::{Fact, Level};
 use slotscope::tui::theme::{Depth, Theme};
-use slotscope::tui::{Model, Msg, update};
+use slotscope::tui::{Model, Msg, press, update};
 
 use super::{draw, rows, settle, type_keys};
 
@@ -203,6 +203,22 @@ fn restores_a_lost_shard_from_a_backup() {
     assert!(error(&mut m, "cp n3:dump.rdb /x").contains("`n3:dump.rdb` does not name"));
     assert!(error(&mut m, "cp /backup/n3.conf n3:dump.rdb").contains("not the same kind"));
     assert!(error(&mut m, "rm n3:dump").contains("n3:dump.rdb"));
+}
+
+#[test]
+fn typing_ahead_does_not_cut_a_command_short() {
+    let mut m = open(&parse(CLUSTER));
+    for key in ":redis-cli -c -p 7000 SET foo 1\nn3> GET foo\nn3> BLPOP {foo}s 1\n".chars() {
+        press(&mut m, key);
+    }
+    settle(&mut m);
+    type_keys(&mut m, "n3> PI");
+    while m.playing {
+        update(&mut m, Msg::Tick(Dur::ms(50)));
+        settle(&mut m);
+    }
+    let replies = received(&m);
+    assert_eq!(replies[2..], ["n3> GET foo: \"1\"", "n3> BLPOP {foo}s 1: (nil)"]);
 }
 
 #[test]

@@ -80,7 +80,7 @@ impl Model {
             self.scroll = 0;
         }
         match files::list(line, self.timeline.world(), self.lang) {
-            Some(Ok(files)) => return self.print([vec![line.trim().to_string()], files].concat()),
+            Some(Ok(files)) => return self.print(line, files),
             Some(Err(why)) => return self.note = Some(why),
             None => {}
         }
@@ -93,16 +93,19 @@ impl Model {
             Ok(Request::Save(file)) => self.save(&file),
             Ok(Request::Name(name)) => self.futures[self.future].name = name,
             Ok(Request::Steps) => self.overlay = Overlay::Steps,
-            Ok(Request::Help) => self.print(console::help(self.is_cluster(), self.lang)),
+            Ok(Request::Help) => self.print(line, console::help(self.is_cluster(), self.lang)),
             Err(why) => self.note = Some(why),
         }
     }
 
-    /// Adds lines to the console, and scrolls so that the first of them is visible.
-    fn print(&mut self, lines: Vec<String>) {
+    /// Adds a built-in command and its output to the console, and scrolls to the command. They
+    /// replace earlier such output at the same moment.
+    fn print(&mut self, command: &str, mut lines: Vec<String>) {
+        lines.insert(0, command.trim().to_string());
         self.show_panel(Panel::Console);
         self.scroll = crate::tui::view::console::overflow(&lines, areas(self).panel());
         let now = self.now();
+        self.printed.retain(|(at, _)| *at != now);
         self.printed.extend(lines.into_iter().map(|line| (now, line)));
     }
 

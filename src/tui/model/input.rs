@@ -44,8 +44,8 @@ impl Model {
         }
     }
 
-    /// Returns whether a key must be queued until the current seek completes, either because it
-    /// would change the run or because earlier keys are already queued.
+    /// Returns whether a key must be queued until a quick command has finished, or until the
+    /// current seek completes because it would change the run or earlier keys are already queued.
     pub(super) fn must_wait(&self, key: KeyEvent) -> bool {
         let action = keys::action(key);
         let acts = match &self.overlay {
@@ -56,9 +56,8 @@ impl Model {
             }
             _ => false,
         };
-        self.is_seeking()
-            && (acts || self.playback.has_queued_keys())
-            && action != Some(Action::Quit)
+        let is_behind_seek = self.is_seeking() && (acts || self.playback.has_queued_keys());
+        (is_behind_seek || self.is_finishing_command()) && action != Some(Action::Quit)
     }
 
     /// Whether a key is text input or selects from a menu.

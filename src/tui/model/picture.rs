@@ -80,9 +80,10 @@ impl Model {
             ink: Ink::Text,
             lit: false,
         };
-        let reply: Vec<ReplyLine> = printed.map(line).collect();
+        let mut reply: Vec<ReplyLine> = printed.map(line).collect();
         if self.panel == Panel::Console && !reply.is_empty() {
-            stage.transcript.push(Exchange { command: "help".into(), reply, lit: false });
+            let command = reply.remove(0).text;
+            stage.transcript.push(Exchange { command, reply, lit: false });
         }
         stage
     }

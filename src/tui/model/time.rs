@@ -134,6 +134,7 @@ impl Model {
     pub(super) fn work(&mut self, events: u64) {
         self.go_on(events);
         while !self.is_seeking()
+            && !self.is_finishing_command()
             && let Some(key) = self.playback.next_key()
         {
             self.key(key);

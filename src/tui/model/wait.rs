@@ -3,7 +3,7 @@
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
-use super::{Model, REAL_TIME, SPEEDS, time::Goal};
+use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::Goal};
 use crate::base::{Dur, SimTime};
 use crate::player::pending::is_pending;
 use crate::tui::text::about;
@@ -24,8 +24,8 @@ const NORMAL_SPEED_FOR: Dur = Dur::secs(2);
 const FASTEST: u64 = 64;
 
 const WAITS: Localized = localized(
-    "Time runs until the command is done, at most {0} s. Any key stops it.",
-    "时间会一直走到命令完成，最多 {0} s。按任意键停下。",
+    "Time runs until the command is done, at most {0} s. Esc stops it.",
+    "时间会一直走到命令完成，最多 {0} s。按 Esc 停下。",
 );
 const RAN: Localized = localized("Time ran for {0}.", "时间走了 {0}。");
 const NOT_DONE: Localized =
@@ -107,8 +107,25 @@ impl Model {
         }
     }
 
-    /// Stops waiting for a command to finish. Returns true if the key was consumed.
+    /// Returns whether a command is within its first [`MOMENT`], which no key may cut short.
+    pub(super) fn is_finishing_command(&self) -> bool {
+        self.awaited.is_some() && !self.playing && self.is_waiting()
+    }
+
+    /// Stops waiting for a command to finish, unless the user is only typing the next one. Returns
+    /// true if the key was consumed.
     pub(super) fn interrupt_wait(&mut self, key: KeyEvent) -> bool {
+        if let Overlay::Asking(Ask::Console, line) = &self.overlay {
+            match key.code {
+                KeyCode::Esc => {}
+                KeyCode::Enter if line.trim().is_empty() => {}
+                KeyCode::Enter => {
+                    self.end_wait(NOT_DONE);
+                    return false;
+                }
+                _ => return false,
+            }
+        }
         let waits = self.awaited.is_some();
         self.end_wait(NOT_DONE);
         waits && matches!(key.code, KeyCode::Esc | KeyCode::Char(' ') | KeyCode::Enter)
