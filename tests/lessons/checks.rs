@@ -52,9 +52,9 @@ fn the_check_finds_each_kind_of_flaw() {
                 ("points = \"n1\"", "points = \"phase vote\""),
             ],
             &[
-                "FAIL screen 2, text 1 at 0s: 80x24 en: missing or cut off: wall",
-                "FAIL screen 2, text 1 at 0s: 120x36 zh: missing or cut off: wall",
-                "FAIL screen 3, text 2 at 1s: 80x24 en: missing or cut off: reply",
+                "FAIL screen 3, text 1 at 0s: 80x24 en: missing or cut off: wall",
+                "FAIL screen 3, text 1 at 0s: 120x36 zh: missing or cut off: wall",
+                "FAIL screen 4, text 2 at 1s: 80x24 en: missing or cut off: reply",
                 "FAIL screen 1, the goal: 80x24 en: the card is too long",
                 "the key moment: 80x24 zh: missing or cut off: phase vote",
             ],

@@ -175,7 +175,7 @@ fn a_solved_lesson_leads_to_the_next() {
             v.press(KeyCode::Enter);
         }
     }
-    v.press(KeyCode::Enter).sees("Lesson 7 ").type_in("q").sees("1/23");
+    v.press(KeyCode::Enter).sees("(§5.3.2)").type_in("q").sees("1/23");
     let kept = std::fs::read_to_string(v.home.path().join("lessons")).expect("kept");
     assert!(kept.contains("06-hash-slots passed"), "{kept}");
 }

@@ -34,6 +34,11 @@ impl Path {
         self.clock = Clock::at(Run::Script(i, 0), self.staging.bugs[i].at);
     }
 
+    /// Returns whether the card of a bug shows the script, rather than its output.
+    pub fn shows_script(&self) -> bool {
+        !matches!(self.hunt.step, Step::Ran(_))
+    }
+
     pub(super) fn fixes_on_offer(&self, i: usize) -> usize {
         if self.hunt.step == Step::Pick { self.staging.bugs[i].variants.len() - 1 } else { 0 }
     }

@@ -53,13 +53,8 @@ impl Layout {
         let steady = texts.max().unwrap_or(0).max(usual).min(most);
 
         let blocks = &player.card.blocks;
-        let all: Vec<Vec<Row>> = blocks.iter().map(|block| rows(block, room)).collect();
-        let mut needed = Vec::new();
-        for (block, rows) in blocks.iter().zip(&all) {
-            if !matches!(block, Block::Aside { .. }) {
-                needed.push(rows.clone());
-            }
-        }
+        let all = groups(blocks.iter(), room);
+        let needed = groups(blocks.iter().filter(|b| !matches!(b, Block::Aside { .. })), room);
         let length = |blocks: &[Vec<Row>]| blocks.iter().map(Vec::len).sum::<usize>();
         let blocks = if length(&all) <= steady { all } else { needed };
         let with_gaps = length(&blocks) + blocks.len().saturating_sub(1);
@@ -76,7 +71,7 @@ impl Layout {
             height: (longest.max(steady) + FRAME_ROWS) as u16,
             pages,
             has_folded_code: matches!(player.path.stop(), Stop::Bug(_))
-                && player.card.cue.pointers.is_empty()
+                && player.path.shows_script()
                 && player.card.blocks.iter().any(is_too_wide),
         }
     }
@@ -89,6 +84,14 @@ impl Layout {
     pub fn choice_at(&self, page: u16, row: u16) -> Option<usize> {
         self.page(page).get(usize::from(row.checked_sub(1)?))?.choice
     }
+}
+
+/// Returns the rows of each block. Consecutive verdicts count as one block.
+fn groups<'a>(blocks: impl Iterator<Item = &'a Block>, room: usize) -> Vec<Vec<Row>> {
+    let blocks: Vec<&Block> = blocks.collect();
+    let is_verdict = |block: &Block| matches!(block, Block::Verdict { .. });
+    let groups = blocks.chunk_by(|a, b| is_verdict(a) && is_verdict(b));
+    groups.map(|group| group.iter().flat_map(|block| rows(block, room)).collect()).collect()
 }
 
 /// Distributes blocks over pages of at most `most` rows. Splits only a block that is longer.
@@ -236,7 +239,7 @@ fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
             keys = vec![("enter", say("send", "发送"))];
         }
         keys.push(("tab", say("complete", "补全")));
-        keys.push(("esc", say("close the console", "关闭控制台")));
+        keys.push(("esc", say("more keys", "其他按键")));
         return keys;
     }
     for block in &card.blocks {
