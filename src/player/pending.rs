@@ -1,9 +1,14 @@
 //! Decides whether time must run for the user's last command to finish.
 
-use crate::base::Id;
+use crate::base::{Dur, Id};
 use crate::redis::{Addr, tools::cli::Admin};
 use crate::trace::{Event, Fact, FactId, HostId, sentinel::Kind};
 use crate::world::{World, plan::Action, probe::view::Process, timeline::Timeline};
+
+/// Maximum simulated time to wait for a command.
+pub(crate) const MAX_WAIT: Dur = Dur::secs(120);
+/// The limit in a lesson, where an exercise may have a deadline.
+pub(crate) const MAX_WAIT_IN_LESSON: Dur = Dur::secs(20);
 
 /// The server that a command is waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use super::palette::{best_first, rank};
 use super::session::{Request, Screen};
-use super::words::{Localized, localized};
+use super::words::Localized;
 use super::{Msg, lesson::progress::Mark, model::Model, theme::Theme, view::list as drawn};
 use crate::scenario::lesson::{Lang, Text};
 
@@ -63,20 +63,7 @@ impl Picker {
 
 /// Returns the display heading for a scenario folder.
 pub fn group(folder: &str) -> Option<Localized> {
-    Some(match folder {
-        "lessons" => localized("Lessons", "课程"),
-        "cluster" => localized("Cluster: failures, partitions, members", "集群：故障、分区、成员"),
-        "operations" => {
-            localized("Operations: grow, move slots, back up", "运维：扩容、迁移槽、备份")
-        }
-        "replication" => localized("Replication and files on disk", "复制与磁盘文件"),
-        "incidents" => localized("Incidents: how writes are lost", "事故：写入是怎样丢失的"),
-        "sentinel" => localized("Sentinel", "哨兵"),
-        "hunt" => localized("Clusters for finding bugs automatically", "用于自动查找缺陷的集群"),
-        "debates" => localized("Questions that maintainers argue about", "维护者争论的问题"),
-        "regressions" => localized("Rare bugs, kept as tests", "罕见的缺陷，留作测试"),
-        _ => return None,
-    })
+    crate::player::words::folder(folder)
 }
 
 /// A row of the list. Folders are identified by their first entry.

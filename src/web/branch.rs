@@ -5,23 +5,28 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::picture;
 use crate::base::{Dur, Lang, SimTime};
 use crate::explain;
-use crate::player::panels::{self, Details, Moment};
+use crate::player::panels::{self, Details};
+use crate::player::pending::is_pending;
+use crate::player::stage::{self, first_vote};
 use crate::player::{accounts::Accounts, steps, transcript::transcript};
 use crate::scenario::lesson::panel::Panel;
 use crate::trace::Level;
 use crate::world::plan::{Action, Plan};
-use crate::world::probe::view::{Observer, Role};
+use crate::world::probe::view::{HealthLevel, Observer, Role};
 use crate::world::{probe::lanes::Lanes, timeline::Timeline};
 
-/// Maximum deployment size, in nodes, for which packets are recorded.
-const MAX_NODES_WITH_PACKETS: usize = 16;
+/// The largest deployment for which every write is recorded, in nodes.
+const MAX_NODES_WITH_WRITES: usize = 16;
+/// Writes are counted ahead of the present in steps of this length.
+const COUNT_AHEAD: Dur = Dur::secs(2);
+/// How often to check whether a command has finished.
+const COMMAND_STEP: Dur = Dur::ms(1);
 
 pub struct Branch {
-    /// The branch name, which is empty for the original run.
-    pub name: String,
+    /// The name that the user has given the branch.
+    pub name: Option<String>,
     /// When the branch diverged from its parent.
     pub parted: Option<SimTime>,
     /// The index of the parent branch.
@@ -38,31 +43,43 @@ pub struct Branch {
 
 impl Branch {
     pub fn new(plan: &Arc<Plan>, seed: u64) -> Branch {
-        let level =
-            if plan.nodes.len() <= MAX_NODES_WITH_PACKETS { Level::Packet } else { Level::Notice };
-        let ahead = Timeline::new(Arc::clone(plan), seed, level);
-        let (lanes, accounts) = (Lanes::new(plan), Accounts::new(&ahead));
-        let name = String::new();
+        let is_small = plan.nodes.len() <= MAX_NODES_WITH_WRITES;
+        let level = if is_small { Level::Debug } else { Level::Notice };
+        Branch::of(Timeline::new(Arc::clone(plan), seed, level))
+    }
+
+    fn of(ahead: Timeline) -> Branch {
         Branch {
-            name,
+            name: None,
             parted: None,
             parent: None,
-            ahead,
             near: None,
-            lanes,
+            lanes: Lanes::new(&ahead.world().plan),
             roles: Vec::new(),
-            accounts,
+            accounts: Accounts::new(&ahead),
+            ahead,
         }
     }
 
     /// Returns a copy that diverges from this branch at `t`.
-    pub fn fork(&self, name: String, t: SimTime) -> Branch {
-        let ahead = self.near.as_ref().unwrap_or(&self.ahead).clone();
-        let (lanes, accounts) = (Lanes::new(&ahead.world().plan), Accounts::new(&ahead));
-        let roles = self.roles.clone();
-        Branch { name, parted: Some(t), parent: None, ahead, near: None, lanes, roles, accounts }
+    pub fn fork(&self, t: SimTime) -> Branch {
+        Branch { parted: Some(t), roles: self.roles.clone(), ..Branch::of(self.present().clone()) }
     }
 
+    /// Returns the name of the branch, which is empty for the original run.
+    pub fn name(&self, lang: Lang) -> String {
+        let from_action = || {
+            let parted = self.parted?;
+            let (_, action) = self.actions().iter().find(|(at, _)| *at > parted)?;
+            Some(steps::branch_name(action, self.relative(parted), lang))
+        };
+        self.name.clone().or_else(from_action).unwrap_or_default()
+    }
+
+    /// Returns the timeline that is at the time of the last seek.
+    pub fn present(&self) -> &Timeline {
+        self.near.as_ref().unwrap_or(&self.ahead)
+    }
     pub fn timeline(&self) -> &Timeline {
         &self.ahead
     }
@@ -147,31 +164,47 @@ impl Branch {
         line
     }
 
-    /// Returns the deployment at time `t`, as an observer sees it.
-    pub fn see(&mut self, t: SimTime, by: Observer, lang: Lang) -> Value {
-        self.seek(t);
-        let line = self.near.as_ref().unwrap_or(&self.ahead);
-        picture::picture(line.world(), by, self.accounts.at(t), lang)
+    /// Plays from `from` to `to`, or only until a vote begins. Returns the time that it reaches.
+    pub fn play(&mut self, from: SimTime, to: SimTime) -> SimTime {
+        let line = self.near.as_mut().unwrap_or(&mut self.ahead);
+        line.seek(to);
+        first_vote(line, from);
+        line.now()
     }
 
-    /// Returns a panel's lines at time `t`. Each line is a list of text spans with their styles,
-    /// such as `warn`.
-    pub fn panel(
-        &mut self,
-        t: SimTime,
-        panel: Panel,
-        (by, node): (Observer, usize),
-        lang: Lang,
-    ) -> Value {
+    /// Seeks to `t`, and brings everything that the stage reads up to that time.
+    pub fn prepare(&mut self, t: SimTime) {
         self.seek(t);
-        let timeline = self.near.as_ref().unwrap_or(&self.ahead);
+        self.lanes.read(self.ahead.record(), self.ahead.names());
+        if self.accounts.clients() > 0 {
+            self.count_to(t);
+        }
+    }
+
+    fn count_to(&mut self, t: SimTime) {
+        if self.accounts.counted_to() < t {
+            let to = SimTime(t.0.next_multiple_of(COUNT_AHEAD.0));
+            self.accounts.go_to(&self.ahead, to, u64::MAX);
+        }
+    }
+
+    /// Returns the moment for which the branch has been prepared.
+    pub fn moment(&self, lang: Lang, on_screen: Dur) -> stage::Moment<'_> {
+        let timeline = self.present();
+        stage::Moment { timeline, lanes: &self.lanes, accounts: &self.accounts, lang, on_screen }
+    }
+
+    /// Returns a panel's lines at time `t`. Each line is a list of texts with their inks.
+    pub fn panel(&mut self, t: SimTime, panel: Panel, node: usize, lang: Lang) -> Value {
+        self.prepare(t);
+        let timeline = self.present();
         let mut details = Details::default();
         details.load(panel, timeline.world(), node, lang);
         if panel == Panel::Votes {
             details.failovers = panels::votes::failovers(timeline, lang);
         }
-        let view = timeline.world().view_in(by, lang);
-        let moment = Moment {
+        let view = timeline.world().view_in(Observer::Truth, lang);
+        let moment = panels::Moment {
             timeline,
             accounts: &self.accounts,
             view: &view,
@@ -179,20 +212,13 @@ impl Branch {
             node,
             lang,
         };
-        let piece =
-            |(text, ink): (String, panels::Ink)| json!([text, format!("{ink:?}").to_lowercase()]);
-        let lines = panels::content(panel).map_or(Vec::new(), |content| content(&moment));
-        lines.into_iter().map(|line| line.into_iter().map(piece).collect::<Value>()).collect()
+        json!(panels::content(panel).map_or(Vec::new(), |content| content(&moment)))
     }
 
-    /// Returns the console's lines up to time `t`.
+    /// Returns the console's lines up to time `t`, each with whether the user has typed it.
     pub fn transcript(&mut self, t: SimTime, lang: Lang) -> Value {
-        let line = self.seek(t);
-        let formed = line.formed_at().unwrap_or_default();
-        let one = |(at, mine, text): (SimTime, bool, String)| {
-            json!([at.0 as i64 - formed.0 as i64, mine, text])
-        };
-        transcript(line, lang).into_iter().map(one).collect()
+        let lines = transcript(self.seek(t), lang).into_iter();
+        lines.map(|(_, is_typed, text)| json!([is_typed, text])).collect()
     }
 
     /// Applies actions at time `t` and discards everything simulated after that time.
@@ -201,15 +227,42 @@ impl Branch {
             self.ahead = near;
         }
         self.ahead.seek(t);
-        actions.into_iter().for_each(|action| self.ahead.act(action));
+        for action in actions {
+            self.ahead.act(action);
+        }
         self.lanes = Lanes::new(&self.ahead.world().plan);
         self.accounts = Accounts::new(&self.ahead);
         self.begin_lanes();
     }
 
+    /// Runs until the command that was just sent has finished, but for at most `limit`. Returns the
+    /// time that it reaches.
+    pub fn finish_command(&mut self, limit: Dur) -> SimTime {
+        let end = self.ahead.now() + limit;
+        let news = |line: &Timeline| (line.world().trace.events.len(), line.world().replies.len());
+        while self.ahead.now() < end && is_pending(&self.ahead) {
+            // A check reads all events since the command, so it waits for news.
+            let seen = news(&self.ahead);
+            let latest = end.min(self.ahead.now() + Dur::ms(20));
+            while self.ahead.now() < latest && news(&self.ahead) == seen {
+                self.ahead.seek(self.ahead.now() + COMMAND_STEP);
+            }
+        }
+        self.ahead.now()
+    }
+
+    /// Returns whether the deployment serves all its keys at time `t`.
+    pub fn is_available(&mut self, t: SimTime) -> bool {
+        let view = self.seek(t).world().view_in(Observer::Truth, Lang::En);
+        view.health.level != HealthLevel::Unhealthy
+    }
+
     /// Returns the totals of the branch up to time `t`, for comparison with other branches.
-    pub fn totals(&self, t: SimTime) -> Value {
-        let writes = self.accounts.at(t).map(picture::writes);
+    pub fn totals(&mut self, t: SimTime, lang: Lang) -> Value {
+        self.count_to(t);
+        let ledger = if self.accounts.clients() > 0 { self.accounts.at(t) } else { None };
+        let writes =
+            ledger.map(|l| json!({"acked": l.acked, "lost": l.lost, "refused": l.refused}));
         let takeovers = self.accounts.takeovers(t).iter();
         let gap = self.accounts.outage(t);
         // Prefer the failover's outage so that the value matches the chart. `gap` differs slightly,
@@ -217,10 +270,9 @@ impl Branch {
         let outage = takeovers.clone().filter_map(|o| o.outage).max();
         let outage =
             outage.filter(|outage| gap.is_none_or(|gap| gap < *outage + Dur::secs(1))).or(gap);
-        let takeovers =
-            takeovers.map(|o| json!({"t": self.relative(o.at), "from": o.from, "by": o.by}));
+        let takeovers = takeovers.map(|o| json!({"from": o.from, "by": o.by}));
         json!({
-            "name": self.name,
+            "name": self.name(lang),
             "writes": writes,
             "outage": outage.map(|d| d.0),
             "takeovers": takeovers.collect::<Vec<_>>(),

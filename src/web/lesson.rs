@@ -1,103 +1,132 @@
-//! Lessons in the web page: provides their text and questions, and checks the learner's answers and
-//! exercise.
+//! Walks the [`Path`] of a lesson for the page, and keeps the session in the run that it shows.
 
+use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Reply, Session, misuse};
+use super::{Reply, Session, branch::Branch, misuse};
 use crate::base::{Dur, Lang, SimTime};
-use crate::player::answers::{self, found, tolerance, with_unit};
-use crate::player::steps;
-use crate::scenario::lesson::exam::{Truth, changes, replay};
-use crate::scenario::lesson::{Answer, Lesson, panel::Panel, shown::SPEEDS, text::reading_time};
+use crate::player::panels::Ink;
+use crate::player::path::{Attempt, Card, Clock, Input, Path, Run};
+use crate::scenario::lesson::{Picture, shown::SPEEDS};
+use crate::scenario::{Lesson, library};
 
-/// Returns a lesson's text and questions. The correct answers are measured later, in [`answer`].
-pub fn lesson(l: &Lesson, lang: Lang) -> Value {
-    let says = l.says.iter().map(|s| {
-        let text = s.text.get(lang);
-        json!({"t": s.at.0, "text": text, "reads": reading_time(text).0, "node": s.shown.node,
-               "panel": s.shown.panel.map(Panel::name), "speed": s.shown.speed.map(|i| SPEEDS[i])})
-    });
-    let questions = l.predictions.iter().map(|p| {
-        let (choices, unit, near) = match &p.answer {
-            Answer::Choice(all) => (Some(all.iter().map(|c| c.text.get(lang)).collect::<Vec<_>>()), None, None),
-            Answer::Number { measure, near } => {
-                (None, Some(with_unit(measure, &"", lang).trim().to_string()), Some(tolerance(measure, *near, lang)))
+/// Returns the names of the built-in lessons, in order.
+pub(super) fn names() -> Vec<String> {
+    let paths = library::paths().filter(|path| path.starts_with("@/lessons/"));
+    paths.map(|path| library::inside(&path).to_string()).collect()
+}
+
+/// Returns the terms of a lesson with their meanings, the new ones first.
+pub(super) fn terms(lesson: &Lesson, lang: Lang) -> Value {
+    let (new, old) = lesson.terms();
+    new.iter()
+        .chain(&old)
+        .map(|term| json!([term.word.get(lang), term.meaning.get(lang)]))
+        .collect()
+}
+
+fn attempt(branch: &Branch, t: SimTime) -> Attempt<'_> {
+    Attempt { actions: branch.actions(), now: Dur(branch.relative(t).max(0) as u64) }
+}
+
+impl Session {
+    pub(super) fn card(&self, t: SimTime) -> Option<Card> {
+        let path = self.path.as_ref()?;
+        let mut card = path.card(attempt(self.branch(), t), self.lang);
+        if self.is_key_moment
+            && let Some(picture) = self.picture()
+        {
+            card.blocks.clear();
+            card.text(picture.caption.get(self.lang), Ink::Voice);
+            if !path.staging().picture.is_empty() {
+                card.cue.pointers.clone_from(&path.staging().picture);
             }
-        };
-        json!({"t": p.at.0, "until": p.until.0, "question": p.question.get(lang), "choices": choices, "unit": unit, "near": near})
-    });
-    let (new, old) = l.terms();
-    let terms = new.iter().chain(&old).map(|t| json!([t.word.get(lang), t.meaning.get(lang)]));
-    json!({
-        "order": l.order,
-        "title": l.title.get(lang),
-        "goal": l.goal.get(lang),
-        "says": says.collect::<Vec<_>>(),
-        "questions": questions.collect::<Vec<_>>(),
-        "task": l.exercise.task.get(lang),
-        "hints": l.exercise.hints.iter().map(|h| h.get(lang)).collect::<Vec<_>>(),
-        "solution": l.exercise.solution.len(),
-        "summary": l.summary.get(lang),
-        "versions": l.versions.as_ref().map(|v| v.get(lang)),
-        "commands": l.commands.iter().map(|c| answers::command(c, lang)).collect::<Vec<_>>(),
-        "terms": terms.collect::<Vec<_>>(),
-    })
-}
+        }
+        Some(card)
+    }
 
-/// Checks an answer. `given` is a number or the index of a choice, or missing if the learner
-/// skipped the question.
-pub fn answer(session: &Session, request: &Value) -> Reply {
-    let lesson = session.lesson()?;
-    let p = request["question"]
-        .as_u64()
-        .and_then(|i| lesson.predictions.get(i as usize))
-        .ok_or_else(|| misuse("no such question"))?;
-    let given = request["given"].as_u64().map(|n| match p.answer {
-        Answer::Choice(_) => Truth::Choice(n as usize),
-        Answer::Number { .. } => Truth::Number(n),
-    });
-    let (w, book) = replay(&session.plan, session.seed, session.branch().actions(), p.until);
-    let truth = p.truth(&w, &book);
-    let both = given.zip(truth);
-    let proof = truth.map_or(Vec::new(), |truth| p.proof(&w, &book, truth, session.lang));
-    Ok(json!({
-        "right": both.is_some_and(|(given, truth)| p.is_right(given, truth)),
-        "close": both.is_some_and(|(given, truth)| p.is_close(given, truth)),
-        "truth": truth.and_then(|t| answers::answer(p, t, session.lang)),
-        "given": given.and_then(|t| answers::answer(p, t, session.lang)),
-        "because": p.because.get(session.lang),
-        "seen": proof.iter().map(|f| found(f, session.lang)).collect::<Vec<_>>(),
-    }))
-}
+    fn picture(&self) -> Option<&Picture> {
+        self.scenario.lesson.as_ref()?.picture.as_ref()
+    }
 
-/// Checks the exercise. If it is solved, the reply lists what the learner's actions changed.
-pub fn check(session: &Session, now: SimTime) -> Reply {
-    let exercise = &session.lesson()?.exercise;
-    let now = Dur(now.0.saturating_sub(session.branch().formed().0));
-    let examine =
-        |actions| exercise.examine(&session.plan, session.seed, actions, now, session.lang);
-    let after = examine(session.branch().actions());
-    let ok = after.iter().all(|f| f.verdict.ok);
-    let changed = if ok { changes(&examine(&[]), &after, session.lang) } else { Vec::new() };
-    let changed = changed.iter().map(|c| answers::change(c, session.lang));
-    let verdicts = after.iter().map(|f| {
-        let v = &f.verdict;
-        json!({"ok": v.ok, "t": v.at.0, "text": v.text, "seen": if v.ok { "" } else { &v.seen }})
-    });
-    Ok(
-        json!({"ok": ok, "verdicts": verdicts.collect::<Vec<_>>(), "changed": changed.collect::<Vec<_>>()}),
-    )
-}
+    /// Returns whether the page may show only what the learner has asked a node.
+    pub(super) fn is_blind(&self) -> bool {
+        self.card(self.branch().formed()).is_some_and(|card| card.cue.blind)
+    }
 
-/// Applies one step of the solution at its scheduled time.
-pub fn solve(session: &mut Session, step: usize) -> Reply {
-    let Some(step) = session.lesson()?.exercise.solution.get(step).cloned() else {
-        return Ok(Value::Null);
-    };
-    // Never schedule a step earlier than the previous action.
-    let last = session.branch().actions().last().map_or(SimTime::ZERO, |(at, _)| *at);
-    let t = last.max(session.branch().formed() + step.at);
-    let line = steps::line(&step.action);
-    session.act(t, vec![step.action])?;
-    Ok(json!({"t": step.at.0, "line": line, "info": session.info()}))
+    pub(super) fn is_exercise(&self) -> bool {
+        matches!(self.run, Run::Exercise(_))
+    }
+
+    /// Starts the lesson at the place that a link names: the exercise, the key moment, a stop by
+    /// its number, or a time.
+    pub(super) fn teach(&mut self, request: &Value) -> Reply {
+        let path = Path::new(&self.scenario, Some(&self.source), self.seed);
+        let mut path = path.ok_or_else(|| misuse("this scenario is not a lesson"))?;
+        let mut key_moment = None;
+        if request["exercise"] == true {
+            path.press(Input::Exercise, Attempt::default());
+        } else if let Some(picture) = self.picture()
+            && request["picture"] == true
+        {
+            path.go_to_text_at(picture.at);
+            key_moment = Some(picture.at);
+        } else if let Some(stop) = request["stop"].as_u64() {
+            path.go_to_number(stop as usize);
+        } else if let Some(t @ 1..) = request["t"].as_u64() {
+            path.go_to_text_at(Dur(t));
+        }
+        self.path = Some(path);
+        let mut reply = self.follow(None)?;
+        if let Some(at) = key_moment {
+            reply["from"] = at.0.into();
+            reply["to"] = at.0.into();
+            self.is_key_moment = true;
+        }
+        Ok(reply)
+    }
+
+    /// Passes an input to the path. Without one, the page has played to the next stop.
+    pub(super) fn press(&mut self, input: &Value, t: SimTime) -> Reply {
+        let path = self.path.as_mut().ok_or_else(|| misuse("no lesson has been started"))?;
+        let before = path.clock();
+        if input.is_null() {
+            path.arrive();
+        } else {
+            let input = Input::deserialize(input).map_err(|error| error.to_string())?;
+            path.press(input, attempt(&self.branches[self.current], t));
+        }
+        self.follow(Some(before))
+    }
+
+    /// Opens the run that the path shows, and tells the page where in it to be.
+    fn follow(&mut self, before: Option<Clock>) -> Reply {
+        self.is_key_moment = false;
+        let path = self.path.as_ref().ok_or_else(|| misuse("no lesson has been started"))?;
+        let clock = path.clock();
+        let has_moved = before != Some(clock);
+        let has_strayed = !self.is_exercise() && !self.branch().actions().is_empty();
+        let is_new_run = clock.run != self.run || has_moved && has_strayed;
+        if is_new_run {
+            (self.plan, self.end) = path.plan();
+            self.run = clock.run;
+            self.branches = vec![Branch::new(&self.plan, self.seed)];
+            self.current = 0;
+        }
+        self.end = self.end.max(clock.to);
+        let order = self.scenario.lesson.as_ref().map_or(0, |lesson| lesson.order as usize);
+        let next = if path.has_next() { names().into_iter().nth(order) } else { None };
+        Ok(json!({
+            "info": self.info(),
+            "isNewRun": is_new_run,
+            "hasMoved": has_moved,
+            "from": clock.from.0,
+            "to": clock.to.0,
+            "leastSpeed": clock.least_speed(),
+            "speed": path.authored_speed().map(|index| SPEEDS[index]),
+            "hasPassed": path.has_passed(),
+            "isFinished": path.is_finished(),
+            "next": next,
+        }))
+    }
 }

@@ -9,10 +9,12 @@
 
 mod branch;
 mod chart;
+mod frame;
 mod lesson;
 #[cfg(not(target_family = "wasm"))]
 pub mod page;
-mod picture;
+#[cfg(not(target_family = "wasm"))]
+mod recording;
 #[cfg(test)]
 mod tests;
 #[cfg(target_family = "wasm")]
@@ -22,21 +24,22 @@ mod wasm;
 #[doc(hidden)]
 pub use crate::deprecated::web::*;
 
-use std::{path::Path, sync::Arc};
+use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use self::branch::Branch;
-use crate::base::{Dur, Id, Lang, SimTime, localized};
+use self::{branch::Branch, frame::Look};
+use crate::base::{Dur, Lang, SimTime, localized};
 use crate::player::console::{self, Request};
+use crate::player::path::{self, Path};
+use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON};
 use crate::player::save::{Run, text_of};
-use crate::player::{branches, checks, panels, steps, text};
-use crate::scenario::lesson::{Lesson, panel::Panel};
+use crate::player::{branches, checks, files, panels, steps, text, words};
+use crate::scenario::lesson::panel::Panel;
 use crate::scenario::vary::{Setting, varied_text};
 use crate::scenario::{self, Scenario, Source};
-use crate::trace::{HostId, Level, MODEL};
+use crate::trace::{Level, MODEL};
 use crate::world::plan::{Action, Plan};
-use crate::world::probe::view::Observer;
 
 /// The run continues for at least this long after an action, plus twice the failure detection
 /// timeout.
@@ -48,9 +51,13 @@ pub struct Session {
     source: Source,
     lang: Lang,
     seed: u64,
-    /// The scenario's plan or, during the exercise, the exercise's plan.
+    /// The scenario's plan or, in a lesson, the plan of `run`.
     plan: Arc<Plan>,
-    is_exercise: bool,
+    /// The learner's way through the lesson, once it has been started.
+    path: Option<Path>,
+    run: path::Run,
+    /// Whether the page shows the key moment of the lesson instead of a stop.
+    is_key_moment: bool,
     end: Dur,
     branches: Vec<Branch>,
     current: usize,
@@ -80,7 +87,9 @@ impl Session {
             lang,
             seed,
             plan,
-            is_exercise: false,
+            path: None,
+            run: path::Run::Lesson,
+            is_key_moment: false,
             end,
             branches,
             current: 0,
@@ -98,25 +107,36 @@ impl Session {
         let index = |key: &str| number(key).unwrap_or(0) as usize;
         let line = || request["line"].as_str().unwrap_or_default();
         let t = self.branch().at(request["t"].as_i64().unwrap_or(0));
-        let observer = match number("as") {
-            None => Observer::Truth,
-            Some(host) if host < self.plan.nodes.len() as u64 => {
-                Observer::Node(HostId::new(host as usize))
-            }
-            Some(host) => return Err(misuse("no such node") + &format!(": {host}")),
+        let node = |key: &str| match number(key) {
+            Some(node) if node >= self.plan.nodes.len() as u64 => Err(misuse("no such node")),
+            node => Ok(node.map(|node| node as usize)),
         };
+        let speed = request["speed"][0].as_u64().zip(request["speed"][1].as_u64());
+        let look = Look { selected: node("node")?, observer: node("as")?, speed };
+        let selected = look.selected.unwrap_or(0);
         match request["do"].as_str().unwrap_or_default() {
             "info" => Ok(self.info()),
             "work" => self.work(number("events").unwrap_or(10_000)),
-            "chart" => Ok(chart::chart(self.branch(), self.end_time(), lang)),
-            "see" => Ok(self.branch_mut().see(t, observer, lang)),
+            "chart" => Ok(chart::chart(self.branch(), self.end_time(), self.is_blind(), lang)),
+            "see" => {
+                let since = request["since"].as_i64().map(|since| self.branch().at(since));
+                let t = since.map_or(t, |since| self.branch_mut().play(since, t));
+                Ok(self.frame(t, look))
+            }
+            "panel" | "beliefs" | "totals" if self.is_blind() => Ok(json!([])),
             "panel" => {
                 let panel = request["panel"].as_str().and_then(Panel::named);
                 let panel = panel.ok_or_else(|| misuse("no such panel"))?;
-                let node = index("node").min(self.plan.nodes.len() - 1);
-                Ok(self.branch_mut().panel(t, panel, (observer, node), lang))
+                Ok(self.branch_mut().panel(t, panel, selected, lang))
             }
-            "line" => self.line(t, line(), index("node")),
+            "beliefs" => Ok(json!(frame::beliefs(self.branch_mut().seek(t).world()))),
+            "totals" => Ok(self.branches.iter_mut().map(|b| b.totals(t, lang)).collect()),
+            "outage" => {
+                let branch = self.branch_mut();
+                let outage = branch.totals(t, lang)["outage"].take();
+                Ok(json!({"outage": outage, "isOver": branch.is_available(t)}))
+            }
+            "line" => self.line(t, line(), selected),
             "complete" => {
                 let all = console::completions(line(), &self.plan);
                 Ok(json!({"line": console::complete(line(), &self.plan), "all": all}))
@@ -126,12 +146,9 @@ impl Session {
                 self.current = index("branch").min(self.branches.len() - 1);
                 Ok(self.info())
             }
-            "totals" => Ok(self.branches.iter().map(|b| b.totals(t)).collect()),
             "save" => self.save(),
-            "exercise" => self.exercise(),
-            "answer" => lesson::answer(self, request),
-            "check" => lesson::check(self, t),
-            "solve" => lesson::solve(self, index("step")),
+            "teach" => self.teach(request),
+            "press" => self.press(&request["input"], t),
             "digest" => Ok(self.digest()),
             other => Err(misuse("unknown request") + ": " + other),
         }
@@ -143,22 +160,15 @@ impl Session {
     fn branch_mut(&mut self) -> &mut Branch {
         &mut self.branches[self.current]
     }
-    fn lesson(&self) -> Result<&Lesson, String> {
-        self.scenario.lesson.as_deref().ok_or_else(|| misuse("this scenario is no lesson"))
-    }
     fn end_time(&self) -> SimTime {
         self.branch().formed() + self.end
     }
 
     /// Returns general information about the run, such as its title, nodes and branches.
     fn info(&self) -> Value {
-        let nodes = self.plan.nodes.iter();
-        let nodes = nodes
-            .map(|n| json!({"name": n.name, "at": n.addr().to_string(), "sentinel": n.sentinel.is_some()}));
-        let branches = self
-            .branches
-            .iter()
-            .map(|b| json!({"name": b.name, "parted": b.parted.map(|t| b.relative(t)), "parent": b.parent}));
+        let branch =
+            |b: &Branch| json!({"parted": b.parted.map(|t| b.relative(t)), "parent": b.parent});
+        let lesson = self.scenario.lesson.as_deref();
         json!({
             "name": scenario::library::inside(&self.source.shown),
             "title": self.scenario.title_in(self.lang),
@@ -168,13 +178,18 @@ impl Session {
             "warning": self.scenario.opening_note(self.lang),
             "end": self.end.0,
             "cluster": self.branches[0].is_cluster(),
-            "nodes": nodes.collect::<Vec<_>>(),
-            "clients": self.plan.clients.iter().map(|c| &c.name).collect::<Vec<_>>(),
+            "sentinels": self.plan.has_sentinels(),
+            "nodes": self.plan.nodes.iter().map(|node| &node.name).collect::<Vec<_>>(),
             "settings": settings(&self.plan),
-            "exercise": self.is_exercise,
-            "lesson": self.scenario.lesson.as_ref().map(|l| lesson::lesson(l, self.lang)),
+            "hasFaults": self.plan.steps.iter().any(|step| steps::changes(&step.action)),
+            "lesson": lesson.map(|lesson| path::title(lesson, self.lang)),
+            "terms": lesson.map(|lesson| lesson::terms(lesson, self.lang)),
+            "lessons": lesson::names(),
+            "teaches": self.path.is_some(),
+            "exercise": self.is_exercise(),
+            "blind": self.is_blind(),
             "panels": self.panels(),
-            "branches": branches.collect::<Vec<_>>(),
+            "branches": self.branches.iter().map(branch).collect::<Vec<_>>(),
             "current": self.current,
             "actions": branch::actions(self.branch()),
         })
@@ -207,14 +222,22 @@ impl Session {
     /// Runs a console line at time `t` of the run.
     fn line(&mut self, t: SimTime, line: &str, selected: usize) -> Reply {
         let lang = self.lang;
-        match console::read(line, &self.plan, selected.min(self.plan.nodes.len() - 1), lang)? {
+        if let Some(listing) = files::list(line, self.branch_mut().seek(t).world(), lang) {
+            return Ok(json!({"print": listing?.join("\n")}));
+        }
+        match console::read(line, &self.plan, selected, lang)? {
             Request::Do(actions) => {
                 let checked = checks::faults(self.branch_mut().seek(t).world(), actions, lang)?;
                 if checked.actions.is_empty() {
                     return Err(checked.needless.join(" "));
                 }
                 self.act(t, checked.actions)?;
-                Ok(json!({"info": self.info()}))
+                let limit = if self.path.is_some() { MAX_WAIT_IN_LESSON } else { MAX_WAIT };
+                let branch = self.branch_mut();
+                let done = branch.finish_command(limit);
+                let done = branch.relative(done);
+                self.end = self.end.max(Dur(done as u64));
+                Ok(json!({"info": self.info(), "done": done}))
             }
             Request::GoTo(time) => match text::parse_time(&time) {
                 Ok(t) => Ok(json!({"go": t})),
@@ -222,7 +245,7 @@ impl Session {
             },
             Request::Slot(slot) => Ok(json!({"slot": console::slot(&slot, lang)?})),
             Request::Name(name) => {
-                self.branch_mut().name = name;
+                self.branch_mut().name = Some(name);
                 Ok(json!({"info": self.info()}))
             }
             Request::Save(file) => Ok(json!({"save": file})),
@@ -234,9 +257,8 @@ impl Session {
                 Ok(json!({"print": b.actions().iter().map(toml).collect::<String>().trim()}))
             }
             Request::Help => {
-                let line =
-                    |v: &console::Verb| format!("{} {}  {}", v.word, v.form, v.what.get(lang));
-                Ok(json!({"print": console::VERBS.iter().map(line).collect::<Vec<_>>().join("\n")}))
+                let help = console::help(self.branch().is_cluster(), lang);
+                Ok(json!({"print": help.join("\n")}))
             }
             Request::When { .. } => {
                 let text =
@@ -253,9 +275,8 @@ impl Session {
             let wait = localized("Wait until the cluster is formed.", "请等集群组建完成。");
             return Err(wait.get(self.lang).into());
         }
-        let Some(first) = actions.first() else { return Ok(()) };
         if branches::is_needed(b.timeline(), t, &actions) {
-            let new = b.fork(steps::branch_name(first, b.relative(t), self.lang), t);
+            let new = b.fork(t);
             let parent = self.current;
             let dropped = branches::add(&mut self.branches, &mut self.current, new);
             self.branch_mut().parent = Some(parent);
@@ -295,15 +316,6 @@ impl Session {
         Ok(json!({"text": text, "file": format!("{}.toml", self.source.name)}))
     }
 
-    /// Starts the lesson's exercise, replacing the lesson's run.
-    fn exercise(&mut self) -> Reply {
-        let exercise = &self.lesson()?.exercise;
-        (self.plan, self.end) = (exercise.plan(&self.scenario.plan), exercise.end);
-        (self.is_exercise, self.current) = (true, 0);
-        self.branches = vec![Branch::new(&self.plan, self.seed)];
-        Ok(self.info())
-    }
-
     /// Runs the scenario as the command line would. Returns the digest, the number of events, and
     /// whether the run passed.
     fn digest(&self) -> Value {
@@ -339,7 +351,7 @@ pub fn source(request: &Value) -> Result<Source, String> {
             Source { name: name.into(), shown: name.into(), text: text.into(), dir: "".into() }
         }
         None if scenario::library::find(name).is_none() => return Err(unknown(name, request)),
-        None => scenario::source(Path::new(name)).map_err(|mistakes| mistakes.to_string())?,
+        None => scenario::source(name.as_ref()).map_err(|mistakes| mistakes.to_string())?,
     };
     if let Some(model) = request["model"].as_u64() {
         source.text = steps::with_key(&source.text, "model", &model.to_string());
@@ -368,6 +380,17 @@ fn unknown(name: &str, request: &Value) -> String {
 
 /// Lists the built-in scenarios, lessons first.
 pub fn library(lang: Lang) -> Value {
-    let one = |(path, s): (String, Scenario)| json!({"name": scenario::library::inside(&path), "title": s.title_in(lang), "lesson": s.lesson.as_ref().map(|l| l.order)});
-    scenario::library::scenarios().into_iter().map(one).collect()
+    let entry = |(path, scenario): (String, Scenario)| {
+        let name = scenario::library::inside(&path);
+        let folder = name.split('/').next().unwrap_or_default();
+        let lesson = scenario.lesson.as_deref();
+        json!({
+            "name": name,
+            "group": words::folder(folder).map_or(folder, |heading| heading.get(lang)),
+            "title": lesson.map_or(scenario.title_in(lang), |lesson| lesson.title.get(lang)),
+            "lesson": lesson.map(|lesson| lesson.order),
+            "section": lesson.map(|lesson| &lesson.chapter),
+        })
+    };
+    scenario::library::scenarios().into_iter().map(entry).collect()
 }

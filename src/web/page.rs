@@ -9,12 +9,11 @@ use std::sync::Arc;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde_json::{Value, json};
 
-use super::Session;
-use crate::base::{Dur, Id, Lang, SimTime};
+use super::{Session, recording};
+use crate::base::{Dur, Lang};
 use crate::check::Script;
 use crate::scenario::{Scenario, Source, library};
-use crate::trace::{HostId, Level};
-use crate::world::{plan::Plan, probe::view::Observer};
+use crate::world::plan::Plan;
 
 const PAGE: &str = include_str!("../../book/src/web/index.html");
 const STYLE: (&str, &str) =
@@ -29,15 +28,6 @@ const SCRIPTS: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/scripts.rs"
 pub(crate) const ENGINE: Option<&str> = Some(include_str!("../../book/src/web/engine.js"));
 #[cfg(not(has_engine))]
 pub(crate) const ENGINE: Option<&str> = None;
-
-/// Maximum deployment size, in nodes, for which the page includes each node's view of the cluster.
-const MAX_OBSERVERS: usize = 12;
-/// Minimum interval between periodic snapshots of the cluster. They mainly update the client write
-/// counts, because every headline event already gets its own snapshot.
-const PERIOD: Dur = Dur::ms(500);
-/// Maximum number of periodic snapshots. In long runs, this stretches the interval beyond
-/// [`PERIOD`].
-const MOMENTS: u64 = 240;
 
 /// Creates a session for a plan that has no scenario file.
 pub fn plain(plan: Arc<Plan>, seed: u64, end: Dur, lang: Lang) -> Session {
@@ -70,17 +60,17 @@ pub fn page(mut session: Session, can_run: bool, most: usize) -> Result<Option<S
     let mut data = json!({
         "info": session.ask(&json!({"do": "info"}))?,
         "chart": session.ask(&json!({"do": "chart"}))?,
-        "text": text(&session).filter(|_| can_run),
+        "text": if can_run { text(&session) } else { None },
     });
-    // Leave out the lesson, because its questions need a running simulator.
-    data["info"]["lesson"] = Value::Null;
+    // Panels need a running simulator.
+    data["info"]["panels"] = json!([]);
     let mut data = data.to_string();
     data.pop();
-    data.push_str(",\"pictures\":{");
+    data.push_str(",\"frames\":");
     let Some(left) = most.checked_sub(data.len()) else { return Ok(None) };
-    let Some(pictures) = pictures(&mut session, left) else { return Ok(None) };
-    data.push_str(&pictures);
-    data.push_str("}}");
+    let Some(frames) = recording::frames(&mut session, left) else { return Ok(None) };
+    data.push_str(&frames);
+    data.push('}');
     let data = base64(&compress_to_vec_zlib(data.as_bytes(), 6));
     let engine =
         ENGINE.filter(|_| can_run).map_or_else(String::new, |e| format!("<script>{e}</script>\n"));
@@ -104,15 +94,16 @@ pub(crate) fn site(session: &mut Session) -> Result<Option<[(&'static str, Strin
     ]))
 }
 
-/// Returns a script containing the run's first snapshot in every language. The page shows it until
+/// Returns a script containing the run's first frame in every language. The page shows it until
 /// the engine has started.
 fn first(session: &mut Session) -> Result<String, String> {
     while session.ask(&json!({"do": "work", "events": 1000}))?["formed"] != true {}
     let one = |lang: Lang| {
         let mut info = session.ask(&json!({"do": "info", "lang": lang.name()}))?;
-        (info["lesson"], info["model"], info["panels"]) = (Value::Null, Value::Null, json!([]));
-        let picture = session.ask(&json!({"do": "see", "t": 0}))?;
-        Ok(json!({"info": info, "pictures": {"": [[0, picture]]}, "text": text(session)}))
+        info["model"] = Value::Null;
+        info["panels"] = json!([]);
+        let frame = session.ask(&json!({"do": "see", "t": 0}))?;
+        Ok(json!({"info": info, "frames": [frame], "text": text(session)}))
     };
     let all: Vec<Value> = Lang::ALL.into_iter().map(one).collect::<Result<_, String>>()?;
     Ok(format!("window.SLOTSCOPE_FIRST ??= {};\n", Value::from(all)))
@@ -148,63 +139,6 @@ fn base64(bytes: &[u8]) -> String {
         })
     });
     digits.collect()
-}
-
-/// Returns each observer's timestamped snapshots of the run, or `None` if they would exceed `most`
-/// bytes.
-fn pictures(session: &mut Session, most: usize) -> Option<String> {
-    let lang = session.lang;
-    let end = session.end_time();
-    let f = session.branch_mut();
-    let formed = f.formed();
-    let headlines =
-        f.timeline().record().iter().filter(|e| e.at > formed && e.fact.level() == Level::Headline);
-    let changes: Vec<SimTime> = std::iter::once(formed).chain(headlines.map(|e| e.at)).collect();
-    let step = PERIOD.0.max(end.since(formed).0 / MOMENTS);
-    let moments = (1..=end.since(formed).0 / step).map(|i| formed + Dur(i * step));
-    let mut all: Vec<SimTime> = changes.iter().copied().chain(moments).collect();
-    all.sort_unstable();
-    all.dedup();
-    let plan = Arc::clone(&f.timeline().world().plan);
-    let observers = if plan.nodes.len() <= MAX_OBSERVERS { plan.nodes.len() } else { 0 };
-    let names = plan.nodes.iter().take(observers).enumerate();
-    let nodes = names.map(|(i, n)| (n.name.clone(), Observer::Node(HostId::new(i))));
-    // Per observer: (name, observer, snapshots so far, latest snapshot).
-    let mut lists: Vec<(String, Observer, String, String)> =
-        std::iter::once((String::new(), Observer::Truth))
-            .chain(nodes)
-            .map(|(name, by)| (name, by, String::new(), String::new()))
-            .collect();
-    let mut bytes = 0;
-    for t in all {
-        let is_change = changes.binary_search(&t).is_ok();
-        for (_, by, list, last) in lists.iter_mut().filter(|l| is_change || l.1 == Observer::Truth)
-        {
-            let mut picture = f.see(t, *by, lang);
-            if *by != Observer::Truth {
-                // Omit these values. They change constantly, so each node's view would otherwise
-                // have to be stored again after every headline event.
-                picture["clients"] = Value::Array(Vec::new());
-                let nodes = picture["nodes"].as_array_mut().into_iter().flatten();
-                nodes.for_each(|n| n["lag"] = Value::Null);
-            }
-            let picture = picture.to_string();
-            if picture != *last {
-                let comma = if last.is_empty() { "" } else { "," };
-                let item = format!("{comma}[{},{picture}]", f.relative(t));
-                bytes += item.len();
-                list.push_str(&item);
-                *last = picture;
-            }
-            if bytes > most {
-                return None;
-            }
-        }
-    }
-    let one = |(name, _, list, _): (String, Observer, String, String)| {
-        format!("{}:[{list}]", Value::from(name))
-    };
-    Some(lists.into_iter().map(one).collect::<Vec<_>>().join(","))
 }
 
 #[cfg(test)]

@@ -2,8 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::{Session, library, source};
-use crate::base::Lang;
+use super::{Session, library, recording, source};
+use crate::base::{Dur, Lang};
+use crate::player::text::about;
 use crate::scenario::library::lessons;
 use crate::trace::{Level, MODEL};
 
@@ -21,9 +22,28 @@ fn finish(d: &mut Session) {
     while ask(d, json!({"do": "work", "events": 20_000}))["counted"] != true {}
 }
 
-fn node<'a>(picture: &'a Value, name: &str) -> &'a Value {
-    let nodes = picture["nodes"].as_array().expect("nodes");
-    nodes.iter().find(|n| n["name"] == name).unwrap_or_else(|| panic!("{name} in {picture}"))
+fn see(d: &mut Session, t: u64) -> Value {
+    ask(d, json!({"do": "see", "t": t}))
+}
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array().unwrap_or_else(|| panic!("{list} is not a list"))
+}
+
+/// Returns the role of a node on the stage.
+fn role<'a>(frame: &'a Value, name: &str) -> &'a Value {
+    let mut nodes = items(&frame["stage"]["shards"]).iter().flat_map(items);
+    &nodes.find(|node| node["name"] == name).unwrap_or_else(|| panic!("{name} in {frame}"))["role"]
+}
+
+/// Follows a move of a lesson as the page does, and returns the time at which it ends.
+fn follow(d: &mut Session, moved: &Value) -> u64 {
+    let to = moved["to"].as_u64().expect("a time");
+    while ask(d, json!({"do": "work", "events": 1000}))["formed"] != true {}
+    if moved["from"] != to {
+        ask(d, json!({"do": "press", "t": to}));
+    }
+    to
 }
 
 #[test]
@@ -46,17 +66,11 @@ fn repeats_a_changed_run_from_its_actions() {
     while ask(&mut d, json!({"do": "work", "events": 1000}))["formed"] != true {}
     assert_eq!(ask(&mut d, json!({"do": "work", "events": 1000}))["done"], false);
     // The page can show the start of the run while the rest is still being simulated.
-    let before = ask(&mut d, json!({"do": "see", "t": 1_000_000}));
-    assert_eq!(
-        (&before["health"], &node(&before, "n1")["role"]),
-        (&json!("healthy"), &json!("master"))
-    );
+    let before = see(&mut d, 1_000_000);
+    assert_eq!(before["stage"]["status"][0]["text"], "healthy");
+    assert_eq!(role(&before, "n1"), "master");
     finish(&mut d);
-    assert_eq!(
-        ask(&mut d, json!({"do": "see", "t": 1_000_000}))["nodes"],
-        before["nodes"],
-        "the same moment"
-    );
+    assert_eq!(see(&mut d, 1_000_000), before, "the same moment");
 
     let done = ask(&mut d, json!({"do": "line", "t": 1_000_000, "line": "kill n2"}));
     assert_eq!(done["info"]["current"], 1, "the original run is kept");
@@ -64,13 +78,18 @@ fn repeats_a_changed_run_from_its_actions() {
     assert_eq!(action[1], "kill n2");
     finish(&mut d);
     let chart = ask(&mut d, json!({"do": "chart"}));
-    let of_n2 = |f: &&Value| f["of"] == "n2";
-    let failover =
-        chart["failovers"].as_array().into_iter().flatten().find(of_n2).expect("it is replaced");
-    assert!(failover["outage"].as_u64().is_some_and(|us| us > 1_000_000), "{failover}");
     let totals = ask(&mut d, json!({"do": "totals", "t": 60_000_000}));
-    assert_ne!(totals[0]["takeovers"], totals[1]["takeovers"]);
-    assert_eq!(totals[1]["outage"], failover["outage"], "the story and the comparison agree");
+    assert_eq!(totals[0]["takeovers"], json!([]));
+    assert_eq!(totals[1]["takeovers"], json!([{"from": "n2", "by": "n5"}]));
+    let after = see(&mut d, 60_000_000);
+    let outage = about(Dur(totals[1]["outage"].as_u64().expect("an outage")));
+    let title = &after["stage"]["timeline"]["title"]["forms"][0];
+    assert_eq!(*title, format!("n5 replaces n2: {outage}"), "the comparison agrees");
+    assert_eq!(after["situation"], "recovered");
+
+    // Playback stops where the vote begins, and is slow there.
+    let vote = ask(&mut d, json!({"do": "see", "since": 2_000_000, "t": 60_000_000}));
+    assert!(vote["t"].as_u64() < Some(20_000_000) && vote["speed"][1].as_u64() >= Some(100));
 
     // The same action at the same time gives the same run.
     let mut other = open("cluster/sandbox");
@@ -79,8 +98,8 @@ fn repeats_a_changed_run_from_its_actions() {
     let again = ask(&mut other, json!({"do": "line", "t": t, "line": action[1]}));
     assert_eq!(again["info"]["actions"][0], action);
     finish(&mut other);
-    let see = json!({"do": "see", "t": 9_000_000, "as": 2});
-    assert_eq!(ask(&mut other, see.clone()), ask(&mut d, see));
+    let view = json!({"do": "see", "t": 9_000_000, "as": 2});
+    assert_eq!(ask(&mut other, view.clone()), ask(&mut d, view));
     assert_eq!(ask(&mut other, json!({"do": "chart"})), chart);
 
     // The saved scenario contains the action.
@@ -104,7 +123,7 @@ fn repeats_a_changed_run_from_its_actions() {
 
     // The original run is unchanged.
     assert_eq!(ask(&mut d, json!({"do": "branch", "branch": 0}))["actions"], json!([]));
-    assert_eq!(node(&ask(&mut d, json!({"do": "see", "t": 2_000_000})), "n2")["process"], "up");
+    assert_eq!(role(&see(&mut d, 2_000_000), "n2"), "master");
 }
 
 #[test]
@@ -115,7 +134,7 @@ fn the_console_replies_and_explains_mistakes() {
     finish(&mut d);
     let said = ask(&mut d, json!({"do": "console", "t": 3_000_000}));
     let said: Vec<&str> =
-        said.as_array().into_iter().flatten().filter_map(|line| line[2].as_str()).collect();
+        said.as_array().into_iter().flatten().filter_map(|line| line[1].as_str()).collect();
     assert!(said.ends_with(&["n2> CLUSTER KEYSLOT foo", "(integer) 12182"]), "{said:?}");
     assert_eq!(ask(&mut d, json!({"do": "line", "t": 0, "line": "slot foo"}))["slot"], 12182);
     assert_eq!(ask(&mut d, json!({"do": "line", "t": 0, "line": "go 12.5"}))["go"], 12_500_000);
@@ -126,7 +145,12 @@ fn the_console_replies_and_explains_mistakes() {
         let why = d.ask(&json!({"do": "line", "t": 0, "line": line})).expect_err(line);
         assert!(why.contains(part), "{line}: {why}");
     }
-    assert!(d.ask(&json!({"do": "dance"})).is_err() && d.ask(&json!({"do": "exercise"})).is_err());
+    assert!(d.ask(&json!({"do": "dance"})).is_err() && d.ask(&json!({"do": "teach"})).is_err());
+
+    // The reply says when a slow command has finished.
+    let wait = ask(&mut d, json!({"do": "line", "t": 2_500_000, "line": "n2> WAIT 5 700"}));
+    let done = wait["done"].as_u64().expect("a time");
+    assert!((3_200_000..3_400_000).contains(&done), "{done}");
 }
 
 #[test]
@@ -152,36 +176,68 @@ fn explains_what_is_wrong_with_a_scenario() {
     );
 }
 
-/// Plays only every fourth lesson. The terminal player's tests play all of them.
 #[test]
-fn lessons_can_be_answered_and_solved() {
-    for (name, lesson) in lessons().into_iter().step_by(4) {
-        let mut d = open(&name);
-        let l = lesson.lesson.as_ref().expect("a lesson");
-        let truths = l.truths(&lesson.plan, lesson.seed);
-        for (i, truth) in truths.iter().enumerate() {
-            use crate::scenario::lesson::exam::Truth;
-            let given = match truth.expect("the run answers") {
-                Truth::Choice(i) => i as u64,
-                Truth::Number(n) => n,
-            };
-            let reply = ask(&mut d, json!({"do": "answer", "question": i, "given": given}));
-            assert_eq!(reply["right"], true, "{name}, question {i}: {reply}");
+fn enter_leads_through_a_lesson_to_the_next_one() {
+    let mut d = open("lessons/06-hash-slots");
+    let mut moved = ask(&mut d, json!({"do": "teach"}));
+    let mut t = 0;
+    for _ in 0..200 {
+        if moved["isFinished"] == true {
+            break;
         }
-        ask(&mut d, json!({"do": "exercise"}));
-        while ask(&mut d, json!({"do": "work", "events": 50_000}))["done"] != true {}
-        for step in 0..l.exercise.solution.len() {
-            ask(&mut d, json!({"do": "solve", "step": step}));
-            while ask(&mut d, json!({"do": "work", "events": 50_000}))["done"] != true {}
+        if moved["hasMoved"] == true {
+            t = follow(&mut d, &moved);
         }
-        let end = l.exercise.end.0;
-        let found = ask(&mut d, json!({"do": "check", "t": end}));
-        assert_eq!(found["ok"], true, "{name}: {found}");
-        assert!(
-            found["changed"].as_array().is_some_and(|all| !all.is_empty()),
-            "{name}: nothing was changed"
-        );
+        let card = see(&mut d, t)["card"].take();
+        for block in items(&card["blocks"]) {
+            if block["is_number"] == true {
+                ask(&mut d, json!({"do": "press", "t": t, "input": {"type": "1"}}));
+            }
+            if block["kind"] == "code" && card["has_console"] == true {
+                for line in items(&block["lines"]) {
+                    let reply = ask(&mut d, json!({"do": "line", "t": t, "line": line["text"]}));
+                    t = reply["done"].as_u64().or(reply["go"].as_u64()).expect("a time");
+                }
+            }
+        }
+        moved = ask(&mut d, json!({"do": "press", "t": t, "input": "enter"}));
     }
+    assert_eq!(moved["isFinished"], true);
+    assert_eq!(moved["hasPassed"], true);
+    assert_eq!(moved["next"], "lessons/07-distribution");
+}
+
+#[test]
+fn a_blind_exercise_has_no_details_and_no_buttons() {
+    let text = include_str!("../../scenarios/lessons/18-automatic-failover.toml");
+    let text = text.replace("[lesson.exercise]\n", "[lesson.exercise]\nblind = true\n");
+    let source = source(&json!({"name": "exam", "text": text})).expect("a scenario");
+    let mut d = Session::open(source, None, Lang::En).expect("a scenario");
+    let moved = ask(&mut d, json!({"do": "teach", "exercise": true}));
+    assert_eq!(moved["info"]["blind"], true);
+    let t = follow(&mut d, &moved);
+    let frame = ask(&mut d, json!({"do": "see", "t": t, "node": 1, "as": 0}));
+    assert_eq!(frame["stage"], see(&mut d, t)["stage"]);
+    let chart = ask(&mut d, json!({"do": "chart"}));
+    for hidden in [&frame["actions"], &frame["guide"], &chart["events"], &chart["lanes"]] {
+        assert_eq!(*hidden, json!([]));
+    }
+    for request in ["panel", "beliefs", "totals"] {
+        assert_eq!(ask(&mut d, json!({"do": request, "t": t, "panel": "Health"})), json!([]));
+    }
+}
+
+#[test]
+fn a_recording_has_the_vote_in_slow_motion_and_stays_small() {
+    let mut d = open("cluster/chapter-cluster");
+    finish(&mut d);
+    let text = recording::frames(&mut d, usize::MAX).expect("no limit");
+    assert!(text.len() < 2_000_000, "{} bytes", text.len());
+    let frames: Value = serde_json::from_str(&text).expect("JSON");
+    let is_slow = |frame: &&Value| frame["speed"][1].as_u64() >= Some(100);
+    assert!(items(&frames).iter().filter(is_slow).count() >= 10);
+    assert!(items(&frames).iter().all(|frame| frame["actions"] == json!([])));
+    assert_eq!(recording::frames(&mut d, 1000), None);
 }
 
 #[test]
@@ -192,5 +248,7 @@ fn lists_every_scenario_in_both_languages() {
         all.len() > 60 && all.iter().filter(|s| !s["lesson"].is_null()).count() == lessons().len()
     );
     assert!(all.iter().all(|s| source(&json!({"name": s["name"]})).is_ok()));
-    assert_ne!(en, zh);
+    assert_eq!(all[0]["lesson"], 1);
+    let has_heading = |entry: &Value| entry["group"].as_str().is_some_and(|text| !text.is_ascii());
+    assert!(items(&zh).iter().all(has_heading), "{zh}");
 }

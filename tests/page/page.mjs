@@ -1,40 +1,48 @@
 // Uses the page as a visitor: kills a master, goes back, branches, shares a link, and plays a lesson.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readdirSync, statSync, writeFileSync } from "node:fs";
-import { chromium } from "playwright-core";
+import { statSync, writeFileSync } from "node:fs";
+import { browser, drawn, follow, home, lessons, only, open, PHONE, web } from "./browser.mjs";
+import { flaws, walk } from "./lessons.mjs";
 
-const [, , executablePath, web, program, scratch, book] = process.argv;
-const quiet = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
-const browser = await chromium.launch({ executablePath, args: quiet });
-const home = `file://${web}/index.html`;
+const [program, scratch, book] = process.argv.slice(4);
 
-/** Opens an address in a window of its own, and waits until the run is known to its end. */
-async function visit(address, size = { width: 1280, height: 800 }) {
-  const page = await browser.newPage({ viewport: size });
-  page.on("pageerror", (error) => {
-    throw error;
-  });
-  const begin = performance.now();
-  await page.goto(address);
-  await page.waitForFunction(() => document.body.dataset.ready && view.formed && document.querySelector(".one"));
-  page.first = performance.now() - begin;
+/** Waits until the whole run is computed. */
+async function settled(page) {
   await page.waitForFunction(() => view.done && view.counted);
+  await drawn(page);
+}
+
+/** Opens an address, and waits until the run is known to its end. */
+async function visit(address, options) {
+  const page = await open(address, options);
+  await settled(page);
   return page;
 }
 
-/** What is on the screen: the drawing, and every word. */
-const picture = (page) =>
-  page.evaluate(async () => {
-    await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
-    const { t, as, node } = view;
-    const nodes = [...document.querySelectorAll(".one")].map((b) => b.ariaLabel);
-    return { t, as, node, nodes, health: document.getElementById("health").textContent, sky: document.getElementById("sky").toDataURL() };
-  });
+async function goToSecond(page, second) {
+  await page.evaluate((t) => goToTime(t), second * 1e6);
+  await drawn(page);
+}
 
-/** Waits until the whole run is computed, after a change. */
-const settled = (page) => page.waitForFunction(() => view.live && view.done && view.counted);
 const text = (page, where) => page.locator(where).innerText();
+const card = (page, name) => page.locator(`.actor[aria-label^="${name}: "]`);
+const labelOf = (page, name) => card(page, name).getAttribute("aria-label");
+const buttonNamed = (page, name) => page.getByRole("button", { name, exact: true });
+
+/** Returns whether all of an element is in the window. */
+async function isInSight(page, locator) {
+  const { x, y, width, height } = await locator.boundingBox();
+  const size = page.viewportSize();
+  return x >= 0 && y >= 0 && x + width <= size.width && y + height <= size.height;
+}
+
+/** Returns the moment, and everything that the stage says. */
+async function picture(page) {
+  await drawn(page);
+  const moment = await page.evaluate(() => [view.t, view.as, view.node]);
+  return { moment, words: await text(page, "#stage"), links: await page.locator("#links").textContent() };
+}
 
 const steps = [];
 const step = (what, does) => steps.push([what, does]);
@@ -43,8 +51,8 @@ step("the first picture needs no engine", async () => {
   const page = await browser.newPage();
   await page.route("**/engine.js", () => {});
   await page.goto(home, { waitUntil: "commit" });
-  await page.waitForFunction(() => document.querySelectorAll(".one").length === 6);
-  console.log(`  after ${Math.round(await page.evaluate(() => drawnAt[0]))} ms`);
+  await page.waitForFunction(() => document.querySelectorAll(".actor").length === 7);
+  assert.match(await text(page, "#maps"), /slot 0.*5461/s);
   assert.match(await text(page, "header"), /Redis Cluster, simulated/);
   await page.close();
   const context = await browser.newContext({ javaScriptEnabled: false });
@@ -54,111 +62,220 @@ step("the first picture needs no engine", async () => {
   await context.close();
 });
 
-step("the page starts by itself, and the first kill leads to a failover", async () => {
-  const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
-  // The text of the picture.
-  await page.addInitScript(() => {
-    window.drawnTexts = new Set();
-    const { fillText } = CanvasRenderingContext2D.prototype;
-    CanvasRenderingContext2D.prototype.fillText = function (text, ...at) {
-      window.drawnTexts.add(text);
-      fillText.call(this, text, ...at);
-    };
-  });
-  await page.goto(home);
-  await page.waitForFunction(() => view.playing && view.t > 0);
-  await page.getByRole("button", { name: /^n2: / }).click();
-  await page.getByRole("button", { name: "Kill" }).click();
-  await settled(page);
-  await page.evaluate(() => seek(view.chart.failovers[0].phases.find((p) => p[4] === "votes")[1] - 100));
-  await page.waitForFunction(() => /n5 replaces n2/.test(document.getElementById("failover").innerText));
-  const votes = await page.evaluate(() => [...window.drawnTexts].filter((text) => /votes/.test(text)));
-  assert.deepEqual([votes[0], votes.at(-1)], ["0 of 2 votes", "2 of 2 votes"]);
-  assert.ok(await page.locator("#failover").evaluate((story) => story.getBoundingClientRect().bottom < document.querySelector("footer").getBoundingClientRect().top), "the story is in sight");
+step("the first screen offers lesson 1 at every size", async () => {
+  const page = await open(home);
+  for (const [width, height] of [[320, 568], [390, 844], [768, 1024], [1440, 900], [750, 420]]) {
+    await page.setViewportSize({ width, height });
+    await drawn(page);
+    assert.ok(await isInSight(page, buttonNamed(page, "Start lesson 1")), `${width}x${height}`);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
+  }
+  await buttonNamed(page, "Start lesson 1").click();
+  await page.waitForFunction(() => view.info.teaches && view.info.name.startsWith("lessons/01"));
 
-  // Story, comparison of branches and comparison of timeouts agree about the outage.
-  await page.evaluate(() => (play(false), seek(view.info.end)));
-  const [, outage] = /(.*) without a master/.exec(await text(page, "#failover")) ?? [];
+  // The list begins with the lessons, and has no raw names of folders.
+  await page.locator("#open").click();
+  const headings = await page.locator("#list h3").allInnerTexts();
+  assert.equal(headings[0], "Lessons");
+  assert.deepEqual(headings.filter((heading) => /^[a-z]/.test(heading)), []);
+  assert.match(await page.locator("#list li").first().innerText(), /§5\./);
+
+  // The offer follows the progress that is stored in the browser.
+  await page.evaluate((name) => localStorage.setItem("slotscope.done", JSON.stringify([name])), `lessons/${lessons[0]}`);
+  await page.getByRole("button", { name: "A cluster to play with" }).click();
+  await buttonNamed(page, "Start lesson 2").waitFor();
+  await page.close();
+});
+
+step("the page starts by itself, and the first kill leads to a failover", async () => {
+  const page = await open(home, { viewport: PHONE });
+  await page.waitForFunction(() => view.playing && view.t > 0);
+  await card(page, "n2").click();
+  await buttonNamed(page, "Kill").click();
+
+  // The vote is in slow motion, and its arrows can be read.
+  await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor();
+  assert.match(await text(page, "#slow"), /slower/);
+  await page.locator("#arrows .label", { hasText: "yes" }).first().waitFor();
+  await page.getByText("n5 replaces n2").waitFor();
+  await page.keyboard.press("Escape");
+  assert.ok(await isInSight(page, buttonNamed(page, "Lesson 18 explains this")));
+  const phases = await page.locator(".phase b").allInnerTexts();
+  assert.deepEqual(phases, ["silence", "agreement", "delay", "vote", "first write"]);
+
+  // The timeline and both comparisons agree about the outage.
+  await goToSecond(page, 60);
+  const [, outage] = /: (.*)/.exec(await text(page, "#story"));
   await page.waitForFunction(() => tried.by.size === 7);
+  await settled(page);
   assert.match(await text(page, "#branches"), new RegExp(`longest outage\\s+none\\s+${outage}`));
   assert.equal(await text(page, "#tried [aria-pressed=true] time"), outage);
 
   // The address holds the kill.
-  await page.waitForFunction(() => location.hash.includes("kill+n2"));
+  await page.waitForFunction(() => /kill\+n2.*t=60/.test(location.hash));
   await page.reload();
-  await settled(page);
-  assert.match(await page.getByRole("button", { name: /^n2: / }).getAttribute("aria-label"), /stopped/);
+  await page.locator('.actor.down[aria-label^="n2: "]').waitFor();
   await page.close();
 });
 
-step("the list of events and the counters follow the clock", async () => {
-  const page = await visit(`${home}#run=cluster/chapter-cluster`);
-  for (const key of ["n", "n", "n"]) await page.keyboard.press(key);
-  await page.evaluate(() => seek(view.t + 19_000_000));
-  await page.waitForFunction(() => {
-    const now = document.querySelector("#events .now");
-    const [row, list] = [now, now?.parentElement].map((e) => e?.getBoundingClientRect());
-    const last = headlines().filter((e) => e.t <= view.t).pop();
-    return now?.querySelector("time").textContent === (last.t / 1e6).toFixed(3) && row.top >= list.top && row.bottom <= list.bottom + 1;
-  });
-  const [client] = await page.evaluate(() => view.picture.clients);
-  assert.match(await text(page, "#writes"), new RegExp(`acknowledged writes ${client.acked.toLocaleString("en-US")}`));
+step("with reduced motion, nothing moves by itself", async () => {
+  const page = await visit(home, { reducedMotion: "reduce" });
+  assert.equal(await page.evaluate(() => view.playing), false);
+  assert.equal(await page.locator("#arrows circle:visible").count(), 0);
+  await page.close();
+});
+
+step("the guide says why two dead masters are not replaced", async () => {
+  const page = await open(`${home}#run=cluster/sandbox&do=1+kill+n1&do=1.1+kill+n2&t=20`);
+  assert.match(await text(page, "#guide"), /No replica can take over/);
+  await page.close();
+});
+
+step("a partition is a wall, with each client on its side", async () => {
+  const page = await open(`${home}#run=cluster/sandbox&do=1+cut+n1&t=3`, { viewport: PHONE });
+  assert.match(await text(page, "#status"), /partitioned/);
+  const walled = () =>
+    page.evaluate(() => {
+      const floors = [...document.querySelectorAll(".wall .floor rect")].map((floor) => floor.getBoundingClientRect());
+      const isWalled = (card) => floors.some((floor) => overlaps(floor, card.getBoundingClientRect()));
+      const hosts = [...document.querySelectorAll(".actor")].filter(isWalled).map((card) => Number(card.dataset.host));
+      return [hosts.sort(), view.frame.stage.wall.sides.flat().sort()];
+    });
+  assert.deepEqual(await walled(), [[0], [0]]);
+  await follow(page, "#run=incidents/partition-without-min-replicas&t=10");
+  assert.deepEqual(...(await walled()));
+  await page.close();
+});
+
+step("Sentinel and a single server do not get the words of a cluster", async () => {
+  const page = await open(`${home}#run=sentinel/quorum-without-majority&t=20`);
+  await page.locator("#details summary").click();
+  await page.locator("#beliefs td.inked").first().waitFor();
+  assert.match(await text(page, "#stage"), /ODOWN/);
+  assert.doesNotMatch(await text(page, "main"), /\bP?FAIL\b|\bslots?\b/);
+  await follow(page, `#run=lessons/${lessons[0]}&t=1`);
+  assert.doesNotMatch(await text(page, "main"), /\bP?FAIL\b|\bslots?\b|1 nodes/);
+  await page.close();
+});
+
+step("the details end at the present", async () => {
+  const page = await visit(`${home}#run=cluster/chapter-cluster&t=12`);
+  assert.equal(await page.locator("#events").isVisible(), false);
+  await page.locator("#details summary").click();
+  await page.locator("#events li").first().waitFor();
+  const times = async () => (await page.locator("#events time").allInnerTexts()).map(Number);
+  const early = await times();
+  assert.ok(Math.max(...early) <= 12, early.join());
+  assert.equal(await page.evaluate(() => drawn.to), 12e6);
+  await goToSecond(page, 50);
+  assert.ok((await times()).length > early.length);
   await page.close();
 });
 
 step("the chart of a large cluster has only the nodes that fail", async () => {
   const page = await visit(`${home}#run=operations/large-cluster`);
-  const lanes = await page.evaluate(() => drawn.lanes.map((i) => view.info.nodes[i].name));
+  await page.locator("#details summary").click();
+  await page.locator("#scrub").press("End");
+  await drawn(page);
+  const lanes = await page.evaluate(() => drawn.lanes.map((node) => node.name));
   assert.ok(lanes.length > 0 && lanes.length < 5, lanes.join());
   await page.close();
 });
 
 step("a link leads into the middle of a lesson", async () => {
-  const page = await visit(`${home}#run=lessons/18-automatic-failover&lesson=1&t=9`);
-  assert.equal(await page.evaluate(() => lesson.stage), "watch");
-  assert.match(await page.evaluate(() => toLink(currentLink())), /lesson=1&t=9$/);
+  const page = await open(`${home}#run=lessons/18-automatic-failover&lesson=1&t=9`);
+  const [stop] = await page.evaluate(() => view.frame.card.progress);
+  assert.ok(stop > 1);
+  const other = await open(home + (await page.evaluate(() => toLink(currentLink()))));
+  assert.equal(await text(other, "#lesson"), await text(page, "#lesson"));
+  await page.close();
+  await other.close();
+});
+
+step("a link repeats branches, the time and the selection", async () => {
+  const page = await visit(`${home}#run=cluster/sandbox&seed=7&set=cluster-node-timeout%3D2000&t=1`);
+  await card(page, "n2").click();
+  await buttonNamed(page, "Kill").click();
+  await goToSecond(page, 20);
+  assert.match(await labelOf(page, "n2"), /down/);
+  assert.equal(await page.locator(".actor.master").count(), 3);
+
+  // Goes back and creates another branch.
+  await goToSecond(page, 0.5);
+  assert.match(await labelOf(page, "n2"), /master/);
+  await page.locator("#console input").fill("pause n3");
+  await page.locator("#console input").press("Enter");
+  assert.equal(await page.evaluate(() => view.info.branches.length), 3);
+  await goToSecond(page, 9);
+  await buttonNamed(page, "Its view").click();
+  await settled(page);
+  const other = await visit(await page.evaluate(() => remember()));
+  assert.deepEqual(await picture(other), await picture(page));
+
+  // The names of branches follow the language.
+  await page.locator("#lang").click();
+  await drawn(page);
+  assert.doesNotMatch(await text(page, "#branches"), / at /);
+  await page.close();
+  await other.close();
+});
+
+step("a command runs to its end, although the run is paused", async () => {
+  const page = await open(`${home}#run=cluster/sandbox&t=1`);
+  await page.keyboard.press(":");
+  await page.keyboard.insertText("redis-cli --cluster check n1");
+  await page.keyboard.press("Enter");
+  await page.locator("#transcript", { hasText: "All 16384 slots covered" }).waitFor();
   await page.close();
 });
 
-step("a master is killed, and its replica takes over", async () => {
-  const page = await visit(`${home}#run=cluster/sandbox&seed=7&set=cluster-node-timeout%3D2000`);
-  console.log(`  first picture after ${Math.round(page.first)} ms`);
-  await page.evaluate(() => seek(1_000_000));
-  await page.getByRole("button", { name: /^n2: / }).click();
-  await page.getByRole("button", { name: "Kill" }).click();
-  await page.waitForFunction(() => view.done && view.counted);
-  assert.match(await page.locator("#sky ~ #nodes").getByRole("button", { name: /^n2: / }).getAttribute("aria-label"), /stopped/);
-  await page.locator("#scrub").press("End");
-  const after = await picture(page);
-  assert.equal(after.nodes.filter((n) => /master, up/.test(n)).length, 3);
-
-  // Goes back and creates another branch.
-  await page.evaluate(() => seek(500_000));
-  assert.ok((await picture(page)).nodes.some((n) => /^n2: master, up/.test(n)));
-  await page.locator("#console input").fill("pause n3");
-  await page.locator("#console input").press("Enter");
-  await page.waitForFunction(() => view.done && view.counted);
-  assert.equal(await page.evaluate(() => view.info.branches.length), 3);
-  await page.evaluate(() => (observe(0), seek(9_000_000)));
-
-  // The link opens the same run.
-  const address = await page.evaluate(async () => {
-    await share();
-    return location.href;
+for (const language of ["en", "zh"]) {
+  step(`Enter leads through every lesson on a phone (${language})`, async () => {
+    const page = await open(`${home}#run=lessons/${lessons[0]}&lang=${language}`, { viewport: PHONE });
+    const found = [];
+    for (const lesson of lessons) {
+      assert.equal(await page.evaluate(() => view.info.name), `lessons/${lesson}`);
+      found.push(...(await walk(page)));
+    }
+    assert.deepEqual(found, []);
+    await page.close();
   });
-  const other = await visit(address);
-  assert.deepEqual(await picture(other), await picture(page));
-  console.log(`  ${address.slice(address.indexOf("#"))}`);
+}
+
+step("the check of the lessons notices what is hidden or too wide", async () => {
+  const page = await open(`${home}#run=lessons/06-hash-slots&lesson=1&picture=1`, { viewport: PHONE });
+  assert.deepEqual(await page.evaluate(flaws), []);
+  const damages = [
+    ["#stage .lit { display: none }", /highlighted part/],
+    ["#maps { display: none }", /slot map/],
+    ["#timeline { translate: 0 900px }", /timeline/],
+    ["#lesson .body p { width: 500px }", /overflows/],
+  ];
+  for (const [content, flaw] of damages) {
+    const style = await page.addStyleTag({ content });
+    assert.match((await page.evaluate(flaws)).join(), flaw);
+    await style.evaluate((element) => element.remove());
+  }
   await page.close();
-  await other.close();
+});
+
+step("the exam shows only what the learner has asked", async () => {
+  const page = await visit(`${home}#run=lessons/${lessons.at(-1)}&exercise=1&t=30&node=n2&as=n1`);
+  assert.equal(await page.evaluate(() => view.info.blind), true);
+  await card(page, "n2").click();
+  await drawn(page);
+  for (const part of ["#details", "#node", "#guide", "#branches", "#tried", ".actor.down", ".phase"]) {
+    assert.equal(await page.locator(`${part}:visible`).count(), 0, part);
+  }
+  const labels = await page.locator("#stage [title]").evaluateAll((all) => all.map((part) => part.title));
+  assert.doesNotMatch(labels.join() + (await text(page, "#stage")), /\bdown\b|paused|FAIL/);
+  await page.close();
 });
 
 step("every lesson runs as in the terminal", async () => {
   const page = await visit(home);
   await page.evaluate(() => play(false));
-  const lessons = readdirSync(`${web}/../../../scenarios/lessons`).filter((name) => name.endsWith(".toml"));
-  for (const file of lessons) {
-    const name = file.replace(".toml", "");
+  for (const name of lessons) {
     const [digest, events] = await page.evaluate((name) => {
       ask({ do: "open", name });
       const found = ask({ do: "digest" });
@@ -183,13 +300,14 @@ step("it is small and quick", async () => {
       return view.info.end / 1000 / (performance.now() - begin);
     };
     const speeds = [run(), run(), run(), run()];
-    await visitAgain();
-    async function visitAgain() {
-      await visit("#run=lessons/18-automatic-failover&t=1");
-      play(true);
-      await new Promise((done) => setTimeout(done, 3000));
+    await visit("#run=lessons/18-automatic-failover&t=1");
+    play(true);
+    const gaps = [];
+    for (let before = performance.now(); gaps.length < 120; before = performance.now()) {
+      await new Promise(requestAnimationFrame);
+      gaps.push(performance.now() - before);
     }
-    const gaps = drawnAt.slice(-120).map((t, i, all) => t - (all[i - 1] ?? t)).slice(1).sort((a, b) => a - b);
+    gaps.sort((a, b) => a - b);
     return { speeds, gap: gaps[gaps.length >> 1] };
   });
   const speeds = times.speeds.map((s) => `${Math.round(s)}x`).join(", ");
@@ -201,12 +319,12 @@ step("a run in a page of its own", async () => {
   const file = `${scratch}/run.html`;
   execFileSync(program, ["export", "cluster/chapter-cluster", "--html", file]);
   const page = await visit(`file://${file}#t=50`);
-  assert.match((await picture(page)).nodes.join("; "), /n4: master, up/);
+  assert.match(await labelOf(page, "n4"), /^n4: master/);
   // After a change, the engine recomputes the run from there.
   await page.evaluate(() => (seek(1_000_000), perform("kill n3")));
   await page.waitForFunction(() => view.info.actions.length === 1 && view.done && view.counted);
-  await page.evaluate(() => seek(view.info.end));
-  assert.match((await picture(page)).nodes.join("; "), /n6: master, up/);
+  await goToSecond(page, 50);
+  assert.match(await labelOf(page, "n6"), /^n6: master/);
   // A link opens the run that the reader chose.
   await page.evaluate(() => choose("cluster/sandbox"));
   await settled(page);
@@ -215,15 +333,24 @@ step("a run in a page of its own", async () => {
   assert.equal(await other.evaluate(() => view.info.name), "cluster/sandbox");
   await other.close();
   await page.close();
+});
 
-  // Without WebAssembly, the page says why it cannot change the run.
-  const old = await browser.newPage();
-  await old.addInitScript(() => delete window.WebAssembly);
-  await old.goto(`file://${file}`);
-  await old.getByRole("button", { name: /^n2: / }).click();
-  await old.getByRole("button", { name: "Kill", exact: true }).click();
-  await old.getByText("This browser is too old").waitFor();
-  await old.close();
+step("a recording plays the failover, and offers no actions", async () => {
+  const file = `${scratch}/recording.html`;
+  execFileSync(program, ["export", "cluster/chapter-cluster", "--html", file]);
+  // Without WebAssembly, the page is a recording even if it contains the engine.
+  const page = await browser.newPage();
+  await page.addInitScript(() => delete window.WebAssembly);
+  await page.goto(`file://${file}`);
+  await page.getByText("This is a recording").waitFor();
+  assert.doesNotMatch(await text(page, "body"), /kill|lesson/i);
+  const controls = await page.locator(":is(button, input):visible:enabled").evaluateAll((all) => all.map((control) => control.id));
+  assert.deepEqual(controls, ["share", "theme", "help", "back", "play", "on", "scrub"]);
+  await goToSecond(page, 8);
+  await page.locator("#play").click();
+  await page.locator("#arrows .label", { hasText: "vote?" }).first().waitFor({ timeout: 120_000 });
+  await page.getByText("n4 replaces n1").waitFor();
+  await page.close();
 });
 
 step("a web site in a folder", async () => {
@@ -242,8 +369,8 @@ step("on a telephone, in the dark, in Chinese", async () => {
   const page = await browser.newPage({ viewport: { width: 390, height: 844 }, colorScheme: "dark", hasTouch: true, isMobile: true });
   await page.goto(`${home}#run=lessons/18-automatic-failover&lesson=1&lang=zh`);
   await page.waitForFunction(() => document.body.dataset.ready && view.formed);
-  await page.getByRole("button", { name: "开始" }).tap();
-  await page.waitForFunction(() => view.playing && view.t > 0);
+  await buttonNamed(page, "开始").tap();
+  await page.waitForFunction(() => view.frame.card.progress[0] === 2);
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390, "nothing stands out at the side");
   await page.close();
 });
@@ -254,13 +381,14 @@ if (book) {
     await page.goto(`file://${book}/lessons/en/18-automatic-failover.html`);
     await page.locator("iframe.run").scrollIntoViewIfNeeded();
     const frame = page.frameLocator("iframe.run");
-    await frame.getByRole("button", { name: "Begin" }).click();
-    await frame.getByRole("button", { name: "Continue" }).waitFor();
+    await frame.getByRole("button", { name: "start", exact: true }).click();
+    await frame.getByRole("button", { name: "continue", exact: true }).waitFor();
     await page.close();
   });
 }
 
 for (const [what, does] of steps) {
+  if (!only.test(what)) continue;
   console.log(what);
   await does();
 }

@@ -113,11 +113,11 @@ fn the_exported_page_plays_offline() {
     std::fs::write(&in_chinese, html::page(&mut chinese) + WAIT).expect("written");
     let in_chinese =
         dom(&browser, dir.path(), &format!("file://{}", in_chinese.display()), &["--dump-dom"]);
-    assert!(in_chinese.contains("被杀死"), "{}", tail(&in_chinese));
+    assert!(in_chinese.contains("n1: 主节点"), "{}", tail(&in_chinese));
     let before = dom(&browser, dir.path(), &format!("{url}#t=2"), &["--dump-dom"]);
-    assert!(before.contains("n1: master, up, 5,461 slots"), "{}", tail(&before));
+    assert!(before.contains("n1: master, :7000"), "{}", tail(&before));
     let after = dom(&browser, dir.path(), &format!("{url}#t=50"), &["--dump-dom"]);
-    assert!(after.contains("n1: replica of "), "{}", tail(&after));
+    assert!(after.contains("n1: replica, :7000"), "{}", tail(&after));
     let picture = dir.path().join("page.png");
     dom(&browser, dir.path(), &url, &[&format!("--screenshot={}", picture.display())]);
     let png = std::fs::read(&picture).expect("a picture");

@@ -1,103 +1,155 @@
 "use strict";
-// Keyboard shortcuts. They are the same as in the terminal, because the lessons mention them.
+// Keyboard shortcuts, and the help that lists them.
 
-/** @param {(name: string, node: NodeView) => string} line Returns the console line for the selected node. */
-const toNode = (line) => () => {
-  const n = view.picture.nodes[view.node];
-  if (n) perform(line(n.name, n));
-  else note(say("chooseFirst"));
+/** Returns a function that presses one of the selected node's buttons. @param {RegExp} verbs */
+const nodeAction = (verbs) => () => {
+  const action = view.frame.actions.find(({ line }) => verbs.test(line));
+  if (action) perform(action.line);
+  else if (view.node < 0) note(say("chooseFirst"));
 };
-/** Selects the next or the previous node. @param {1 | -1} way */
-const walk = (way) => () => {
-  const { length } = view.info.nodes;
-  select(view.node < 0 ? (way > 0 ? 0 : length - 1) : (view.node + way + length) % length);
-};
-/** @param {number} seconds */
-const jump = (seconds) => () => goToTime(view.t + seconds * 1e6);
-/** @param {1 | -1} way */
-const faster = (way) => () => {
-  const speed = /** @type {HTMLSelectElement} */ ($("speed"));
-  speed.selectedIndex = Math.max(0, Math.min(speed.selectedIndex + way, speed.options.length - 1));
-  speed.dispatchEvent(new Event("change"));
-};
-/** Puts text into the console input. @param {string} text */
-const type = (text) => () => {
-  line.value = text;
-  line.focus();
-};
-const enterKey = () => {
-  if (lesson.stage !== "off" && lesson.stage !== "free") continueLesson();
-  else if (view.node >= 0) observe(view.as === view.node ? -1 : view.node);
-};
-const inExercise = (/** @type {() => void} */ does) => () => lesson.stage === "exercise" && does();
 
-/** Keys, the text that describes them in the help (empty for alternatives), and their function. @type {[string[], string, () => unknown][]} */
-const KEYS = [
-  [[" "], "k_play", () => $("play").click()],
-  [["ArrowRight", "n"], "k_next", () => step(1)],
-  [["ArrowLeft", "p"], "k_last", () => step(-1)],
-  [["."], "k_second", jump(1)],
-  [[","], "k_secondBack", jump(-1)],
-  [[">"], "", jump(10)],
-  [["<"], "", jump(-10)],
-  [["Home", "0"], "k_begin", () => goToTime(0)],
-  [["End", "$"], "k_end", () => goToTime(view.info.end)],
-  [["+"], "k_faster", faster(1)],
-  [["-"], "k_slower", faster(-1)],
-  [["="], "", faster(1)],
-  [["z"], "nearer", () => zoom(0.4)],
-  [["x"], "wider", () => zoom(2.5)],
-  [["a"], "k_all", () => zoom(Infinity)],
-  [["g"], "k_go", type("go ")],
-  [["ArrowDown", "ArrowUp"], "k_choose", () => {}],
-  [["K"], "k_kill", toNode((name, n) => `${isDown(n) ? "start" : "kill"} ${name}`)],
-  [["S"], "k_pause", toNode((name, n) => `${n.process === "paused" ? "resume" : "pause"} ${name}`)],
-  [["Enter"], "k_enter", enterKey],
-  [["t"], "k_truth", () => observe(-1)],
-  [[":"], "k_console", type("")],
-  [["Backspace"], "undo", undo],
-  [["L"], "k_exercise", () => view.info.lesson && exercise()],
-  [["V"], "k_check", inExercise(check)],
-  [["H"], "k_hint", inExercise(hint)],
-  [["W"], "k_show", inExercise(show)],
-  [["l"], "open", () => list()],
-  [["?"], "k_help", () => help()],
-  [["Escape"], "", () => (note(""), select(-1))],
-];
-const bound = new Map(KEYS.flatMap(([keys, , does]) => keys.map((key) => /** @type {[string, () => unknown]} */ ([key, does]))));
-bound.set("ArrowDown", walk(1)).set("ArrowUp", walk(-1));
-const CAPS = /** @type {Record<string, string>} */ ({ " ": "␣", ArrowRight: "→", ArrowLeft: "←", ArrowUp: "↑", ArrowDown: "↓", Backspace: "⌫", Enter: "↵" });
-
-/** Answers a question with a digit, or selects a node. @param {number} digit */
-function number(digit) {
-  if (lesson.stage !== "ask") return digit <= view.info.nodes.length && select(digit - 1);
-  const buttons = /** @type {NodeListOf<HTMLElement>} */ ($("lesson").querySelectorAll(".choice"));
-  const input = $("lesson").querySelector("input");
-  if (!input) return buttons[digit - 1]?.click();
-  input.value += digit;
-  input.focus();
+/** Selects the next or the previous node in the order of the picture. @param {1 | -1} way */
+function walk(way) {
+  const { shards, sentinels } = view.frame.stage;
+  const hosts = [...shards.flat(), ...sentinels].map((actor) => actor.host);
+  const at = hosts.indexOf(view.node);
+  select(hosts.at(at < 0 ? Math.min(way, 0) : (at + way) % hosts.length) ?? -1);
 }
 
-document.addEventListener("keydown", (e) => {
-  const target = /** @type {HTMLElement} */ (e.target);
-  const typing = /^(INPUT|SELECT|TEXTAREA)$/.test(target.tagName) && target !== scrub && target !== calm;
-  if (e.ctrlKey || e.metaKey || e.altKey || typing || !view.formed || document.querySelector("dialog[open]")) return;
+/** Moves along the card's choices or turns its dial. Returns false if it has neither. @param {1 | -1} way */
+function moveOnCard(way) {
+  const choices = blockOf("choices");
+  const dial = blockOf("dial");
+  if (choices) press({ highlight: Math.max(0, choices.highlighted + way) });
+  else if (dial) press({ turn: Math.max(0, dial.chosen + way) });
+  return Boolean(choices ?? dial);
+}
+
+/** @param {1 | -1} way */
+function sideways(way) {
+  if (isFree()) step(way);
+  else if (!moveOnCard(way)) press(way > 0 ? "enter" : "back");
+}
+
+/** @param {1 | -1} way */
+const upOrDown = (way) => (isFree() ? walk(way) : moveOnCard(way));
+
+/** @param {number} seconds */
+const jump = (seconds) => () => goToTime(view.t + seconds * 1e6);
+
+/** @param {1 | -1} way */
+function changeSpeed(way) {
+  const present = view.speed ?? SPEEDS.find(([times, per]) => times === per);
+  const index = SPEEDS.findIndex((speed) => speed === present);
+  view.speed = SPEEDS[clamp(index + way, 0, SPEEDS.length - 1)];
+  loadFrame();
+}
+
+/** Returns a function that puts text into the console. @param {string} text */
+const type = (text) => () => {
+  consoleInput.value = text;
+  consoleInput.focus();
+};
+
+function enterKey() {
+  if (view.info.teaches) press("enter");
+  else if (view.node >= 0) observe(view.as === view.node ? -1 : view.node);
+}
+
+/** Picks a choice or a value of the dial, or selects a node. @param {number} index */
+function digitKey(index) {
+  if (blockOf("choices")) press({ choose: index });
+  else if (blockOf("dial")) press({ turn: index });
+  else if (index < view.info.nodes.length) select(index);
+}
+
+function escapeKey() {
+  note("");
+  if (view.node >= 0) select(-1);
+}
+
+/** @param {Input} input */
+const inLesson = (input) => () => view.info.teaches && press(input);
+
+/** Keys, their description in the help, and their function. @typedef {[string, string, () => unknown]} Shortcut */
+
+/** The keys that also work in a recording. @type {Shortcut[]} */
+const PLAYER_KEYS = [
+  [" ", "k_play", toggle],
+  ["ArrowRight n", "k_next", () => sideways(1)],
+  ["ArrowLeft p", "k_last", () => sideways(-1)],
+  [".", "k_second", jump(1)],
+  [",", "k_secondBack", jump(-1)],
+  [">", "", jump(10)],
+  ["<", "", jump(-10)],
+  ["Home 0", "k_begin", () => goToTime(0)],
+  ["End $", "k_end", () => goToTime(view.info.end)],
+  ["+", "k_faster", () => changeSpeed(1)],
+  ["=", "", () => changeSpeed(1)],
+  ["-", "k_slower", () => changeSpeed(-1)],
+  ["?", "k_help", showHelp],
+  ["Escape", "", escapeKey],
+];
+/** The keys that need the engine. @type {Shortcut[]} */
+const ENGINE_KEYS = [
+  ["Enter", "k_enter", enterKey],
+  ["ArrowDown", "k_down", () => upOrDown(1)],
+  ["ArrowUp", "k_up", () => upOrDown(-1)],
+  ["K", "k_kill", nodeAction(/^(kill|start) /)],
+  ["S", "k_pause", nodeAction(/^(pause|resume) /)],
+  [":", "k_console", type("")],
+  ["g", "k_go", type("go ")],
+  ["Backspace", "undo", undo],
+  ["L", "k_exercise", inLesson("exercise")],
+  ["H", "k_hint", inLesson("hint")],
+  ["l", "open", showList],
+];
+
+const shortcuts = () => (view.canRun ? [...ENGINE_KEYS, ...PLAYER_KEYS] : PLAYER_KEYS);
+/** @param {string} keys */
+const keysOf = (keys) => (keys === " " ? [keys] : keys.split(" "));
+
+document.addEventListener("keydown", (event) => {
+  const { key } = event;
+  const target = /** @type {HTMLElement} */ (event.target);
+  const isTyping = /^(INPUT|SELECT)$/.test(target.tagName) && target !== scrub;
+  const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
+  if (hasModifier || isTyping || !view.formed || document.querySelector("dialog[open]")) return;
   // These keys have their own function in a focused element.
-  if (/^( |Enter)$/.test(e.key) && /^(BUTTON|SUMMARY|INPUT)$/.test(target.tagName) && target !== scrub) return;
-  if (/^(Arrow(Up|Down)|Home|End)$/.test(e.key) && target.tagName === "PRE") return;
-  const slides = target === scrub && { ArrowUp: jump(1), ArrowDown: jump(-1) }[e.key];
-  const does = /^[1-9]$/.test(e.key) ? () => number(Number(e.key)) : slides || bound.get(e.key);
-  if (!does) return;
-  e.preventDefault();
-  does();
+  const pauses = key === " " && view.goal !== null;
+  if (/^( |Enter)$/.test(key) && /^(BUTTON|SUMMARY)$/.test(target.tagName) && !pauses) return;
+  if (/^(Arrow(Up|Down)|Home|End)$/.test(key) && target.tagName === "PRE") return;
+  let action = shortcuts().find(([keys]) => keysOf(keys).includes(key))?.[2];
+  if (/^[1-9]$/.test(key)) action = () => digitKey(Number(key) - 1);
+  if (target === scrub && /^Arrow(Up|Down)$/.test(key)) action = jump(key === "ArrowUp" ? 1 : -1);
+  if (!action) return;
+  event.preventDefault();
+  action();
 });
 
-/** Shows the help. */
-function help() {
+const KEY_CAPS = /** @type {Record<string, string>} */ ({
+  " ": "␣",
+  ArrowRight: "→",
+  ArrowLeft: "←",
+  ArrowUp: "↑",
+  ArrowDown: "↓",
+  Backspace: "⌫",
+  Enter: "↵",
+});
+
+function showHelp() {
   const dialog = /** @type {HTMLDialogElement} */ ($("keys"));
-  put(/** @type {HTMLElement} */ (dialog.querySelector("h2")), say("help"));
-  const signs = ["h_ring", "h_master", "h_replica", "h_doubt", "h_dots", "h_strip", "h_try"].map((word) => el("li", {}, say(word)));
-  const keys = KEYS.filter(([, word]) => word).map(([all, word]) => el("tr", {}, el("th", { scope: "row" }, ...all.flatMap((key) => [el("kbd", {}, CAPS[key] ?? key), " "])), el("td", {}, say(word))));
-  /** @type {HTMLElement} */ (dialog.querySelector("div")).replaceChildren(el("ul", {}, ...signs), el("h3", {}, say("keys")), el("table", {}, ...keys));
+  const parts = ["h_cards", "h_arrows", "h_wall", "h_timeline"];
+  if (view.info.cluster) parts.unshift("h_map");
+  if (view.canRun) parts.push("h_try");
+  const rows = shortcuts().filter(([, word]) => word).map(([keys, word]) => {
+    const caps = keysOf(keys).flatMap((key) => [el("kbd", {}, KEY_CAPS[key] ?? key), " "]);
+    return el("tr", {}, el("th", { scope: "row" }, ...caps), el("td", {}, say(word)));
+  });
+  inside(dialog, "div").replaceChildren(
+    el("ul", {}, ...parts.map((word) => el("li", {}, say(word)))),
+    el("h3", {}, say("keys")),
+    el("table", {}, ...rows),
+  );
   dialog.showModal();
 }

@@ -1,8 +1,6 @@
 "use strict";
 // Links to a moment of a run. They contain the scenario, seed, settings, actions, time and point of view.
 
-/** @typedef {{name?: string, text?: string, seed?: number, model?: number, set: string[], actions: [Micros, string][], t: Micros, as: string, node: string, lesson: boolean, exercise: boolean, broken?: boolean}} Link */
-
 /** @param {Uint8Array} bytes */
 const toBase = (bytes) => btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join("")).replace(/\+/g, "-").replace(/\//g, "_").replace(/=+$/, "");
 /** @param {string} text */
@@ -34,6 +32,7 @@ async function toLink(place) {
   if (place.model != null) parts.set("model", String(place.model));
   place.set.forEach((s) => parts.append("set", s));
   if (place.lesson) parts.set("lesson", "1");
+  if (place.stop) parts.set("stop", String(place.stop));
   if (place.exercise) parts.set("exercise", "1");
   place.actions.forEach(([t, line]) => parts.append("do", `${(t / 1e6).toFixed(6)} ${line}`));
   parts.set("t", (place.t / 1e6).toFixed(6).replace(/\.?0+$/, ""));
@@ -75,6 +74,8 @@ async function fromLink(hash) {
     as: parts.get("as") ?? "",
     node: parts.get("node") ?? "",
     lesson: parts.has("lesson"),
+    stop: number("stop"),
+    picture: parts.has("picture"),
     exercise: parts.has("exercise"),
     broken,
   };

@@ -42,37 +42,33 @@ async function loadEngine() {
 }
 loadEngine.module = /** @type {WebAssembly.Module | null} */ (null);
 
-/** Returns the last entry that is valid at a time. @template T @param {[Micros, T][]} list @param {Micros} t @returns {T} */
-function last(list, t) {
-  return list[Math.max(0, after(list, t, (entry) => entry[0]) - 1)][1];
-}
-
 /** Answers requests from a recording, which cannot be changed. @param {Recording} run @returns {Ask} */
 function recorded(run) {
+  // A recorded frame has only the parts of the stage that have changed.
+  for (const [i, frame] of run.frames.entries()) {
+    frame.stage = { ...run.frames[i - 1]?.stage, ...frame.stage };
+  }
+  const countAt = (/** @type {Micros} */ t) => countUpTo(run.frames, t, (frame) => frame.t);
+  const speedOf = (/** @type {Frame} */ { speed }) => (speed ? speed[0] / speed[1] : 1);
   /** @param {EngineRequest} question @returns {EngineReply} */
   const reply = (question) => {
     switch (question.do) {
       case "open":
       case "info":
-      case "branch":
         return run.info;
       case "work":
         return { formed: true, known: run.chart.known, done: true, counted: true };
       case "chart":
         return run.chart;
       case "see": {
-        const name = question.as == null ? "" : run.info.nodes[question.as].name;
-        return last(run.pictures[name] ?? run.pictures[""], question.t);
+        // Playback stops at the first frame that is in slower motion.
+        const [first, ...passed] = run.frames.slice(countAt(question.since ?? question.t) - 1, countAt(question.t));
+        return passed.find((frame) => speedOf(frame) < speedOf(first)) ?? passed.at(-1) ?? first;
       }
-      case "console":
-      case "panel":
+      case "beliefs":
         return [];
       case "complete":
         return { line: question.line, all: [] };
-      case "library":
-        return [];
-      case "save":
-        return run.text ? { text: run.text, file: `${run.info.name}.toml` } : { error: say("noEngine") };
       default:
         return { error: say("noEngine") };
     }

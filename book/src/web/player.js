@@ -1,19 +1,21 @@
 "use strict";
 // The state of the page. Other scripts read `view`; only the functions here change it.
 
-/** Playback speeds relative to real time. */
-const SPEEDS = [0.001, 0.01, 0.1, 0.5, 1, 2, 5, 20, 100];
+/** The speeds that the reader can choose instead of the automatic one. @type {Speed[]} */
+const SPEEDS = [[1, 1000], [1, 100], [1, 10], [1, 2], [1, 1], [2, 1], [5, 1], [20, 1], [100, 1]];
 /** Time for computing in each frame, in ms. The rest is for drawing. */
 const BUDGET = 7;
-/** Minimum time that a message is visible, in seconds on the wall clock. */
-const SEEN = 0.55;
-/** Duration of a vote in slow motion, in seconds on the wall clock. */
-const VOTE = 2.5;
+/** The stage follows a message to its end, so the run must be known this far ahead. */
+const LOOK_AHEAD = 300_000;
+/** A command that takes longer than this is played, and a quicker one is shown at once. */
+const QUICK_COMMAND = 100_000;
+/** The longest wall-clock time that waiting for a command should take, in microseconds. */
+const LONGEST_WAIT = 4_000_000;
 /** Longer series of similar headlines become one entry. */
 const MOST_ALIKE = 8;
 
 /** @type {Chart} */
-const EMPTY = { known: 0, lanes: [], events: [], failovers: [], flights: [], writes: [] };
+const EMPTY = { known: 0, lanes: [], events: [] };
 
 /** The value of fields that are set before the first frame is drawn. */
 const UNSET = /** @type {never} */ (null);
@@ -21,29 +23,35 @@ const UNSET = /** @type {never} */ (null);
 const view = {
   info: /** @type {Info} */ (UNSET),
   chart: { ...EMPTY },
-  picture: /** @type {Picture} */ (UNSET),
-  /** The deployment at the beginning. Colours and positions come from it. */
-  first: /** @type {Picture} */ (UNSET),
+  frame: /** @type {Frame} */ (UNSET),
   t: 0,
+  /** The node whose view of the others is on the stage, or -1. */
   as: -1,
+  /** The selected node, or -1. */
   node: -1,
   playing: false,
-  speed: 1,
-  /** Maximum speed that a lesson allows. */ slower: 1e9,
+  /** Null is the automatic speed. */
+  speed: /** @type {Speed | null} */ (null),
+  /** Where playback stops: at the next stop of a lesson, or at the end of a command. */
+  goal: /** @type {Goal | null} */ (null),
+  /** Whether the reader has seen a failover in this run. */
+  hasFailedOver: false,
   /** Whether the run is computed to its end, and whether the clients' writes are counted. */
   done: false,
   counted: false,
   formed: false,
-  /** Whether the engine runs. Before, the page shows a recording or only the first picture. */
+  /** Whether the engine runs. Before, the page shows a recording or only the first frame. */
   live: false,
-  loading: !recording,
-  /** Playback stops here. */
-  hold: Infinity,
-  /** The text of the scenario, unless it is a built-in one. @type {string | undefined} */ text: undefined,
-  /** @type {string[]} */ set: [],
-  seed: /** @type {number | undefined} */ (undefined),
+  /** Whether the engine runs or can be started. Otherwise, the page offers no actions. */
+  canRun: "WebAssembly" in window && (!recording || "SLOTSCOPE_ENGINE" in window),
+  /** The text of the scenario, unless it is a built-in one. */
+  text: /** @type {string | undefined} */ (undefined),
+  set: /** @type {string[]} */ ([]),
   version: 0,
 };
+
+/** Returns whether the reader moves through time and acts. In a lesson, only the exercise lets them. */
+const isFree = () => !view.info.teaches || view.frame.card?.has_console === true;
 
 /** Sends a request to the engine or the recording. Until one is loaded, replies are empty. */
 let ask = /** @type {Ask} */ (() => ({}));
@@ -74,15 +82,16 @@ function openRun(place) {
     return false;
   }
   note(info.warning ?? "", !!info.warning);
-  Object.assign(view, { text: place.text, set: place.set ?? [], seed: place.seed });
+  Object.assign(view, { text: place.text, set: place.set ?? [] });
   begin(info);
   return true;
 }
 
 /** Starts a run from its beginning. @param {Info} info */
 function begin(info) {
-  Object.assign(view, { t: 0, as: -1, node: -1, playing: false, formed: false, hold: Infinity, slower: 1e9, chart: { ...EMPTY } });
-  printed.length = 0;
+  Object.assign(view, { t: 0, as: -1, node: -1, playing: false, goal: null });
+  Object.assign(view, { formed: false, hasFailedOver: false, chart: { ...EMPTY } });
+  printText("");
   setInfo(info);
   work(100);
 }
@@ -104,8 +113,7 @@ function work(ms) {
     }
     if (w.formed && !view.formed) {
       view.formed = true;
-      view.picture = view.first = ask({ do: "see", t: 0 });
-      view.version++;
+      loadFrame();
       // Show the first picture before computing more.
       return;
     }
@@ -128,24 +136,42 @@ function reach(t) {
 function loadChart() {
   const begin = performance.now();
   view.chart = ask({ do: "chart" });
-  if (view.done && view.info.cluster && !view.first.slots.some((s) => s[2] != null)) view.first = ask({ do: "see", t: view.info.end });
   loadChart.at = performance.now();
   loadChart.took = loadChart.at - begin;
-  loadPicture();
+  view.version++;
 }
 loadChart.at = loadChart.took = 0;
 
-/** Loads the picture of the present moment. */
-function loadPicture() {
+/** Loads the present moment. If playback has come from `since`, it stops where a vote begins. @param {Micros} [since] */
+function loadFrame(since) {
   if (!view.formed) return;
-  view.picture = ask({ do: "see", t: Math.floor(view.t), as: view.as < 0 ? undefined : view.as });
+  const begin = performance.now();
+  const t = Math.floor(view.t);
+  const before = since == null ? 0 : pace();
+  const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
+  view.frame = ask({ do: "see", t, since, node, as, speed: view.speed });
+  if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before)) view.t = view.frame.t;
+  view.hasFailedOver ||= view.frame.situation === "recovered";
   view.version++;
+  // Frames of large deployments are slow, so they leave time for input.
+  const took = performance.now() - begin;
+  loadFrame.next = took > 2 * BUDGET ? performance.now() + Math.min(took, 200) : 0;
 }
+loadFrame.next = 0;
 
 /** @param {Micros} t */
 function seek(t) {
-  view.t = Math.max(0, Math.min(Math.round(t), view.info.end));
-  loadPicture();
+  view.t = clamp(Math.round(t), 0, view.info.end);
+  reach(view.t + LOOK_AHEAD);
+  loadFrame();
+}
+
+/** Goes to a moment and pauses, unless a lesson leads the way. @param {Micros} t */
+function goToTime(t) {
+  if (!isFree()) return;
+  view.goal = null;
+  play(false);
+  seek(t);
 }
 
 /** @param {boolean} on */
@@ -157,73 +183,77 @@ function play(on) {
 
 /** Plays or pauses. At the end, starts from the beginning. */
 function toggle() {
+  if (!isFree() && !view.goal) return;
   if (!view.playing && view.t >= view.info.end) seek(0);
   play(!view.playing);
 }
 
-/** Returns the speed at a moment. Votes are shown in slow motion. @param {Micros} t */
-function pace(t) {
-  let speed = Math.min(view.speed, view.slower);
-  if (!calm.checked || speed > 5) return speed;
-  for (const f of view.chart.failovers) {
-    const votes = f.phases.find((p) => p[4] === "votes" || p[4] === "election");
-    if (!votes) continue;
-    const length = Math.max(votes[2] - votes[1], 500);
-    if (t >= votes[1] - length / 4 && t < votes[2] + length / 2) speed = Math.min(speed, length / 1e6 / VOTE);
-  }
-  return speed;
+/** Returns the present speed as a multiple of real time. */
+function pace() {
+  const ratio = (/** @type {Speed | null | undefined} */ speed) => speed && speed[0] / speed[1];
+  const chosen = isFree() && ratio(view.speed);
+  const suggested = ratio(view.frame.speed) ?? 1;
+  if (chosen) return chosen;
+  if (suggested < 1) return suggested;
+  return ratio(view.goal?.speed) ?? Math.max(suggested, view.goal?.leastSpeed ?? 1);
 }
-const calm = /** @type {HTMLInputElement} */ (document.querySelector("#calm input"));
 
 /** Advances playback by a number of milliseconds on the wall clock. @param {number} ms */
 function advance(ms) {
   if (!view.playing || !view.formed) return;
-  let left = ms;
-  let t = view.t;
-  // Small steps, so that a frame does not skip a vote.
-  while (left > 0) {
-    const speed = pace(t);
-    const piece = Math.min(left, Math.max(0.5, 1 / speed));
-    t += piece * 1000 * speed;
-    left -= piece;
-  }
-  const t_ = Math.min(t, view.hold, view.done ? view.info.end : view.chart.known);
-  if (t_ >= view.info.end) play(false);
-  if (t_ === view.t) return;
-  view.t = t_;
-  loadPicture();
+  const since = Math.floor(view.t);
+  const end = view.goal?.to ?? view.info.end;
+  const known = view.done ? end : Math.max(view.t, view.chart.known - LOOK_AHEAD);
+  view.t = Math.min(view.t + ms * 1000 * pace(), end, known);
+  loadFrame(view.speed ? undefined : since);
+  if (view.t >= end) reachGoal();
+}
+
+/** Skips what is left of the way to the goal, and pauses. */
+function reachGoal() {
+  const { goal } = view;
+  view.goal = null;
+  play(false);
+  if (goal) seek(goal.to);
+  goal?.then?.();
 }
 
 /** Runs a line of the console at the present moment. @param {string} line */
-function perform(line) {
+async function perform(line) {
+  if (!view.live && !(await startEngine())) return;
+  // The command before this one runs to its end first.
+  if (view.goal) reachGoal();
   const answer = ask({ do: "line", t: Math.floor(view.t), line, node: Math.max(0, view.node) });
-  if (answer.error) return view.live ? note(answer.error, true) : void startEngine().then((live) => live && perform(line));
+  if (answer.error) return note(answer.error, true);
   note("");
-  if (answer.info) {
-    continueFrom(answer.info);
-    // The story of the action is on top.
-    $("side").scrollTop = 0;
-  }
-  if (answer.go != null) seek(answer.go);
-  const { slot } = answer;
-  if (slot != null) {
-    const run = view.picture.slots.find((r) => r[0] <= slot && slot <= r[1]);
-    const owner = run && run[2] != null ? view.picture.nodes[run[2]].name : say("none");
-    printLine(`${slot}: ${owner}`);
-  }
+  printText(answer.print ?? (answer.slot == null ? "" : ownerOf(answer.slot)));
+  if (answer.info) continueFrom(answer.info);
+  if (answer.done != null && !view.playing) waitFor(answer.done);
+  if (answer.go != null) goToTime(answer.go);
   if (answer.save != null) save();
-  if (answer.print != null) printLine(answer.print);
 }
 
-/** Continues the run after an action. @param {Info} info @param {Micros} [at] */
-function continueFrom(info, at) {
+/** Says who owns a slot, according to the map on the stage. @param {number} slot */
+function ownerOf(slot) {
+  const range = view.frame.stage.maps[0]?.ranges.find((range) => slot <= range.last);
+  return [say("slot", slot), ...(range ? [range.label.forms[0]] : [])].join(": ");
+}
+
+/** Lets time run until a command has finished. @param {Micros} to */
+function waitFor(to) {
+  if (to - view.t <= QUICK_COMMAND) return seek(to);
+  view.goal = { to, leastSpeed: (to - view.t) / LONGEST_WAIT };
+  play(true);
+}
+
+/** Continues the run from the time of an action. @param {Info} info */
+function continueFrom(info) {
   const { actions } = view.info;
   setInfo(info);
   const last = info.actions.at(-1);
-  if (at != null) view.t = Math.max(at, last?.[0] ?? 0);
-  else if (last && (info.actions.length > actions.length || last[0] >= view.t)) view.t = last[0];
+  if (last && (info.actions.length > actions.length || last[0] >= view.t)) view.t = last[0];
   view.chart = { ...view.chart, known: view.t };
-  work(30);
+  seek(view.t);
   loadChart();
 }
 
@@ -231,15 +261,14 @@ function continueFrom(info, at) {
 function startEngine() {
   startEngine.begun ??= (async () => {
     const engine = await loadEngine().catch(() => null);
-    view.loading = false;
+    view.canRun = engine !== null;
     view.version++;
     if (!engine) return false;
-    const { t, as, node, text, info } = view;
+    const { t, as, node, text, info, playing } = view;
     ask = engine;
     view.live = true;
     if (!info || !openRun({ name: info.name, text, seed: info.seed })) return true;
-    reach(t);
-    Object.assign(view, { as, node });
+    Object.assign(view, { as, node, playing });
     seek(t);
     return true;
   })();
@@ -253,7 +282,8 @@ startEngine.begun = /** @type {Promise<boolean> | null} */ (null);
 /** @param {number} branch */
 function switchBranch(branch) {
   setInfo(ask({ do: "branch", branch }));
-  work(30);
+  view.chart = { ...view.chart, known: 0 };
+  seek(view.t);
   loadChart();
 }
 
@@ -261,26 +291,18 @@ function switchBranch(branch) {
 function undo() {
   const { actions, branches, current } = view.info;
   const last = actions.at(-1);
-  if (!last) return;
+  if (!last || !isFree()) return;
   const { parted, parent } = branches[current];
   // Commands that only read do not start a branch.
   if (parted != null && last[0] - parted < 10) switchBranch(parent ?? 0);
-  play(false);
-  seek(last[0] - 1);
-}
-
-/** Console output of the page itself. @type {[Micros, string][]} */
-const printed = [];
-/** @param {string} text */
-function printLine(text) {
-  printed.push([view.t, text]);
-  view.version++;
+  goToTime(last[0] - 1);
 }
 
 /** Downloads the run as a scenario file. */
-function save() {
+async function save() {
+  if (!(await startEngine())) return;
   const answer = ask({ do: "save" });
-  if (answer.error) return view.live ? note(answer.error, true) : void startEngine().then((live) => live && save());
+  if (answer.error) return note(answer.error, true);
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([answer.text], { type: "text/plain" }));
   link.download = answer.file;
@@ -288,28 +310,27 @@ function save() {
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
 
-/** Returns the headlines. A long series of similar ones is reduced to the first. */
-function headlines() {
-  if (headlines.of === view.chart.events) return headlines.all;
-  headlines.of = view.chart.events;
-  const big = view.chart.events.filter((e) => e.big);
-  const shapes = big.map((e) => e.text.replace(/\d+/g, ""));
-  headlines.all = [];
+/** Returns the headlines up to a time. A long series of similar ones is reduced to the first. @param {Micros} until */
+function headlines(until) {
+  const big = view.chart.events.filter((event) => event.big && event.t <= until);
+  const shapes = big.map((event) => event.text.replace(/\d+/g, ""));
+  /** @type {Headline[]} */
+  const all = [];
   for (let i = 0, next = 0; i < big.length; i = next) {
     for (next = i + 1; next < big.length && shapes[next] === shapes[i]; ) next++;
-    if (next - i > MOST_ALIKE) headlines.all.push({ ...big[i], more: next - i - 1 });
-    else headlines.all.push(...big.slice(i, next));
+    if (next - i > MOST_ALIKE) all.push({ ...big[i], more: next - i - 1 });
+    else all.push(...big.slice(i, next));
   }
-  return headlines.all;
+  return all;
 }
-headlines.of = /** @type {RunEvent[] | null} */ (null);
-headlines.all = /** @type {Headline[]} */ ([]);
 
 /** Goes to the next or the previous headline. @param {1 | -1} way */
 function step(way) {
-  const all = headlines();
-  const e = way > 0 ? all.find((e) => e.t > view.t) : all.filter((e) => e.t < view.t).pop();
-  play(false);
-  seek(e?.t ?? (way > 0 ? view.info.end : 0));
-  put($("said"), e ? `${seconds(e.t)} ${e.who} ${e.text}` : seconds(view.t));
+  if (!isFree()) return;
+  // In the exam, even the times of events would give something away.
+  if (view.info.blind) return goToTime(view.t + way * 1e6);
+  const all = headlines(Infinity);
+  const event = way > 0 ? all.find(({ t }) => t > view.t) : all.findLast(({ t }) => t < view.t);
+  goToTime(event?.t ?? (way > 0 ? view.info.end : 0));
+  put($("said"), [seconds(view.t), event?.who, event?.text].join(" "));
 }

@@ -11,19 +11,20 @@ interface Requests {
   info: [{}, Info];
   work: [{ events: number }, Work];
   chart: [{}, Chart];
-  see: [{ t: Micros; as?: NodeIndex }, Picture];
+  /** With `since`, the frame may be earlier than `t`, at the beginning of a vote. */
+  see: [{ t: Micros; since?: Micros; node?: NodeIndex; as?: NodeIndex; speed: Speed | null }, Frame];
   line: [{ t: Micros; line: string; node?: NodeIndex }, LineResult];
-  complete: [{ line: string }, { line?: string; all?: string[] }];
+  complete: [{ line: string }, { line: string; all: string[] }];
   console: [{ t: Micros }, ConsoleLine[]];
-  panel: [{ panel: string; t: Micros; node: NodeIndex; as?: NodeIndex }, PanelLine[]];
+  panel: [{ panel: string; t: Micros; node: NodeIndex }, PanelLine[]];
+  /** The opinion of each node about each other one, or "". */
+  beliefs: [{ t: Micros }, string[][]];
   branch: [{ branch: number }, Info];
   totals: [{ t: Micros }, Totals[]];
   save: [{}, { text: string; file: string; error?: string }];
-  exercise: [{}, Info];
-  answer: [{ question: number; given?: number | null }, Reply];
-  check: [{ t: Micros }, Verdicts];
-  /** The reply is null after the last step. */
-  solve: [{ step: number }, { t: Micros; line: string; info: Info; error?: string } | null];
+  outage: [{ t: Micros }, { outage: Micros | null; isOver: boolean }];
+  teach: [{ t?: Micros; stop?: number; picture?: boolean; exercise?: boolean }, Move];
+  press: [{ input: Input | null; t: Micros }, Move];
   digest: [{}, { digest: string; events: number; ok: boolean }];
 }
 
@@ -35,9 +36,11 @@ type Ask = <Kind extends keyof Requests>(question: RequestOf<Kind>) => Requests[
 /** The exports of the engine's WebAssembly module. */
 type EngineExports = { memory: WebAssembly.Memory; room(length: number): number; ask(): bigint };
 
-/** The effect of a line of the console. Only one field is present. */
+/** The effect of a line of the console. */
 interface LineResult {
   info?: Info;
+  /** When the command has finished. */
+  done?: Micros;
   go?: Micros;
   slot?: number;
   save?: string;
@@ -45,8 +48,8 @@ interface LineResult {
   error?: string;
 }
 
-/** Time, whether the user typed the line, and its text. */
-type ConsoleLine = [Micros, boolean, string];
+/** Whether the user typed the line, and its text. */
+type ConsoleLine = [boolean, string];
 
 interface Info {
   name: string;
@@ -59,12 +62,23 @@ interface Info {
   warning: string | null;
   end: Micros;
   cluster: boolean;
-  nodes: { name: string; at: string; sentinel: boolean }[];
-  clients: string[];
+  sentinels: boolean;
+  nodes: string[];
   settings: Record<string, number | null>;
+  /** Whether the scenario itself changes the deployment. */
+  hasFaults: boolean;
+  /** The title, if the scenario is a lesson. */
+  lesson: Phrase | null;
+  /** The lesson's terms and their meanings. */
+  terms: [string, string][] | null;
+  /** The names of the built-in lessons, in order. */
+  lessons: string[];
+  /** Whether the lesson has been started. */
+  teaches: boolean;
   exercise: boolean;
-  lesson: Lesson | null;
-  branches: { name: string; parted: Micros | null; parent: number | null }[];
+  /** Whether the page shows only what the learner has asked a node. */
+  blind: boolean;
+  branches: { parted: Micros | null; parent: number | null }[];
   /** Index of the current branch. */
   current: number;
   /** Panels that consist of text: name, title, description. */
@@ -76,110 +90,184 @@ interface Info {
 
 interface Work { formed: boolean; known: Micros; done: boolean; counted: boolean; error?: string }
 
-interface NodeView {
+/** A fraction of real time. */
+type Speed = [number, number];
+
+/** One moment of the run. */
+interface Frame {
+  t: Micros;
+  stage: Stage;
+  /** What the text points at, as the lesson writes it. Tests look for it on the screen. */
+  points: string[];
+  /** The speed that suits the moment, if it matters. */
+  speed: Speed | null;
+  card: Card | null;
+  /** What is going on. Empty in a lesson. */
+  guide: Span[];
+  situation: "calm" | "recovered" | "";
+  /** The buttons of the selected node, with their lines for the console. */
+  actions: { label: string; line: string }[];
+}
+
+// ---- the stage, which src/player/stage/parts.rs documents --------------------------------------
+
+/** The name of a colour, such as `warn`, or `node2` for that of a shard. */
+type Ink = string;
+interface Span { text: string; ink: Ink }
+interface Phrase { forms: string[]; ink: Ink }
+
+interface Stage {
+  status: Span[];
+  maps: SlotMap[];
+  clients: Actor[];
+  shards: Actor[][];
+  sentinels: Actor[];
+  wall: Wall | null;
+  arrows: Arrow[];
+  figures: Figure[];
+  timeline: Axis;
+  transcript: Exchange[];
+}
+
+interface SlotMap { title: string; ranges: SlotRange[]; marks: SlotMark[]; lit: boolean }
+interface SlotRange { first: number; last: number; fill: string; label: Phrase }
+interface SlotMark { slot: number; label: Phrase; lit: boolean }
+interface Wall { sides: number[][]; lit: boolean }
+
+interface Actor {
+  host: number;
   name: string;
-  role: "master" | "replica" | "sentinel" | "unknown";
-  master: string | null;
-  process: "up" | "busy" | "paused" | "starting" | "stopped" | "off";
-  /** `process` in the language of the page. */
-  does: string;
-  opinion: "ok" | "handshake" | "PFAIL" | "FAIL" | "unknown";
-  doubts: number;
-  /** The nodes that suspect it. */
-  doubters: NodeIndex[];
-  /** Time until another node suspects it, if one is waiting for its answer. */
-  patience: Micros | null;
-  slots: number;
-  epoch: number;
-  lag: number | null;
-  link: boolean | null;
+  sign: string;
+  role: string;
+  address: string;
+  ink: Ink;
+  lines: Phrase[];
+  lit: boolean;
 }
 
-interface Writes { acked: number; lost: number; refused: number; unknown: number; unserved: number }
-
-interface Picture {
-  /** Whether the observer is running. */
-  runs: boolean;
-  nodes: NodeView[];
-  /** First slot, last slot, owner and state. */
-  slots: [number, number, NodeIndex | null, "served" | "suspected" | "failed" | "unassigned"][];
-  health: "healthy" | "degraded" | "unhealthy";
-  issues: string[];
-  epoch: number;
-  /** Broken links, from one host to another. Clients have the indices after the nodes. */
-  cuts: [NodeIndex, NodeIndex][];
-  clients: ({ acked: number; refused: number; unknown: number } | null)[];
-  writes: Writes | null;
+interface Arrow {
+  from: number;
+  to: number;
+  kind: "traffic" | "replication" | "cut" | "message";
+  label: string;
+  ink: Ink;
+  broken: boolean;
+  way: number | null;
+  lit: boolean;
 }
+
+interface Figure { rows: { label: string; gauge: Gauge | null; text: Span[] }[]; lit: boolean }
+type Gauge =
+  | { bar: { length: number; texture: string; ink: Ink }[] }
+  | { meter: { count: number; needed: number; voters: number; ink: Ink } };
+
+interface Axis {
+  from: Micros;
+  to: Micros;
+  now: Micros;
+  title: Phrase | null;
+  phases: { name: string; length: Micros; took: string; is_over: boolean; ink: Ink; lit: boolean }[];
+  marks: { at: Micros; label: Span }[];
+  lit: boolean;
+}
+
+interface Exchange { command: string; reply: (Span & { lit: boolean })[]; lit: boolean }
+
+// ---- lessons, which src/player/path/card.rs documents ------------------------------------------
+
+type Input =
+  | "enter" | "back" | "skip" | "check" | "hint" | "solution" | "exercise"
+  | { highlight: number } | { choose: number } | { type: string } | { turn: number };
+
+interface Card {
+  heading: string;
+  progress: [number, number];
+  blocks: Block[];
+  buttons: { input: Input; label: string }[];
+  has_console: boolean;
+}
+
+interface Piece { text: string; is_code: boolean }
+type Block =
+  | { kind: "text"; pieces: Piece[]; ink: Ink }
+  | { kind: "aside"; pieces: Piece[] }
+  | { kind: "verdict"; ok: boolean; pieces: Piece[] }
+  | { kind: "code"; lines: Span[] }
+  | { kind: "choices"; choices: { pieces: Piece[]; has_failed: boolean }[]; highlighted: number }
+  | { kind: "field"; text: string; is_number: boolean; after: string }
+  | { kind: "dial"; label: string; values: string[]; chosen: number };
+type BlockOf<Kind> = Extract<Block, { kind: Kind }>;
+
+/** Where a lesson is after an input. If it has moved, the page plays from `from` to `to`. */
+interface Move {
+  info: Info;
+  isNewRun: boolean;
+  hasMoved: boolean;
+  from: Micros;
+  to: Micros;
+  leastSpeed: number;
+  /** The speed that the lesson sets. */
+  speed: Speed | null;
+  hasPassed: boolean;
+  isFinished: boolean;
+  /** The name of the next lesson. */
+  next: string | null;
+  error?: string;
+}
+
+/** Where playback stops, how fast it gets there, and what happens then. */
+interface Goal { to: Micros; leastSpeed: number; speed?: Speed | null; then?: () => void }
+
+// ---- details and comparisons -------------------------------------------------------------------
 
 interface RunEvent {
   /** Index in the trace. `cause` refers to it. */
   i: number;
   t: Micros;
-  host: NodeIndex;
   who: string;
   text: string;
-  kind: string;
   big: boolean;
   cause: number | null;
-  says: boolean;
 }
 
 /** An entry in the list of events. `more` is the number of similar events that it replaces. */
 type Headline = RunEvent & { more?: number };
 
-/** From, to, kind, sent, read. */
-type Flight = [NodeIndex, NodeIndex, string, Micros | null, Micros | null];
-/** Time, client, slot, and whether the write was acknowledged. */
-type Write = [Micros, number, number, 0 | 1];
-
-interface Failover {
-  of: string;
-  by: string | null;
-  began: Micros;
-  outage: Micros | null;
-  /** Name, start, end, description, and the name in English. */
-  phases: [string, Micros, Micros, string, string][];
-  /** Voter, candidate, time, and whether the vote was granted. */
-  votes: [NodeIndex, NodeIndex, Micros, boolean][];
-}
-
 interface Chart {
   known: Micros;
-  lanes: { states: [Micros, string][]; marks: [Micros, string][] }[];
+  /** The states of each node, with the times at which they begin. */
+  lanes: [Micros, string][][];
   events: RunEvent[];
-  failovers: Failover[];
-  flights: Flight[];
-  writes: Write[];
 }
 
 interface Totals {
   name: string;
-  writes: Writes | null;
+  writes: { acked: number; lost: number; refused: number } | null;
   outage: Micros | null;
-  takeovers: { t: Micros; from: string; by: string }[];
+  takeovers: { from: string; by: string }[];
 }
 
-interface Lesson {
-  order: number;
-  title: string;
-  goal: string;
-  says: { t: Micros; text: string; reads: Micros; node: NodeIndex | null; panel: string | null; speed: [number, number] | null }[];
-  questions: { t: Micros; until: Micros; question: string; choices: string[] | null; unit: string | null; near: string | null }[];
-  task: string;
-  hints: string[];
-  solution: number;
-  summary: string;
-  versions: string | null;
-  commands: string[];
-  terms: [string, string][];
+/** An entry of the list of scenarios. `section` is a section of the textbook. */
+interface LibraryEntry { name: string; group: string; title: string; lesson: number | null; section: string | null }
+
+/** The parts of an address. book/src/browser.md describes them. */
+interface Link {
+  name?: string;
+  text?: string;
+  seed?: number;
+  model?: number;
+  set: string[];
+  actions: [Micros, string][];
+  t: Micros;
+  as: string;
+  node: string;
+  lesson: boolean;
+  stop?: number;
+  picture?: boolean;
+  exercise: boolean;
+  /** Whether the scenario in the address cannot be read. */
+  broken?: boolean;
 }
-
-/** An entry of the list of scenarios. */
-interface LibraryEntry { name: string; title: string; lesson: number | null }
-
-interface Reply { right: boolean; close: boolean; truth: string | null; given: string | null; because: string; seen: string[]; error?: string }
-interface Verdicts { ok: boolean; verdicts: { ok: boolean; t: Micros; text: string; seen: string }[]; changed: [string, string, string][]; error?: string }
 
 /** A line of a panel, in pieces of text with their ink. */
 type PanelLine = [string, string][];
@@ -188,8 +276,7 @@ type PanelLine = [string, string][];
 interface Recording {
   info: Info;
   chart: Chart;
-  /** What each observer sees ("" is the truth), with the time from which it is valid. */
-  pictures: Record<string, [Micros, Picture][]>;
+  frames: Frame[];
   /** The text of the scenario, unless it is a built-in one. */
   text: string | null;
 }
@@ -197,6 +284,6 @@ interface Recording {
 interface Window {
   /** The engine from `book/engine.sh`, compressed, in base64. */
   SLOTSCOPE_ENGINE?: string;
-  /** The run that opens by itself, in English and Chinese. It contains only the first picture. */
+  /** The run that opens by itself, in English and Chinese. It contains only the first frame. */
   SLOTSCOPE_FIRST: Omit<Recording, "chart">[];
 }

@@ -17,7 +17,6 @@ use crate::base::{Dur, SimTime};
 use crate::trace::{FactId, HostId, thought::Eligible};
 
 pub use attempt::attempts;
-pub(crate) use attempt::attempts_in;
 pub(crate) use known::{strays, stuck};
 pub(crate) use placement::placements_now;
 pub use placement::{Placement, Row, placements, watched_replicas};

@@ -330,6 +330,20 @@ impl Path {
         }
     }
 
+    /// Goes to the stop with this number, as in [`Card::progress`], if there is one.
+    pub fn go_to_number(&mut self, number: usize) {
+        if (1..=self.stops.len()).contains(&number) {
+            self.go_to(number - 1);
+        }
+    }
+
+    /// Goes to the last text up to this time, if there is one.
+    pub fn go_to_text_at(&mut self, time: Dur) {
+        if let Some(say) = self.lesson.saying(time) {
+            self.visit(Stop::Say(say));
+        }
+    }
+
     /// Goes to a stop without playing.
     fn go_to(&mut self, index: usize) {
         self.enter(index);

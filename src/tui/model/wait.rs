@@ -5,17 +5,13 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Ask, Model, Overlay, REAL_TIME, SPEEDS, time::Goal};
 use crate::base::{Dur, SimTime};
-use crate::player::pending::is_pending;
+use crate::player::pending::{MAX_WAIT, MAX_WAIT_IN_LESSON, is_pending};
 use crate::tui::text::about;
 use crate::tui::words::{Localized, localized};
 
 /// If a command finishes within this simulated time, its result is shown immediately. Otherwise,
 /// the run plays until it has finished.
 const MOMENT: Dur = Dur::ms(100);
-/// Maximum simulated time to wait for a command.
-const MAX_WAIT: Dur = Dur::secs(120);
-/// The limit in a lesson, where an exercise may have a deadline.
-const MAX_WAIT_IN_LESSON: Dur = Dur::secs(20);
 /// How often to check whether the command has finished.
 const STEP: Dur = Dur::ms(1);
 /// How long (wall-clock) playback runs at normal speed. After that, the speed doubles every second,

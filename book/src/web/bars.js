@@ -1,0 +1,137 @@
+"use strict";
+// The two bars that are always on the screen: the slot map and the timeline.
+
+const SLOTS = 16384;
+/** The font size of the labels along a bar, in pixels. */
+const SCALE_SIZE = 11.5;
+
+/** @param {number} part */
+const percent = (part) => `${(100 * part).toFixed(3)}%`;
+
+/**
+ * Places labels along a bar, each centred on its position, in up to `mostRows` rows. A label that
+ * finds no room is left out, so the most important ones come first.
+ * @template {{at: number, text: string}} T
+ * @param {T[]} labels @param {number} width @param {number} mostRows
+ */
+function spread(labels, width, mostRows, weight = 400) {
+  /** @type {(T & {left: number, right: number, row: number})[]} */
+  const placed = [];
+  for (const label of labels) {
+    const length = textWidth(label.text, SCALE_SIZE, weight) + (weight > 400 ? 12 : 0);
+    const left = clamp(label.at * width - length / 2, 0, width - length);
+    const right = left + length;
+    const near = placed.filter((other) => left < other.right + 6 && other.left < right + 6);
+    let row = 0;
+    while (near.some((other) => other.row === row)) row++;
+    if (row < mostRows) placed.push({ ...label, left, right, row });
+  }
+  return placed;
+}
+
+/** Returns the numbers of the slots at which the ranges begin. @param {SlotMap} map @param {number} width */
+function boundaries(map, width) {
+  const size = (/** @type {SlotRange} */ range) => range.last - range.first;
+  const inner = map.ranges.slice(1).sort((a, b) => size(b) - size(a));
+  const labels = [
+    { at: 0, text: say("slot", 0) },
+    { at: 1, text: String(SLOTS - 1) },
+    ...inner.map(({ first }) => ({ at: first / SLOTS, text: String(first) })),
+  ];
+  const numbers = spread(labels, width, 1).map(({ left, text }) => el("span", { "--left": `${left}px` }, text));
+  return el("div", { className: "scale" }, ...numbers);
+}
+
+/** Returns the pins of marked slots, and their labels. @param {SlotMark[]} marks @param {number} width */
+function slotMarks(marks, width) {
+  const litFirst = [...marks].sort((a, b) => Number(b.lit) - Number(a.lit));
+  const labels = litFirst.map((mark) => {
+    const room = width / Math.min(marks.length, 2) - 18;
+    const text = fitting(mark.label, room, SCALE_SIZE, 600) ?? mark.label.forms.at(-1) ?? "";
+    return { at: (mark.slot + 0.5) / SLOTS, text, mark };
+  });
+  const rows = Math.max(2, marks.filter((mark) => mark.lit).length);
+  return spread(labels, width, rows, 600).flatMap(({ at, text, mark, left, row }) => {
+    const look = { "--c": colour(mark.label.ink), "--row": row + 1 };
+    const pin = el("i", { className: "pin", "--left": percent(at), ...look });
+    return [pin, el("span", { className: classOf("mark", mark), "--left": `${left}px`, ...look }, text)];
+  });
+}
+
+/** @param {SlotMap} map @param {number} width */
+function slotMap(map, width) {
+  const titles = map.ranges.map(({ first, last, label }) => `${say("slots", first, last)}: ${label.forms[0]}`);
+  const ranges = map.ranges.map((range, i) => {
+    const part = (range.last + 1 - range.first) / SLOTS;
+    const text = fitting(range.label, part * width - 12, SCALE_SIZE + 1, 600);
+    const look = { "--left": percent(range.first / SLOTS), "--part": percent(part), "--c": colour(range.label.ink) };
+    return el("div", { className: `range ${range.fill}`, title: titles[i], ...look }, text ? el("span", {}, text) : "");
+  });
+  const marks = map.marks.map((mark) => mark.label.forms[0]);
+  const ariaLabel = [map.title || say("slotMap"), ...titles.slice(0, 20), ...marks].join("; ");
+  return el(
+    "div",
+    { className: classOf(map.title ? "map believed" : "map", map), role: "img", ariaLabel },
+    map.title ? el("div", { className: "scale" }, map.title) : boundaries(map, width),
+    el("div", { className: "ranges" }, ...ranges),
+    el("div", { className: "marks" }, ...slotMarks(map.marks, width)),
+  );
+}
+
+/** @param {SlotMap[]} maps */
+function drawMaps(maps) {
+  const box = $("maps");
+  box.hidden = !maps.length;
+  const width = box.clientWidth;
+  render(box, [maps, width], () => maps.map((map) => slotMap(map, width)));
+}
+
+/** Shows the phases of a failover. The buttons are reused, so they can be clicked during playback. @param {Axis} axis */
+function drawPhases({ phases, from }) {
+  const box = $("phases");
+  render(box, phases.map((phase) => phase.name), () =>
+    phases.map(({ name }) => el("button", { type: "button" }, el("b", {}, name), el("time"))),
+  );
+  const total = phases.reduce((sum, phase) => sum + phase.length, 1);
+  let start = from;
+  for (const [i, phase] of phases.entries()) {
+    const part = /** @type {HTMLButtonElement} */ (box.children[i]);
+    const begins = start;
+    part.className = classOf(phase.is_over ? "phase" : "phase open", phase);
+    part.style.setProperty("--c", colour(phase.ink));
+    part.style.setProperty("--part", String((WHOLE * phase.length) / total + 1));
+    part.onclick = () => goToTime(begins);
+    put(inside(part, "time"), phase.took);
+    start += phase.length;
+  }
+}
+
+/** Shows faults and repairs on a plain line. @param {Axis} axis */
+function drawMarks({ marks, from, to, now }) {
+  const box = $("marks");
+  const width = box.clientWidth;
+  const partOf = (/** @type {Micros} */ t) => clamp((t - from) / Math.max(1, to - from), 0, 1);
+  const labels = marks.map(({ at, label }) => ({ at: partOf(at), ...label })).reverse();
+  render(box, [labels, partOf(now), width], () => [
+    el("div", { className: "past", "--part": percent(partOf(now)) }),
+    ...labels.map(({ at, ink }) => el("i", { "--left": percent(at), "--c": colour(ink) })),
+    ...spread(labels, width, 1).map(({ left, text, ink }) => el("span", { "--left": `${left}px`, "--c": colour(ink) }, text)),
+  ]);
+}
+
+/** @param {Axis} axis */
+function drawTimeline(axis) {
+  const box = $("timeline");
+  box.className = classOf("", axis);
+  const hasPhases = axis.phases.length > 0;
+  $("phases").hidden = !hasPhases;
+  $("marks").hidden = hasPhases;
+  put($("from"), seconds(axis.from, 1));
+  put($("to"), seconds(axis.to, 1));
+  const { title } = axis;
+  const text = title && (fitting(title, box.clientWidth - 110, 13, 600) ?? title.forms.at(-1));
+  put($("story"), text ?? "");
+  $("story").style.color = colour(title?.ink ?? "text");
+  drawPhases(axis);
+  if (!hasPhases) drawMarks(axis);
+}

@@ -1,0 +1,96 @@
+"use strict";
+// The list of lessons and scenarios, and which lessons the reader has finished.
+
+const listDialog = /** @type {HTMLDialogElement} */ ($("list"));
+const searchInput = /** @type {HTMLInputElement} */ (inside(listDialog, "input"));
+
+/** Returns the names of the lessons that were finished in this browser. @returns {string[]} */
+function finishedLessons() {
+  try {
+    return [...JSON.parse(stored("slotscope.done") ?? "[]")];
+  } catch {
+    return [];
+  }
+}
+
+/** @param {string} name */
+function markFinished(name) {
+  store("slotscope.done", JSON.stringify([...new Set([...finishedLessons(), name])]));
+}
+
+/** Returns the built-in scenarios, lessons first. The engine must be running. */
+function library() {
+  return (library.byLanguage[lang] ??= ask({ do: "library" }));
+}
+library.byLanguage = /** @type {LibraryEntry[][]} */ ([]);
+
+/** Opens a built-in scenario. @param {string} name */
+async function choose(name) {
+  listDialog.close();
+  if ((await startEngine()) && openRun({ name }) && view.info.lesson) teach({});
+}
+
+/** Opens the text of a scenario. @param {string} text @param {string} file */
+async function openText(text, file) {
+  listDialog.close();
+  if ((await startEngine()) && openRun({ name: file.replace(/\.toml$/, ""), text }) && view.info.lesson) teach({});
+}
+
+/** @param {LibraryEntry} entry */
+function listRow({ name, title, lesson, section }) {
+  const row = button("", () => choose(name), "plain");
+  const done = finishedLessons().includes(name) ? [" ", el("span", { className: "good", title: say("finished") }, "✓")] : [];
+  row.append(el("b", {}, lesson ? String(lesson) : "·"), el("span", {}, title, ...done), el("small", {}, section ? `§${section}` : ""));
+  return el("li", {}, row);
+}
+
+function drawList() {
+  const wanted = searchInput.value.toLowerCase();
+  const found = library().filter(({ name, title, section }) => `${name} ${title} §${section ?? ""}`.toLowerCase().includes(wanted));
+  const rows = [...new Set(found.map((entry) => entry.group))].flatMap((group) => [
+    el("h3", {}, group),
+    el("ul", {}, ...found.filter((entry) => entry.group === group).map(listRow)),
+  ]);
+  inside(listDialog, "div").replaceChildren(...(rows.length ? rows : [el("p", {}, say("nothing"))]));
+}
+
+async function showList() {
+  if (!view.canRun || !(await startEngine())) return;
+  searchInput.value = "";
+  drawList();
+  listDialog.showModal();
+}
+
+searchInput.oninput = drawList;
+// Enter opens the first result.
+searchInput.onkeydown = (/** @type {KeyboardEvent} */ event) => {
+  if (event.key !== "Enter" || event.isComposing) return;
+  event.preventDefault();
+  /** @type {HTMLElement | null} */ (listDialog.querySelector("li button"))?.click();
+};
+
+const fileInput = /** @type {HTMLInputElement} */ (inside(listDialog, "input[type=file]"));
+fileInput.onchange = async () => {
+  const file = fileInput.files?.[0];
+  if (file) openText(await file.text(), file.name);
+  fileInput.value = "";
+};
+
+/** Opens a file, a scenario or a link that was dropped or pasted. @param {DataTransfer | null} data */
+async function receive(data) {
+  if (!view.canRun) return;
+  const file = data?.files[0];
+  const text = file ? await file.text() : (data?.getData("text") ?? "");
+  const link = /^\S+#(\S*(run|src)=\S+)$/.exec(text.trim());
+  if (link) visit(link[1]);
+  else if (text.trim()) openText(text, file?.name ?? "scenario");
+}
+
+document.addEventListener("dragover", (event) => event.preventDefault());
+document.addEventListener("drop", (event) => {
+  event.preventDefault();
+  receive(event.dataTransfer);
+});
+document.addEventListener("paste", (event) => {
+  if (!(event.target instanceof HTMLInputElement)) receive(event.clipboardData);
+});

@@ -1,0 +1,151 @@
+//! Everything that the page shows of one moment: the stage, and the text and buttons beside it.
+
+use serde_json::{Value, json};
+
+use super::Session;
+use crate::base::{Id, Lang, Localized, SimTime, localized};
+use crate::player::panels::Ink;
+use crate::player::stage::{Scene, Situation, Span, on_screen};
+use crate::scenario::lesson::pointer::Pointer;
+use crate::trace::{Fact, HostId};
+use crate::world::probe::view::{Observer, Opinion, Process, Role};
+use crate::world::{World, plan::Action};
+
+/// The largest deployment for which the page shows how each node sees the others, in nodes.
+const MAX_OBSERVERS: usize = 12;
+
+/// A speed as a fraction of real time.
+pub(super) type Speed = (u64, u64);
+
+/// How the reader looks at a moment.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Look {
+    pub selected: Option<usize>,
+    /// The node whose view of the others is added to the stage.
+    pub observer: Option<usize>,
+    /// The speed that the reader has chosen instead of the automatic one.
+    pub speed: Option<Speed>,
+}
+
+impl Session {
+    pub(super) fn frame(&mut self, t: SimTime, look: Look) -> Value {
+        let lang = self.lang;
+        self.branch_mut().prepare(t);
+        let card = self.card(t);
+        let mut cue = card.as_ref().map(|card| card.cue.clone()).unwrap_or_default();
+        if let Some(node) = look.observer
+            && !cue.blind
+        {
+            cue.pointers.push(Pointer::View(self.plan.nodes[node].name.clone()));
+        }
+        let branch = self.branch();
+        let scene_at = |speed: Speed| Scene::new(branch.moment(lang, on_screen(speed)));
+        let mut scene = scene_at(look.speed.unwrap_or((1, 1)));
+        let speed = if cue.blind { None } else { scene.speed() };
+        if let Some((times, per)) = speed
+            && times < per
+            && look.speed.is_none()
+        {
+            scene = scene_at((times, per));
+        }
+        let actions = match look.selected {
+            Some(node) if !cue.blind => actions(branch.present().world(), node, lang),
+            _ => Vec::new(),
+        };
+        let (guide, situation) = match card {
+            Some(_) => (Vec::new(), ""),
+            None => (self.narration().unwrap_or_else(|| scene.guide()), word(scene.situation)),
+        };
+        json!({
+            "t": branch.relative(t),
+            "stage": scene.stage(&cue),
+            "points": cue.pointers.iter().map(Pointer::to_string).collect::<Vec<_>>(),
+            "speed": speed,
+            "card": card,
+            "guide": guide,
+            "situation": situation,
+            "actions": actions,
+        })
+    }
+
+    /// Returns the scenario's latest text, unless the reader has changed the run.
+    fn narration(&self) -> Option<Vec<Span>> {
+        let narrates = self.plan.steps.iter().any(|step| matches!(step.action, Action::Say { .. }));
+        if !narrates || self.branch().parted.is_some() {
+            return None;
+        }
+        let events = &self.branch().present().world().trace.events;
+        events.iter().rev().find_map(|event| match &event.fact {
+            Fact::Say { text } => {
+                Some(vec![Span::new(self.plan.text_in(text, self.lang), Ink::Text)])
+            }
+            _ => None,
+        })
+    }
+}
+
+/// Names the situations in which the page offers something.
+fn word(situation: Situation) -> &'static str {
+    match situation {
+        Situation::Healthy => "calm",
+        Situation::Recovered { .. } | Situation::Returned { .. } => "recovered",
+        _ => "",
+    }
+}
+
+/// Returns the buttons for a node, each with its line for the console.
+fn actions(world: &World, node: usize, lang: Lang) -> Vec<Value> {
+    let view = world.view_in(Observer::Truth, lang);
+    let own = &view.nodes[node];
+    let name = &own.name;
+    let button = |verb: &str, label: Localized| {
+        let line = if verb == "heal" { verb.into() } else { format!("{verb} {name}") };
+        json!({"label": label.get(lang), "line": line})
+    };
+    if own.process.is_down() {
+        return vec![button("start", localized("Start", "启动"))];
+    }
+    let mut all = vec![button("kill", localized("Kill", "杀死"))];
+    if own.process == Process::Paused {
+        all.push(button("resume", localized("Resume", "继续")));
+    } else {
+        all.push(button("pause", localized("Pause", "暂停")));
+    }
+    if world.net.cuts.keys().any(|(from, _)| from.index() == node) {
+        all.push(button("heal", localized("Repair the network", "恢复网络")));
+    } else {
+        all.push(button("cut", localized("Disconnect", "断网")));
+    }
+    if own.role == Role::Replica && world.is_cluster() {
+        // Without an answer from the master, only FORCE has an effect.
+        let master = view.nodes.iter().find(|other| Some(&other.name) == own.master.as_ref());
+        let answers = master.is_some_and(|m| matches!(m.process, Process::Up | Process::Busy));
+        let command = if answers { "CLUSTER FAILOVER" } else { "CLUSTER FAILOVER FORCE" };
+        all.push(json!({"label": command, "line": format!("{name}> {command}")}));
+    }
+    all
+}
+
+/// Returns each node's opinions of the others. Empty if there are too many nodes, or only one.
+pub(super) fn beliefs(world: &World) -> Vec<Vec<&'static str>> {
+    let count = world.plan.nodes.len();
+    let has_opinions = world.is_cluster() || world.plan.has_sentinels();
+    if !has_opinions || !(2..=MAX_OBSERVERS).contains(&count) {
+        return Vec::new();
+    }
+    let mut rows = Vec::new();
+    for observer in 0..count {
+        let view = world.view_in(Observer::Node(HostId::new(observer)), Lang::En);
+        let watches = world.is_cluster() || world.plan.nodes[observer].sentinel.is_some();
+        let opinion = |node: usize| match view.nodes[node].opinion {
+            _ if node == observer || !view.observer_runs || !watches => "",
+            Opinion::Fine => "ok",
+            Opinion::Stranger => "handshake",
+            Opinion::Suspected => "pfail",
+            Opinion::Failed => "fail",
+            Opinion::Unknown => "unknown",
+        };
+        rows.push((0..count).map(opinion).collect());
+    }
+    rows
+}

@@ -1,0 +1,74 @@
+//! Records the frames of a run, so that a page can play it without the engine.
+
+use serde_json::{Map, Value, json};
+
+use super::{Session, frame::Look};
+use crate::base::{Dur, SimTime};
+use crate::trace::Level;
+
+/// The wall-clock time between frames while the stage sets the speed, as it does in a failover.
+const BUSY_PERIOD: Dur = Dur::ms(100);
+/// The number of such frames, and of frames for headlines, after which only periodic ones follow.
+const MAX_BUSY_FRAMES: usize = 800;
+/// The shortest time between periodic frames, and between frames for headlines.
+const PERIOD: Dur = Dur::ms(500);
+const HEADLINES_APART: Dur = Dur::ms(50);
+/// The maximum number of periodic frames. In long runs, they are further apart than [`PERIOD`].
+const MAX_PERIODS: u64 = 240;
+
+/// Returns the frames of the whole run as a JSON list, or `None` if it would exceed `most` bytes.
+/// A frame has only the parts of the stage that differ from the frame before.
+pub(super) fn frames(session: &mut Session, most: usize) -> Option<String> {
+    let end = session.end_time();
+    let mut t = session.branch().formed();
+    let period = PERIOD.max(Dur(end.since(t).0 / MAX_PERIODS));
+    let record = session.branch().timeline().record().iter();
+    let headlines: Vec<SimTime> =
+        record.filter(|event| event.fact.level() == Level::Headline).map(|e| e.at).collect();
+    let mut text = String::from("[");
+    let mut stage = Map::new();
+    let mut busy_frames = 0;
+    loop {
+        let mut frame = session.frame(t, Look::default());
+        frame["stage"] = changes(&mut stage, frame["stage"].take());
+        text.push_str(&frame.to_string());
+        if text.len() > most {
+            return None;
+        }
+        if t >= end {
+            return Some(text + "]");
+        }
+        text.push(',');
+        let periodic = end.min(t + period);
+        let mut next = periodic;
+        if busy_frames < MAX_BUSY_FRAMES {
+            if let Some(headline) = headlines.get(headlines.partition_point(|at| *at <= t)) {
+                next = next.min(*headline.max(&(t + HEADLINES_APART)));
+            }
+            if let Some((times, per)) = frame["speed"][0].as_u64().zip(frame["speed"][1].as_u64()) {
+                next = next.min(t + Dur((BUSY_PERIOD.0 * times / per).max(1)));
+            }
+            next = session.branch_mut().play(t, next);
+            busy_frames += usize::from(next < periodic);
+        }
+        t = next;
+    }
+}
+
+/// Returns the parts of `stage` that differ from `shown`, and updates `shown`.
+fn changes(shown: &mut Map<String, Value>, mut stage: Value) -> Value {
+    // Frames are too far apart for the dots that keep flowing along links.
+    for arrow in stage["arrows"].as_array_mut().into_iter().flatten() {
+        if arrow["kind"] != "message" {
+            arrow["way"] = Value::Null;
+        }
+    }
+    let mut changed = json!({});
+    for (name, part) in stage.as_object().into_iter().flatten() {
+        if shown.get(name) != Some(part) {
+            changed[name] = part.clone();
+            shown.insert(name.clone(), part.clone());
+        }
+    }
+    changed
+}

@@ -1,0 +1,40 @@
+// The browser that the tests and the pictures share.
+import { readdirSync } from "node:fs";
+import { chromium } from "playwright-core";
+
+const executablePath = process.argv[2];
+/** The folder of the page. */
+export const web = process.argv[3];
+export const home = `file://${web}/index.html`;
+export const PHONE = { width: 390, height: 844 };
+export const only = new RegExp(process.env.SLOTSCOPE_ONLY ?? "");
+
+const files = readdirSync(`${web}/../../../scenarios/lessons`).filter((file) => file.endsWith(".toml"));
+export const lessons = files.map((file) => file.replace(".toml", "")).sort();
+
+const args = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
+export const browser = await chromium.launch({ executablePath, args });
+
+/** Waits until the page has drawn its present state. */
+export function drawn(page) {
+  return page.evaluate(() => new Promise((done) => requestAnimationFrame(() => done())));
+}
+
+/** Opens an address in a window of its own. */
+export async function open(address, options = {}) {
+  const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, ...options });
+  page.setDefaultTimeout(120_000);
+  page.on("pageerror", (error) => {
+    throw error;
+  });
+  await page.goto(address);
+  await page.waitForFunction(() => document.body.dataset.ready && view.formed);
+  await drawn(page);
+  return page;
+}
+
+/** Goes to another address of the same page, which keeps its engine. */
+export async function follow(page, hash) {
+  await page.evaluate((hash) => visit(hash), hash);
+  await drawn(page);
+}
