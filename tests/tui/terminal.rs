@@ -96,8 +96,7 @@ fn restores_the_terminal_however_the_player_ends() {
         let dir = tempfile::tempdir().expect("a folder");
         let out = dir.path().join("typescript");
         let mut script = play(&out);
-        let drawn =
-            wait_for(|| text(&out).contains(TAKES) && text(&out).contains("replica, receives"));
+        let drawn = wait_for(|| text(&out).contains(TAKES) && text(&out).contains("copy"));
         assert!(drawn, "{how:?}: {}", text(&out));
         if how == "TERM" {
             let pid = child_of(script.id()).expect("the player runs");
@@ -130,7 +129,7 @@ fn ends_with_its_terminal_even_if_sighup_is_ignored() {
         &format!("sh -c \"trap '' HUP; exec {PROGRAM} play cluster/chapter-cluster\""),
         &out,
     );
-    assert!(wait_for(|| text(&out).contains("replica, receives")), "{}", text(&out));
+    assert!(wait_for(|| text(&out).contains("copy")), "{}", text(&out));
     let player = child_of(script.id()).expect("the player runs");
     script.kill().and_then(|()| script.wait()).expect("it runs");
     // A process that has ended may remain as a zombie.
@@ -152,7 +151,7 @@ fn ctrl_c_ends_the_program_from_a_lesson() {
     let out = dir.path().join("typescript");
     let program = format!("env XDG_STATE_HOME={} {} --lang en", dir.path().display(), PROGRAM);
     let mut script = on_terminal(&program, &out);
-    for (shown, key) in [("Slotscope", "\r"), ("About", "\u{3}")] {
+    for (shown, key) in [("copy", "\r"), ("Lesson", "\u{3}")] {
         assert!(wait_for(|| text(&out).contains(shown)), "{shown}: {}", text(&out));
         press(&mut script, key);
     }
