@@ -180,17 +180,6 @@ impl Accounts {
         self.run = Some((world, book));
     }
 
-    /// Returns the simulation at time `t` and its write counts. The timeline must already have
-    /// reached `t`.
-    pub(crate) fn run_at(&mut self, timeline: &Timeline, t: SimTime) -> (&World, &Book) {
-        if self.counted_to() > t {
-            *self = Accounts::new(timeline);
-        }
-        self.go_to(timeline, t, u64::MAX);
-        let (world, book) = self.run.as_ref().expect("it has just been counted");
-        (world, book)
-    }
-
     fn page(&mut self, world: &World, book: &Book) {
         let counts = ledger(world, book, None);
         if counts.lost != self.pages.last().map_or(0, |(_, before)| before.lost) {

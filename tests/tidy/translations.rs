@@ -11,6 +11,7 @@ fn sources() -> Vec<String> {
             .iter()
             .flat_map(|folder| files_ending(folder, ".rs"))
             .filter(|path| path != "src/web/tests.rs") // a test
+            .filter(|path| path != "src/tui/lesson/walk.rs") // a report of the command line
             .collect();
     for name in [
         "home", "keys", "layout", "library", "palette", "panel", "picker", "session", "theme",

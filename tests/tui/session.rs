@@ -102,6 +102,14 @@ impl Visitor {
         assert!(screen.contains(text), "no {text:?}:\n{screen}");
         self
     }
+    /// The title of a lesson is shortened to fit, but always has its number first.
+    #[track_caller]
+    fn sees_lesson(&mut self, number: u32) -> &mut Visitor {
+        let screen = self.screen();
+        let title = screen.trim_start().trim_start_matches("Lesson ");
+        assert!(title.starts_with(&format!("{number} ")), "not lesson {number}:\n{screen}");
+        self
+    }
     #[track_caller]
     fn sees_no(&mut self, text: &str) -> &mut Visitor {
         let screen = self.screen();
@@ -115,30 +123,21 @@ fn explains_the_first_kill_step_by_step() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.sees("Press K to kill a master.").sees("lesson 1").sees("lessons");
     v.wait(3.0).sees_no("×");
-    v.type_in("K")
-        .wait(1.0)
-        .sees("n1 is down, but no other node knows yet")
-        .sees("×")
-        .sees("K: start");
-    v.until("others suspect it (PFAIL)")
+    v.type_in("K").wait(1.0).sees("n1 is down, but no other node knows yet").sees("K start");
+    v.until("so others suspect it (PFAIL)")
         .until("A majority of the masters agrees")
-        .until("n4 took over from n1");
+        .until("Writes succeeded again after");
     let screen = v.screen();
-    let took = screen
-        .split("from n1 after ")
-        .nth(1)
-        .and_then(|rest| rest.split(" s").next())
-        .expect("how long");
-    let took: f64 = took.parse().expect("seconds");
+    let took = screen.split("again after ").nth(1).and_then(|rest| rest.split(" s").next());
+    let took: f64 = took.expect("how long").parse().expect("seconds");
     assert!((5.0..9.0).contains(&took), "a timeout of 5 s and an election: {took}\n{screen}");
-    // The sentence and the steps say where the seconds went.
-    v.sees("without a reply").sees("refused writes, and 1.");
-    v.sees("no reply, so others suspect n1").sees("(FAIL), all refuse writes");
+    // The timeline and the steps say where the seconds went.
+    v.sees("silence").sees("first write").sees("no reply, so others suspect n1");
     v.sees("Press Enter to see why in lesson 18")
         .sees("l to begin with lesson 1")
         .sees("✓")
         .press(KeyCode::Enter)
-        .sees("Lesson 18 ");
+        .sees_lesson(18);
     // Leaving the lesson leads to the list, and then back to the cluster.
     v.type_in("q").sees("lessons completed").press(KeyCode::Esc).sees("n4 took over from n1");
     v.type_in("K").until("n1 is back as a replica");
@@ -150,18 +149,22 @@ fn explains_the_first_kill_step_by_step() {
 fn explains_each_kind_of_kill() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.press(KeyCode::Down).type_in("K").wait(1.0).sees("n4 is down. It is only a replica");
-    v.press(KeyCode::Up).type_in("K").wait(1.0).sees("nobody can take over").sees("K: start");
+    v.press(KeyCode::Up).type_in("K").wait(1.0).sees("nothing can replace it").sees("K start");
     // The arrows move as the boxes lie, and `k` only moves up.
-    v.press(KeyCode::Right).press(KeyCode::Down).type_in("kk").wait(1.0).sees_no("At least half");
-    v.type_in("K").wait(1.0).sees("At least half of the masters are down");
+    v.press(KeyCode::Right)
+        .press(KeyCode::Down)
+        .type_in("kk")
+        .wait(1.0)
+        .sees_no("it needs the votes");
+    v.type_in("K").wait(1.0).sees("it needs the votes of 2 masters");
     v.type_in("K").type_in("1K").until("n4 is down. It is only a replica");
 }
 
 #[test]
 fn enter_continues_with_the_next_lesson() {
     let mut v = Visitor::after(&["01-one-node", "02-architecture"], Lang::En, (80, 24));
-    v.sees("continue with lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees("Lesson 3 ");
-    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees("Lesson 3 ");
+    v.sees("enter lesson 3").sees("lessons 2/23").press(KeyCode::Enter).sees_lesson(3);
+    v.type_in("q").sees("2/").sees("✓").press(KeyCode::Enter).sees_lesson(3);
     assert!(v.home.path().join("lessons").exists());
 }
 
@@ -175,7 +178,7 @@ fn a_solved_lesson_leads_to_the_next() {
             v.press(KeyCode::Enter);
         }
     }
-    v.press(KeyCode::Enter).sees("(§5.3.2)").type_in("q").sees("1/23");
+    v.press(KeyCode::Enter).sees_lesson(7).type_in("q").sees("1/23");
     let kept = std::fs::read_to_string(v.home.path().join("lessons")).expect("kept");
     assert!(kept.contains("06-hash-slots passed"), "{kept}");
 }
@@ -191,10 +194,10 @@ fn tab_switches_between_picture_and_tables() {
         .sees("Nodes and time")
         .press(KeyCode::Tab)
         .sees("Press K to kill a master.");
-    // Panels fit below the picture. The view of a node needs the tables.
-    v.type_in(":").sees("slots 0-5460").sees("n1>").type_in("PING").press(KeyCode::Enter);
-    v.press(KeyCode::Esc).press(KeyCode::Esc).sees_no("n1>").sees("slots 0-5460");
-    v.type_in("i").sees("as n1 sees it").type_in("t").sees("slots 0-5460");
+    // The console is part of the stage. The view of a node needs the tables.
+    v.type_in(":").sees("5461 slots").sees("n1> ▏").type_in("PING").press(KeyCode::Enter);
+    v.press(KeyCode::Esc).press(KeyCode::Esc).sees_no("n1> ▏").sees("PONG").sees("5461 slots");
+    v.type_in("i").sees("as n1 sees it").type_in("t").sees("5461 slots");
     // Keys of the chart and of exercises have no effect here.
     let before = v.screen();
     v.type_in("zxaVHWL");
@@ -222,18 +225,13 @@ fn shows_votes_on_their_way() {
     let mut v = Visitor::new(Lang::En, (120, 36));
     v.wait(1.0).type_in("K").wait(0.5).sees("  2x").sees("PING");
     let screen = v.screen();
-    let killed = screen.lines().find(|l| l.contains("n1 goes down")).expect("the first step");
+    let killed = screen.lines().find(|l| l.contains("n1 stops answering")).expect("the first step");
     let at = killed.split_whitespace().nth(1).expect("its time");
-    assert!(at.starts_with("+1.") && screen.matches(at).count() >= 2, "{at}:\n{screen}");
-    v.until("refuses writes")
-        .sees("0.2x")
-        .until("vote?")
-        .sees("0.0002x")
-        .until("yes")
-        .until("1 of 2 votes");
-    v.until("replaced by n4")
-        .until("writes to its slots succeed again")
-        .until("  1x")
+    assert!(at.starts_with("1.") && screen.contains(&format!("from {at} s")), "{at}:\n{screen}");
+    v.until("refuses writes").sees("0.2x").until("vote?").sees("0.0002x").until("yes");
+    v.until("1 of 2 votes")
+        .until("replaced by n4")
+        .until("Writes succeeded again")
         .sees_no("vote?");
 }
 
@@ -241,9 +239,7 @@ fn shows_votes_on_their_way() {
 fn explains_a_partition() {
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in(":cut n1").press(KeyCode::Enter).press(KeyCode::Esc).press(KeyCode::Esc);
-    v.until("n4 took over from n1 after")
-        .sees("n1 becomes unreachable")
-        .sees("the other masters elect it");
+    v.until("n4 took over from n1").sees("n1 stops answering").sees("the other masters elect it");
     // Now the client is on the side of the old master.
     let mut v = Visitor::new(Lang::En, (80, 24));
     v.type_in(":cut n1 app")
@@ -251,8 +247,8 @@ fn explains_a_partition() {
         .press(KeyCode::Esc)
         .press(KeyCode::Esc)
         .wait(1.5);
-    v.sees("n1 is cut off").sees("no connection: n1 app  ╳  n2 n3 n4 n5 n6").sees("app: ");
-    v.until("n4 asks the masters").sees("all refuse writes");
+    v.sees("n1 is cut off").sees("partitioned").sees("at risk");
+    v.until("n4 asks the masters");
 }
 
 /// A replica that was restarted while its master was down has no recent data.
@@ -289,13 +285,10 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
     v.palette().type_in("sentinel/sandbox").press(KeyCode::Enter).wait(0.5);
     v.type_in("K")
         .until("✗ n1")
-        .sees("n1 is subjectively down")
-        .sees("enough Sentinels agree")
+        .sees("each sentinel waits for a reply")
+        .sees("quorum")
         .sees_no("PFAIL");
-    let writes = |v: &Visitor| {
-        v.screen().lines().any(|l| l.contains("✓") && l.contains("writes succeed again"))
-    };
-    assert!((0..60).any(|_| writes(v.wait(0.5))), "{}", v.screen());
+    v.until("Writes succeeded again after");
 }
 
 #[test]
@@ -305,8 +298,8 @@ fn shows_a_slot_on_its_way_and_the_redirection() {
         .type_in("half-moved")
         .press(KeyCode::Enter)
         .until("slot 5061")
-        .until("answers ASK: n2");
-    v.sees("·slot 5061");
+        .until("ASK: go to n2");
+    v.sees("slot 5061");
 }
 
 /// An incident begins with a call and ends with an explanation.
@@ -320,7 +313,7 @@ fn an_incident_ends() {
         }
         v.wait(3.0);
     }
-    v.sees("The end.").sees("What it was").sees("+60.000 s");
+    v.sees("The end.").sees("What it was").sees("60.0 s");
     let end = v.screen();
     assert_eq!(v.wait(1.0).screen(), end);
 }
@@ -332,7 +325,7 @@ fn lists_lessons_and_groups() {
     let screen = v.screen();
     assert!(screen.lines().filter(|l| l.contains("▸ ")).count() >= 7, "{screen}");
     v.sees_no("ok-fail-ok").press(KeyCode::Enter).press(KeyCode::Down).sees("ok-fail-ok");
-    v.type_in("20").sees("▶   20  ").press(KeyCode::Enter).sees("Lesson 20 ");
+    v.type_in("20").sees("▶   20  ").press(KeyCode::Enter).sees_lesson(20);
     v.type_in("q").sees("▶ …").type_in("?").sees("Keys of the list").press(KeyCode::Esc);
     v.press(KeyCode::Esc).sees("Press K to kill a master.");
     v.type_in("lq");
@@ -383,13 +376,13 @@ fn the_palette_runs_actions_panels_and_scenarios() {
         .type_in("chapter-cluster")
         .press(KeyCode::Enter)
         .sees("A master dies and its replica takes over");
-    v.palette().type_in("lost writes").press(KeyCode::Enter).sees("Lesson 20 ");
+    v.palette().type_in("lost writes").press(KeyCode::Enter).sees_lesson(20);
     // Opening the palette changes nothing.
     v.palette()
         .sees("lesson")
         .press(KeyCode::Esc)
         .sees_no("Commands: type a few letters")
-        .sees("Lesson 20 ");
+        .sees_lesson(20);
     v.palette().palette().sees_no("Commands: type a few letters");
 }
 
@@ -404,7 +397,7 @@ fn esc_returns_to_the_previous_screen() {
         .press(KeyCode::Esc)
         .sees("lessons completed")
         .press(KeyCode::Esc);
-    v.sees("Lesson 1 ").sees_no("About this lesson");
+    v.sees_lesson(1).sees_no("About this lesson");
 }
 
 #[test]

@@ -3,14 +3,14 @@
 use crate::base::Localized;
 pub(super) use crate::scenario::lesson::page::{BUG, DIAL};
 
-macro_rules! words {
+macro_rules! localized {
     ($($name:ident: $en:literal, $zh:literal;)*) => {
         $(pub(super) const $name: Localized = Localized { en: $en, zh: $zh };)*
     };
 }
 
 // Headings.
-words! {
+localized! {
     GOAL: "About this lesson", "这一课讲什么";
     PREDICT: "Predict", "先猜一猜";
     RESULT: "Result", "揭晓";
@@ -25,7 +25,7 @@ words! {
 }
 
 // Buttons.
-words! {
+localized! {
     START: "start", "开始";
     CONTINUE: "continue", "继续";
     SKIP_AHEAD: "skip ahead", "快进";
@@ -45,7 +45,7 @@ words! {
     ALL_LESSONS: "all lessons", "课程列表";
 }
 
-words! {
+localized! {
     RIGHT: "Correct: {0}.", "答对了，是{0}。";
     YOU_SAID: "You said {0}.", "你的预测是{0}。";
     CLOSE: "You said {0}, which is close.", "你的预测是{0}，很接近。";

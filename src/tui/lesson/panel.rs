@@ -6,7 +6,7 @@ use ratatui::text::Line;
 
 use super::wrap::{fold, width, wrap};
 use super::{LessonPlayer, Stage};
-use crate::base::localized;
+use crate::base::{Localized, localized};
 use crate::player::path::{Block, Choice, Input, Piece, Stop};
 use crate::tui::layout::LEAST_ROWS;
 use crate::tui::theme::Ink;
@@ -220,7 +220,7 @@ fn hanging(label: (&str, Ink), lines: impl Iterator<Item = Vec<(String, Ink)>>) 
 
 /// Returns the keys that matter now, each with what it does. Enter is always the first.
 fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
-    let say = |en, zh| localized(en, zh).get(player.lang).to_string();
+    let say = |text: Localized| text.get(player.lang).to_string();
     let card = &player.card;
     let mut keys = Vec::new();
     for button in &card.buttons {
@@ -232,41 +232,41 @@ fn keys(player: &LessonPlayer) -> Vec<(&'static str, String)> {
         keys.push((key, button.label.clone()));
     }
     if usize::from(player.scroll) + 1 < player.layout.pages.len() {
-        keys[0].1 = say("more", "下一页");
+        keys[0].1 = say(localized("more", "下一页"));
     }
     if let Some(line) = player.typed_line() {
         if !line.trim().is_empty() || !card.has_console {
-            keys = vec![("enter", say("send", "发送"))];
+            keys = vec![("enter", say(localized("send", "发送")))];
         }
-        keys.push(("tab", say("complete", "补全")));
-        keys.push(("esc", say("more keys", "其他按键")));
+        keys.push(("tab", say(localized("complete", "补全"))));
+        keys.push(("esc", say(localized("more keys", "其他按键"))));
         return keys;
     }
     for block in &card.blocks {
         match block {
-            Block::Choices { .. } => keys.insert(1, ("↑ ↓", say("choose", "选择"))),
-            Block::Dial { .. } => keys[1] = ("← →", say("turn", "调节")),
+            Block::Choices { .. } => keys.insert(1, ("↑ ↓", say(localized("choose", "选择")))),
+            Block::Dial { .. } => keys[1] = ("← →", say(localized("turn", "调节"))),
             Block::Field { is_number: false, .. } => {
-                keys.push(("ctrl-u", say("clear the key", "清空")));
+                keys.push(("ctrl-u", say(localized("clear the key", "清空"))));
                 return keys;
             }
             _ => {}
         }
     }
     if card.has_console {
-        keys.insert(1, (":", say("type a command", "输入命令")));
+        keys.insert(1, (":", say(localized("type a command", "输入命令"))));
     }
     if player.model.playing {
-        keys.insert(1, ("space", say("pause", "暂停")));
+        keys.insert(1, ("space", say(localized("pause", "暂停"))));
     } else if card.has_console || player.path.clock().is_playing() {
-        keys.insert(1, ("space", say("play", "播放")));
+        keys.insert(1, ("space", say(localized("play", "播放"))));
     }
     if !card.cue.blind {
-        keys.push(("tab", say("details", "详情")));
+        keys.push(("tab", say(localized("details", "详情"))));
     }
-    keys.push(("?", say("help", "帮助")));
+    keys.push(("?", say(localized("help", "帮助"))));
     keys.truncate(MAX_KEYS - 1);
-    keys.push(("q", say("leave", "离开")));
+    keys.push(("q", say(localized("leave", "离开"))));
     keys
 }
 

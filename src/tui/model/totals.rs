@@ -2,10 +2,10 @@
 
 use super::{Future, Model};
 use crate::base::{Dur, SimTime};
-use crate::check::{Book, Ledger};
+use crate::check::Ledger;
 use crate::player::accounts::{Accounts, Takeover};
 use crate::tui::{panel::Panel, steps};
-use crate::world::{World, plan::Action, timeline::Timeline};
+use crate::world::{plan::Action, timeline::Timeline};
 
 /// The totals of a branch up to now.
 #[derive(Clone, Copy, Debug)]
@@ -71,11 +71,6 @@ impl Model {
             return (0..self.futures.len()).find(|&i| !self.is_counted(i));
         }
         (self.wants_accounts() && !self.accounts.are_ready(&self.timeline)).then_some(self.future)
-    }
-
-    /// Returns the world and its write counts at time `t`, which the run must already have reached.
-    pub(crate) fn counted_run(&mut self, t: SimTime) -> (&World, &Book) {
-        self.accounts.run_at(&self.timeline, t)
     }
 
     /// Processes up to `events` more events of a branch, and updates its counts.
