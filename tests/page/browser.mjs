@@ -9,10 +9,19 @@ export const home = `file://${web}/index.html`;
 export const PHONE = { width: 390, height: 844 };
 export const only = new RegExp(process.env.SLOTSCOPE_ONLY ?? "");
 
-const files = readdirSync(`${web}/../../../scenarios/lessons`).filter((file) => file.endsWith(".toml"));
+const files = readdirSync(`${web}/../../../scenarios/lessons`).filter((file) =>
+  file.endsWith(".toml"),
+);
 export const lessons = files.map((file) => file.replace(".toml", "")).sort();
 
-const args = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
+const args = [
+  "--disable-gpu",
+  "--disable-quic",
+  "--no-first-run",
+  "--disable-background-networking",
+  "--disable-component-update",
+  "--disable-sync",
+];
 export const browser = await chromium.launch({ executablePath, args });
 
 /** Waits until the page has drawn its present state. */

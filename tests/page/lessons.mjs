@@ -36,7 +36,8 @@ export function flaws() {
   };
   for (const pointer of points) {
     const [word, ...rest] = pointer.split(" ");
-    if (hostOf(pointer) !== undefined) require(`.actor.lit[data-host="${hostOf(pointer)}"]`, pointer);
+    if (hostOf(pointer) !== undefined)
+      require(`.actor.lit[data-host="${hostOf(pointer)}"]`, pointer);
     else require(parts[word] ?? ".figure.lit", pointer);
     if (word === "key") require(".figure.lit", pointer);
     if (word === "reply" && rest.length) require(".reply.lit", pointer);
@@ -45,7 +46,9 @@ export function flaws() {
   if (view.info.cluster) require(".map .ranges", "the slot map");
   require("#timeline", "the timeline");
   require("#lesson .main", "the main button");
-  const wide = all("html, #picture, #talk, #lesson .body").filter((box) => box.scrollWidth > box.clientWidth);
+  const wide = all("html, #picture, #talk, #lesson .body").filter(
+    (box) => box.scrollWidth > box.clientWidth,
+  );
   found.push(...wide.map((box) => `${box.id || box.className || box.tagName} overflows sideways`));
   return found;
 }

@@ -1,4 +1,4 @@
-// Uses the page as a visitor: kills a master, goes back, branches, shares a link, and plays a lesson.
+// Uses the page as a visitor: kills a master, branches, shares a link, and plays the lessons.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { statSync, writeFileSync } from "node:fs";
@@ -41,7 +41,11 @@ async function isInSight(page, locator) {
 async function picture(page) {
   await drawn(page);
   const moment = await page.evaluate(() => [view.t, view.as, view.node]);
-  return { moment, words: await text(page, "#stage"), links: await page.locator("#links").textContent() };
+  return {
+    moment,
+    words: await text(page, "#stage"),
+    links: await page.locator("#links").textContent(),
+  };
 }
 
 const steps = [];
@@ -64,7 +68,13 @@ step("the first picture needs no engine", async () => {
 
 step("the first screen offers lesson 1 at every size", async () => {
   const page = await open(home);
-  for (const [width, height] of [[320, 568], [390, 844], [768, 1024], [1440, 900], [750, 420]]) {
+  for (const [width, height] of [
+    [320, 568],
+    [390, 844],
+    [768, 1024],
+    [1440, 900],
+    [750, 420],
+  ]) {
     await page.setViewportSize({ width, height });
     await drawn(page);
     assert.ok(await isInSight(page, buttonNamed(page, "Start lesson 1")), `${width}x${height}`);
@@ -77,11 +87,17 @@ step("the first screen offers lesson 1 at every size", async () => {
   await page.locator("#open").click();
   const headings = await page.locator("#list h3").allInnerTexts();
   assert.equal(headings[0], "Lessons");
-  assert.deepEqual(headings.filter((heading) => /^[a-z]/.test(heading)), []);
+  assert.deepEqual(
+    headings.filter((heading) => /^[a-z]/.test(heading)),
+    [],
+  );
   assert.match(await page.locator("#list li").first().innerText(), /§5\./);
 
   // The offer follows the progress that is stored in the browser.
-  await page.evaluate((name) => localStorage.setItem("slotscope.done", JSON.stringify([name])), `lessons/${lessons[0]}`);
+  await page.evaluate(
+    (name) => localStorage.setItem("slotscope.done", JSON.stringify([name])),
+    `lessons/${lessons[0]}`,
+  );
   await page.getByRole("button", { name: "A cluster to play with" }).click();
   await buttonNamed(page, "Start lesson 2").waitFor();
   await page.close();
@@ -136,9 +152,14 @@ step("a partition is a wall, with each client on its side", async () => {
   assert.match(await text(page, "#status"), /partitioned/);
   const walled = () =>
     page.evaluate(() => {
-      const floors = [...document.querySelectorAll(".wall .floor rect")].map((floor) => floor.getBoundingClientRect());
-      const isWalled = (card) => floors.some((floor) => overlaps(floor, card.getBoundingClientRect()));
-      const hosts = [...document.querySelectorAll(".actor")].filter(isWalled).map((card) => Number(card.dataset.host));
+      const floors = [...document.querySelectorAll(".wall .floor rect")].map((floor) =>
+        floor.getBoundingClientRect(),
+      );
+      const isWalled = (card) =>
+        floors.some((floor) => overlaps(floor, card.getBoundingClientRect()));
+      const hosts = [...document.querySelectorAll(".actor")]
+        .filter(isWalled)
+        .map((card) => Number(card.dataset.host));
       return [hosts.sort(), view.frame.stage.wall.sides.flat().sort()];
     });
   assert.deepEqual(await walled(), [[0], [0]]);
@@ -193,7 +214,9 @@ step("a link leads into the middle of a lesson", async () => {
 });
 
 step("a link repeats branches, the time and the selection", async () => {
-  const page = await visit(`${home}#run=cluster/sandbox&seed=7&set=cluster-node-timeout%3D2000&t=1`);
+  const page = await visit(
+    `${home}#run=cluster/sandbox&seed=7&set=cluster-node-timeout%3D2000&t=1`,
+  );
   await card(page, "n2").click();
   await buttonNamed(page, "Kill").click();
   await goToSecond(page, 20);
@@ -231,7 +254,9 @@ step("a command runs to its end, although the run is paused", async () => {
 
 for (const language of ["en", "zh"]) {
   step(`Enter leads through every lesson on a phone (${language})`, async () => {
-    const page = await open(`${home}#run=lessons/${lessons[0]}&lang=${language}`, { viewport: PHONE });
+    const page = await open(`${home}#run=lessons/${lessons[0]}&lang=${language}`, {
+      viewport: PHONE,
+    });
     const found = [];
     for (const lesson of lessons) {
       assert.equal(await page.evaluate(() => view.info.name), `lessons/${lesson}`);
@@ -243,7 +268,9 @@ for (const language of ["en", "zh"]) {
 }
 
 step("the check of the lessons notices what is hidden or too wide", async () => {
-  const page = await open(`${home}#run=lessons/06-hash-slots&lesson=1&picture=1`, { viewport: PHONE });
+  const page = await open(`${home}#run=lessons/06-hash-slots&lesson=1&picture=1`, {
+    viewport: PHONE,
+  });
   assert.deepEqual(await page.evaluate(flaws), []);
   const damages = [
     ["#stage .lit { display: none }", /highlighted part/],
@@ -264,10 +291,20 @@ step("the exam shows only what the learner has asked", async () => {
   assert.equal(await page.evaluate(() => view.info.blind), true);
   await card(page, "n2").click();
   await drawn(page);
-  for (const part of ["#details", "#node", "#guide", "#branches", "#tried", ".actor.down", ".phase"]) {
+  for (const part of [
+    "#details",
+    "#node",
+    "#guide",
+    "#branches",
+    "#tried",
+    ".actor.down",
+    ".phase",
+  ]) {
     assert.equal(await page.locator(`${part}:visible`).count(), 0, part);
   }
-  const labels = await page.locator("#stage [title]").evaluateAll((all) => all.map((part) => part.title));
+  const labels = await page
+    .locator("#stage [title]")
+    .evaluateAll((all) => all.map((part) => part.title));
   assert.doesNotMatch(labels.join() + (await text(page, "#stage")), /\bdown\b|paused|FAIL/);
   await page.close();
 });
@@ -311,7 +348,9 @@ step("it is small and quick", async () => {
     return { speeds, gap: gaps[gaps.length >> 1] };
   });
   const speeds = times.speeds.map((s) => `${Math.round(s)}x`).join(", ");
-  console.log(`  engine ${(packed / 1e6).toFixed(2)} MB packed; lesson 18 at ${speeds}; a picture each ${times.gap.toFixed(1)} ms`);
+  console.log(
+    `  engine ${(packed / 1e6).toFixed(2)} MB packed; lesson 18 at ${speeds}; a picture each ${times.gap.toFixed(1)} ms`,
+  );
   await page.close();
 });
 
@@ -344,7 +383,9 @@ step("a recording plays the failover, and offers no actions", async () => {
   await page.goto(`file://${file}`);
   await page.getByText("This is a recording").waitFor();
   assert.doesNotMatch(await text(page, "body"), /kill|lesson/i);
-  const controls = await page.locator(":is(button, input):visible:enabled").evaluateAll((all) => all.map((control) => control.id));
+  const controls = await page
+    .locator(":is(button, input):visible:enabled")
+    .evaluateAll((all) => all.map((control) => control.id));
   assert.deepEqual(controls, ["share", "theme", "help", "back", "play", "on", "scrub"]);
   await goToSecond(page, 8);
   await page.locator("#play").click();
@@ -355,7 +396,10 @@ step("a recording plays the failover, and offers no actions", async () => {
 
 step("a web site in a folder", async () => {
   const scenario = `${scratch}/mine.toml`;
-  writeFileSync(scenario, 'title = "</script><b>mine"\nend = "30s"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n');
+  writeFileSync(
+    scenario,
+    'title = "</script><b>mine"\nend = "30s"\n[cluster]\nmasters = 3\nreplicas-per-master = 1\n',
+  );
   execFileSync(program, ["export", scenario, "--site", `${scratch}/site`]);
   const page = await visit(`file://${scratch}/site/index.html`);
   assert.equal(await text(page, "#title"), "</script><b>mine");
@@ -366,12 +410,21 @@ step("a web site in a folder", async () => {
 });
 
 step("on a telephone, in the dark, in Chinese", async () => {
-  const page = await browser.newPage({ viewport: { width: 390, height: 844 }, colorScheme: "dark", hasTouch: true, isMobile: true });
+  const page = await browser.newPage({
+    viewport: { width: 390, height: 844 },
+    colorScheme: "dark",
+    hasTouch: true,
+    isMobile: true,
+  });
   await page.goto(`${home}#run=lessons/18-automatic-failover&lesson=1&lang=zh`);
   await page.waitForFunction(() => document.body.dataset.ready && view.formed);
   await buttonNamed(page, "开始").tap();
   await page.waitForFunction(() => view.frame.card.progress[0] === 2);
-  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390, "nothing stands out at the side");
+  assert.equal(
+    await page.evaluate(() => document.documentElement.scrollWidth),
+    390,
+    "nothing stands out at the side",
+  );
   await page.close();
 });
 

@@ -3,7 +3,10 @@ import { browser, follow, home, lessons, only, open, PHONE } from "./browser.mjs
 
 const [folder, language, colorScheme] = process.argv.slice(4);
 const phone = { viewport: PHONE, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
-const page = await open(`${home}#run=lessons/${lessons[0]}&lang=${language}`, { ...phone, colorScheme });
+const page = await open(`${home}#run=lessons/${lessons[0]}&lang=${language}`, {
+  ...phone,
+  colorScheme,
+});
 for (const lesson of lessons.filter((name) => only.test(name))) {
   await follow(page, `#run=lessons/${lesson}&lesson=1&picture=1`);
   await page.screenshot({ path: `${folder}/${lesson}.png` });

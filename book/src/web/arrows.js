@@ -11,7 +11,10 @@ const LABEL_SPOTS = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8, 0.12, 0.88];
 /** @param {Box} box */
 const middleOf = (box) => (box.left + box.right) / 2;
 
-/** Returns where an arrow touches a card: near its middle, on the side of `towards`. @param {Box} box @param {number} towards @param {number} shift */
+/**
+ * Returns where an arrow touches a card: near its middle, on the side of `towards`.
+ * @param {Box} box @param {number} towards @param {number} shift
+ */
 function anchor(box, towards, shift) {
   const reach = (box.right - box.left) / 4;
   const x = middleOf(box) + clamp((towards - middleOf(box)) / 6, -reach, reach) + shift;
@@ -24,7 +27,10 @@ function bend(from, to) {
   return `C${from.x} ${from.y + pull} ${to.x} ${to.y - pull} ${to.x} ${to.y}`;
 }
 
-/** Returns the free position that is nearest to `wanted`, to pass rows of cards. @param {Box[]} obstacles @param {number} wanted */
+/**
+ * Returns the free position that is nearest to `wanted`, to pass rows of cards.
+ * @param {Box[]} obstacles @param {number} wanted
+ */
 function passage(obstacles, wanted) {
   const all = [wanted, ...obstacles.flatMap((box) => [box.left - 8, box.right + 8])];
   const free = all.filter((x) => obstacles.every((box) => x < box.left - 2 || x > box.right + 2));
@@ -42,7 +48,8 @@ function route(from, to, all, shift, gap) {
     const start = { x: anchor(from, middleOf(to), 0), y: isAbove ? from.top : from.bottom };
     const end = { x: anchor(to, middleOf(from), 0), y: isAbove ? to.top : to.bottom };
     const height = clamp(Math.abs(end.x - start.x) / 6, gap * 0.6, gap) * (isAbove ? -1 : 1);
-    return `M${start.x} ${start.y}C${start.x} ${start.y + height} ${end.x} ${end.y + height} ${end.x} ${end.y}`;
+    const handles = `${start.x} ${start.y + height} ${end.x} ${end.y + height}`;
+    return `M${start.x} ${start.y}C${handles} ${end.x} ${end.y}`;
   }
   const isDown = from.row < to.row;
   const [upper, lower] = isDown ? [from, to] : [to, from];
@@ -88,7 +95,10 @@ function arrowhead(path) {
 function arrowLabel(arrow, path, taken, width) {
   const text = arrow.broken ? `✕ ${arrow.label}`.trim() : arrow.label;
   if (!text) return [];
-  const half = Math.max(LABEL_HEIGHT / 2, textWidth(text, LABEL_SIZE, 600) / 2 + (arrow.label ? 6 : 0));
+  const half = Math.max(
+    LABEL_HEIGHT / 2,
+    textWidth(text, LABEL_SIZE, 600) / 2 + (arrow.label ? 6 : 0),
+  );
   const spots = LABEL_SPOTS.map((part) => {
     const point = pointAt(path, part);
     const x = clamp(point.x, half - 8, width - half + 8);
@@ -97,7 +107,8 @@ function arrowLabel(arrow, path, taken, width) {
   });
   const free = spots.find((spot) => !taken.some((other) => overlaps(spot, other)));
   if (!free && !arrow.lit && taken.some((other) => other.text === text)) return [];
-  const isOnLabel = (/** @type {typeof spots[0]} */ spot) => taken.some((other) => other.text && overlaps(spot, other));
+  const isOnLabel = (/** @type {typeof spots[0]} */ spot) =>
+    taken.some((other) => other.text && overlaps(spot, other));
   const spot = free ?? spots.find((spot) => !isOnLabel(spot)) ?? spots[0];
   taken.push(spot);
   const size = { width: 2 * half, height: LABEL_HEIGHT, rx: LABEL_HEIGHT / 2 };
@@ -105,7 +116,10 @@ function arrowLabel(arrow, path, taken, width) {
   return [pill, shape("text", { x: spot.left + half, y: spot.top + LABEL_HEIGHT / 2 + 4 }, text)];
 }
 
-/** The paths of the arrows on the screen, with the dots that travel along them. @type {{path: SVGPathElement, dot: SVGElement}[]} */
+/**
+ * The paths of the arrows on the screen, with the dots that travel along them.
+ * @type {{path: SVGPathElement, dot: SVGElement}[]}
+ */
 let tracks = [];
 
 /** @param {Stage} stage @param {Map<number, Box>} boxes */
@@ -126,7 +140,9 @@ function drawArrows(stage, boxes) {
   }
   const name = (/** @type {number} */ host) => cards.get(host)?.querySelector("b")?.textContent;
   render($("links"), [fixed, stage.wall], () => {
-    const sides = (stage.wall?.sides ?? []).map((side) => say("behindWall", side.map(name).join(", ")));
+    const sides = (stage.wall?.sides ?? []).map((side) =>
+      say("behindWall", side.map(name).join(", ")),
+    );
     const links = arrows.map((arrow) => {
       const what = [arrow.label || say(arrow.kind), arrow.broken ? say("broken") : ""];
       return `${name(arrow.from)} → ${name(arrow.to)}: ${what.join(" ")}`;
@@ -135,7 +151,10 @@ function drawArrows(stage, boxes) {
   });
 }
 
-/** Returns the lines of all arrows, then their labels, which lie on top. @param {Arrow[]} arrows @param {Map<number, Box>} boxes */
+/**
+ * Returns the lines of all arrows, then their labels, which lie on top.
+ * @param {Arrow[]} arrows @param {Map<number, Box>} boxes
+ */
 function arrowShapes(arrows, boxes) {
   const all = [...boxes.values()];
   const grid = $("cards");
@@ -161,12 +180,15 @@ function arrowShapes(arrows, boxes) {
     return line;
   });
   // The most important labels get the best spots.
-  const rank = (/** @type {Arrow} */ arrow) => 2 * Number(arrow.lit) + Number(arrow.kind === "message");
+  const rank = (/** @type {Arrow} */ arrow) =>
+    2 * Number(arrow.lit) + Number(arrow.kind === "message");
   const taken = [...all];
-  const labels = [...arrows.entries()].sort(([, a], [, b]) => rank(b) - rank(a)).map(([i, arrow]) => {
-    const label = group(arrow, "label");
-    label.append(...arrowLabel(arrow, tracks[i].path, taken, grid.clientWidth));
-    return label;
-  });
+  const labels = [...arrows.entries()]
+    .sort(([, a], [, b]) => rank(b) - rank(a))
+    .map(([i, arrow]) => {
+      const label = group(arrow, "label");
+      label.append(...arrowLabel(arrow, tracks[i].path, taken, grid.clientWidth));
+      return label;
+    });
   return [...lines, ...labels.reverse()];
 }

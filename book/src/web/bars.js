@@ -29,7 +29,10 @@ function spread(labels, width, mostRows, weight = 400) {
   return placed;
 }
 
-/** Returns the numbers of the slots at which the ranges begin. @param {SlotMap} map @param {number} width */
+/**
+ * Returns the numbers of the slots at which the ranges begin.
+ * @param {SlotMap} map @param {number} width
+ */
 function boundaries(map, width) {
   const size = (/** @type {SlotRange} */ range) => range.last - range.first;
   const inner = map.ranges.slice(1).sort((a, b) => size(b) - size(a));
@@ -38,11 +41,16 @@ function boundaries(map, width) {
     { at: 1, text: String(SLOTS - 1) },
     ...inner.map(({ first }) => ({ at: first / SLOTS, text: String(first) })),
   ];
-  const numbers = spread(labels, width, 1).map(({ left, text }) => el("span", { "--left": `${left}px` }, text));
+  const numbers = spread(labels, width, 1).map(({ left, text }) =>
+    el("span", { "--left": `${left}px` }, text),
+  );
   return el("div", { className: "scale" }, ...numbers);
 }
 
-/** Returns the pins of marked slots, and their labels. @param {SlotMark[]} marks @param {number} width */
+/**
+ * Returns the pins of marked slots, and their labels.
+ * @param {SlotMark[]} marks @param {number} width
+ */
 function slotMarks(marks, width) {
   const litFirst = [...marks].sort((a, b) => Number(b.lit) - Number(a.lit));
   const labels = litFirst.map((mark) => {
@@ -54,18 +62,31 @@ function slotMarks(marks, width) {
   return spread(labels, width, rows, 600).flatMap(({ at, text, mark, left, row }) => {
     const look = { "--c": colour(mark.label.ink), "--row": row + 1 };
     const pin = el("i", { className: "pin", "--left": percent(at), ...look });
-    return [pin, el("span", { className: classOf("mark", mark), "--left": `${left}px`, ...look }, text)];
+    return [
+      pin,
+      el("span", { className: classOf("mark", mark), "--left": `${left}px`, ...look }, text),
+    ];
   });
 }
 
 /** @param {SlotMap} map @param {number} width */
 function slotMap(map, width) {
-  const titles = map.ranges.map(({ first, last, label }) => `${say("slots", first, last)}: ${label.forms[0]}`);
+  const titles = map.ranges.map(
+    ({ first, last, label }) => `${say("slots", first, last)}: ${label.forms[0]}`,
+  );
   const ranges = map.ranges.map((range, i) => {
     const part = (range.last + 1 - range.first) / SLOTS;
     const text = fitting(range.label, part * width - 12, SCALE_SIZE + 1, 600);
-    const look = { "--left": percent(range.first / SLOTS), "--part": percent(part), "--c": colour(range.label.ink) };
-    return el("div", { className: `range ${range.fill}`, title: titles[i], ...look }, text ? el("span", {}, text) : "");
+    const look = {
+      "--left": percent(range.first / SLOTS),
+      "--part": percent(part),
+      "--c": colour(range.label.ink),
+    };
+    return el(
+      "div",
+      { className: `range ${range.fill}`, title: titles[i], ...look },
+      text ? el("span", {}, text) : "",
+    );
   });
   const marks = map.marks.map((mark) => mark.label.forms[0]);
   const ariaLabel = [map.title || say("slotMap"), ...titles.slice(0, 20), ...marks].join("; ");
@@ -86,11 +107,16 @@ function drawMaps(maps) {
   render(box, [maps, width], () => maps.map((map) => slotMap(map, width)));
 }
 
-/** Shows the phases of a failover. The buttons are reused, so they can be clicked during playback. @param {Axis} axis */
+/**
+ * Shows the phases of a failover. The buttons are reused, so they can be clicked during playback.
+ * @param {Axis} axis
+ */
 function drawPhases({ phases, from }) {
   const box = $("phases");
-  render(box, phases.map((phase) => phase.name), () =>
-    phases.map(({ name }) => el("button", { type: "button" }, el("b", {}, name), el("time"))),
+  render(
+    box,
+    phases.map((phase) => phase.name),
+    () => phases.map(({ name }) => el("button", { type: "button" }, el("b", {}, name), el("time"))),
   );
   const total = phases.reduce((sum, phase) => sum + phase.length, 1);
   let start = from;
@@ -115,7 +141,9 @@ function drawMarks({ marks, from, to, now }) {
   render(box, [labels, partOf(now), width], () => [
     el("div", { className: "past", "--part": percent(partOf(now)) }),
     ...labels.map(({ at, ink }) => el("i", { "--left": percent(at), "--c": colour(ink) })),
-    ...spread(labels, width, 1).map(({ left, text, ink }) => el("span", { "--left": `${left}px`, "--c": colour(ink) }, text)),
+    ...spread(labels, width, 1).map(({ left, text, ink }) =>
+      el("span", { "--left": `${left}px`, "--c": colour(ink) }, text),
+    ),
   ]);
 }
 

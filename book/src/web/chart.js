@@ -25,7 +25,14 @@ const SHORTEST = 2000;
 const RULER = 14;
 
 /** The chart on the screen. `longest` limits its time range, which ends at the present. */
-const drawn = { lanes: /** @type {Actor[]} */ ([]), left: 0, row: 1, from: 0, to: 1, longest: Infinity };
+const drawn = {
+  lanes: /** @type {Actor[]} */ ([]),
+  left: 0,
+  row: 1,
+  from: 0,
+  to: 1,
+  longest: Infinity,
+};
 
 /** @param {number} factor */
 function zoom(factor) {
@@ -122,7 +129,10 @@ sheet.onpointermove = (/** @type {MouseEvent} */ event) => {
   sheet.title = state ? `${seconds(t)}  ${node.name}: ${stateName(state)}` : seconds(t);
 };
 
-/** Returns the name of a state or an opinion in the words of the deployment. @param {string} state */
+/**
+ * Returns the name of a state or an opinion in the words of the deployment.
+ * @param {string} state
+ */
 function stateName(state) {
   const ofSentinels = `sentinel_${state}`;
   return say(!view.info.cluster && ofSentinels in WORDS ? ofSentinels : `is_${state}`);

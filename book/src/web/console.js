@@ -20,7 +20,8 @@ function drawConsole() {
   $("console").hidden = !view.canRun || !isFree();
   // On a phone, only an exercise needs the console on the first screen.
   const place = $(info.teaches ? "talk" : "more");
-  if ($("console").parentElement !== place) place.insertBefore($("console"), info.teaches ? null : place.firstChild);
+  if ($("console").parentElement !== place)
+    place.insertBefore($("console"), info.teaches ? null : place.firstChild);
   consoleInput.placeholder = say("consoleHint", info.nodes[Math.max(0, view.node)]);
   historyBox.hidden = !info.actions.length && !printed;
   if (historyBox.hidden || !historyBox.open) return;

@@ -49,7 +49,7 @@ function drawEvents() {
 function causesOf(event) {
   const { events } = view.chart;
   const causes = [];
-  for (let { cause } = event; cause != null && causes.length < 4; ) {
+  for (let { cause } = event; cause != null && causes.length < 4;) {
     const found = events[countUpTo(events, cause, (other) => other.i) - 1];
     if (found?.i !== cause) break;
     causes.push(`${found.who} ${found.text}`);
@@ -78,7 +78,10 @@ function drawBeliefs() {
     return [el("table", {}, el("tr", {}, el("td"), ...head), ...body)];
   });
   const used = Object.entries(OPINIONS).filter(([opinion]) => rows.flat().includes(opinion));
-  put(inside(box, "p"), used.map(([opinion, [sign]]) => `${sign} ${stateName(opinion)}`).join("    "));
+  put(
+    inside(box, "p"),
+    used.map(([opinion, [sign]]) => `${sign} ${stateName(opinion)}`).join("    "),
+  );
 }
 
 /** Shows a panel whose lines come from the engine, like those in the terminal. */
@@ -86,8 +89,15 @@ function drawPanel() {
   const { panels } = view.info;
   $("panel").hidden = !panels.length;
   if (!panels.length) return;
-  render(panelName, panels, () => panels.map(([value, name, title]) => el("option", { value, title }, name)));
-  const lines = ask({ do: "panel", panel: panelName.value, t: Math.floor(view.t), node: Math.max(0, view.node) });
+  render(panelName, panels, () =>
+    panels.map(([value, name, title]) => el("option", { value, title }, name)),
+  );
+  const lines = ask({
+    do: "panel",
+    panel: panelName.value,
+    t: Math.floor(view.t),
+    node: Math.max(0, view.node),
+  });
   render(inside($("panel"), "pre"), lines, () =>
     lines.flatMap((line) => [...line.map(([text, ink]) => inked({ text, ink })), "\n"]),
   );

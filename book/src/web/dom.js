@@ -89,7 +89,10 @@ const inked = ({ text, ink }) => el("span", { className: "inked", "--c": colour(
 /** Converts text in backquotes to code. @param {string} text */
 const marked = (text) => text.split("`").map((part, i) => (i % 2 ? el("code", {}, part) : part));
 
-/** Returns the class of a part, with `lit` if the text points at it. @param {string} name @param {{lit: boolean}} part */
+/**
+ * Returns the class of a part, with `lit` if the text points at it.
+ * @param {string} name @param {{lit: boolean}} part
+ */
 const classOf = (name, { lit }) => (lit ? `${name} lit` : name);
 
 /** Returns the width of a text in pixels. @param {string} text @param {number} size */
@@ -105,7 +108,10 @@ textWidth.pen = /** @type {CanvasRenderingContext2D} */ (
 textWidth.family = "";
 textWidth.font = "";
 
-/** Returns the longest form that fits, if any. @param {Phrase} phrase @param {number} room @param {number} size */
+/**
+ * Returns the longest form that fits, if any.
+ * @param {Phrase} phrase @param {number} room @param {number} size
+ */
 function fitting(phrase, room, size, weight = 400) {
   return phrase.forms.find((form) => textWidth(form, size, weight) <= room);
 }

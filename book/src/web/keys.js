@@ -16,7 +16,10 @@ function walk(way) {
   select(hosts.at(at < 0 ? Math.min(way, 0) : (at + way) % hosts.length) ?? -1);
 }
 
-/** Moves along the card's choices or turns its dial. Returns false if it has neither. @param {1 | -1} way */
+/**
+ * Moves along the card's choices or turns its dial. Returns false if it has neither.
+ * @param {1 | -1} way
+ */
 function moveOnCard(way) {
   const choices = blockOf("choices");
   const dial = blockOf("dial");
@@ -71,7 +74,10 @@ function escapeKey() {
 /** @param {Input} input */
 const inLesson = (input) => () => view.info.teaches && press(input);
 
-/** Keys, their description in the help, and their function. @typedef {[string, string, () => unknown]} Shortcut */
+/**
+ * Keys, their description in the help, and their function.
+ * @typedef {[string, string, () => unknown]} Shortcut
+ */
 
 /** The keys that also work in a recording. @type {Shortcut[]} */
 const PLAYER_KEYS = [
@@ -142,10 +148,12 @@ function showHelp() {
   const parts = ["h_cards", "h_arrows", "h_wall", "h_timeline"];
   if (view.info.cluster) parts.unshift("h_map");
   if (view.canRun) parts.push("h_try");
-  const rows = shortcuts().filter(([, word]) => word).map(([keys, word]) => {
-    const caps = keysOf(keys).flatMap((key) => [el("kbd", {}, KEY_CAPS[key] ?? key), " "]);
-    return el("tr", {}, el("th", { scope: "row" }, ...caps), el("td", {}, say(word)));
-  });
+  const rows = shortcuts()
+    .filter(([, word]) => word)
+    .map(([keys, word]) => {
+      const caps = keysOf(keys).flatMap((key) => [el("kbd", {}, KEY_CAPS[key] ?? key), " "]);
+      return el("tr", {}, el("th", { scope: "row" }, ...caps), el("td", {}, say(word)));
+    });
   inside(dialog, "div").replaceChildren(
     el("ul", {}, ...parts.map((word) => el("li", {}, say(word)))),
     el("h3", {}, say("keys")),

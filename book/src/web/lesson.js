@@ -6,7 +6,10 @@ function teach(where) {
   follow(ask({ do: "teach", ...where }));
 }
 
-/** Passes an input of the learner to the lesson. Null means that playback has arrived. @param {Input | null} input */
+/**
+ * Passes an input of the learner to the lesson. Null means that playback has arrived.
+ * @param {Input | null} input
+ */
 function press(input) {
   // A command runs to its end before the exercise is checked.
   if (view.goal && isFree()) reachGoal();
@@ -35,7 +38,8 @@ function follow(move) {
 }
 
 /** @param {Piece[]} pieces */
-const piecesOf = (pieces) => pieces.map(({ text, is_code }) => (is_code ? el("code", {}, text) : text));
+const piecesOf = (pieces) =>
+  pieces.map(({ text, is_code }) => (is_code ? el("code", {}, text) : text));
 
 /** @param {BlockOf<"choices">} block */
 function choicesOf({ choices, highlighted }) {
@@ -103,7 +107,11 @@ function blockElement(block) {
       return el("p", { className: "verdict" }, sign, el("span", {}, ...piecesOf(block.pieces)));
     }
     case "code":
-      return el("pre", {}, ...block.lines.map(({ text, ink }) => el("div", { className: ink }, text)));
+      return el(
+        "pre",
+        {},
+        ...block.lines.map(({ text, ink }) => el("div", { className: ink }, text)),
+      );
     case "choices":
       return choicesOf(block);
     case "field":
@@ -113,7 +121,10 @@ function blockElement(block) {
   }
 }
 
-/** Returns the card's block of a kind, if it has one. @template {Block["kind"]} Kind @param {Kind} kind */
+/**
+ * Returns the card's block of a kind, if it has one.
+ * @template {Block["kind"]} Kind @param {Kind} kind
+ */
 function blockOf(kind) {
   const block = view.frame.card?.blocks.find((block) => block.kind === kind);
   return /** @type {BlockOf<Kind> | undefined} */ (block);
@@ -137,7 +148,9 @@ function drawLesson() {
     ...card.blocks.map(blockElement),
   ]);
   render(inside(box, ".acts"), card.buttons, () =>
-    card.buttons.map(({ input, label }, i) => button(label, () => press(input), i ? "plain" : "main")),
+    card.buttons.map(({ input, label }, i) =>
+      button(label, () => press(input), i ? "plain" : "main"),
+    ),
   );
   if (!hasChanged) return;
   body.scrollTop = $("talk").scrollTop = $("side").scrollTop = 0;
@@ -146,7 +159,9 @@ function drawLesson() {
   if (!view.playing) put($("said"), body.innerText);
   if (drawLesson.takesFocus) focusLesson(card);
 }
-/** Whether the learner has used the lesson. Until then, a page that embeds this one keeps the focus. */
+/**
+ * Whether the learner has used the lesson. Until then, a page that embeds this one keeps the focus.
+ */
 drawLesson.takesFocus = false;
 
 /** Moves the focus to where Enter goes on. @param {Card} card */

@@ -33,25 +33,40 @@ async function choose(name) {
 /** Opens the text of a scenario. @param {string} text @param {string} file */
 async function openText(text, file) {
   listDialog.close();
-  if ((await startEngine()) && openRun({ name: file.replace(/\.toml$/, ""), text }) && view.info.lesson) teach({});
+  if (
+    (await startEngine()) &&
+    openRun({ name: file.replace(/\.toml$/, ""), text }) &&
+    view.info.lesson
+  )
+    teach({});
 }
 
 /** @param {LibraryEntry} entry */
 function listRow({ name, title, lesson, section }) {
   const row = button("", () => choose(name), "plain");
-  const done = finishedLessons().includes(name) ? [" ", el("span", { className: "good", title: say("finished") }, "✓")] : [];
-  row.append(el("b", {}, lesson ? String(lesson) : "·"), el("span", {}, title, ...done), el("small", {}, section ? `§${section}` : ""));
+  const done = finishedLessons().includes(name)
+    ? [" ", el("span", { className: "good", title: say("finished") }, "✓")]
+    : [];
+  row.append(
+    el("b", {}, lesson ? String(lesson) : "·"),
+    el("span", {}, title, ...done),
+    el("small", {}, section ? `§${section}` : ""),
+  );
   return el("li", {}, row);
 }
 
 function drawList() {
   const wanted = searchInput.value.toLowerCase();
-  const found = library().filter(({ name, title, section }) => `${name} ${title} §${section ?? ""}`.toLowerCase().includes(wanted));
+  const found = library().filter(({ name, title, section }) =>
+    `${name} ${title} §${section ?? ""}`.toLowerCase().includes(wanted),
+  );
   const rows = [...new Set(found.map((entry) => entry.group))].flatMap((group) => [
     el("h3", {}, group),
     el("ul", {}, ...found.filter((entry) => entry.group === group).map(listRow)),
   ]);
-  inside(listDialog, "div").replaceChildren(...(rows.length ? rows : [el("p", {}, say("nothing"))]));
+  inside(listDialog, "div").replaceChildren(
+    ...(rows.length ? rows : [el("p", {}, say("nothing"))]),
+  );
 }
 
 async function showList() {
@@ -76,7 +91,10 @@ fileInput.onchange = async () => {
   fileInput.value = "";
 };
 
-/** Opens a file, a scenario or a link that was dropped or pasted. @param {DataTransfer | null} data */
+/**
+ * Opens a file, a scenario or a link that was dropped or pasted.
+ * @param {DataTransfer | null} data
+ */
 async function receive(data) {
   if (!view.canRun) return;
   const file = data?.files[0];

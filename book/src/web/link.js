@@ -1,19 +1,26 @@
 "use strict";
-// Links to a moment of a run. They contain the scenario, seed, settings, actions, time and point of view.
+// Links to a moment of a run: its scenario, seed, settings, actions, time and selection.
 
 /** @param {Uint8Array} bytes */
-const toBase = (bytes) => btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join("")).replace(/\+/g, "-").replace(/\//g, "_").replace(/=+$/, "");
+const toBase = (bytes) =>
+  btoa(Array.from(bytes, (b) => String.fromCharCode(b)).join(""))
+    .replace(/\+/g, "-")
+    .replace(/\//g, "_")
+    .replace(/=+$/, "");
 /** @param {string} text */
-const fromBase = (text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
+const fromBase = (text) =>
+  Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
 
 /** Maximum size of the scenario in a link after decompression, in bytes. */
 const MOST_TEXT = 4 << 20;
 
-/** @param {Uint8Array<ArrayBuffer>} bytes @param {CompressionStream | DecompressionStream} through */
+/**
+ * @param {Uint8Array<ArrayBuffer>} bytes @param {CompressionStream | DecompressionStream} through
+ */
 async function pass(bytes, through) {
   const parts = [];
   let size = 0;
-  for (const reader = new Blob([bytes]).stream().pipeThrough(through).getReader(); ; ) {
+  for (const reader = new Blob([bytes]).stream().pipeThrough(through).getReader(); ;) {
     const { done, value } = await reader.read();
     if (done) return new Uint8Array(await new Blob(parts).arrayBuffer());
     parts.push(value);
@@ -26,7 +33,12 @@ async function pass(bytes, through) {
 async function toLink(place) {
   const parts = new URLSearchParams();
   if (place.text != null) {
-    parts.set("src", toBase(await pass(new TextEncoder().encode(place.text), new CompressionStream("deflate-raw"))));
+    parts.set(
+      "src",
+      toBase(
+        await pass(new TextEncoder().encode(place.text), new CompressionStream("deflate-raw")),
+      ),
+    );
   } else if (place.name) parts.set("run", place.name);
   if (place.seed != null) parts.set("seed", String(place.seed));
   if (place.model != null) parts.set("model", String(place.model));
@@ -39,21 +51,25 @@ async function toLink(place) {
   if (place.as) parts.set("as", place.as);
   if (place.node) parts.set("node", place.node);
   // A link that fixes the language continues to do so.
-  if (new URLSearchParams(location.hash.slice(1)).has("lang")) parts.set("lang", ["en", "zh"][lang]);
+  if (new URLSearchParams(location.hash.slice(1)).has("lang"))
+    parts.set("lang", ["en", "zh"][lang]);
   return `#${parts}`;
 }
 
 /** @param {string} hash @returns {Promise<Link>} */
 async function fromLink(hash) {
   const parts = new URLSearchParams(hash.replace(/^#/, ""));
-  const micros = (/** @type {string | null} */ text) => Math.max(0, Math.round(Number(text ?? 0) * 1e6) || 0);
+  const micros = (/** @type {string | null} */ text) =>
+    Math.max(0, Math.round(Number(text ?? 0) * 1e6) || 0);
   /** @type {string | undefined} */
   let text;
   let broken = false;
   const packed = parts.get("src");
   if (packed) {
     try {
-      text = new TextDecoder().decode(await pass(fromBase(packed), new DecompressionStream("deflate-raw")));
+      text = new TextDecoder().decode(
+        await pass(fromBase(packed), new DecompressionStream("deflate-raw")),
+      );
     } catch {
       broken = true;
     }

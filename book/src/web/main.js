@@ -20,7 +20,9 @@ function translate() {
   put($("lang"), lang ? "English" : "中文");
   $("lang").lang = lang ? "en" : "zh";
   const speeds = SPEEDS.map(([times, per]) => (per > 1 ? `1/${per}` : `${times}×`));
-  speedChoice.replaceChildren(...[say("automatic"), ...speeds].map((text) => el("option", {}, text)));
+  speedChoice.replaceChildren(
+    ...[say("automatic"), ...speeds].map((text) => el("option", {}, text)),
+  );
 }
 
 function drawHeader() {
@@ -72,10 +74,16 @@ function currentLink() {
   return { name, text, seed, model, set, actions, t, ...selection, lesson, stop, exercise };
 }
 
-/** Repeats the run and its actions with another setting. @param {string} key @param {number} value */
+/**
+ * Repeats the run and its actions with another setting.
+ * @param {string} key @param {number} value
+ */
 async function changeSetting(key, value) {
   const { playing, set } = view;
-  await goTo({ ...currentLink(), set: [...set.filter((s) => !s.startsWith(`${key}=`)), `${key}=${value}`] });
+  await goTo({
+    ...currentLink(),
+    set: [...set.filter((s) => !s.startsWith(`${key}=`)), `${key}=${value}`],
+  });
   play(playing);
 }
 
@@ -85,12 +93,19 @@ let home;
 /** Returns whether a link leads to the run that opens by itself. @param {Link} place */
 function isHome({ name, text, seed, set, broken }) {
   const { info } = home;
-  return !broken && (text ?? home.text) === home.text && (name ?? info.name) === info.name && (seed ?? info.seed) === info.seed && !set.length;
+  return (
+    !broken &&
+    (text ?? home.text) === home.text &&
+    (name ?? info.name) === info.name &&
+    (seed ?? info.seed) === info.seed &&
+    !set.length
+  );
 }
 
 /** Returns whether a recording is enough to show a link. @param {Link} place */
 function isRecorded(place) {
-  const needsEngine = place.actions.length || place.lesson || place.exercise || place.as || place.node;
+  const needsEngine =
+    place.actions.length || place.lesson || place.exercise || place.as || place.node;
   return isHome(place) && !(needsEngine && (view.canRun || place.actions.length));
 }
 
@@ -118,7 +133,10 @@ async function goTo(place) {
     if (answer.error) note(answer.error, true);
     else if (answer.info) continueFrom(answer.info);
   }
-  Object.assign(view, { as: view.info.nodes.indexOf(place.as), node: view.info.nodes.indexOf(place.node) });
+  Object.assign(view, {
+    as: view.info.nodes.indexOf(place.as),
+    node: view.info.nodes.indexOf(place.node),
+  });
   if (t || !exercise) seek(t);
   if (view.formed) loadChart();
   return true;
@@ -239,7 +257,9 @@ new ResizeObserver(() => view.version++).observe($("stage"));
   translate();
   put($("wait"), say("loading"));
   try {
-    home = recording ? await (await unpack(recording.textContent ?? "", "deflate")).json() : { chart: EMPTY, ...window.SLOTSCOPE_FIRST[lang] };
+    home = recording
+      ? await (await unpack(recording.textContent ?? "", "deflate")).json()
+      : { chart: EMPTY, ...window.SLOTSCOPE_FIRST[lang] };
   } catch {
     return put($("wait"), say("oldBrowser"));
   }
@@ -259,7 +279,12 @@ new ResizeObserver(() => view.version++).observe($("stage"));
   }
   if (!(recording && isShown) && (await startEngine())) {
     if (isShown && !home.info.lesson) {
-      if (!place.name && !view.info.teaches && !matchMedia("(prefers-reduced-motion: reduce)").matches) play(true);
+      if (
+        !place.name &&
+        !view.info.teaches &&
+        !matchMedia("(prefers-reduced-motion: reduce)").matches
+      )
+        play(true);
     } else if (!view.info?.teaches && !(await goTo(place))) {
       // Show the error above a run that works.
       const why = inside($("note"), "span").textContent ?? "";

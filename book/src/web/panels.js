@@ -18,7 +18,10 @@ function drawGuide() {
     sentences.push({ text: say("invite"), ink: "strong" });
   }
   render(inside(box, "p"), sentences, () =>
-    sentences.flatMap(({ text, ink }) => [el("span", { className: `inked ${ink}`, "--c": colour(ink) }, ...marked(text)), " "]),
+    sentences.flatMap(({ text, ink }) => [
+      el("span", { className: `inked ${ink}`, "--c": colour(ink) }, ...marked(text)),
+      " ",
+    ]),
   );
   const finished = finishedLessons();
   const next = info.lessons.findIndex((name) => !finished.includes(name)) + 1;
@@ -26,14 +29,19 @@ function drawGuide() {
   render(inside(box, ".acts"), key, () => (view.canRun ? offers(next) : []));
 }
 
-/** Returns the buttons that lead to lessons. @param {number} next The first unfinished lesson, or 0. */
+/**
+ * Returns the buttons that lead to lessons.
+ * @param {number} next The first unfinished lesson, or 0.
+ */
 function offers(next) {
   const { lesson, lessons, cluster, sentinels } = view.info;
   const offer = (/** @type {string} */ word, /** @type {number} */ order) =>
     button(say(word, order), () => choose(lessons[order - 1]));
+  const restart = async () =>
+    (await startEngine()) && goTo({ ...currentLink(), t: 0, actions: [], lesson: true });
   const all = [];
   if (lesson) {
-    all.push(button(say("thisLesson"), () => goTo({ ...currentLink(), t: 0, actions: [], lesson: true })));
+    all.push(button(say("thisLesson"), restart));
   } else {
     if (view.hasFailedOver && (cluster || sentinels)) {
       all.push(offer("failoverLesson", cluster ? FAILOVER_LESSON : SENTINEL_LESSON));
@@ -68,7 +76,9 @@ function drawNode() {
   const name = view.info.nodes[view.node];
   const isObserver = view.as === view.node;
   render(box, [name, actions, isObserver], () => {
-    const buttons = actions.map(({ label, line }) => button(label, () => perform(line), line.startsWith("kill ") ? "danger" : ""));
+    const buttons = actions.map(({ label, line }) =>
+      button(label, () => perform(line), line.startsWith("kill ") ? "danger" : ""),
+    );
     const eye = button(say("look"), () => observe(isObserver ? -1 : view.node));
     eye.ariaPressed = String(isObserver);
     if (view.info.cluster || view.info.sentinels) buttons.push(eye);
@@ -121,7 +131,10 @@ async function repeat(module, run, key, values, actions) {
   }
 }
 
-/** Starts the comparison, unless it is under way. @param {string} key @param {number} value @param {[Micros, string][]} actions */
+/**
+ * Starts the comparison, unless it is under way.
+ * @param {string} key @param {number} value @param {[Micros, string][]} actions
+ */
 function compareTimeouts(key, value, actions) {
   const set = view.set.filter((setting) => !setting.startsWith(`${key}=`));
   const run = { name: view.info.name, text: view.text, seed: view.info.seed, set };
@@ -181,7 +194,12 @@ function drawBranches() {
   box.hidden = branches.length < 2 || teaches;
   if (box.hidden || (view.playing && performance.now() - drawBranches.at < 250)) return;
   drawBranches.at = performance.now();
-  if (!box.childElementCount) box.append(el("h2"), el("div", { className: "wide" }, el("table", {}, el("thead"), el("tbody"))), el("div", { className: "acts" }));
+  if (!box.childElementCount)
+    box.append(
+      el("h2"),
+      el("div", { className: "wide" }, el("table", {}, el("thead"), el("tbody"))),
+      el("div", { className: "acts" }),
+    );
   put(inside(box, "h2"), say("branches", seconds(view.t, 1)));
   const totals = ask({ do: "totals", t: Math.floor(view.t) });
   const names = totals.map((branch) => branch.name || say("original"));
@@ -194,15 +212,23 @@ function drawBranches() {
     return [el("tr", {}, el("td"), ...cells)];
   });
   render(inside(box, "tbody"), totals, () => branchRows(totals));
-  render(inside(box, ".acts"), actions.length > 0, () => (actions.length ? [button(say("undo"), undo)] : []));
+  render(inside(box, ".acts"), actions.length > 0, () =>
+    actions.length ? [button(say("undo"), undo)] : [],
+  );
 }
 drawBranches.at = 0;
 
 /** @param {Totals[]} totals */
 function branchRows(totals) {
   const row = (/** @type {string} */ word, /** @type {(branch: Totals) => string} */ cell) =>
-    el("tr", {}, el("th", { scope: "row" }, say(word)), ...totals.map((branch) => el("td", {}, cell(branch))));
-  const takeovers = (/** @type {Totals} */ branch) => branch.takeovers.map(({ by, from }) => say("replaced", by, from));
+    el(
+      "tr",
+      {},
+      el("th", { scope: "row" }, say(word)),
+      ...totals.map((branch) => el("td", {}, cell(branch))),
+    );
+  const takeovers = (/** @type {Totals} */ branch) =>
+    branch.takeovers.map(({ by, from }) => say("replaced", by, from));
   const rows = [row("failovers", (branch) => takeovers(branch).join(", ") || say("none"))];
   if (!totals.some((branch) => branch.writes)) return rows;
   rows.push(row("outage", (branch) => outageText(branch.outage ?? 0)));

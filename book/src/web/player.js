@@ -2,7 +2,17 @@
 // The state of the page. Other scripts read `view`; only the functions here change it.
 
 /** The speeds that the reader can choose instead of the automatic one. @type {Speed[]} */
-const SPEEDS = [[1, 1000], [1, 100], [1, 10], [1, 2], [1, 1], [2, 1], [5, 1], [20, 1], [100, 1]];
+const SPEEDS = [
+  [1, 1000],
+  [1, 100],
+  [1, 10],
+  [1, 2],
+  [1, 1],
+  [2, 1],
+  [5, 1],
+  [20, 1],
+  [100, 1],
+];
 /** Time for computing in each frame, in ms. The rest is for drawing. */
 const BUDGET = 7;
 /** The stage follows a message to its end, so the run must be known this far ahead. */
@@ -50,7 +60,9 @@ const view = {
   version: 0,
 };
 
-/** Returns whether the reader moves through time and acts. In a lesson, only the exercise lets them. */
+/**
+ * Returns whether the reader moves through time and acts. In a lesson, only the exercise lets them.
+ */
 const isFree = () => !view.info.teaches || view.frame.card?.has_console === true;
 
 /** Sends a request to the engine or the recording. Until one is loaded, replies are empty. */
@@ -76,7 +88,14 @@ function setInfo(info) {
 
 /** Opens a run. On an error, shows a message and returns false. @param {Partial<Link>} place */
 function openRun(place) {
-  const info = ask({ do: "open", name: place.name, text: place.text, seed: place.seed, model: place.model, set: place.set ?? [] });
+  const info = ask({
+    do: "open",
+    name: place.name,
+    text: place.text,
+    seed: place.seed,
+    model: place.model,
+    set: place.set ?? [],
+  });
   if (info.error) {
     note(info.error, true);
     return false;
@@ -142,7 +161,10 @@ function loadChart() {
 }
 loadChart.at = loadChart.took = 0;
 
-/** Loads the present moment. If playback has come from `since`, it stops where a vote begins. @param {Micros} [since] */
+/**
+ * Loads the present moment. If playback has come from `since`, it stops where a vote begins.
+ * @param {Micros} [since]
+ */
 function loadFrame(since) {
   if (!view.formed) return;
   const begin = performance.now();
@@ -150,7 +172,8 @@ function loadFrame(since) {
   const before = since == null ? 0 : pace();
   const [node, as] = [view.node, view.as].map((node) => (node < 0 ? undefined : node));
   view.frame = ask({ do: "see", t, since, node, as, speed: view.speed });
-  if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before)) view.t = view.frame.t;
+  if (since != null && view.frame.t > since && (view.live ? view.frame.t < t : pace() < before))
+    view.t = view.frame.t;
   view.hasFailedOver ||= view.frame.situation === "recovered";
   view.version++;
   // Frames of large deployments are slow, so they leave time for input.
@@ -257,7 +280,10 @@ function continueFrom(info) {
   loadChart();
 }
 
-/** Replaces a recording by the engine, which continues from the same moment. Without an engine, shows why and returns false. */
+/**
+ * Replaces a recording by the engine, which continues from the same moment. Without an engine,
+ * shows why and returns false.
+ */
 function startEngine() {
   startEngine.begun ??= (async () => {
     const engine = await loadEngine().catch(() => null);
@@ -273,7 +299,11 @@ function startEngine() {
     return true;
   })();
   return startEngine.begun.then((live) => {
-    if (!live) note(say(window.SLOTSCOPE_ENGINE ? "oldBrowser" : recording ? "noEngine" : "noEngineFile"), true);
+    if (!live)
+      note(
+        say(window.SLOTSCOPE_ENGINE ? "oldBrowser" : recording ? "noEngine" : "noEngineFile"),
+        true,
+      );
     return live;
   });
 }
@@ -310,14 +340,17 @@ async function save() {
   setTimeout(() => URL.revokeObjectURL(link.href), 1000);
 }
 
-/** Returns the headlines up to a time. A long series of similar ones is reduced to the first. @param {Micros} until */
+/**
+ * Returns the headlines up to a time. A long series of similar ones is reduced to the first.
+ * @param {Micros} until
+ */
 function headlines(until) {
   const big = view.chart.events.filter((event) => event.big && event.t <= until);
   const shapes = big.map((event) => event.text.replace(/\d+/g, ""));
   /** @type {Headline[]} */
   const all = [];
   for (let i = 0, next = 0; i < big.length; i = next) {
-    for (next = i + 1; next < big.length && shapes[next] === shapes[i]; ) next++;
+    for (next = i + 1; next < big.length && shapes[next] === shapes[i];) next++;
     if (next - i > MOST_ALIKE) all.push({ ...big[i], more: next - i - 1 });
     else all.push(...big.slice(i, next));
   }

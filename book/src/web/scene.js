@@ -3,7 +3,10 @@
 
 /** @typedef {{actor: Actor, row: number, x: number, width: number}} Place */
 /** @typedef {{row: number, left: number, right: number, top: number, bottom: number}} Box */
-/** @typedef {{mostLines: number, hasTab: boolean}} CardStyle With a tab, the address stands above the card. */
+/**
+ * With a tab, the address stands above the card.
+ * @typedef {{mostLines: number, hasTab: boolean}} CardStyle
+ */
 
 /** The narrowest and the widest card, in pixels. */
 const NARROWEST_CARD = 100;
@@ -20,7 +23,10 @@ const WALL_MARGIN = 6;
 /** @param {Stage} stage */
 const isCrowded = (stage) => stage.shards.flat().length + stage.sentinels.length > MOST_FULL_CARDS;
 
-/** Splits a list into rows of nearly equal length. @template T @param {T[]} list @param {number} most */
+/**
+ * Splits a list into rows of nearly equal length.
+ * @template T @param {T[]} list @param {number} most
+ */
 function rowsOf(list, most) {
   const length = Math.ceil(list.length / Math.ceil(list.length / most));
   const rows = [];
@@ -51,10 +57,18 @@ class Seating {
 
   /** Returns the width of each of `count` cards in a row. @param {number} count */
   cardWidth(count) {
-    return Math.min(WIDEST_CARD, Math.max(WIDE - 1, this.width / 3), (this.width + this.gap) / count - this.gap);
+    return Math.min(
+      WIDEST_CARD,
+      Math.max(WIDE - 1, this.width / 3),
+      (this.width + this.gap) / count - this.gap,
+    );
   }
 
-  /** Seats shards side by side. Replicas stand side by side, too, if there is room. Cards are as narrow as in a row of `least`. @param {Actor[][]} shards @param {number} least */
+  /**
+   * Seats shards side by side. Replicas stand side by side, too, if there is room. Cards are as
+   * narrow as in a row of `least`.
+   * @param {Actor[][]} shards @param {number} least
+   */
   seatShards(shards, least) {
     const wanted = shards.map((shard) => Math.max(1, shard.length - 1));
     const room = Math.max(1, Math.floor(this.columns / shards.length));
@@ -78,16 +92,24 @@ class Seating {
     this.row += depth;
   }
 
-  /** Seats clients above the nodes on their side of the wall. @param {Actor[]} clients @param {number} row @param {Wall | null} wall */
+  /**
+   * Seats clients above the nodes on their side of the wall.
+   * @param {Actor[]} clients @param {number} row @param {Wall | null} wall
+   */
   seatClients(clients, row, wall) {
     const nodes = this.places.filter((place) => place.actor.role);
-    const width = Math.min(this.cardWidth(clients.length), wall ? (nodes[0]?.width ?? 150) : clamp(this.width / 4, NARROW - 1, 170));
+    const width = Math.min(
+      this.cardWidth(clients.length),
+      wall ? (nodes[0]?.width ?? 150) : clamp(this.width / 4, NARROW - 1, 170),
+    );
     const sideOf = (/** @type {Actor} */ actor) => wall?.sides.find((s) => s.includes(actor.host));
     const seats = clients.map((actor, i) => {
       const sameSide = wall ? nodes.filter((node) => sideOf(node.actor) === sideOf(actor)) : [];
       const nearest = sameSide.filter((node) => node.row === sameSide[0].row);
       const sum = nearest.reduce((sum, node) => sum + node.x + node.width / 2, 0);
-      const middle = nearest.length ? sum / nearest.length : (this.width * (i + 0.5)) / clients.length;
+      const middle = nearest.length
+        ? sum / nearest.length
+        : (this.width * (i + 0.5)) / clients.length;
       return { actor, row, x: middle - width / 2, width };
     });
     seats.sort((a, b) => a.x - b.x);
@@ -101,7 +123,10 @@ class Seating {
   }
 }
 
-/** The card of each host. Cards are reused, so that they keep the focus. @type {Map<number, HTMLElement>} */
+/**
+ * The card of each host. Cards are reused, so that they keep the focus.
+ * @type {Map<number, HTMLElement>}
+ */
 const cards = new Map();
 
 const SIGNS = /** @type {Record<string, string>} */ ({
@@ -113,7 +138,10 @@ const SIGNS = /** @type {Record<string, string>} */ ({
   "?": "unknown",
 });
 
-/** Returns the font size and the padding of a card, and the width of its text. @param {number} width */
+/**
+ * Returns the font size and the padding of a card, and the width of its text.
+ * @param {number} width
+ */
 function metricsOf(width) {
   if (width < NARROW) return { size: 11.5, padding: 4, room: width - 11 };
   return { size: width < WIDE ? 13 : 14, padding: 8, room: width - 20 };
@@ -122,7 +150,10 @@ function metricsOf(width) {
 /** Returns whether the title of a card has room for the address. @param {Place} place */
 function addressFits({ actor, width }) {
   const { size, room } = metricsOf(width);
-  const texts = textWidth(actor.name, size + 2, 700) + textWidth(actor.role, size - 1) + textWidth(actor.address, size - 2);
+  const texts =
+    textWidth(actor.name, size + 2, 700) +
+    textWidth(actor.role, size - 1) +
+    textWidth(actor.address, size - 2);
   return texts + (width < NARROW ? 16 : 24) <= room;
 }
 
@@ -137,10 +168,12 @@ function cardContent({ actor, width }, { mostLines, hasTab }) {
   // MOVED names a node only by its address, so it is never left out.
   if (actor.address) head.append(el("small", { className: hasTab ? "tab" : "" }, actor.address));
   const { size, room } = metricsOf(width);
-  const lines = actor.lines.slice(0, Math.max(mostLines, kind === "sentinel" ? 2 : 1)).map((line) => {
-    const text = fitting(line, room, size) ?? line.forms.at(-1) ?? "";
-    return inked({ text, ink: line.ink });
-  });
+  const lines = actor.lines
+    .slice(0, Math.max(mostLines, kind === "sentinel" ? 2 : 1))
+    .map((line) => {
+      const text = fitting(line, room, size) ?? line.forms.at(-1) ?? "";
+      return inked({ text, ink: line.ink });
+    });
   return [head, el("span", { className: "lines" }, ...lines)];
 }
 
@@ -175,12 +208,15 @@ function drawCards(stage, mostLines) {
   const crowded = isCrowded(stage);
   grid.classList.toggle("crowded", crowded);
   grid.style.setProperty("--lines", String(Math.min(mostLines, 2)));
-  const cramped = crowded ? [] : places.filter((place) => place.actor.address && !addressFits(place));
+  const cramped = crowded
+    ? []
+    : places.filter((place) => place.actor.address && !addressFits(place));
   const all = places.map((place) => {
     const hasTab = cramped.some((other) => other.width === place.width);
     return drawCard(place, { mostLines: crowded ? 0 : mostLines, hasTab });
   });
-  const isSame = all.length === grid.childElementCount && all.every((card, i) => grid.children[i] === card);
+  const isSame =
+    all.length === grid.childElementCount && all.every((card, i) => grid.children[i] === card);
   if (!isSame) {
     const focused = all.find((card) => card === document.activeElement);
     grid.replaceChildren(...all);
@@ -205,7 +241,10 @@ function overlaps(a, b) {
   return a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
 }
 
-/** Returns rectangles that together cover the cards of one side, and no others. @param {number[]} side @param {Map<number, Box>} boxes */
+/**
+ * Returns rectangles that together cover the cards of one side, and no others.
+ * @param {number[]} side @param {Map<number, Box>} boxes
+ */
 function areaOf(side, boxes) {
   const own = [...boxes].filter(([host]) => side.includes(host)).map(([, box]) => box);
   const others = [...boxes.values()].filter((box) => !own.includes(box));
@@ -225,7 +264,10 @@ function areaOf(side, boxes) {
   return parts;
 }
 
-/** Draws a wall around each side of a partition. @param {Wall | null} wall @param {Map<number, Box>} boxes */
+/**
+ * Draws a wall around each side of a partition.
+ * @param {Wall | null} wall @param {Map<number, Box>} boxes
+ */
 function drawWall(wall, boxes) {
   render($("wall"), wall && [wall, [...boxes]], () => {
     if (!wall) return [];
@@ -235,7 +277,13 @@ function drawWall(wall, boxes) {
         parts.map(({ left, right, top, bottom }) => {
           const width = right - left + 2 * WALL_MARGIN;
           const height = bottom - top + 2 * WALL_MARGIN;
-          return shape("rect", { x: left - WALL_MARGIN, y: top - WALL_MARGIN, width, height, rx: 13 });
+          return shape("rect", {
+            x: left - WALL_MARGIN,
+            y: top - WALL_MARGIN,
+            width,
+            height,
+            rx: 13,
+          });
         });
       // The floor covers the inner edges, so that only the outline remains.
       const edge = shape("g", { class: "edge" }, ...rectangles());

@@ -15,7 +15,11 @@ const CARD_LINES = [3, 2, 2, 1, 1, 1];
 function gaugeOf(gauge) {
   if ("bar" in gauge) {
     const segments = gauge.bar.map(({ length, texture, ink }) =>
-      el("i", { className: texture, "--part": percent(length / WHOLE), "--c": colour(ink) }),
+      el("i", {
+        className: texture,
+        "--part": percent(length / WHOLE),
+        "--c": colour(ink === "text" ? "faint" : ink),
+      }),
     );
     return el("span", { className: "gauge bar", ariaHidden: "true" }, ...segments);
   }
@@ -30,9 +34,17 @@ function gaugeOf(gauge) {
 }
 
 /** The characters that stand for textures in the text of a figure. */
-const TEXTURES = /** @type {Record<string, string>} */ ({ "▆": "solid", "×": "failed", "▒": "hatched", "▼": "lost" });
+const TEXTURES = /** @type {Record<string, string>} */ ({
+  "▆": "solid",
+  "×": "failed",
+  "▒": "hatched",
+  "▼": "lost",
+});
 
-/** Shows a text of a figure. If it begins with the sign of a texture, that becomes a sample. @param {Span} span */
+/**
+ * Shows a text of a figure. If it begins with the sign of a texture, that becomes a sample.
+ * @param {Span} span
+ */
 function captionOf(span) {
   const sign = span.text.trimStart()[0];
   if (!(sign in TEXTURES)) return inked(span);
@@ -74,13 +86,23 @@ function fitCards(stage) {
   const parts = [stage.figures, stage.transcript].map((all) => all.map((part) => part.lit));
   const hosts = [stage.clients.length, stage.shards.map((shard) => shard.length)];
   const room = [box.offsetWidth, box.clientHeight];
-  const key = JSON.stringify([view.info.name, room, hosts, parts, stage.transcript.at(-1), view.playing || view.t]);
+  const key = JSON.stringify([
+    view.info.name,
+    room,
+    hosts,
+    parts,
+    stage.transcript.at(-1),
+    view.playing || view.t,
+  ]);
   const isNew = key !== fit.key;
   // During playback the layout only gets tighter, so that it does not flicker.
   if (isNew) Object.assign(fit, { key, level: 0, dropped: 0 });
-  const optional = /** @type {HTMLElement[]} */ ([...box.querySelectorAll(".figure:not(.lit)")]).reverse();
+  const optional = /** @type {HTMLElement[]} */ ([
+    ...box.querySelectorAll(".figure:not(.lit)"),
+  ]).reverse();
   for (;;) {
-    for (const level of CARD_LINES.keys()) box.classList.toggle(`tight${level}`, fit.level >= level);
+    for (const level of CARD_LINES.keys())
+      box.classList.toggle(`tight${level}`, fit.level >= level);
     for (const [i, figure] of optional.entries()) figure.hidden = i < fit.dropped;
     const places = drawCards(stage, CARD_LINES[fit.level]);
     if (box.scrollHeight <= box.clientHeight || fit.level === CARD_LINES.length - 1) {
@@ -95,9 +117,12 @@ function fitCards(stage) {
 /** Scrolls to what the text points at, or else to the top. @param {HTMLElement} box */
 function revealLit(box) {
   box.scrollTop = 0;
-  const all = [...box.querySelectorAll(".actor.lit, .figure.lit, .exchange.lit, .reply.lit")].reverse();
+  const all = [
+    ...box.querySelectorAll(".actor.lit, .figure.lit, .exchange.lit, .reply.lit"),
+  ].reverse();
   // The learner waits for the reply to their last command.
-  if (isFree() && view.info.actions.length) all.push(...box.querySelectorAll(".exchange:last-child"));
+  if (isFree() && view.info.actions.length)
+    all.push(...box.querySelectorAll(".exchange:last-child"));
   for (const part of all) reveal(box, part);
 }
 
