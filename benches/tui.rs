@@ -1,13 +1,12 @@
-//! How long a picture of each panel takes, and how long going to another moment of a long run.
+//! How long a frame takes, a turn of a lesson's dial, and going to another moment of a long run.
 //!
-//! `cargo bench -p slotscope-benches --bench tui`; it fails if a floor is missed. The floors: a
-//! picture under 4 ms for six nodes and under 16 ms for a hundred, at every size; a seek in ten
-//! minutes of six nodes with a client under 16 ms at the median and 50 ms at worst; less than 256
-//! MiB of memory for that run.
+//! `cargo bench --bench tui` fails if a floor is missed. The floors: a frame of the stage or of any
+//! panel under 4 ms for six nodes and under 16 ms for a hundred, at every size; a turn of a dial
+//! under 200 ms; a seek in ten minutes of six nodes with a client under 16 ms at the median and 50
+//! ms at worst; less than 256 MiB of memory for that run.
 //!
-//! A picture is a fresh look at a moment that was not shown before, and the drawing of it. Each is
+//! A frame is a fresh look at a moment that was not shown before, and the drawing of it. Each is
 //! taken seven times, and the shortest counts: neighbours on the machine only make it longer.
-
 #![allow(clippy::disallowed_types, clippy::disallowed_methods)] // it measures real time
 
 use std::path::Path;
@@ -15,9 +14,12 @@ use std::time::{Duration, Instant};
 
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use slotscope::base::{Dur, SimTime};
-use slotscope::scenario::{self, Scenario};
+use ratatui::crossterm::event::{Event, KeyCode};
+use slotscope::base::{Dur, Lang, SimTime};
+use slotscope::scenario::{self, Scenario, library};
 use slotscope::tui::cast::settle;
+use slotscope::tui::home::Home;
+use slotscope::tui::lesson::{LessonPlayer, Stage};
 use slotscope::tui::panel::Panel;
 use slotscope::tui::theme::{Depth, Theme};
 use slotscope::tui::{Model, Msg, update, view};
@@ -117,15 +119,19 @@ fn pictures(name: &str, s: &Scenario, floor: Duration) -> bool {
         SIZES.iter().map(|(w, h)| format!("{:>15}", format!("{w}x{h}"))).collect();
     println!("{:<10}{}", "panel", heads.concat());
     let mut worst = Duration::ZERO;
-    for panel in Panel::of(&m) {
-        m.show_panel(panel);
-        let mut row = format!("{:<10}", panel.name());
+    let mut row = |name: &str, m: &mut Model| {
+        let mut row = format!("{name:<10}");
         for size in SIZES {
-            let (median, longest) = pictures_of(&mut m, size);
+            let (median, longest) = pictures_of(m, size);
             worst = worst.max(longest);
             row += &format!("{:>15}", format!("{} / {}", ms(median), ms(longest)));
         }
         println!("{row}");
+    };
+    row("stage", &mut Home::new(model(s), &[]).model);
+    for panel in Panel::of(&m) {
+        m.show_panel(panel);
+        row(panel.name(), &mut m);
     }
     let (median, longest) = searches(&mut m);
     println!(
@@ -134,6 +140,87 @@ fn pictures(name: &str, s: &Scenario, floor: Duration) -> bool {
         ms(longest)
     );
     verdict(&format!("longest picture of {name}"), &format!("{} ms", ms(worst)), worst < floor)
+}
+
+/// The size at which lessons are measured.
+const LESSON_SIZE: (u16, u16) = (120, 36);
+
+/// Presses a key, and returns the time until the screen shows its result.
+fn press(player: &mut LessonPlayer, key: KeyCode) -> Duration {
+    let begun = Instant::now();
+    player.update(Msg::Term(Event::Key(key.into())));
+    while player.model.is_working() {
+        player.update(Msg::Work(500));
+    }
+    frame(player);
+    begun.elapsed()
+}
+
+fn frame(player: &mut LessonPlayer) -> Duration {
+    let (width, height) = LESSON_SIZE;
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("in memory");
+    player.model.show_panel(Panel::Events);
+    let begun = Instant::now();
+    player.update(Msg::Present);
+    terminal.draw(|frame| player.draw(frame)).expect("in memory");
+    begun.elapsed()
+}
+
+/// Whether the row of keys offers to turn a dial.
+fn is_at_dial(player: &LessonPlayer) -> bool {
+    let (width, height) = LESSON_SIZE;
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("in memory");
+    let screen = terminal.draw(|frame| player.draw(frame)).expect("in memory").buffer;
+    let keys: String = (0..width).map(|x| screen[(x, height - 1)].symbol()).collect();
+    keys.contains("turn")
+}
+
+/// Goes through a lesson up to its exercise, and turns its dial all the way to both sides. Returns
+/// the longest frame and the longest turn.
+fn lesson(s: &Scenario) -> (Duration, Duration) {
+    const MOST_NOTCHES: usize = 8;
+    let theme = Theme::new(Depth::True);
+    let player = LessonPlayer::new(s, s.seed, library::count(), Lang::En, theme, LESSON_SIZE);
+    let mut player = player.expect("a lesson");
+    let mut longest_frame = Duration::ZERO;
+    let mut longest_turn = Duration::ZERO;
+    while player.stage != Stage::Exercise {
+        if !player.model.playing {
+            // Enter counts only a moment after the run has stopped.
+            player.update(Msg::Tick(Dur::secs(1)));
+        }
+        press(&mut player, KeyCode::Enter);
+        let shortest = (0..ROUNDS).map(|_| frame(&mut player)).min().unwrap_or_default();
+        longest_frame = longest_frame.max(shortest);
+        if longest_turn.is_zero() && is_at_dial(&player) {
+            for key in [KeyCode::Left, KeyCode::Right] {
+                for _ in 0..MOST_NOTCHES {
+                    longest_turn = longest_turn.max(press(&mut player, key));
+                }
+            }
+        }
+    }
+    (longest_frame, longest_turn)
+}
+
+fn lessons() -> bool {
+    println!("\nlessons, ms: longest frame, longest turn of the dial");
+    let mut longest_frame = Duration::ZERO;
+    let mut longest_turn = Duration::ZERO;
+    for (name, s) in library::lessons() {
+        let runs: Vec<(Duration, Duration)> = (0..3).map(|_| lesson(&s)).collect();
+        let frame = runs.iter().map(|run| run.0).min().unwrap_or_default();
+        let turn = runs.iter().map(|run| run.1).min().unwrap_or_default();
+        let turned = if turn.is_zero() { "no dial".into() } else { ms(turn) };
+        println!("{name:<24}{:>8}{turned:>10}", ms(frame));
+        longest_frame = longest_frame.max(frame);
+        longest_turn = longest_turn.max(turn);
+    }
+    let frame = format!("{} ms", ms(longest_frame));
+    let turn = format!("{} ms", ms(longest_turn));
+    let is_turn_quick = !longest_turn.is_zero() && longest_turn < Duration::from_millis(200);
+    verdict("frame of a lesson (floor 4 ms)", &frame, longest_frame < Duration::from_millis(4))
+        & verdict("turn of a dial (floor 200 ms)", &turn, is_turn_quick)
 }
 
 fn verdict(what: &str, figure: &str, good: bool) -> bool {
@@ -199,6 +286,7 @@ fn seeks(s: &Scenario) -> bool {
 fn main() {
     let mut good = seeks(&long());
     good &= pictures("6 nodes", &small(), Duration::from_millis(4));
+    good &= lessons();
     good &= pictures("100 nodes", &large(), Duration::from_millis(16));
     println!("\n{}", if good { "all floors hold" } else { "not all floors hold" });
     if !good {

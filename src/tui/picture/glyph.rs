@@ -89,14 +89,14 @@ fn arms_path(arms: usize, x: u32, y: u32) -> String {
 /// Returns the rectangle that a block covers within its cell, as (x, y, width, height).
 fn block(symbol: &str) -> Option<(u32, u32, u32, u32)> {
     Some(match symbol {
-        "█" | "▓" | "▒" | "░" => (0, 0, W, H),
+        "█" | "▓" | "░" => (0, 0, W, H),
         "▌" => (0, 0, W / 2, H),
         "▁" => (0, H - 3, W, 3),
         "▂" => (0, H - 5, W, 5),
         "▃" => (0, H - 8, W, 8),
         "▄" => (0, H - 10, W, 10),
         "▅" => (0, H - 13, W, 13),
-        "▆" => (0, H - 15, W, 15),
+        "▆" | "▒" => (0, H - 15, W, 15),
         "■" | "□" | "▤" | "▥" | "▦" | "▧" | "▨" | "▩" => (1, 5, W - 2, 11),
         _ => return None,
     })

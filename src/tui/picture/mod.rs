@@ -45,7 +45,7 @@ fn document(area: Rect, body: &str) -> String {
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {w} {h}\" width=\"{w}\" \
          height=\"{h}\" font-family=\"ui-monospace,'DejaVu Sans Mono',Menlo,Consolas,monospace\" \
-         font-size=\"15\" xml:space=\"preserve\" style=\"white-space:pre\">\n\
+         font-size=\"15\">\n\
          <rect width=\"{w}\" height=\"{h}\" rx=\"8\" fill=\"{BACKGROUND}\"/>\n{body}</svg>\n"
     )
 }
@@ -137,9 +137,19 @@ impl Elements {
                     "<rect x=\"{left}\" y=\"{top}\" width=\"{wide}\" height=\"{H}\" fill=\"{bg}\"/>\n"
                 ));
             }
-            let shape = glyph::shape(run[0].symbol, run.len() as u32, (left, top), look);
-            self.in_front.extend(shape.or_else(|| text(run, left, top)));
+            match glyph::shape(run[0].symbol, run.len() as u32, (left, top), look) {
+                Some(shape) => self.in_front.push(shape),
+                None => self.add_text(run, left, top),
+            }
             left += wide;
+        }
+    }
+
+    /// Begins a new element after several spaces, which SVG would show as one.
+    fn add_text(&mut self, run: &[Sign<'_>], mut left: u32, top: u32) {
+        for words in run.chunk_by(|a, b| a.symbol != " " || b.symbol != " ") {
+            self.in_front.extend(text(words, left, top));
+            left += words.len() as u32 * words[0].columns * W;
         }
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn header(m: &Model, stage: &Stage, canvas: &mut Canvas<'_>, area: Re
     let title = shorten(fits.map_or("", String::as_str), usize::from(room));
     let end = canvas.text(area.x, area.y, &title, Ink::Strong);
     if m.futures.len() > 1 && m.lesson.is_none() {
-        let branch = format!("  ⑂ {}", m.future_name(m.future));
+        let branch = format!(" · {}", m.future_name(m.future));
         if columns(&title) + columns(&branch) <= room {
             canvas.text(end, area.y, &branch, Ink::Paused);
         }

@@ -293,10 +293,14 @@ impl Board {
                 canvas.sign(end.x, end.y, head, ink(arrow));
             }
         }
-        let mut labels: Vec<(Rect, &Arrow)> = Vec::new();
+        let mut labels: Vec<(Rect, &Way)> = Vec::new();
         for way in ways.iter().rev() {
             let arrow = &arrows[way.arrow];
-            if arrow.label.is_empty() || labels.iter().any(|(_, other)| are_kin(arrow, other)) {
+            let is_joined = |other: &Way| {
+                are_kin(arrow, &arrows[other.arrow])
+                    && other.cells.iter().any(|at| way.cells.contains(at))
+            };
+            if arrow.label.is_empty() || labels.iter().any(|(_, other)| is_joined(other)) {
                 continue;
             }
             let is_free = |area: &Rect| labels.iter().all(|(other, _)| !other.intersects(*area));
@@ -304,7 +308,7 @@ impl Board {
                 self.label_places(arrows, way, columns(&arrow.label) + 2).find(is_free)
             {
                 canvas.label(area.x, area.y, &format!(" {} ", arrow.label), arrow.ink, arrow.lit);
-                labels.push((area, arrow));
+                labels.push((area, way));
             }
         }
     }
