@@ -27,7 +27,11 @@ impl Scene<'_> {
     /// Returns the meters of Sentinel, or those of a cluster while they matter.
     pub(super) fn meters(&self, cue: &Cue) -> Vec<Figure> {
         if !self.is_cluster() {
-            return self.sentinel_meters(cue).unwrap_or_default();
+            let mut meters = self.sentinel_meters(cue).unwrap_or_default();
+            // An empty meter would answer a lesson's question about how many votes are needed.
+            let is_idle = |figure: &Figure| matches!(figure.rows[0].gauge, Some(Gauge::Meter { count: 0, .. }));
+            meters.retain(|figure| figure.lit || cue.pointers.is_empty() || !is_idle(figure));
+            return meters;
         }
         let lit = cue.has(&Pointer::Majority);
         let is_open = self.failover.as_ref().is_some_and(|failover| failover.winner.is_none());
