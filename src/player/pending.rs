@@ -69,6 +69,9 @@ pub(crate) fn is_pending(timeline: &Timeline) -> bool {
             let command = while_running.filter(|&i| is_command(&events[i])).last();
             command.is_some_and(|i| is_node_working(world, i))
         }
+        Action::Start { node, .. } | Action::Restart { node, .. } => {
+            world.host(node).is_some_and(|host| world.process(host) == Process::Starting)
+        }
         _ => false,
     }
 }

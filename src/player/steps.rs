@@ -48,6 +48,20 @@ pub fn line(action: &Action) -> String {
     }
 }
 
+/// Replaces placeholders such as `{n1.id}` with the node's name, where the console accepts it.
+pub(crate) fn with_names(line: &str) -> String {
+    let mut line = line.to_string();
+    let is_about_nodes = line.contains("--cluster ") || line.to_lowercase().contains("> cluster ");
+    while is_about_nodes
+        && let Some(end) = line.find(".id}")
+        && let Some(start) = line[..end].rfind('{')
+    {
+        line.replace_range(end..end + ".id}".len(), "");
+        line.remove(start);
+    }
+    line
+}
+
 /// Like [`line()`], but short enough for the name of a branch.
 pub fn short(action: &Action) -> String {
     match action {

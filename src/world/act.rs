@@ -118,14 +118,7 @@ impl World {
                 if let Some(h) = self.running(node) {
                     let words: Vec<String> = words.iter().map(|w| self.with_ids(w)).collect();
                     let words: Vec<&str> = words.iter().map(String::as_str).collect();
-                    let (reads, replies) = (self.hosts[h].is_reading(self.now), self.replies.len());
                     self.operate(h, &words);
-                    if reads && self.replies.len() == replies {
-                        // The command is blocking, and would hold up later commands on this
-                        // connection. Forget the connection so that the next command opens a new
-                        // one.
-                        self.operator_conns.remove(&h);
-                    }
                 }
             }
             Action::RedisCli { words, answers } => {
@@ -278,7 +271,8 @@ impl World {
 
     /// Sends a command to a node, as an operator on its machine would.
     pub(super) fn operate(&mut self, host: HostId, words: &[&str]) {
-        let known = self.operator_conns.get(&host).copied();
+        let known =
+            self.operator_conns.get(&host).copied().filter(|&conn| self.is_usable(host, conn));
         let conn = known.unwrap_or_else(|| {
             let (conn, client) = (self.conns.take(), HostId(u32::MAX));
             self.net.open(
@@ -302,6 +296,15 @@ impl World {
         let tag = self.net.conn(conn).tags[net::SERVER];
         self.asked.push((host, conn, fact));
         self.input(host, Input::Message { conn, tag, message }, fact);
+    }
+
+    /// Whether the operator's connection can take another command. The server may have closed it,
+    /// or a blocking command may still hold it up.
+    fn is_usable(&self, host: HostId, id: ConnId) -> bool {
+        let conn = self.net.conn(id);
+        let is_open = conn.open(net::SERVER) && conn.hosts == [HostId(u32::MAX), host];
+        let is_unanswered = self.asked.iter().any(|&(asked, on, _)| asked == host && on == id);
+        is_open && !(is_unanswered && self.hosts[host].is_reading(self.now))
     }
 
     /// Sends a command of the redis-cli on host `tool`, and records it like an operator's command.

@@ -196,7 +196,7 @@ fn a_saved_branch_has_its_files_as_they_were_at_the_start() {
 /// same digest.
 #[test]
 fn branches_of_a_lesson_save_the_same_run() {
-    for (name, victim) in [("01-one-node", "n1"), ("02-architecture", "n5")] {
+    for (name, victim) in [("13-sentinel", "n2"), ("18-automatic-failover", "n5")] {
         let s = scenario::load(Path::new(name)).expect("a lesson");
         let file = scenario::library::find(name).expect("a lesson of the program");
         let theme = Theme::new(Depth::Sixteen);
@@ -218,23 +218,8 @@ fn branches_of_a_lesson_save_the_same_run() {
         };
         finish(&mut c);
         press(&mut c, KeyCode::Enter);
-        // Plays to the end of the run, skipping questions.
-        for _ in 0..10_000 {
-            match c.stage {
-                Stage::Watch => {
-                    c.update(Msg::Tick(Dur::ms(100)));
-                    finish(&mut c);
-                }
-                Stage::Ask(_) => press(&mut c, KeyCode::Esc),
-                Stage::Known(_) => {
-                    // An answer cannot be closed until it has been visible for a moment.
-                    c.update(Msg::Tick(Dur::secs(1)));
-                    press(&mut c, KeyCode::Enter);
-                }
-                _ => break,
-            }
-        }
-        assert_eq!(c.stage, Stage::Free, "{name}");
+        write(&mut c, "$");
+        assert_eq!(c.stage, Stage::Watch, "{name}");
         write(&mut c, "g11");
         press(&mut c, KeyCode::Enter);
         assert_eq!(c.now(), Dur::secs(11));

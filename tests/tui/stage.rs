@@ -104,18 +104,19 @@ fn the_phases_of_a_failover_add_up_to_its_outage() {
     type_keys(&mut m, "K");
     go(&mut m, 6_000);
     place(&m, "n1 down");
-    assert!(!screen(&m).contains("agreement ━"), "the future is hidden:\n{}", screen(&m));
+    assert!(!screen(&m).contains("agreement 2"), "the future is hidden:\n{}", screen(&m));
     go(&mut m, 15_000);
-    let y = place(&m, " silence ").1;
-    let names = ["agreement", "delay", "vote", "first write"];
-    assert!(names.iter().all(|name| rows(&draw(&m))[y].contains(name)), "{}", screen(&m));
-
-    // The total, then the five phases.
-    let above = rows(&draw(&m)).swap_remove(y - 1);
-    let words: Vec<&str> = above.split_whitespace().skip(1).collect();
-    let times: Vec<Dur> = words.chunks(2).map(|t| Dur::parse(&t.concat()).expect(&above)).collect();
-    let sum: u64 = times[1..].iter().map(|time| time.0).sum();
-    assert!(times.len() == 6 && sum.abs_diff(times[0].0) < 30_000, "{above}");
+    let y = place(&m, "silence ").1;
+    let [names, bar] = &rows(&draw(&m))[y..y + 2] else { unreachable!() };
+    let after = |row: &str, name: &str| {
+        let time: String = row.split(name).nth(1).expect(name).split_whitespace().take(2).collect();
+        Dur::parse(&time).expect(row).0
+    };
+    let phases = ["silence", "agreement", "delay", "vote", "first write"].map(|p| after(names, p));
+    assert!(phases.iter().sum::<u64>().abs_diff(after(bar, "n1→n4")) < 30_000, "{}", screen(&m));
+    // The bar is to scale: the silence is longer than the rest, and the vote is a single column.
+    let widths: Vec<usize> = bar.split('╋').map(|part| part.matches('━').count()).collect();
+    assert!(widths[0] > widths[1..].iter().sum() && widths[3] == 1, "{bar}");
 }
 
 #[test]
@@ -219,8 +220,7 @@ fn sentinels_show_their_opinions_and_two_meters() {
     line(&mut m, "s3> SENTINEL SET mymaster quorum 1");
     line(&mut m, "kill n1");
     go(&mut m, 9_000);
-    for text in ["n1 ODOWN", "voted for itself", "1 of 1 needed ✓", "votes for s3: 1 of 2 needed"]
-    {
+    for text in ["n1 ODOWN", "voted for itself", "1 (1 needed) ✓", "votes for s3: 1 (2 needed)"] {
         place(&m, text);
     }
     place(&m, "No failover can begin");
@@ -264,7 +264,7 @@ fn any_size_keeps_the_map_and_the_timeline() {
             for height in [18, 19, 24, 27, 60] {
                 resize(&mut m, (width, height));
                 place(&m, "16383");
-                assert!(screen(&m).contains("0 s ├") || screen(&m).contains(" silence "));
+                assert!(screen(&m).contains("0 s ├") || screen(&m).contains(" ┣━"));
             }
         }
     }

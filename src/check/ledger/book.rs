@@ -367,7 +367,8 @@ impl Book {
                     continue;
                 }
                 let owner = self.owners.of(r.slot);
-                self.settle(&mut page, &app.history, n, owner, None);
+                let importer = owner.and_then(|owner| importer(w, owner, r.slot));
+                self.settle(&mut page, &app.history, n, owner, importer);
                 match owner.filter(|&o| self.owners.serves(w, o)) {
                     Some(o) => {
                         let has = holds(w, o, app, n);
@@ -652,9 +653,12 @@ fn apps(w: &World) -> impl Iterator<Item = (HostId, &App)> {
 fn holds(w: &World, p: Process, app: &App, key: u32) -> u32 {
     let at = |host| version_on(w, host, app, key);
     let slot = app.history.register(key).slot;
-    let target =
-        w.bus(p.host).and_then(|b| b.migrating_to.get(&slot)).and_then(|&id| w.names.owner(id));
-    at(p.host).max(target.map_or(0, at))
+    at(p.host).max(importer(w, p, slot).map_or(0, at))
+}
+
+/// Returns the node to which the owner is migrating a slot. It accepts writes after ASK.
+fn importer(w: &World, owner: Process, slot: u16) -> Option<HostId> {
+    w.names.owner(*w.bus(owner.host)?.migrating_to.get(&slot)?)
 }
 
 pub(super) fn version_on(w: &World, host: HostId, app: &App, key: u32) -> u32 {

@@ -53,7 +53,7 @@ pub(crate) fn solution_lines(steps: &[Step], mut now: Dur) -> Vec<String> {
             let time = seconds(now.0 as i64, 6);
             lines.push(format!("go {}", time.trim_end_matches('0').trim_end_matches('.')));
         }
-        lines.push(steps::line(&step.action));
+        lines.push(steps::with_names(&steps::line(&step.action)));
     }
     lines
 }

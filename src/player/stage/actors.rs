@@ -120,7 +120,10 @@ impl Scene<'_> {
                 self.phrase(&[localized("loading", "加载中")], &[], Ink::Warn)
             }
             _ if self.answers(node) => return None,
-            _ if self.is_cluster() || self.world.plan.has_sentinels() => {
+            _ if !self.is_cluster() && self.world.plan.has_sentinels() => {
+                self.phrase(&[localized("not yet SDOWN", "尚未判定下线")], &[], Ink::Warn)
+            }
+            _ if self.is_cluster() => {
                 let forms = [
                     localized("nobody has noticed", "还没人发现"),
                     localized("unnoticed", "未发现"),
@@ -142,6 +145,7 @@ impl Scene<'_> {
             lines.push(self.vote_line(self.name(candidate)));
         }
         lines.extend(self.redirection_line(node));
+        lines.extend(self.acquaintances(node));
         if self.refuses(node) {
             let forms = [localized("refuses writes", "拒绝写入"), localized("refuses", "拒绝")];
             lines.push(self.phrase(&forms, &[], Ink::Bad));
@@ -150,12 +154,11 @@ impl Scene<'_> {
             lines.extend(self.reputation(node));
         }
         lines.extend(self.suspicion(node));
-        lines.extend(self.acquaintances(node));
         let slots = self.node(node).slots;
         let keys = self.keys_line(node);
         if slots > 0 {
-            let slots = self.count_line(slots.into(), localized("1 slot", "1 个槽"), SLOTS);
-            let has_keys = self.world.dataset(HostId::new(node)).keys() > 0;
+            let slots = self.slot_count(slots.into());
+            let has_keys = self.world.servers().any(|(_, server)| server.db.has_keys());
             lines.extend(if has_keys { [keys, slots] } else { [slots, keys] });
         } else if self.is_cluster() {
             lines.push(self.phrase(&[localized("no slots", "没有槽")], &[], Ink::Faint));
@@ -171,6 +174,10 @@ impl Scene<'_> {
 
     pub(super) fn key_count(&self, keys: u64) -> Phrase {
         self.count_line(keys, localized("1 key", "1 个键"), localized("{0} keys", "{0} 个键"))
+    }
+
+    pub(super) fn slot_count(&self, slots: u64) -> Phrase {
+        self.count_line(slots, localized("1 slot", "1 个槽"), localized("{0} slots", "{0} 个槽"))
     }
 
     fn count_line(&self, count: u64, one: Localized, many: Localized) -> Phrase {
@@ -189,7 +196,9 @@ impl Scene<'_> {
         let largest =
             self.world.servers().filter_map(|(_, s)| Some(s.bus.as_ref()?.nodes.order().len()));
         let knows_all = known > 0 && largest.max() == Some(known + 1);
-        if knows_all && self.shard_of(node).is_some() {
+        // A node that is joining takes a moment to become known.
+        let is_working = self.node(node).slots > 0 && !self.refuses(node) && known > 0;
+        if is_working || knows_all && self.shard_of(node).is_some() {
             return None;
         }
         Some(match known {
@@ -200,6 +209,14 @@ impl Scene<'_> {
             }
             1 => {
                 self.phrase(&[localized("knows 1 other", "认识 1 个节点"), KNOWS], &[&1], Ink::Text)
+            }
+            _ if knows_all => {
+                let forms = [
+                    localized("no slots, knows {0} others", "没有槽，认识 {0} 个节点"),
+                    localized("no slots, knows {0}", "无槽，认识 {0} 个"),
+                    localized("no slots", "没有槽"),
+                ];
+                self.phrase(&forms, &[&known], Ink::Text)
             }
             _ => {
                 let forms = [localized("knows {0} others", "认识 {0} 个节点"), KNOWS];
@@ -459,7 +476,6 @@ impl Scene<'_> {
     }
 }
 
-const SLOTS: Localized = localized("{0} slots", "{0} 个槽");
 const KNOWS: Localized = localized("knows {0}", "认识 {0} 个");
 const NO_VOTE: Localized = localized("no vote", "未投票");
 

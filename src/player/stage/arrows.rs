@@ -36,7 +36,11 @@ fn message(from: usize, to: usize, label: impl Into<String>, ink: Ink) -> Arrow 
 impl Scene<'_> {
     pub(super) fn arrows(&self, cue: &Cue) -> Vec<Arrow> {
         let mut arrows = self.replication();
-        arrows.extend(self.cuts());
+        for cut in self.cuts() {
+            let ends = [cut.from, cut.to];
+            arrows.retain(|link| !ends.contains(&link.from) || !ends.contains(&link.to));
+            arrows.push(cut);
+        }
         arrows.extend(self.commands());
         for (from, to, slot) in self.moving_slots() {
             let label = self.say(localized("slot {0}", "槽 {0}"), &[&slot]);
@@ -44,7 +48,9 @@ impl Scene<'_> {
         }
         arrows.extend(self.bus_messages());
         arrows.extend(self.sentinel_votes());
-        arrows.extend(self.unanswered_pings());
+        if arrows.iter().all(|arrow| arrow.from != self.operator()) {
+            arrows.extend(self.unanswered_pings());
+        }
         for traffic in self.traffic() {
             if !arrows.iter().any(|other| (other.from, other.to) == (traffic.from, traffic.to)) {
                 arrows.push(traffic);
@@ -115,7 +121,8 @@ impl Scene<'_> {
             let is_same_side =
                 self.sides.iter().any(|side| side.contains(&from) && side.contains(&to));
             let is_drawn = arrows.iter().any(|arrow| (arrow.to, arrow.from) == (from, to));
-            if from.max(to) < self.node_count() && is_same_side && !is_drawn {
+            let runs = |node: usize| node < self.node_count() && self.node(node).process.runs();
+            if runs(from) && runs(to) && is_same_side && !is_drawn {
                 let label = self.say(localized("cut", "断开"), &[]);
                 arrows.push(Arrow {
                     label,
@@ -232,8 +239,8 @@ impl Scene<'_> {
                 _ => continue,
             };
             // In slow motion, a vote is seen for as long as it really takes.
-            let is_slow = self.on_screen < Dur::ms(10) && self.vote_in_progress().is_some();
-            let least = if is_slow { Dur::us(1) } else { self.on_screen.max(Dur::us(1)) };
+            let is_vote = !matches!(sent.fact, Fact::FailQuorum { .. });
+            let least = if is_vote { Dur::ZERO } else { self.on_screen };
             let later = record[index + 1..].iter().take_while(|e| e.at <= sent.at + LONGEST_FLIGHT);
             for read in later.filter(|read| self.is_receipt(sent, read)) {
                 let takes = read.at.since(sent.at).max(least);

@@ -33,7 +33,7 @@ impl Scene<'_> {
     pub(super) fn axis(&self, cue: &Cue) -> Axis {
         match &self.failover {
             Some(failover) => self.failover_axis(failover, cue),
-            None => Axis { marks: self.time_marks(), ..self.empty_axis(cue) },
+            None => Axis { marks: self.faults_and_repairs(), ..self.empty_axis(cue) },
         }
     }
 
@@ -84,19 +84,43 @@ impl Scene<'_> {
     }
 
     /// Returns a mark for each fault or repair that the scenario or the user has caused so far.
-    fn time_marks(&self) -> Vec<TimeMark> {
+    fn faults_and_repairs(&self) -> Vec<TimeMark> {
         let steps = self.world.plan.steps.iter();
         let past = steps.filter(|step| self.formed() + step.at <= self.now());
-        past.filter_map(|step| time_mark(step.at, &step.action)).collect()
+        time_marks(past.map(|step| (step.at, &step.action)))
     }
 }
 
-pub(super) fn time_mark(at: Dur, action: &Action) -> Option<TimeMark> {
-    let ink = match action {
-        Action::Say { .. } | Action::Command { .. } | Action::RedisCli { .. } => return None,
-        Action::Copy { .. } => return None,
-        Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
-        _ => Ink::Bad,
-    };
-    Some(TimeMark { at: at.0 as i64, label: Span::new(steps::short(action), ink) })
+/// Returns a mark for each fault or repair. The same action on several nodes gets one mark.
+pub(super) fn time_marks<'a>(actions: impl Iterator<Item = (Dur, &'a Action)>) -> Vec<TimeMark> {
+    let mut marks: Vec<TimeMark> = Vec::new();
+    for (at, action) in actions {
+        let ink = match action {
+            Action::Say { .. }
+            | Action::Command { .. }
+            | Action::RedisCli { .. }
+            | Action::Copy { .. } => continue,
+            Action::Start { .. } | Action::Resume { .. } | Action::Heal { .. } => Ink::Good,
+            _ => Ink::Bad,
+        };
+        let text = match action {
+            Action::Cut { from, to, both } if to.len() == 1 => {
+                format!("cut {}{}{}", from.join(" "), if *both { "–" } else { "→" }, to[0])
+            }
+            Action::Slow { from, to, extra } if to.len() == 1 => {
+                format!("slow {}–{} {extra}", from.join(" "), to[0])
+            }
+            _ => steps::short(action),
+        };
+        let at = at.0 as i64;
+        if let Some(last) = marks.last_mut().filter(|last| last.at.abs_diff(at) < 1000)
+            && let Some((verb, rest)) = text.split_once(' ')
+            && last.label.text.split(' ').next() == Some(verb)
+        {
+            last.label.text += &format!(" {rest}");
+        } else {
+            marks.push(TimeMark { at, label: Span::new(text, ink) });
+        }
+    }
+    marks
 }

@@ -1,6 +1,6 @@
 //! A stage that shows only what the learner has found out by asking the nodes.
 
-use super::axis::time_mark;
+use super::axis::time_marks;
 use super::map::whole;
 use super::{Actor, Axis, Cue, Fill, Phrase, Scene, SlotMap, SlotRange, Stage, clock};
 use crate::base::{Id, SimTime, localized};
@@ -28,8 +28,7 @@ impl Scene<'_> {
         let width = servers.len().div_ceil(2);
         let column = |first| servers.iter().skip(first).step_by(width).map(|&n| actor(n)).collect();
         let own_faults = self.timeline.actions().iter().filter(|(at, _)| *at <= self.now());
-        let marks =
-            own_faults.filter_map(|(at, action)| time_mark(at.since(self.formed()), action));
+        let marks = time_marks(own_faults.map(|(at, action)| (at.since(self.formed()), action)));
         let map = self.is_cluster().then(|| self.reported_map(report.as_ref(), cue));
         Stage {
             status: vec![self.span(localized("state unknown", "状态未知"), &[], Ink::Faint)],
@@ -38,7 +37,7 @@ impl Scene<'_> {
             shards: (0..width).map(column).collect(),
             sentinels: sentinels.into_iter().map(actor).collect(),
             figures: cue.figures.clone(),
-            timeline: Axis { marks: marks.collect(), ..self.empty_axis(cue) },
+            timeline: Axis { marks, ..self.empty_axis(cue) },
             transcript: self.transcript(cue),
             ..Stage::default()
         }
@@ -126,6 +125,11 @@ impl Scene<'_> {
         if let Some(master) = master.and_then(|master| self.reported_node(master)) {
             let copy = localized("copy of {0}", "{0} 的副本");
             actor.lines.push(self.phrase(&[copy], &[&self.name(master)], Ink::Faint));
+        }
+        if !line.slots.is_empty() {
+            let count: u32 =
+                line.slots.iter().map(|(first, last)| u32::from(last - first) + 1).sum();
+            actor.lines.push(self.slot_count(count.into()));
         }
         for (flag, word) in [(NodeFlags::PFAIL, "PFAIL"), (NodeFlags::FAIL, "FAIL")] {
             if line.flags.has(flag) {

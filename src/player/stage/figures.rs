@@ -299,6 +299,9 @@ impl Scene<'_> {
             Some(crate::redis::Held::Then(_)) => {
                 self.span(localized("every write so far", "到目前为止的每次写入"), &[], Ink::Text)
             }
+            None if self.world.server(host).is_some_and(|server| server.conf.appendonly) => {
+                self.span(localized("being written", "正在写入"), &[], Ink::Text)
+            }
             None => none(),
         }];
         let loaded = if self.world.saved_config(host).appendonly { &mut log } else { &mut dump };

@@ -43,6 +43,9 @@ impl Scene<'_> {
                 _ => None,
             });
         }
+        if maps.len() > 1 {
+            maps[0].title = self.say(localized("actual", "实际"), &[]);
+        }
         maps
     }
 

@@ -20,8 +20,7 @@ struct Tally {
 
 const NO_CANDIDATE: Localized =
     localized("no election; {1} votes needed", "没有选举；当选需要 {1} 票");
-const VOTES: Localized =
-    localized("votes for {2}: {0} of {1} needed", "{2} 得 {0} 票，需要 {1} 票");
+const VOTES: Localized = localized("votes for {2}: {0} ({1} needed)", "{2} 得 {0} 票，需要 {1} 票");
 
 impl Scene<'_> {
     /// Returns the meters of Sentinel, or those of a cluster while they matter.
@@ -29,7 +28,9 @@ impl Scene<'_> {
         if !self.is_cluster() {
             let mut meters = self.sentinel_meters(cue).unwrap_or_default();
             // An empty meter would answer a lesson's question about how many votes are needed.
-            let is_idle = |figure: &Figure| matches!(figure.rows[0].gauge, Some(Gauge::Meter { count: 0, .. }));
+            let is_idle = |figure: &Figure| {
+                matches!(figure.rows[0].gauge, Some(Gauge::Meter { count: 0, .. }))
+            };
             meters.retain(|figure| figure.lit || cue.pointers.is_empty() || !is_idle(figure));
             return meters;
         }
@@ -58,12 +59,16 @@ impl Scene<'_> {
         let views = self.world.sentinel_views();
         let running = views.iter().filter(|view| self.answers(view.host.index()));
         let groups: Vec<&GroupView> = running.filter_map(main_group).collect();
-        let keenest = groups.iter().max_by_key(|group| (group.agreeing, group.voters))?;
+        // A sentinel remembers what the others said about the old master for a few seconds.
+        let agreeing = |group: &GroupView| if group.master.s_down { group.agreeing } else { 0 };
+        let keenest = groups.iter().max_by_key(|group| (agreeing(group), group.voters))?;
         let voters = keenest.voters;
         let quorum = keenest.quorum as usize;
-        let agreeing = Tally { count: keenest.agreeing, needed: quorum, voters };
-        let text =
-            localized("find {2} down: {0} of {1} needed", "{0} 个认为 {2} 下线，需要 {1} 个");
+        let agreeing = Tally { count: agreeing(keenest), needed: quorum, voters };
+        let text = localized(
+            "sentinels that find {2} down: {0} ({1} needed)",
+            "{0} 个认为 {2} 下线，需要 {1} 个",
+        );
         let agreement =
             self.meter(localized("quorum", "法定人数"), agreeing, text, &keenest.master.name);
 
@@ -87,9 +92,11 @@ impl Scene<'_> {
         let electorate = self.electorate();
         let voters = electorate.len();
         let needed = voters / 2 + 1;
+        let winner = self.failover.as_ref().and_then(|failover| failover.winner);
         let doubters = |node: usize| {
             let doubts = |voter: &&usize| {
                 self.answers(**voter)
+                    && Some(**voter) != winner
                     && matches!(self.opinion(**voter, node), Opinion::Suspected | Opinion::Failed)
             };
             electorate.iter().filter(doubts).count()
@@ -99,7 +106,7 @@ impl Scene<'_> {
         let suspect = victim.or(most_doubted.max_by_key(|&node| doubters(node)));
         let text = match suspect {
             Some(_) => localized(
-                "masters that suspect {2}: {0} of {1} needed",
+                "masters that suspect {2}: {0} ({1} needed)",
                 "{0} 个主节点怀疑 {2}，需要 {1} 个",
             ),
             None => localized(

@@ -23,7 +23,7 @@ mod writes;
 
 use std::fmt::Display;
 
-pub(crate) use pace::{first_vote, on_screen};
+pub(crate) use pace::{first_vote, look_ahead, on_screen};
 pub(crate) use parts::*;
 pub(crate) use shards::successor;
 pub(crate) use situation::Situation;
@@ -34,7 +34,9 @@ use crate::base::{Dur, Id, Lang, Localized, SimTime, localized};
 use crate::scenario::lesson::pointer::Pointer;
 use crate::trace::{Event, HostId};
 use crate::world::probe::lanes::Lanes;
-use crate::world::probe::view::{ClusterView, HealthLevel, NodeView, Observer, Process, Role};
+use crate::world::probe::view::{
+    ClusterView, HealthLevel, NodeView, Observer, Process, Role, SlotRun, SlotState,
+};
 use crate::world::{World, timeline::Timeline};
 
 /// The largest deployment that the stage shows, in nodes.
@@ -139,14 +141,23 @@ impl<'a> Scene<'a> {
     }
 
     fn status(&self) -> Vec<Span> {
-        let level = self.view.health.level;
+        // A node that has not joined yet reports a failure, although the cluster works.
+        let is_served = |run: &SlotRun| {
+            run.state == SlotState::Served && run.owner.is_some_and(|owner| !self.refuses(owner))
+        };
+        let is_working = self.is_cluster() && self.view.slots.iter().all(is_served);
+        let level = if is_working { HealthLevel::Healthy } else { self.view.health.level };
         let is_missing = |node: &usize| !self.answers(*node) && self.was_started(*node);
         let missing = (0..self.node_count()).filter(is_missing).count();
         let state = if self.sides.len() > 1 {
             self.span(localized("partitioned", "网络分区"), &[], Ink::Warn)
-        } else if level == HealthLevel::Healthy && missing == 1 {
+        } else if self.is_cluster() && self.shards.is_empty() && missing == 0 {
+            self.span(localized("no cluster yet", "尚未组成集群"), &[], Ink::Faint)
+        } else if self.world.servers().any(|(_, server)| server.is_out_of_memory()) {
+            self.span(localized("memory full", "内存已满"), &[], Ink::Bad)
+        } else if level != HealthLevel::Unhealthy && missing == 1 {
             self.span(localized("1 node down", "1 个节点不可用"), &[], Ink::Warn)
-        } else if level == HealthLevel::Healthy && missing > 1 {
+        } else if level != HealthLevel::Unhealthy && missing > 1 {
             self.span(localized("{0} nodes down", "{0} 个节点不可用"), &[&missing], Ink::Warn)
         } else {
             self.span(words::health(level), &[], level.into())

@@ -29,10 +29,26 @@ pub(crate) fn first_vote(timeline: &mut Timeline, before: SimTime) -> bool {
     let mut passed = since.iter().take_while(|event| event.at <= timeline.now());
     let request = passed.find(|event| matches!(event.fact, Fact::ElectionStarted { .. }));
     let Some(at) = request.map(|event| event.at) else { return false };
-    // Run ahead first, so that the stage knows when each message arrives.
-    timeline.seek(at + LONGEST_FLIGHT);
     timeline.seek(at);
+    look_ahead(timeline);
     true
+}
+
+/// If a vote or a FAIL message may be on its way, simulates until it has arrived and goes back. The
+/// stage needs both ends of a message to draw it.
+pub(crate) fn look_ahead(timeline: &mut Timeline) {
+    let now = timeline.now();
+    let record = timeline.record();
+    let recent = record[..record.partition_point(|event| event.at <= now)].iter().rev();
+    let mut recent = recent.take_while(|event| event.at + LONGEST_FLIGHT > now);
+    let sent = recent
+        .find(|event| matches!(event.fact, Fact::ElectionStarted { .. } | Fact::FailQuorum { .. }));
+    if let Some(end) = sent.map(|event| event.at + LONGEST_FLIGHT)
+        && timeline.known_to() < end
+    {
+        timeline.seek(end);
+        timeline.seek(now);
+    }
 }
 
 impl Scene<'_> {

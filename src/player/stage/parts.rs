@@ -48,7 +48,7 @@ pub(crate) struct Phrase {
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct SlotMap {
-    /// Whose belief the map shows. Empty for the actual state.
+    /// Whose belief the map shows. Empty if the actual state is the only map.
     pub title: String,
     /// All slots in order.
     pub ranges: Vec<SlotRange>,
@@ -223,6 +223,8 @@ pub(crate) struct Exchange {
     /// For example `n1> GET cart`.
     pub command: String,
     pub reply: Vec<ReplyLine>,
+    /// Whether the reply is news, and matters more than figures that are not lit.
+    pub is_fresh: bool,
     pub lit: bool,
 }
 

@@ -1,20 +1,24 @@
 //! The latest commands and their replies.
 
 use super::{Cue, Exchange, ReplyLine, Scene};
-use crate::player::panels::Ink;
+use crate::base::{Dur, SimTime};
 use crate::player::transcript::{self, Outcome, exchanges};
+use crate::player::{panels::Ink, steps};
 use crate::scenario::lesson::pointer::Pointer;
 
 /// The largest number of commands on the stage, and of lines from each reply.
 const MAX_EXCHANGES: usize = 12;
 const MAX_LINES: usize = 300;
+/// How long the reply to a step of the scenario is news.
+const FRESH: Dur = Dur::secs(2);
 
 impl Scene<'_> {
     pub(super) fn transcript(&self, cue: &Cue) -> Vec<Exchange> {
         let mut all = exchanges(self.timeline, self.lang);
         all.retain(|exchange| exchange.by_user || !cue.blind);
         let first = all.len().saturating_sub(MAX_EXCHANGES);
-        let mut shown: Vec<Exchange> = all[first..].iter().map(exchange).collect();
+        let mut shown: Vec<Exchange> =
+            all[first..].iter().map(|e| exchange(e, self.ago(FRESH))).collect();
         if let Some(latest) = shown.last_mut() {
             for pointer in &cue.pointers {
                 if let Pointer::Reply(text) = pointer {
@@ -26,7 +30,7 @@ impl Scene<'_> {
     }
 }
 
-fn exchange(exchange: &transcript::Exchange) -> Exchange {
+fn exchange(exchange: &transcript::Exchange, fresh_from: SimTime) -> Exchange {
     let has_failed = matches!(exchange.outcome, Outcome::Failed | Outcome::Refused);
     let line = |text: &str, ink| ReplyLine { text: text.into(), ink, lit: false };
     let first = exchange.reply.len().saturating_sub(MAX_LINES);
@@ -36,7 +40,11 @@ fn exchange(exchange: &transcript::Exchange) -> Exchange {
         reply.push(line(text, if is_error { Ink::Warn } else { Ink::Text }));
     }
     reply.extend(exchange.notes.iter().map(|note| line(note, Ink::Faint)));
-    Exchange { command: exchange.command.clone(), reply, lit: false }
+    let is_news =
+        exchange.by_user || exchange.outcome == Outcome::Pending || exchange.at >= fresh_from;
+    // A fault has no reply, and the picture shows it anyway.
+    let is_fresh = is_news && !reply.is_empty();
+    Exchange { command: steps::with_names(&exchange.command), reply, is_fresh, lit: false }
 }
 
 /// Highlights the lines that contain `text`, and their command.

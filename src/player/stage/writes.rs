@@ -130,6 +130,11 @@ impl Scene<'_> {
             masters.dedup();
             targets.extend(masters.into_iter().filter_map(|node| self.host_in_map(app, node)));
         }
+        // Before its first write, a client without a slot map has only one choice.
+        let has_begun = self.now() > self.formed() + Dur::ms(100);
+        if targets.is_empty() && !has_begun && !self.is_cluster() {
+            targets.extend(self.shards.first().map(|shard| shard.master));
+        }
         targets.sort_unstable();
         targets
     }

@@ -64,6 +64,13 @@ fn broken(piece: &str, room: usize) -> Vec<&str> {
     out
 }
 
+/// Whether `after` begins with the unit of the number that `before` ends with.
+fn is_unit(before: &str, after: &str) -> bool {
+    let word = after.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
+    before.trim_end().ends_with(|c: char| c.is_ascii_digit())
+        && ["s", "ms", "kB", "MB"].contains(&word)
+}
+
 /// Splits text into unbreakable pieces: a word with its space, or a wide character with any
 /// trailing punctuation.
 fn pieces(text: &str) -> Vec<&str> {
@@ -74,7 +81,11 @@ fn pieces(text: &str) -> Vec<&str> {
         let cut = before.is_some_and(|b| {
             let opens = "（“‘《【「".contains(b);
             let closes = "，。、；：？！）”’》】」…—".contains(c);
-            (b == ' ' || is_wide(b) || is_wide(c)) && c != ' ' && !opens && !closes
+            (b == ' ' || is_wide(b) || is_wide(c))
+                && c != ' '
+                && !opens
+                && !closes
+                && !is_unit(&text[..at], &text[at..])
         });
         if cut {
             out.push(&text[start..at]);

@@ -65,7 +65,7 @@ impl Model {
             lanes: &self.lanes,
             accounts: &self.accounts,
             lang: self.lang,
-            on_screen: stage::on_screen(self.pace()),
+            on_screen: if self.playing { stage::on_screen(self.pace()) } else { Dur::ZERO },
         })
     }
 
@@ -83,7 +83,7 @@ impl Model {
         let mut reply: Vec<ReplyLine> = printed.map(line).collect();
         if self.panel == Panel::Console && !reply.is_empty() {
             let command = reply.remove(0).text;
-            stage.transcript.push(Exchange { command, reply, lit: false });
+            stage.transcript.push(Exchange { command, reply, is_fresh: true, lit: false });
         }
         stage
     }

@@ -3,7 +3,7 @@
 
 use super::{Model, READING};
 use crate::base::{Dur, Id, SimTime};
-use crate::player::stage::first_vote;
+use crate::player::stage::{first_vote, look_ahead};
 use crate::trace::{Event, Fact, FactId, HostId};
 use crate::tui::console;
 use crate::tui::words::{Localized, localized};
@@ -158,7 +158,8 @@ impl Model {
                 if is_automatic && !self.cue.blind && first_vote(&mut self.timeline, before) {
                     self.goal = Goal::Nothing;
                 }
-                if self.goal == Goal::Nothing {
+                if self.goal == Goal::Nothing && self.has_stage() {
+                    look_ahead(&mut self.timeline);
                     self.end_story();
                 }
             }

@@ -3,16 +3,15 @@
 use ratatui::layout::Rect;
 
 use super::{Canvas, columns, fitting};
-use crate::base::{Lang, localized};
-use crate::player::stage::{Axis, PhaseSpan, Phrase, clock};
+use crate::player::stage::{Axis, PhaseSpan, Phrase};
 use crate::tui::theme::Ink;
 
 /// The columns that are left free for the phases that have not begun.
 const AHEAD: u16 = 14;
 
-pub(super) fn draw(axis: &Axis, lang: Lang, canvas: &mut Canvas<'_>, area: Rect) {
+pub(super) fn draw(axis: &Axis, canvas: &mut Canvas<'_>, area: Rect) {
     match &axis.title {
-        Some(title) => failover(axis, title, lang, canvas, area),
+        Some(title) => failover(axis, title, canvas, area),
         None => whole_run(axis, canvas, area),
     }
     if axis.lit {
@@ -46,40 +45,25 @@ fn whole_run(axis: &Axis, canvas: &mut Canvas<'_>, area: Rect) {
     }
 }
 
-/// Returns the columns that a phase needs for its name and its duration.
-fn least_width(phase: &PhaseSpan) -> u16 {
-    columns(&phase.name).max(columns(&phase.took).saturating_sub(1)) + 2
-}
-
-fn failover(axis: &Axis, title: &Phrase, lang: Lang, canvas: &mut Canvas<'_>, area: Rect) {
+/// Draws the phases to scale, but each at least one column wide, with their names above them.
+fn failover(axis: &Axis, title: &Phrase, canvas: &mut Canvas<'_>, area: Rect) {
     let y = area.y + 1;
-    let names: u16 = axis.phases.iter().map(|phase| least_width(phase) + 1).sum();
-    let title = fitting(title, (area.width / 5).min(area.width.saturating_sub(names + 2)));
-    let began = localized("from {0}", "自 {0}").with(lang, &[&clock(axis.from)]);
-    let mut x = area.x;
-    if let Some(title) = title {
-        canvas.text(x, area.y, title, Ink::Strong);
-        canvas.text(x, y, &began, Ink::Faint);
-        x += columns(title).max(columns(&began)) + 1;
-    }
-    let is_open = axis.phases.last().is_some_and(|phase| !phase.is_over);
-    let free = area.right().saturating_sub(x + names + 1);
-    let free = free - if is_open { free.min(AHEAD) } else { 0 };
-    let total: u64 = axis.phases.iter().map(|phase| phase.length).sum();
-    let mut elapsed = 0;
-    let mut shared = 0;
+    let title = fitting(title, area.width / 5).unwrap_or_default();
+    let mut x = canvas.text(area.x, y, title, Ink::Strong) + 1;
     canvas.sign(x, y, '┣', Ink::Faint);
     x += 1;
+    let is_open = axis.phases.last().is_some_and(|phase| !phase.is_over);
+    let least = 2 * axis.phases.len() as u16 + if is_open { AHEAD } else { 0 };
+    let free = u64::from(area.right().saturating_sub(x + least));
+    let total: u64 = axis.phases.iter().map(|phase| phase.length).sum();
+    let mut elapsed = 0;
+    let mut middles = Vec::new();
     for (i, phase) in axis.phases.iter().enumerate() {
+        let before = elapsed * free / total.max(1);
         elapsed += phase.length;
-        let share = (elapsed * u64::from(free) / total.max(1)) as u16 - shared;
-        shared += share;
-        let wide = least_width(phase) + share;
-        canvas.repeat(x, y, '━', wide, phase.ink);
-        let name = format!(" {} ", phase.name);
-        canvas.label(x + (wide - columns(&name)) / 2, y, &name, phase.ink, phase.lit);
-        let took = x + wide.saturating_sub(columns(&phase.took)) / 2;
-        canvas.text(took, area.y, &phase.took, if phase.lit { Ink::Voice } else { Ink::Text });
+        let wide = 1 + (elapsed * free / total.max(1) - before) as u16;
+        canvas.repeat(x, y, if phase.lit { '█' } else { '━' }, wide, phase.ink);
+        middles.push(x + wide / 2);
         x += wide;
         let (end, ink) = match (phase.is_over, i + 1 == axis.phases.len()) {
             (false, _) => ('▸', phase.ink),
@@ -91,5 +75,26 @@ fn failover(axis: &Axis, title: &Phrase, lang: Lang, canvas: &mut Canvas<'_>, ar
     }
     if is_open {
         canvas.repeat(x, y, '┄', area.right().saturating_sub(x), Ink::Faint);
+    }
+    names(&axis.phases, &middles, canvas, area);
+}
+
+/// Writes the name and the duration of each phase, as near to its middle as the others allow.
+fn names(phases: &[PhaseSpan], middles: &[u16], canvas: &mut Canvas<'_>, area: Rect) {
+    let mut labels: Vec<String> = phases.iter().map(|p| format!("{} {}", p.name, p.took)).collect();
+    let total = |labels: &[String], gap: u16| {
+        labels.iter().map(|label| columns(label) + gap).sum::<u16>().saturating_sub(gap)
+    };
+    for (index, phase) in phases.iter().enumerate().rev() {
+        if total(&labels, 1) > area.width {
+            labels[index].clone_from(&phase.name);
+        }
+    }
+    let gap = if total(&labels, 2) <= area.width { 2 } else { 1 };
+    let mut free_from = area.x;
+    for (index, (phase, label)) in phases.iter().zip(&labels).enumerate() {
+        let latest = area.right().saturating_sub(total(&labels[index..], gap));
+        let x = middles[index].saturating_sub(columns(label) / 2).min(latest).max(free_from);
+        free_from = canvas.label(x, area.y, label, phase.ink, phase.lit) + gap;
     }
 }

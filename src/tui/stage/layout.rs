@@ -5,7 +5,8 @@ use ratatui::layout::Rect;
 
 use super::{Line, cast::Cast, figure, frame, map, transcript};
 use crate::player::stage::Stage;
-use crate::tui::{model::Model, panel::Panel};
+use crate::tui::model::{Ask, Model, Overlay};
+use crate::tui::panel::Panel;
 
 /// The greatest width of the stage.
 const WIDEST: u16 = 150;
@@ -40,7 +41,7 @@ impl Layout {
         let top = maps.bottom() + if maps.height > 0 { air } else { 0 };
         let spare = bottom.saturating_sub(top + TIMELINE_ROWS + 2 * air);
 
-        let is_console = m.panel == Panel::Console;
+        let is_console = is_console(m);
         let is_tight = air == 0;
         let lit_figures = figure::lines(stage.figures.iter().filter(|f| f.lit), width, !is_tight);
         let lit_reply = transcript::least_rows(&stage.transcript, width, is_tight);
@@ -72,15 +73,19 @@ impl Layout {
     }
 }
 
+/// Whether the user is typing commands, so that their replies matter most.
+fn is_console(m: &Model) -> bool {
+    m.panel == Panel::Console || matches!(m.overlay, Overlay::Asking(Ask::Console, _))
+}
+
 /// Returns the figures that fit, and below them as much of the transcript as fits.
 fn note_lines(m: &Model, stage: &Stage, area: Rect, is_tight: bool) -> Vec<Line> {
     let rows = usize::from(area.height);
     let exchanges = &stage.transcript;
     let latest = transcript::latest_rows(exchanges, area.width, is_tight);
-    let is_console = m.panel == Panel::Console;
-    // A fault has no reply, and the picture shows it anyway.
-    let has_reply = exchanges.last().is_some_and(|exchange| !exchange.reply.is_empty());
-    let ordinary = if has_reply { latest.min(LATEST_COMMAND) } else { 0 };
+    let is_console = is_console(m);
+    let is_fresh = exchanges.last().is_some_and(|exchange| exchange.is_fresh);
+    let ordinary = if is_fresh { latest.min(LATEST_COMMAND) } else { 0 };
     let for_transcript = if is_console { latest } else { ordinary };
     let for_transcript =
         for_transcript.max(transcript::least_rows(exchanges, area.width, is_tight));
@@ -102,7 +107,13 @@ fn note_lines(m: &Model, stage: &Stage, area: Rect, is_tight: bool) -> Vec<Line>
         lines.push(Line::default());
     }
     let left = rows.saturating_sub(lines.len());
-    let view = transcript::View { width: area.width, rows: left, is_tight, lang: m.lang };
+    let view = transcript::View {
+        width: area.width,
+        rows: left,
+        is_tight,
+        can_scroll: is_console,
+        lang: m.lang,
+    };
     lines.extend(view.lines(exchanges, if is_console { usize::from(m.scroll) } else { 0 }));
     lines
 }

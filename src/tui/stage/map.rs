@@ -16,9 +16,16 @@ pub(super) fn rows(maps: &[SlotMap]) -> u16 {
 
 pub(super) fn draw(maps: &[SlotMap], canvas: &mut Canvas<'_>, area: Rect) {
     let Some(actual) = maps.first() else { return };
-    scale(actual, canvas, area);
+    let titles = maps.iter().map(|map| columns(&map.title)).max().unwrap_or(0);
+    let margin = if titles > 0 { (titles + 1).min(area.width / 2) } else { 0 };
+    let bars = Rect { x: area.x + margin, width: area.width - margin, ..area };
+    scale(actual, canvas, bars);
     for (y, map) in (area.y + 1..).zip(maps) {
-        bar(map, canvas, Rect { y, height: 1, ..area });
+        canvas.label(area.x, y, &map.title, Ink::Strong, map.lit);
+        bar(map, canvas, Rect { y, height: 1, ..bars });
+        if map.lit {
+            canvas.point(area, y);
+        }
     }
 }
 
@@ -59,7 +66,9 @@ fn scale(map: &SlotMap, canvas: &mut Canvas<'_>, area: Rect) {
     };
     for mark in &map.marks {
         let x = column_of(mark.slot, &map.ranges, &edges).min(area.width.saturating_sub(1));
-        for form in &mark.label.forms {
+        // Several marks need their shortest forms to fit beside each other.
+        let longer = if map.marks.len() > 1 { mark.label.forms.len() - 1 } else { 0 };
+        for form in &mark.label.forms[longer..] {
             let wide = columns(form) + 2;
             let (from, text) = if claim(x, wide) {
                 (x, format!("▼ {form}"))
@@ -84,7 +93,6 @@ fn scale(map: &SlotMap, canvas: &mut Canvas<'_>, area: Rect) {
 
 fn bar(map: &SlotMap, canvas: &mut Canvas<'_>, area: Rect) {
     let edges = edges(&map.ranges, area.width);
-    let title = if map.title.is_empty() { String::new() } else { format!(" {} ", map.title) };
     for (range, edge) in map.ranges.iter().zip(edges.windows(2)) {
         let ink = range.label.ink;
         let sign = match (range.fill, ink) {
@@ -94,17 +102,11 @@ fn bar(map: &SlotMap, canvas: &mut Canvas<'_>, area: Rect) {
             (Fill::Unassigned | Fill::Unknown, _) => '·',
         };
         canvas.repeat(area.x + edge[0], area.y, sign, edge[1] - edge[0], ink);
-        // The title covers the beginning of the bar, except for its first columns.
-        let from = if title.is_empty() { edge[0] } else { edge[0].max(columns(&title) + 2) };
-        let room = edge[1].saturating_sub(from);
+        let room = edge[1] - edge[0];
         if let Some(name) = fitting(&range.label, room.saturating_sub(2)) {
-            let x = area.x + from + (room - columns(name) - 2) / 2;
+            let x = area.x + edge[0] + (room - columns(name) - 2) / 2;
             let style = canvas.theme.style(ink).bold();
             canvas.styled(x, area.y, &format!(" {name} "), style);
         }
-    }
-    canvas.label(area.x + 2, area.y, &title, Ink::Strong, map.lit);
-    if map.lit {
-        canvas.point(area, area.y);
     }
 }

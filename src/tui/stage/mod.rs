@@ -37,7 +37,7 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     frame::header(m, &stage, &mut canvas, layout.header);
     map::draw(&stage.maps, &mut canvas, layout.maps);
     layout.cast.draw(m, &stage, &mut canvas);
-    axis::draw(&stage.timeline, m.lang, &mut canvas, layout.timeline);
+    axis::draw(&stage.timeline, &mut canvas, layout.timeline);
     canvas.lines(layout.notes, &layout.note_lines);
     frame::guide(m, &mut canvas, layout.guide);
 }

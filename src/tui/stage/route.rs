@@ -85,9 +85,11 @@ pub(super) struct Board {
     ways: Vec<Way>,
 }
 
-/// Whether two arrows may share their cells: they say the same, and have one end in common.
+/// Whether two arrows may share their cells: the links of one host, or the same message from or to
+/// one host.
 fn are_kin(a: &Arrow, b: &Arrow) -> bool {
-    a.kind == b.kind && a.label == b.label && (a.from == b.from || a.to == b.to)
+    let is_message = a.kind == ArrowKind::Message;
+    a.kind == b.kind && a.label == b.label && (a.from == b.from || is_message && a.to == b.to)
 }
 
 fn ink(arrow: &Arrow) -> Ink {
@@ -166,7 +168,10 @@ impl Board {
         let mut edges = Vec::new();
         for x in host.x + corner..host.right() - corner {
             let cost = u32::from(x.abs_diff(middle)) * OFF_CENTRE;
-            edges.push((Position { x, y: host.y }, Heading::Up, cost));
+            // The lane above the first row belongs to the clients.
+            if arrow.kind != ArrowKind::Replication || host.y != partner.y {
+                edges.push((Position { x, y: host.y }, Heading::Up, cost));
+            }
             edges.push((Position { x, y: host.bottom() - 1 }, Heading::Down, cost));
         }
         // Between two boxes side by side, there is no room for a label.

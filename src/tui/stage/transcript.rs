@@ -1,4 +1,4 @@
-//! Turns the transcript into lines. Nothing is cut off: a line is wrapped, or counted as hidden.
+//! Turns the transcript into lines. A line is wrapped or left out, but never cut off.
 
 use super::{Line, columns};
 use crate::base::{Lang, localized};
@@ -10,19 +10,20 @@ pub(super) struct View {
     pub width: u16,
     pub rows: usize,
     pub is_tight: bool,
+    pub can_scroll: bool,
     pub lang: Lang,
 }
 
 /// Returns the rows that the part which the lesson points at needs.
 pub(super) fn least_rows(exchanges: &[Exchange], width: u16, is_tight: bool) -> usize {
     let Some(lit) = exchanges.last().filter(|exchange| exchange.lit) else { return 0 };
-    let view = View { width, rows: 0, is_tight, lang: Lang::En };
+    let view = View { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
     view.whole(lit).len().min(view.lit_part(lit).len())
 }
 
 /// Returns the rows that the latest command needs with its whole reply.
 pub(super) fn latest_rows(exchanges: &[Exchange], width: u16, is_tight: bool) -> usize {
-    let view = View { width, rows: 0, is_tight, lang: Lang::En };
+    let view = View { width, rows: 0, is_tight, can_scroll: false, lang: Lang::En };
     exchanges.last().map_or(0, |exchange| view.whole(exchange).len())
 }
 
@@ -37,7 +38,10 @@ impl View {
         }
         let mut lines = self.whole(latest);
         if lines.len() > self.rows {
-            return if latest.lit { self.lit_part(latest) } else { self.ending(latest) };
+            if latest.lit {
+                return self.lit_part(latest);
+            }
+            return if latest.is_fresh { self.ending(latest) } else { Vec::new() };
         }
         for exchange in earlier.iter().rev() {
             let before = self.whole(exchange);
@@ -76,20 +80,14 @@ impl View {
         lines
     }
 
-    fn hidden(&self, count: usize) -> Line {
-        let one = localized("… and 1 more line (press :)", "……另有 1 行（按 : 查看）");
-        let many = localized("… and {0} more lines (press :)", "……另有 {0} 行（按 : 查看）");
-        let text = if count == 1 { one } else { many }.with(self.lang, &[&count]);
-        Line { spans: vec![Span::new(text, Ink::Faint)], lit: false }
-    }
-
     /// Returns the command, and the lines of its reply that the lesson points at.
     fn lit_part(&self, exchange: &Exchange) -> Vec<Line> {
-        let (lit, others): (Vec<_>, Vec<_>) = exchange.reply.iter().partition(|line| line.lit);
         let mut lines = self.command(exchange);
-        lines.extend(lit.into_iter().flat_map(|line| self.reply(line)));
-        if !others.is_empty() {
-            lines.push(self.hidden(others.len()));
+        lines.extend(
+            exchange.reply.iter().filter(|line| line.lit).flat_map(|line| self.reply(line)),
+        );
+        if exchange.reply.iter().any(|line| !line.lit) {
+            lines.push(Line { spans: vec![Span::new("…", Ink::Faint)], lit: false });
         }
         lines
     }
@@ -98,20 +96,17 @@ impl View {
     fn ending(&self, exchange: &Exchange) -> Vec<Line> {
         let mut lines = self.command(exchange);
         let Some(room) = self.rows.checked_sub(lines.len() + 1) else { return Vec::new() };
-        let mut last: Vec<Line> = Vec::new();
-        let mut hidden = exchange.reply.len();
-        for line in exchange.reply.iter().rev().map(|line| self.reply(line)) {
-            if last.len() + line.len() > room {
+        let more = localized("… (pgup shows more)", "……（pgup 查看更多）").get(self.lang);
+        let more = if self.can_scroll { more } else { "…" };
+        lines.push(Line { spans: vec![Span::new(more, Ink::Faint)], lit: false });
+        let first = lines.len();
+        for line in exchange.reply.iter().rev().filter(|line| !line.text.trim().is_empty()) {
+            let line = self.reply(line);
+            if lines.len() - first + line.len() > room {
                 break;
             }
-            last.splice(0..0, line);
-            hidden -= 1;
+            lines.splice(first..first, line);
         }
-        let one = localized("… 1 line (pgup in the console)", "……1 行（在控制台按 pgup）");
-        let many = localized("… {0} lines (pgup in the console)", "……{0} 行（在控制台按 pgup）");
-        let text = if hidden == 1 { one } else { many }.with(self.lang, &[&hidden]);
-        lines.push(Line { spans: vec![Span::new(text, Ink::Faint)], lit: false });
-        lines.extend(last);
         lines
     }
 }
