@@ -7,6 +7,8 @@ use crate::player::stage::Situation;
 
 /// Name of the lesson about automatic failover.
 const EXPLAINS: &str = "lessons/18-automatic-failover";
+/// Name of the lesson about a failover by sentinels.
+const EXPLAINS_SENTINEL: &str = "lessons/13-sentinel";
 
 /// A suggested lesson, which the user can open with Enter.
 #[derive(Clone, Debug)]
@@ -23,6 +25,7 @@ pub(crate) struct Offers {
     next: Option<Offer>,
     /// The lesson about automatic failover.
     explains: Option<Offer>,
+    explains_sentinel: Option<Offer>,
     /// Whether the learner has started any lesson.
     pub begun: bool,
     /// Lesson counts, as (finished, total).
@@ -40,6 +43,7 @@ impl Offers {
             finished: (lessons().filter(|e| !e.is_open()).count(), lessons().count()),
             next: offer(&Entry::is_open),
             explains: offer(&|e| e.name == EXPLAINS),
+            explains_sentinel: offer(&|e| e.name == EXPLAINS_SENTINEL),
             begun: entries.iter().any(|e| e.mark.is_some()),
         }
     }
@@ -48,14 +52,15 @@ impl Offers {
 impl Model {
     /// Returns the lesson that the Enter key currently opens.
     pub(crate) fn offer(&self) -> Option<&Offer> {
-        match self.situation() {
-            Situation::Recovered { .. } | Situation::Returned { .. }
-                if !self.shot.slots.is_empty() =>
-            {
-                self.offers.explains.as_ref().or(self.offers.next.as_ref())
+        let offers = &self.offers;
+        let explains = match self.situation() {
+            Situation::Recovered { .. } | Situation::Returned { .. } => {
+                let has_sentinels = self.timeline().world().plan.has_sentinels();
+                if has_sentinels { &offers.explains_sentinel } else { &offers.explains }
             }
-            _ => self.offers.next.as_ref(),
-        }
+            _ => &None,
+        };
+        explains.as_ref().or(offers.next.as_ref())
     }
 }
 

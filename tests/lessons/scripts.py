@@ -47,7 +47,9 @@ class Run:
         return reply["value"]
 
     def owner(self, slot: int) -> str:
-        return str(next(node for first, last, node in self.script["owners"] if first <= slot <= last))
+        return str(
+            next(node for first, last, node in self.script["owners"] if first <= slot <= last)
+        )
 
     def names(self) -> dict[str, Any]:
         return {
@@ -77,7 +79,7 @@ def actions(script: dict[str, Any]) -> list[str]:
     """Runs a script, and returns what it does."""
     run = Run(script)
     try:
-        exec(script["code"], run.names())
+        exec(script["code"], run.names())  # noqa: S102
     except (ResponseError, ConnectionError) as error:
         run.record("print", f"{type(error).__name__}: {error}")
     except Diverged:

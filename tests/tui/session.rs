@@ -288,7 +288,7 @@ fn explains_a_failover_in_the_terms_of_sentinel() {
         .sees("each sentinel waits for a reply")
         .sees("quorum")
         .sees_no("PFAIL");
-    v.until("Writes succeeded again after");
+    v.until("Writes succeeded again after").sees("see why in lesson 13");
 }
 
 #[test]
