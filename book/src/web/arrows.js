@@ -43,11 +43,13 @@ function passage(obstacles, wanted) {
  */
 function route(from, to, all, shift, gap) {
   if (from.row === to.row) {
-    // Arrows to the right arch above the row, and those to the left below it.
-    const isAbove = from.left < to.left;
-    const start = { x: anchor(from, middleOf(to), 0), y: isAbove ? from.top : from.bottom };
-    const end = { x: anchor(to, middleOf(from), 0), y: isAbove ? to.top : to.bottom };
-    const height = clamp(Math.abs(end.x - start.x) / 6, gap * 0.6, gap) * (isAbove ? -1 : 1);
+    // Arches stay between the rows. If both sides are free, the direction decides.
+    const isLast = all.every((box) => box.row <= from.row);
+    const isAbove = from.row > 0 && (isLast || from.left < to.left);
+    const outwards = from.left < to.left ? -shift : shift;
+    const start = { x: anchor(from, middleOf(to), outwards), y: isAbove ? from.top : from.bottom };
+    const end = { x: anchor(to, middleOf(from), -outwards), y: isAbove ? to.top : to.bottom };
+    const height = clamp(Math.abs(end.x - start.x) / 5, gap * 0.55, gap) * (isAbove ? -1 : 1);
     const handles = `${start.x} ${start.y + height} ${end.x} ${end.y + height}`;
     return `M${start.x} ${start.y}C${handles} ${end.x} ${end.y}`;
   }

@@ -83,6 +83,9 @@ function colour(ink) {
   return `oklch(var(--lightness) 0.12 ${HUES[shard] ?? Math.round(shard * 137.5) % 360})`;
 }
 
+/** Like `colour`, for areas. In the colour of text, they would be too heavy. @param {Ink} ink */
+const mild = (ink) => colour(ink === "text" || ink === "strong" ? "faint" : ink);
+
 /** @param {Span} span */
 const inked = ({ text, ink }) => el("span", { className: "inked", "--c": colour(ink) }, text);
 

@@ -195,7 +195,7 @@ function drawCard(place, style) {
   const { size, padding } = metricsOf(width);
   card.style.fontSize = `${size}px`;
   card.style.setProperty("--pad", `${padding}px`);
-  card.style.setProperty("--hue", colour(actor.ink));
+  card.style.setProperty("--hue", mild(actor.ink));
   const facts = [actor.role, actor.address, ...actor.lines.map((line) => line.forms[0])];
   card.title = card.ariaLabel = `${actor.name}: ${facts.filter(Boolean).join(", ")}`;
   return card;
@@ -207,6 +207,7 @@ function drawCards(stage, mostLines) {
   const { places } = new Seating(stage, grid.clientWidth);
   const crowded = isCrowded(stage);
   grid.classList.toggle("crowded", crowded);
+  grid.classList.toggle("flat", places.length > 1 && places.every((place) => place.row === 0));
   grid.style.setProperty("--lines", String(Math.min(mostLines, 2)));
   const cramped = crowded
     ? []

@@ -7,7 +7,7 @@ const WHOLE = 1000;
 const MOST_DOTS = 15;
 /**
  * The number of lines in a card at each level of tightness. The style sheet narrows the gaps with
- * each level, and hides parts that the text does not point at.
+ * each level, and hides lines that the text does not point at.
  */
 const CARD_LINES = [3, 2, 2, 1, 1, 1];
 
@@ -18,7 +18,7 @@ function gaugeOf(gauge) {
       el("i", {
         className: texture,
         "--part": percent(length / WHOLE),
-        "--c": colour(ink === "text" ? "faint" : ink),
+        "--c": mild(ink),
       }),
     );
     return el("span", { className: "gauge bar", ariaHidden: "true" }, ...segments);
@@ -74,11 +74,22 @@ function exchangeOf(exchange) {
   return el("div", { className: classOf("exchange", exchange) }, command, ...reply);
 }
 
-/** From this level on, figures that the text does not point at give way, the last one first. */
-const FIGURES_YIELD = 2;
+/** From this level on, parts that the text does not point at give way. */
+const PARTS_YIELD = 2;
 
-/** How tight the layout is, how many figures it leaves out, and what it was chosen for. */
+/** How tight the layout is, how many parts it leaves out, and what it was chosen for. */
 const fit = { level: 0, dropped: 0, key: "" };
+
+/** Returns the parts that may be left out, the least important first. */
+function optionalParts() {
+  const unlit = (/** @type {string} */ selector) =>
+    /** @type {HTMLElement[]} */ ([...$("picture").querySelectorAll(`${selector}:not(.lit)`)]);
+  const parts = [...unlit(".exchange:not(:last-child)"), ...unlit(".figure").reverse()];
+  return isWaitingForReply() ? parts : [...parts, ...unlit(".exchange:last-child")];
+}
+
+/** Returns whether the last command may be one that the reader has typed. */
+const isWaitingForReply = () => isFree() && view.info.actions.length > 0;
 
 /** Draws the cards in the first layout in which everything fits. @param {Stage} stage */
 function fitCards(stage) {
@@ -97,32 +108,35 @@ function fitCards(stage) {
   const isNew = key !== fit.key;
   // During playback the layout only gets tighter, so that it does not flicker.
   if (isNew) Object.assign(fit, { key, level: 0, dropped: 0 });
-  const optional = /** @type {HTMLElement[]} */ ([
-    ...box.querySelectorAll(".figure:not(.lit)"),
-  ]).reverse();
+  for (const part of box.querySelectorAll("[hidden]")) part.removeAttribute("hidden");
+  const optional = optionalParts();
   for (;;) {
     for (const level of CARD_LINES.keys())
       box.classList.toggle(`tight${level}`, fit.level >= level);
-    for (const [i, figure] of optional.entries()) figure.hidden = i < fit.dropped;
+    for (const [i, part] of optional.entries()) part.hidden = i < fit.dropped;
     const places = drawCards(stage, CARD_LINES[fit.level]);
     if (box.scrollHeight <= box.clientHeight || fit.level === CARD_LINES.length - 1) {
       if (isNew) revealLit(box);
       return places;
     }
-    if (fit.level >= FIGURES_YIELD && fit.dropped < optional.length) fit.dropped++;
-    else fit.level++;
+    if (fit.level >= PARTS_YIELD && fit.dropped < optional.length) {
+      fit.dropped++;
+      if (isNew) fit.level = 0;
+    } else {
+      fit.level++;
+    }
   }
 }
 
 /** Scrolls to what the text points at, or else to the top. @param {HTMLElement} box */
 function revealLit(box) {
   box.scrollTop = 0;
+  // The result of a long output is at its end.
+  for (const exchange of $("transcript").children) exchange.scrollTop = exchange.scrollHeight;
   const all = [
     ...box.querySelectorAll(".actor.lit, .figure.lit, .exchange.lit, .reply.lit"),
   ].reverse();
-  // The learner waits for the reply to their last command.
-  if (isFree() && view.info.actions.length)
-    all.push(...box.querySelectorAll(".exchange:last-child"));
+  if (isWaitingForReply()) all.push(...box.querySelectorAll(".exchange:last-child"));
   for (const part of all) reveal(box, part);
 }
 
