@@ -42,6 +42,9 @@ pub(super) fn answer(w: &World, book: &Book, expect: &Expect, lang: Lang) -> Ans
         Expect::Epoch { node, want } => each(w, node, lang, |_, bus| {
             (want.holds(bus.current_epoch), bus.current_epoch.to_string())
         }),
+        Expect::Role { node, .. } if w.host(node).is_some_and(|h| w.sentinel(h).is_some()) => {
+            (false, say(localized("it is a running sentinel", "它是正在运行的哨兵")))
+        }
         Expect::Role { node, role } => {
             let is = role_of(w, node);
             let ok = *role == is || matches!((role, &is), (Role::Replica, Role::ReplicaOf(_)));

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use crate::base::{Dur, Localized, SimTime};
-use crate::check::ledger::{WriteSet, longest_gaps, lost_writes};
+use crate::check::ledger::{WriteSet, longest_gaps};
 use crate::check::{Book, Cause, Ledger, ledger};
 use crate::explain::sentinel::{self, Outcome};
 use crate::explain::{self, Failover};
@@ -181,9 +181,10 @@ impl Accounts {
     }
 
     fn page(&mut self, world: &World, book: &Book) {
+        let book = &book.closed(world);
         let counts = ledger(world, book, None);
         if counts.lost != self.pages.last().map_or(0, |(_, before)| before.lost) {
-            self.lost.push((world.now(), lost_writes(world, book)));
+            self.lost.push((world.now(), book.lost_writes(world)));
         }
         put(&mut self.pages, world.now(), counts);
         if (2..=SEPARATE).contains(&self.clients()) {

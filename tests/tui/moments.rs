@@ -55,7 +55,7 @@ fn the_header_knows_about_a_partition() {
 
 #[test]
 fn links_include_replication() {
-    let text = at("16-sentinel-clients", 3_000, Panel::Topology);
+    let text = at("16-sentinel-clients", 2_000, Panel::Topology);
     let links = text.split(" Links").nth(1).expect("the links");
     assert!(links.lines().skip(2).take(3).any(|row| row.contains("  ─")), "{text}");
 }

@@ -177,6 +177,13 @@ impl Book {
         self.closed == Some((w.dispatched(), w.trace.events.len()))
     }
 
+    /// Returns a copy in which all writes so far are settled, for several counts of one moment.
+    pub(crate) fn closed(&self, w: &World) -> Book {
+        let mut book = self.clone();
+        book.close(w);
+        book
+    }
+
     /// Settles the remaining writes at the end of the run.
     pub(in crate::check) fn close(&mut self, w: &World) {
         self.watch(w);
@@ -486,7 +493,7 @@ impl Book {
     }
 
     /// Returns the lost writes. The book must be closed.
-    pub(super) fn lost_writes(&self, w: &World) -> WriteSet {
+    pub(crate) fn lost_writes(&self, w: &World) -> WriteSet {
         let mut set = WriteSet::default();
         for (host, c) in clients(w) {
             if let (Some(app), Some(page)) = (c.app(), self.pages.get(&host)) {

@@ -23,7 +23,7 @@ use crate::world::{World, host::Program};
 
 pub use book::Book;
 use book::Fate;
-pub(crate) use write_set::{WriteSet, lost_writes, unreplicated};
+pub(crate) use write_set::{WriteSet, unreplicated};
 
 /// The reason why an acknowledged write was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::book::{is_member, version_on};
-use super::{Book, clients};
+use super::clients;
 use crate::redis::tools::clients::ClientSpec;
 use crate::trace::HostId;
 use crate::world::World;
@@ -41,13 +41,6 @@ impl WriteSet {
     pub(super) fn add_one(&mut self, client: HostId, index: usize) {
         self.add(client, 0, (index as u32, index as u32 + 1), 1);
     }
-}
-
-/// Returns the writes that [`ledger`](super::ledger) counts as lost.
-pub(crate) fn lost_writes(w: &World, book: &Book) -> WriteSet {
-    let mut book = book.clone();
-    book.close(w);
-    book.lost_writes(w)
 }
 
 /// Returns the writes that `master` has acknowledged, but none of `replicas` has. `owns` tells

@@ -1,6 +1,6 @@
 //! What each node, sentinel and client is doing, in a few words.
 
-use super::{Actor, AtRisk, Cue, Phrase, Scene, bytes};
+use super::{Actor, AtRisk, Cue, Phrase, Scene, bytes, writes::only_reads};
 use crate::base::{Dur, Id, Localized, SimTime, localized};
 use crate::player::{panels::Ink, text::about, words};
 use crate::redis::tools::clients::ClientSpec;
@@ -446,6 +446,9 @@ impl Scene<'_> {
         let is_silent = matches!(spec, ClientSpec::Prober { .. } | ClientSpec::Outside(_));
         if is_silent || self.world.formed_at.is_none() {
             return Vec::new();
+        }
+        if only_reads(spec) {
+            return vec![self.phrase(&[localized("only reads", "只读")], &[], Ink::Text)];
         }
         let rate = [localized("{0} writes/s", "每秒写入 {0}"), localized("{0}/s", "每秒 {0}")];
         let is_beginning = self.now() < self.formed() + Dur::secs(1);

@@ -54,7 +54,7 @@ impl Scene<'_> {
     }
 
     fn report(&self, exchange: &Exchange) -> Option<Report> {
-        if !exchange.command.to_lowercase().ends_with("cluster nodes") {
+        if !exchange.command.to_uppercase().ends_with("CLUSTER NODES") {
             return None;
         }
         let lines = parse_nodes(exchange.reply.join("\n")).ok()?.nodes;

@@ -63,6 +63,11 @@ struct Strip {
     counts: BTreeMap<Texture, u64>,
 }
 
+pub(super) fn only_reads(client: &ClientSpec) -> bool {
+    // `reads` counts in thousandths.
+    matches!(client, ClientSpec::App(app) if app.reads == 1000)
+}
+
 impl Scene<'_> {
     /// Returns the writes of all clients that have ended since `from`.
     pub(super) fn writes_since(&self, from: SimTime) -> Vec<Write> {
@@ -219,6 +224,9 @@ impl Scene<'_> {
         }
         if by_shard && strips.iter().any(|strip| !strip.counts.is_empty()) {
             strips.retain(|strip| !strip.counts.is_empty());
+        }
+        if self.world.plan.clients.iter().all(|client| only_reads(&client.spec)) {
+            return None;
         }
         let rows: Vec<Row> = strips.into_iter().map(|strip| self.strip_row(strip)).collect();
         (!rows.is_empty()).then_some(Figure { rows, lit })

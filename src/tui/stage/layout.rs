@@ -15,6 +15,8 @@ const TIMELINE_ROWS: u16 = 2;
 const AIRY: u16 = 26;
 /// The hosts leave at most this many rows free for figures that nothing points at.
 const MOST_RESERVED: u16 = 16;
+/// A row each for the clients, the masters and the replicas, and one to spare.
+const FEWEST_CAST_ROWS: u16 = 4;
 /// The rows that the latest command gets before such figures.
 const LATEST_COMMAND: usize = 4;
 
@@ -49,10 +51,13 @@ impl Layout {
         let needed = (lit_figures.len() + gap + lit_reply) as u16;
         let mut wanted = needed.max((spare * 2 / 5).min(MOST_RESERVED));
         let mut needed = needed;
-        if is_console {
+        if is_console && stage.transcript.last().is_some_and(|exchange| exchange.is_fresh) {
+            // The hosts give way to a reply that then fits, and share the rows with a longer one.
             let reply = transcript::latest_rows(&stage.transcript, width, is_tight) as u16;
-            wanted = wanted.max(reply);
-            needed = needed.max(reply.min(spare));
+            let has_lit_host = stage.actors().any(|actor| actor.lit);
+            let most = if has_lit_host { spare.saturating_sub(FEWEST_CAST_ROWS) } else { spare };
+            needed = needed.max(if reply <= most { reply } else { most.min(spare / 2) });
+            wanted = wanted.max(needed);
         }
         let room = Rect { y: top, height: spare.saturating_sub(needed), ..page };
         let cast = Cast::place(stage, room, spare.saturating_sub(wanted));
