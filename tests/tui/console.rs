@@ -159,7 +159,7 @@ fn the_clock_stops_for_a_node_that_cannot_answer() {
 fn commands_finish_in_a_lesson() {
     let lesson = scenario::load(Path::new("21-wait")).expect("a lesson");
     let mut m = open(&parse(STANDALONE));
-    m.lesson = lesson.lesson.map(Arc::from);
+    m.lesson = lesson.lesson;
     m.hold = Some(m.now());
     assert_eq!(run(&mut m, "redis-cli WAIT 5 1500"), ["(integer) 1"]);
 }

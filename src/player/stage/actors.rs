@@ -158,7 +158,11 @@ impl Scene<'_> {
         let keys = self.keys_line(node);
         if slots > 0 {
             let slots = self.slot_count(slots.into());
-            let has_keys = self.world.servers().any(|(_, server)| server.db.has_keys());
+            let has_dump = |host| {
+                let dump = self.world.hosts[host].disk.rdb.as_ref();
+                dump.is_some_and(|dump| dump.data.has_keys())
+            };
+            let has_keys = self.world.servers().any(|(host, s)| s.db.has_keys() || has_dump(host));
             lines.extend(if has_keys { [keys, slots] } else { [slots, keys] });
         } else if self.is_cluster() {
             lines.push(self.phrase(&[localized("no slots", "没有槽")], &[], Ink::Faint));

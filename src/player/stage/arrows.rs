@@ -41,7 +41,9 @@ impl Scene<'_> {
             arrows.retain(|link| !ends.contains(&link.from) || !ends.contains(&link.to));
             arrows.push(cut);
         }
-        arrows.extend(self.commands());
+        if self.vote_in_progress().is_none() {
+            arrows.extend(self.commands());
+        }
         for (from, to, slot) in self.moving_slots() {
             let label = self.say(localized("slot {0}", "槽 {0}"), &[&slot]);
             arrows.push(message(from, to, label, Ink::Accent));

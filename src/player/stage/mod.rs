@@ -159,6 +159,8 @@ impl<'a> Scene<'a> {
             self.span(localized("1 node down", "1 个节点不可用"), &[], Ink::Warn)
         } else if level != HealthLevel::Unhealthy && missing > 1 {
             self.span(localized("{0} nodes down", "{0} 个节点不可用"), &[&missing], Ink::Warn)
+        } else if level == HealthLevel::Healthy && !self.world.net.cuts.is_empty() {
+            self.span(localized("link cut", "链路断开"), &[], Ink::Warn)
         } else {
             self.span(words::health(level), &[], level.into())
         };

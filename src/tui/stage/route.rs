@@ -174,21 +174,26 @@ impl Board {
             }
             edges.push((Position { x, y: host.bottom() - 1 }, Heading::Down, cost));
         }
+        let y = host.y + (host.height - 1) / 2;
+        let mut cost = u32::from(host.width / 2 * corner) * OFF_CENTRE;
         // Between two boxes side by side, there is no room for a label.
-        if arrow.label.is_empty() || host.height == 1 {
-            let y = host.y + (host.height - 1) / 2;
-            let cost = u32::from(host.width / 2 * corner) * OFF_CENTRE;
-            edges.push((Position { x: host.x, y }, Heading::Left, cost));
-            edges.push((Position { x: host.right() - 1, y }, Heading::Right, cost));
+        if !arrow.label.is_empty() && host.height > 1 {
+            cost += FOREIGN_END;
         }
+        edges.push((Position { x: host.x, y }, Heading::Left, cost));
+        edges.push((Position { x: host.right() - 1, y }, Heading::Right, cost));
         let mut ports = Vec::new();
         for (edge, heading, cost) in edges {
             let Some(at) = self.step(edge, heading).filter(|at| !self.cell(*at).is_box) else {
                 continue;
             };
-            let is_foreign =
-                self.cell(at).arrows.iter().any(|(other, _)| !are_kin(arrow, &arrows[*other]));
-            ports.push((at, heading, cost + if is_foreign { FOREIGN_END } else { 0 }));
+            let is_foreign = |at: Position| {
+                self.cell(at).arrows.iter().any(|(other, _)| !are_kin(arrow, &arrows[*other]))
+            };
+            let beside = [Heading::Left, Heading::Right].map(|side| self.step(at, side));
+            let crowding = beside.into_iter().flatten().filter(|at| is_foreign(*at)).count() as u32;
+            let taken = if is_foreign(at) { FOREIGN_END } else { 0 };
+            ports.push((at, heading, cost + taken + crowding * OVERLAP));
         }
         ports
     }
