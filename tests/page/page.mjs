@@ -362,7 +362,8 @@ step("a run in a page of its own", async () => {
   // After a change, the engine recomputes the run from there.
   await page.evaluate(() => (seek(1_000_000), perform("kill n3")));
   await page.waitForFunction(() => view.info.actions.length === 1 && view.done && view.counted);
-  await goToSecond(page, 50);
+  await page.keyboard.press("End");
+  await drawn(page);
   assert.match(await labelOf(page, "n6"), /^n6: master/);
   // A link opens the run that the reader chose.
   await page.evaluate(() => choose("cluster/sandbox"));

@@ -73,7 +73,8 @@ function drawBeliefs() {
         const title = `${names[i]} → ${names[k]}: ${stateName(opinion)}`;
         return el("td", { className: "inked", title, ariaLabel: title, "--c": colour(ink) }, sign);
       });
-      return el("tr", {}, el("th", { scope: "row" }, names[i]), ...cells);
+      const hidden = opinions.every((opinion) => !opinion);
+      return el("tr", { hidden }, el("th", { scope: "row" }, names[i]), ...cells);
     });
     return [el("table", {}, el("tr", {}, el("td"), ...head), ...body)];
   });

@@ -110,12 +110,14 @@ function fitCards(stage) {
   if (isNew) Object.assign(fit, { key, level: 0, dropped: 0 });
   for (const part of box.querySelectorAll("[hidden]")) part.removeAttribute("hidden");
   const optional = optionalParts();
+  // At the last level, cards give up their lines. Only a highlighted part below them is worth that.
+  const tightest = CARD_LINES.length - (box.querySelector(".figure.lit, .exchange.lit") ? 1 : 2);
   for (;;) {
     for (const level of CARD_LINES.keys())
       box.classList.toggle(`tight${level}`, fit.level >= level);
     for (const [i, part] of optional.entries()) part.hidden = i < fit.dropped;
     const places = drawCards(stage, CARD_LINES[fit.level]);
-    if (box.scrollHeight <= box.clientHeight || fit.level === CARD_LINES.length - 1) {
+    if (box.scrollHeight <= box.clientHeight || fit.level === tightest) {
       if (isNew) revealLit(box);
       return places;
     }
