@@ -260,6 +260,7 @@ for (const language of ["en", "zh"]) {
     const found = [];
     for (const lesson of lessons) {
       assert.equal(await page.evaluate(() => view.info.name), `lessons/${lesson}`);
+      console.log(`  ${lesson}`);
       found.push(...(await walk(page)));
     }
     assert.deepEqual(found, []);
