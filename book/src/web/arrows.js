@@ -43,9 +43,9 @@ function passage(obstacles, wanted) {
  */
 function route(from, to, all, shift, gap) {
   if (from.row === to.row) {
-    // Arches stay between the rows. If both sides are free, the direction decides.
+    // Arches stay between the rows, and there the direction decides. A low picture has room below.
     const isLast = all.every((box) => box.row <= from.row);
-    const isAbove = from.row > 0 && (isLast || from.left < to.left);
+    const isAbove = isLast ? from.row > 1 : from.row > 0 && from.left < to.left;
     const outwards = from.left < to.left ? -shift : shift;
     const start = { x: anchor(from, middleOf(to), outwards), y: isAbove ? from.top : from.bottom };
     const end = { x: anchor(to, middleOf(from), -outwards), y: isAbove ? to.top : to.bottom };

@@ -37,7 +37,7 @@ function boundaries(map, width) {
   const size = (/** @type {SlotRange} */ range) => range.last - range.first;
   const inner = map.ranges.slice(1).sort((a, b) => size(b) - size(a));
   const labels = [
-    { at: 0, text: say("slot", 0) },
+    { at: 0, text: map.title || say("slot", 0) },
     { at: 1, text: String(SLOTS - 1) },
     ...inner.map(({ first }) => ({ at: first / SLOTS, text: String(first) })),
   ];
@@ -69,8 +69,8 @@ function slotMarks(marks, width) {
   });
 }
 
-/** @param {SlotMap} map @param {number} width */
-function slotMap(map, width) {
+/** @param {SlotMap} map @param {number} index @param {number} width */
+function slotMap(map, index, width) {
   const titles = map.ranges.map(
     ({ first, last, label }) => `${say("slots", first, last)}: ${label.forms[0]}`,
   );
@@ -92,8 +92,8 @@ function slotMap(map, width) {
   const ariaLabel = [map.title || say("slotMap"), ...titles.slice(0, 20), ...marks].join("; ");
   return el(
     "div",
-    { className: classOf(map.title ? "map believed" : "map", map), role: "img", ariaLabel },
-    map.title ? el("div", { className: "scale" }, map.title) : boundaries(map, width),
+    { className: classOf(index > 0 ? "map believed" : "map", map), role: "img", ariaLabel },
+    boundaries(map, width),
     el("div", { className: "ranges" }, ...ranges),
     el("div", { className: "marks" }, ...slotMarks(map.marks, width)),
   );
@@ -104,7 +104,7 @@ function drawMaps(maps) {
   const box = $("maps");
   box.hidden = !maps.length;
   const width = box.clientWidth;
-  render(box, [maps, width], () => maps.map((map) => slotMap(map, width)));
+  render(box, [maps, width], () => maps.map((map, i) => slotMap(map, i, width)));
 }
 
 /**

@@ -207,7 +207,7 @@ function drawCards(stage, mostLines) {
   const { places } = new Seating(stage, grid.clientWidth);
   const crowded = isCrowded(stage);
   grid.classList.toggle("crowded", crowded);
-  grid.classList.toggle("flat", places.length > 1 && places.every((place) => place.row === 0));
+  grid.classList.toggle("flat", places.length > 1 && places.every((place) => place.row <= 1));
   grid.style.setProperty("--lines", String(Math.min(mostLines, 2)));
   const cramped = crowded
     ? []
