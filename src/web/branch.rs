@@ -21,6 +21,8 @@ use crate::world::{probe::lanes::Lanes, timeline::Timeline};
 const MAX_NODES_WITH_WRITES: usize = 16;
 /// Writes are counted ahead of the present in steps of this length.
 const COUNT_AHEAD: Dur = Dur::secs(2);
+/// The record reaches at least this far beyond the present.
+const LOOK_AHEAD: Dur = Dur::ms(300);
 /// How often to check whether a command has finished.
 const COMMAND_STEP: Dur = Dur::ms(1);
 
@@ -174,6 +176,12 @@ impl Branch {
 
     /// Seeks to `t`, and brings everything that the stage reads up to that time.
     pub fn prepare(&mut self, t: SimTime) {
+        // The stage draws a message only if the record has its arrival.
+        if let Some(near) = &mut self.near
+            && near.known_to() < t + LOOK_AHEAD
+        {
+            near.seek(t + LOOK_AHEAD + LOOK_AHEAD);
+        }
         self.seek(t);
         self.lanes.read(self.ahead.record(), self.ahead.names());
         if self.accounts.clients() > 0 {
