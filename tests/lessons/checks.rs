@@ -43,8 +43,8 @@ fn the_check_finds_each_kind_of_flaw() {
     assert_eq!(good.code, Some(0), "{}", good.text());
     good.has(&["60000 -> none"]);
     let long = format!("{} Second.", "Many words. ".repeat(150));
-    type Replacements = &'static [(&'static str, &'static str)];
-    let flaws: [(Replacements, &[&str]); 3] = [
+    type Replacements<'a> = &'a [(&'a str, &'a str)];
+    let flaws: [(Replacements<'_>, &[&str]); 3] = [
         (
             &[
                 ("points = \"slots\"", "points = \"wall\""),
