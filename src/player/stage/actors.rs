@@ -1,6 +1,9 @@
 //! What each node, sentinel and client is doing, in a few words.
 
-use super::{Actor, AtRisk, Cue, Phrase, Scene, bytes, writes::only_reads};
+use super::{
+    Actor, AtRisk, Cue, Phrase, Scene, bytes,
+    writes::{only_reads, waits_for_replicas},
+};
 use crate::base::{Dur, Id, Localized, SimTime, localized};
 use crate::player::{panels::Ink, text::about, words};
 use crate::redis::tools::clients::ClientSpec;
@@ -103,18 +106,15 @@ impl Scene<'_> {
             return Some(self.phrase(&forms, &[&self.name(successor)], Ink::Faint));
         }
         let (suspected, failed) = self.verdict_words();
-        let count = view.doubts;
         Some(match view.opinion {
-            Opinion::Failed if count > 1 => {
-                let forms = [localized("{0}: {1} agree", "{0}：{1} 个一致认定")];
-                self.phrase(&forms, &[&failed, &count], Ink::Bad).or(failed)
+            Opinion::Failed => {
+                let cluster = localized("{0}: masters agree", "{0}：主节点已认定");
+                let sentinel = localized("{0}: quorum agrees", "{0}：达到法定人数");
+                self.phrase(&[self.by_kind(cluster, sentinel)], &[&failed], Ink::Bad).or(failed)
             }
-            Opinion::Failed => Phrase::new(failed, Ink::Bad),
             Opinion::Suspected => {
-                let forms = [localized("{0}: {1} suspect it", "{0}：被 {1} 个怀疑")];
-                let one = [localized("{0}: {1} suspects it", "{0}：被 {1} 个怀疑")];
-                let forms = if count == 1 { one } else { forms };
-                self.phrase(&forms, &[&suspected, &count], Ink::Warn).or(suspected)
+                let forms = [localized("{0}: suspected", "{0}：疑似下线")];
+                self.phrase(&forms, &[&suspected], Ink::Warn).or(suspected)
             }
             _ if view.process == Process::Starting => {
                 self.phrase(&[localized("loading", "加载中")], &[], Ink::Warn)
@@ -124,10 +124,8 @@ impl Scene<'_> {
                 self.phrase(&[localized("not yet SDOWN", "尚未判定下线")], &[], Ink::Warn)
             }
             _ if self.is_cluster() => {
-                let forms = [
-                    localized("nobody has noticed", "还没人发现"),
-                    localized("unnoticed", "未发现"),
-                ];
+                let forms =
+                    [localized("not yet suspected", "还没被怀疑"), localized("silent", "无响应")];
                 self.phrase(&forms, &[], Ink::Warn)
             }
             _ => self.phrase(&[localized("no reply", "没有响应")], &[], Ink::Bad),
@@ -147,7 +145,7 @@ impl Scene<'_> {
         lines.extend(self.redirection_line(node));
         lines.extend(self.acquaintances(node));
         if self.refuses(node) {
-            let forms = [localized("refuses writes", "拒绝写入"), localized("refuses", "拒绝")];
+            let forms = [localized("refuses commands", "拒绝命令"), localized("refuses", "拒绝")];
             lines.push(self.phrase(&forms, &[], Ink::Bad));
         }
         if self.successor(node).is_some() {
@@ -164,7 +162,7 @@ impl Scene<'_> {
             };
             let has_keys = self.world.servers().any(|(host, s)| s.db.has_keys() || has_dump(host));
             lines.extend(if has_keys { [keys, slots] } else { [slots, keys] });
-        } else if self.is_cluster() {
+        } else if self.is_cluster() && lines.is_empty() {
             lines.push(self.phrase(&[localized("no slots", "没有槽")], &[], Ink::Faint));
         } else {
             lines.push(keys);
@@ -251,7 +249,10 @@ impl Scene<'_> {
             return Some(self.phrase(&forms, &parts, Ink::Warn));
         }
         let failed = holding(Opinion::Failed);
-        let forms = [localized("{0}: FAIL", "{0}：FAIL"), localized("{1} FAIL", "{1} 个 FAIL")];
+        let forms = [
+            localized("sees {0} as FAIL", "认为 {0} 已下线"),
+            localized("sees {1} FAIL", "{1} 个已下线"),
+        ];
         let phrase = self.phrase(&forms, &[&self.names(&failed), &failed.len()], Ink::Bad);
         (!failed.is_empty()).then_some(phrase)
     }
@@ -279,8 +280,10 @@ impl Scene<'_> {
         let name = view.master.clone().unwrap_or_default();
         let forms = if view.link == Some(true) {
             [localized("copy of {0}", "{0} 的副本"), localized("of {0}", "复制 {0}")]
+        } else if master.is_some_and(|master| !self.is_held_back(node, master)) {
+            [localized("connecting to {0}", "正在连接 {0}"), localized("connecting", "连接中")]
         } else {
-            [localized("no link to {0}", "与 {0} 未连接"), localized("no link", "未连接")]
+            [localized("no link to {0}", "与 {0} 断开"), localized("no link", "断开")]
         };
         lines.push(self.phrase(&forms, &[&name], Ink::Faint));
         lines.push(Phrase { ink: Ink::Faint, ..self.keys_line(node) });
@@ -418,7 +421,8 @@ impl Scene<'_> {
                     localized("knows {0} others", "认识 {0} 个哨兵"),
                     KNOWS,
                 ];
-                let forms = if group.sentinels.len() == 1 { &forms[2..] } else { &forms };
+                let one = [localized("knows 1 other", "认识 1 个其他哨兵"), KNOWS];
+                let forms = if group.sentinels.len() == 1 { &one[..] } else { &forms };
                 self.phrase(forms, &[&group.sentinels.len()], Ink::Faint)
             }
         }
@@ -454,7 +458,7 @@ impl Scene<'_> {
         if only_reads(spec) {
             return vec![self.phrase(&[localized("only reads", "只读")], &[], Ink::Text)];
         }
-        let rate = [localized("{0} writes/s", "每秒写入 {0}"), localized("{0}/s", "每秒 {0}")];
+        let rate = [localized("{0} writes/s", "每秒写入 {0} 次"), localized("{0}/s", "每秒 {0}")];
         let is_beginning = self.now() < self.formed() + Dur::secs(1);
         let line = match (succeeded, failed) {
             (_, 0) if is_beginning => {
@@ -465,6 +469,13 @@ impl Scene<'_> {
                 &[],
                 Ink::Warn,
             ),
+            (0, _) if waits_for_replicas(spec) => {
+                let forms = [
+                    localized("no write is confirmed", "写入都未获确认"),
+                    localized("unconfirmed", "未确认"),
+                ];
+                self.phrase(&forms, &[], Ink::Warn)
+            }
             (0, _) => self.phrase(
                 &[localized("all writes fail", "写入全部失败"), localized("failing", "失败")],
                 &[],

@@ -1,6 +1,6 @@
 //! The timeline: the phases of a failover or, if there is none, the faults and repairs so far.
 
-use super::{Axis, Cue, PhaseSpan, Scene, Span, TimeMark, failover::Failover};
+use super::{Axis, Cue, PhaseSpan, Phrase, Scene, Span, TimeMark, failover::Failover};
 use crate::base::{Dur, Localized, localized};
 use crate::player::{panels::Ink, steps, text::about};
 use crate::scenario::lesson::pointer::{Phase, Pointer};
@@ -8,16 +8,8 @@ use crate::world::plan::Action;
 
 /// The axis grows in steps of this length, so that its marks do not move with every frame.
 const STRIDE: i64 = 10_000_000;
-
-fn name(phase: Phase) -> Localized {
-    match phase {
-        Phase::Silence => localized("silence", "无响应"),
-        Phase::Agreement => localized("agreement", "达成共识"),
-        Phase::Delay => localized("delay", "等待"),
-        Phase::Vote => localized("vote", "投票"),
-        Phase::FirstWrite => localized("first write", "首次写入"),
-    }
-}
+/// The axis of an open failover is at least this long, so that its first phase is seen to grow.
+const SHORTEST: Dur = Dur::secs(5);
 
 fn ink(phase: Phase) -> Ink {
     match phase {
@@ -43,26 +35,46 @@ impl Scene<'_> {
         Axis { from: 0, to, now, lit: cue.has(&Pointer::Timeline), ..Axis::default() }
     }
 
+    fn phase_name(&self, phase: Phase, is_over: bool) -> Localized {
+        match phase {
+            Phase::Silence => localized("silence", "无响应"),
+            Phase::Agreement if is_over => localized("agreement", "达成共识"),
+            Phase::Agreement => localized("agreement", "等待共识"),
+            Phase::Delay => localized("delay", "等待"),
+            Phase::Vote if self.is_cluster() => localized("vote", "投票"),
+            Phase::Vote => localized("vote, promotion", "投票和提升"),
+            Phase::FirstWrite => localized("first write", "首次写入"),
+        }
+    }
+
     fn failover_axis(&self, failover: &Failover, cue: &Cue) -> Axis {
         let span = |phase: Phase, length: Dur, is_over: bool| PhaseSpan {
-            name: self.say(name(phase), &[]),
+            name: self.say(self.phase_name(phase, is_over), &[]),
             length: length.0,
-            took: about(length),
+            took: if is_over { about(length) } else { about(length) + "…" },
             is_over,
             ink: ink(phase),
             lit: cue.has(&Pointer::Phase(phase)),
         };
         let mut phases = Vec::new();
         for (phase, length) in failover.durations() {
-            phases.push(span(phase, length, true));
+            // A sentinel asks for votes at once, and the beginning of a silence may be unknown.
+            if length > Dur::ZERO || phase >= Phase::Vote {
+                phases.push(span(phase, length, true));
+            }
         }
         let mut end = failover.reached();
         if let Some(phase) = failover.current {
             phases.push(span(phase, self.now().since(end), false));
-            end = self.now();
+            end = self
+                .now()
+                .max(failover.began + if failover.is_manual { Dur::ZERO } else { SHORTEST });
         }
         let victim = self.name(failover.victim);
         let title = match failover.winner {
+            Some(winner) if failover.current.is_some() => {
+                Phrase::new(format!("{victim}→{}", self.name(winner)), Ink::Strong)
+            }
             Some(winner) => {
                 let winner = self.name(winner);
                 let took = about(end.since(failover.began));

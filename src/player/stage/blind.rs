@@ -75,7 +75,11 @@ impl Scene<'_> {
         cue: &Cue,
     ) -> Actor {
         let mut actor = Actor { ink: Ink::Faint, ..self.bare_actor(node, '?', cue) };
-        let last = asked.iter().rfind(|exchange| self.addressee(exchange) == Some(node));
+        // A fault such as `start n1` is no question.
+        let is_question = |exchange: &&Exchange| {
+            exchange.command.contains("> ") || exchange.command.starts_with("redis-cli")
+        };
+        let last = asked.iter().filter(is_question).rfind(|e| self.addressee(e) == Some(node));
         if let Some(exchange) = last {
             let (forms, ink) = match exchange.outcome {
                 Outcome::Pending => (
@@ -133,8 +137,12 @@ impl Scene<'_> {
         }
         for (flag, word) in [(NodeFlags::PFAIL, "PFAIL"), (NodeFlags::FAIL, "FAIL")] {
             if line.flags.has(flag) {
-                let says = [localized("{0} says {1}", "{0} 认为 {1}")];
-                let phrase = self.phrase(&says, &[&self.name(report.by), &word], Ink::Bad);
+                let said = [
+                    localized("{0} said {1} at {2}", "{2} 时 {0} 认为 {1}"),
+                    localized("{0} said {1}", "{0} 曾认为 {1}"),
+                ];
+                let when = clock(self.relative(report.at));
+                let phrase = self.phrase(&said, &[&self.name(report.by), &word, &when], Ink::Bad);
                 actor.lines.insert(0, phrase.or(word));
             }
         }

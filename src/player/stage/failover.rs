@@ -94,10 +94,11 @@ impl Scene<'_> {
         let known = self.lanes.failovers.iter().find(is_open);
         let suspected = known.and_then(|f| f.suspected).filter(|at| *at <= self.now());
         let began = fault.or(known.and_then(|f| f.fault)).or(suspected)?.min(self.now());
-        let ends = [suspected, known.and_then(|f| f.failed), self.first_request(victim, began)];
+        let asked = self.first_request(victim, began);
+        let ends = [suspected, known.and_then(|f| f.failed), asked];
         let done = self.ended(began, &ends);
         let next = done.last().map_or(0, |(phase, _)| *phase as usize + 1);
-        let current = Some(Phase::ALL[next]);
+        let current = Some(if asked.is_some() { Phase::Vote } else { Phase::ALL[next] });
         Some(Failover { victim, winner: None, began, is_manual: false, done, current })
     }
 
@@ -149,6 +150,13 @@ impl Scene<'_> {
 
     /// Pairs the phases with their ends, and leaves out those that have not ended.
     fn ended(&self, began: SimTime, ends: &[Option<SimTime>]) -> Vec<(Phase, SimTime)> {
+        let mut ends = ends.to_vec();
+        let is_reached = |end: Option<SimTime>| end.is_some_and(|end| end <= self.now());
+        // A forced failover does not wait for agreement, so the silence lasts until the vote.
+        if !is_reached(ends[Phase::Agreement as usize]) && is_reached(ends[Phase::Delay as usize]) {
+            ends[Phase::Silence as usize] = ends[Phase::Delay as usize].take();
+            ends[Phase::Agreement as usize] = None;
+        }
         let mut reached = began;
         let mut done = Vec::new();
         for (phase, end) in Phase::ALL.into_iter().zip(ends) {

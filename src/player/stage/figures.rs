@@ -89,7 +89,7 @@ impl Scene<'_> {
                 self.span(
                     localized(
                         "   has a tag, and only the tag is hashed",
-                        "   有哈希标签，只对标签计算",
+                        "   有哈希标签，只对标签求哈希",
                     ),
                     &[],
                     Ink::Text,
@@ -100,7 +100,7 @@ impl Scene<'_> {
                 self.span(
                     localized(
                         "   has no tag, so the whole key is hashed",
-                        "   没有哈希标签，对整个键计算",
+                        "   没有哈希标签，对整个键求哈希",
                     ),
                     &[],
                     Ink::Text,
@@ -296,6 +296,9 @@ impl Scene<'_> {
         let mut dump = vec![disk.rdb.as_ref().map_or_else(none, |rdb| self.contents(&rdb.data))];
         let mut log = vec![match disk.aof.as_ref().map(|aof| &aof.written) {
             Some(crate::redis::Held::Data(data)) => self.contents(data),
+            Some(crate::redis::Held::Then(_)) if self.world.dataset(host).keys() == 0 => {
+                self.span(localized("{0} keys", "{0} 个键"), &[&0], Ink::Warn)
+            }
             Some(crate::redis::Held::Then(_)) => {
                 self.span(localized("every write so far", "到目前为止的每次写入"), &[], Ink::Text)
             }
@@ -304,12 +307,17 @@ impl Scene<'_> {
             }
             None => none(),
         }];
-        let loaded = if self.world.saved_config(host).appendonly { &mut log } else { &mut dump };
-        loaded.push(self.span(
-            localized("   ← loaded at the next start", "   ← 下次启动时加载"),
-            &[],
-            Ink::Accent,
-        ));
+        let (loaded, has_file) = if self.world.saved_config(host).appendonly {
+            (&mut log, disk.aof.is_some() || self.answers(node))
+        } else {
+            (&mut dump, disk.rdb.is_some())
+        };
+        let next_start = if has_file {
+            localized("   ← loaded at the next start", "   ← 下次启动时加载")
+        } else {
+            localized("   ← so it would start empty", "   ← 所以下次启动时没有数据")
+        };
+        loaded.push(self.span(next_start, &[], Ink::Accent));
         let label = self.say(localized("memory of {0}", "{0} 的内存"), &[&self.name(node)]);
         vec![row(label, vec![memory]), row("dump.rdb", dump), row("AOF", log)]
     }

@@ -26,7 +26,7 @@ impl Scene<'_> {
     }
 
     /// Picks the text for a cluster, or the one for Sentinel.
-    fn by_kind(&self, cluster: Localized, sentinel: Localized) -> Localized {
+    pub(super) fn by_kind(&self, cluster: Localized, sentinel: Localized) -> Localized {
         if self.is_cluster() { cluster } else { sentinel }
     }
 
@@ -56,8 +56,8 @@ impl Scene<'_> {
             ),
             Situation::Silent(node) => about_one(
                 localized(
-                    "{0} is down, but no other node knows yet. Writes to it fail.",
-                    "{0} 宕机了，其他节点还不知道。发给它的写入会失败。",
+                    "{0} is down, but nobody suspects it yet. Writes to it fail.",
+                    "{0} 宕机了，但还没有节点怀疑它。发给它的写入会失败。",
                 ),
                 node,
             ),
@@ -240,6 +240,13 @@ impl Scene<'_> {
     /// Returns the steps of an automatic failover, with a tick for those that are done.
     pub(super) fn checklist(&self) -> Option<Figure> {
         let failover = self.failover.as_ref().filter(|failover| !failover.is_manual)?;
+        // The steps describe a master that has gone silent, and a failover that was not forced.
+        let silence = failover.end_of(Phase::Silence);
+        let is_forced = failover.current.is_none_or(|phase| phase >= Phase::Vote)
+            && failover.end_of(Phase::Agreement).is_none();
+        if is_forced || silence == Some(failover.began) {
+            return None;
+        }
         let victim = self.name(failover.victim);
         let step = |at: Option<_>, text: Localized| {
             let (label, ink) = match at {

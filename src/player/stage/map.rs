@@ -85,11 +85,18 @@ impl Scene<'_> {
             let label = Phrase::new(format!("{name} {}", self.say(state, &[])), Ink::Bad);
             (Fill::Unserved, label.or(format!("✗ {name}")))
         } else if self.refuses(owner) {
-            let label = self.phrase(&[localized("{0} refuses", "{0} 拒绝")], &[&name], Ink::Bad);
+            let label = self.phrase(
+                &[
+                    localized("{0} not serving", "{0} 不提供服务"),
+                    localized("{0} refuses", "{0} 拒绝"),
+                ],
+                &[&name],
+                Ink::Bad,
+            );
             (Fill::Unserved, label.or(format!("✗ {name}")))
         } else if let Some(rival) = self.rival(owner, run.first) {
             let forms = [
-                localized("{0}, but {1} claims them too", "{0}，但 {1} 也在认领"),
+                localized("{0}, but {1} claims them too", "归 {0}，{1} 仍自认为主"),
                 localized("{0} or {1}?", "{0} 还是 {1}？"),
             ];
             let label = self.phrase(&forms, &[&name, &self.name(rival)], self.colour(owner));

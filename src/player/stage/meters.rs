@@ -19,7 +19,7 @@ struct Tally {
 }
 
 const NO_CANDIDATE: Localized =
-    localized("no election; {1} votes needed", "没有选举；当选需要 {1} 票");
+    localized("no election; votes needed: {1}", "没有选举；当选需要 {1} 票");
 const VOTES: Localized = localized("votes for {2}: {0} ({1} needed)", "{2} 得 {0} 票，需要 {1} 票");
 
 impl Scene<'_> {
@@ -69,8 +69,12 @@ impl Scene<'_> {
             "sentinels that find {2} down: {0} ({1} needed)",
             "{0} 个认为 {2} 下线，需要 {1} 个",
         );
-        let agreement =
-            self.meter(localized("quorum", "法定人数"), agreeing, text, &keenest.master.name);
+        let agreement = self.meter(
+            localized("quorum", "quorum 法定人数"),
+            agreeing,
+            text,
+            &keenest.master.name,
+        );
 
         let epoch = groups.iter().map(|group| group.leader_epoch).max()?;
         let latest = groups.iter().filter(|group| group.leader_epoch == epoch);

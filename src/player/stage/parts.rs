@@ -187,7 +187,7 @@ pub(crate) enum Texture {
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Axis {
     /// The times of both ends, in microseconds since the deployment was formed. During and after a
-    /// failover, these are the fault and the end of the last phase.
+    /// failover, these are the fault and the end of the last phase, or later while it is open.
     pub from: i64,
     pub to: i64,
     pub now: i64,

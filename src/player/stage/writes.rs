@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Cue, Figure, Gauge, Row, Scene, Segment, Span, Texture, WHOLE};
-use crate::base::{Dur, Id, NodeTime, SimTime, localized};
+use crate::base::{Dur, Id, Localized, NodeTime, SimTime, localized};
 use crate::check::ledger::{WriteSet, unreplicated};
 use crate::player::panels::Ink;
 use crate::redis::tools::clients::{App, ClientSpec, Outcome, topology};
@@ -15,6 +15,8 @@ use crate::world::probe::view::Process;
 const CELLS: u64 = 50;
 const SHORTEST_CELL: Dur = Dur::ms(500);
 const LONGEST_CELL: Dur = Dur::secs(2);
+const FAILED: Localized = localized("{0} failed", "失败 {0} 条");
+const UNCONFIRMED: Localized = localized("{0} unconfirmed", "{0} 条未确认");
 /// The largest number of strips.
 const MAX_STRIPS: usize = 4;
 
@@ -59,6 +61,8 @@ impl AtRisk {
 struct Strip {
     label: String,
     ink: Ink,
+    /// Whether the client uses WAIT.
+    waits: bool,
     cells: Vec<Texture>,
     counts: BTreeMap<Texture, u64>,
 }
@@ -66,6 +70,11 @@ struct Strip {
 pub(super) fn only_reads(client: &ClientSpec) -> bool {
     // `reads` counts in thousandths.
     matches!(client, ClientSpec::App(app) if app.reads == 1000)
+}
+
+/// Whether a write counts only once WAIT confirms it. One that does not count may still be there.
+pub(super) fn waits_for_replicas(client: &ClientSpec) -> bool {
+    matches!(client, ClientSpec::App(app) if app.wait.is_some())
 }
 
 impl Scene<'_> {
@@ -233,7 +242,11 @@ impl Scene<'_> {
     }
 
     fn empty_strips(&self, by_shard: bool) -> Vec<Strip> {
+        let clients = &self.world.plan.clients;
         let strip = |text, host: usize, ink| Strip {
+            waits: clients
+                .get(host.saturating_sub(self.node_count()))
+                .is_some_and(|client| waits_for_replicas(&client.spec)),
             label: self.say(text, &[&self.name(host)]),
             ink,
             cells: vec![Texture::Empty; CELLS as usize],
@@ -261,9 +274,9 @@ impl Scene<'_> {
             segments.push(Segment { length, texture: run[0], ink: ink(run[0]) });
         }
         let names = [
-            (Texture::Lost, localized("{0} lost", "丢失 {0}")),
-            (Texture::Hatched, localized("{0} at risk", "{0} 可能丢失")),
-            (Texture::Failed, localized("{0} failed", "失败 {0}")),
+            (Texture::Lost, localized("{0} lost", "丢失 {0} 条")),
+            (Texture::Hatched, localized("{0} at risk", "{0} 条可能丢失")),
+            (Texture::Failed, if strip.waits { UNCONFIRMED } else { FAILED }),
         ];
         let mut text: Vec<Span> = Vec::new();
         for (texture, name) in names {

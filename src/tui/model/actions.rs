@@ -76,7 +76,7 @@ impl Model {
     pub(super) fn do_line(&mut self, line: &str) {
         self.history.add(line);
         self.stale = true;
-        if self.panel == Panel::Console {
+        if self.panel == Panel::Console || self.has_picture() {
             self.scroll = 0;
         }
         match files::list(line, self.timeline.world(), self.lang) {
@@ -86,7 +86,10 @@ impl Model {
         }
         let asked = console::read(line, &self.timeline.world().plan, self.node, self.lang);
         match asked {
-            Ok(Request::Do(actions)) => self.do_checked(actions),
+            Ok(Request::Do(actions)) => {
+                self.follow_command(&actions);
+                self.do_checked(actions);
+            }
             Ok(Request::GoTo(time)) => self.go_to(&time),
             Ok(Request::When { believer, about, opinion }) => self.when(believer, about, opinion),
             Ok(Request::Slot(slot)) => self.choose_slot(&slot),
@@ -95,6 +98,17 @@ impl Model {
             Ok(Request::Steps) => self.overlay = Overlay::Steps,
             Ok(Request::Help) => self.print(line, console::help(self.is_cluster(), self.lang)),
             Err(why) => self.note = Some(why),
+        }
+    }
+
+    /// In a lesson, moves the prompt to the node that a command goes to, as if redis-cli had
+    /// connected to it.
+    fn follow_command(&mut self, actions: &[Action]) {
+        if let [Action::Command { node, .. }] = actions
+            && self.lesson.is_some()
+            && let Some(index) = (0..self.nodes()).find(|&i| self.node_name(i) == node)
+        {
+            self.select(index);
         }
     }
 
@@ -107,6 +121,9 @@ impl Model {
         let now = self.now();
         self.printed.retain(|(at, _)| *at != now);
         self.printed.extend(lines.into_iter().map(|line| (now, line)));
+        if self.has_picture() {
+            self.scroll = crate::tui::stage::overflow(self);
+        }
     }
 
     /// Applies the actions of a console line, and says why if some of them would do nothing.

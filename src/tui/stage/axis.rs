@@ -55,7 +55,7 @@ fn failover(axis: &Axis, title: &Phrase, canvas: &mut Canvas<'_>, area: Rect) {
     let is_open = axis.phases.last().is_some_and(|phase| !phase.is_over);
     let least = 2 * axis.phases.len() as u16 + if is_open { AHEAD } else { 0 };
     let free = u64::from(area.right().saturating_sub(x + least));
-    let total: u64 = axis.phases.iter().map(|phase| phase.length).sum();
+    let total = axis.to.abs_diff(axis.from);
     let mut elapsed = 0;
     let mut middles = Vec::new();
     for (i, phase) in axis.phases.iter().enumerate() {

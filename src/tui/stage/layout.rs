@@ -15,8 +15,8 @@ const TIMELINE_ROWS: u16 = 2;
 const AIRY: u16 = 26;
 /// The hosts leave at most this many rows free for figures that nothing points at.
 const MOST_RESERVED: u16 = 16;
-/// A row each for the clients, the masters and the replicas, and one to spare.
-const FEWEST_CAST_ROWS: u16 = 4;
+/// A row each for the clients, the masters and the replicas.
+const FEWEST_CAST_ROWS: u16 = 3;
 /// The rows that the latest command gets before such figures.
 const LATEST_COMMAND: usize = 4;
 
@@ -28,6 +28,8 @@ pub(super) struct Layout {
     /// The figures and the transcript.
     pub notes: Rect,
     pub note_lines: Vec<Line>,
+    /// The rows of the latest command and its reply that do not fit.
+    pub overflow: u16,
     pub guide: Rect,
 }
 
@@ -52,11 +54,11 @@ impl Layout {
         let mut wanted = needed.max((spare * 2 / 5).min(MOST_RESERVED));
         let mut needed = needed;
         if is_console && stage.transcript.last().is_some_and(|exchange| exchange.is_fresh) {
-            // The hosts give way to a reply that then fits, and share the rows with a longer one.
+            // The hosts give way to a reply that then fits. Otherwise they keep a few rows.
             let reply = transcript::latest_rows(&stage.transcript, width, is_tight) as u16;
-            let has_lit_host = stage.actors().any(|actor| actor.lit);
-            let most = if has_lit_host { spare.saturating_sub(FEWEST_CAST_ROWS) } else { spare };
-            needed = needed.max(if reply <= most { reply } else { most.min(spare / 2) });
+            let may_cover = reply <= spare && !stage.actors().any(|actor| actor.lit);
+            let most = if may_cover { spare } else { spare.saturating_sub(FEWEST_CAST_ROWS) };
+            needed = needed.max((lit_figures.len() as u16 + reply).min(most));
             wanted = wanted.max(needed);
         }
         let room = Rect { y: top, height: spare.saturating_sub(needed), ..page };
@@ -66,7 +68,10 @@ impl Layout {
         let timeline = Rect { y: timeline_top, height: TIMELINE_ROWS, ..page };
         let notes_top = timeline.bottom() + air;
         let notes = Rect { y: notes_top, height: bottom.saturating_sub(notes_top), ..page };
+        let latest = transcript::latest_rows(&stage.transcript, width, is_tight);
+        let above = lit_figures.len() + usize::from(!is_tight && !lit_figures.is_empty());
         Layout {
+            overflow: ((above + latest) as u16).saturating_sub(notes.height),
             header: Rect { height: 1, ..page },
             maps,
             cast,

@@ -42,6 +42,11 @@ pub(super) fn draw(m: &Model, buffer: &mut Buffer) {
     frame::guide(m, &mut canvas, layout.guide);
 }
 
+/// Returns how far the transcript must scroll to show the beginning of the latest command.
+pub(super) fn overflow(m: &Model) -> u16 {
+    Layout::new(m, &m.stage(), m.area()).overflow
+}
+
 /// Returns the node that is drawn at a position.
 pub(super) fn node_at(m: &Model, at: Position) -> Option<usize> {
     let stage = m.stage();

@@ -34,14 +34,22 @@ impl View {
         if scroll > 0 {
             let all: Vec<Line> = exchanges.iter().flat_map(|e| self.whole(e)).collect();
             let first = all.len().saturating_sub(self.rows + scroll);
-            return all.into_iter().skip(first).take(self.rows).collect();
+            let has_more = first + self.rows < all.len();
+            let rows = self.rows.saturating_sub(usize::from(has_more));
+            let more = localized("… (pgdn shows more)", "……（pgdn 查看更多）").get(self.lang);
+            return all
+                .into_iter()
+                .skip(first)
+                .take(rows)
+                .chain(has_more.then(|| faint(more)))
+                .collect();
         }
         let mut lines = self.whole(latest);
         if lines.len() > self.rows {
             if latest.lit {
                 return self.lit_part(latest);
             }
-            return if latest.is_fresh { self.ending(latest) } else { Vec::new() };
+            return if latest.is_fresh { self.shortened(latest) } else { Vec::new() };
         }
         for exchange in earlier.iter().rev() {
             let before = self.whole(exchange);
@@ -87,26 +95,30 @@ impl View {
             exchange.reply.iter().filter(|line| line.lit).flat_map(|line| self.reply(line)),
         );
         if exchange.reply.iter().any(|line| !line.lit) {
-            lines.push(Line { spans: vec![Span::new("…", Ink::Faint)], lit: false });
+            lines.push(faint("…"));
         }
         lines
     }
 
-    /// Returns the command, and as many of the last lines of its reply as fit.
-    fn ending(&self, exchange: &Exchange) -> Vec<Line> {
+    /// Returns the command, and as much of its reply as fits. That is the end, as in a terminal,
+    /// unless it is a node's reply and the user cannot scroll.
+    fn shortened(&self, exchange: &Exchange) -> Vec<Line> {
         let mut lines = self.command(exchange);
         let Some(room) = self.rows.checked_sub(lines.len() + 1) else { return Vec::new() };
+        let filled = exchange.reply.iter().filter(|line| !line.text.trim().is_empty());
+        let reply: Vec<Line> = filled.flat_map(|line| self.reply(line)).collect();
         let more = localized("… (pgup shows more)", "……（pgup 查看更多）").get(self.lang);
-        let more = if self.can_scroll { more } else { "…" };
-        lines.push(Line { spans: vec![Span::new(more, Ink::Faint)], lit: false });
-        let first = lines.len();
-        for line in exchange.reply.iter().rev().filter(|line| !line.text.trim().is_empty()) {
-            let line = self.reply(line);
-            if lines.len() - first + line.len() > room {
-                break;
-            }
-            lines.splice(first..first, line);
+        if self.can_scroll || exchange.command.contains("--cluster") {
+            lines.push(faint(if self.can_scroll { more } else { "…" }));
+            lines.extend_from_slice(&reply[reply.len().saturating_sub(room)..]);
+        } else {
+            lines.extend(reply.into_iter().take(room));
+            lines.push(faint("…"));
         }
         lines
     }
+}
+
+fn faint(text: &str) -> Line {
+    Line { spans: vec![Span::new(text, Ink::Faint)], lit: false }
 }
